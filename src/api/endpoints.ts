@@ -117,6 +117,32 @@ export function listEndpoints(table: Operations): Endpoint[] {
 /** The method and path of any operation, such as `POST /api/v1/ip/allocate`. */
 export type OperationId = EndpointId<typeof NODE_ENDPOINTS> | EndpointId<typeof CLUSTER_ENDPOINTS>;
 
+type OperationWith<Id extends OperationId> = OperationOf<typeof NODE_ENDPOINTS & typeof CLUSTER_ENDPOINTS, Id>;
+
+/** The names of the placeholders in an operation's path, such as `network`. */
+export type PathParameterOf<Id extends string> = Id extends `${string}{${infer Name}}${infer Rest}`
+  ? Name | PathParameterOf<Rest>
+  : never;
+
+/** The parsed body of any successful response of an operation; undefined for a response that has none. */
+export type ResultOf<Id extends OperationId> =
+  OperationWith<Id> extends { readonly responses: infer Responses } ? ValueOf<Responses[keyof Responses]> : never;
+
+/** A line of an operation's response in application/x-ndjson. */
+export type LineOf<Id extends OperationId> =
+  OperationWith<Id> extends { readonly lines: infer Line }
+    ? ValueOf<Line>
+    : OperationWith<Id> extends { readonly contentType: 'application/x-ndjson' }
+      ? ResultOf<Id>
+      : unknown;
+
+/** Some responses are a plain `anyOf`, in which `Static` would lose the types of `Type.Unsafe`. */
+type ValueOf<Schema> = Schema extends { readonly anyOf: readonly (infer One)[] }
+  ? ValueOf<One>
+  : Schema extends TSchema
+    ? Static<Schema>
+    : undefined;
+
 /** Every operation, by its method and path. */
 export const OPERATIONS_BY_ID = Object.fromEntries(
   listEndpoints({ ...NODE_ENDPOINTS, ...CLUSTER_ENDPOINTS }).map(({ id, operation }) => [id, operation]),

@@ -9,7 +9,6 @@ import type {
 } from '../api/schemas/allocations.ts';
 import type { Page, Query, Transport } from './transport.ts';
 
-const PATH = '/api/v1/allocations';
 /** Default number of allocations in a page; the server allows 10,000. */
 const PAGE = 1000;
 const DRY_RUN = { dry_run: true } as const;
@@ -76,7 +75,7 @@ export class AllocationsClient {
     request: AllocationRequest,
     { idempotencyKey }: Repeatable = {},
   ): Promise<NetworkAllocation | NetworkAllocation[]> {
-    return this.#transport.json('POST', PATH, { body: request, headers: repeatable(idempotencyKey) });
+    return this.#transport.json('POST /api/v1/allocations', { body: request, headers: repeatable(idempotencyKey) });
   }
 
   /**
@@ -85,7 +84,7 @@ export class AllocationsClient {
    */
   async *list(filter: AllocationFilter = {}, { pageSize = PAGE } = {}): AsyncGenerator<NetworkAllocation, void> {
     const query = { ...queryOf(filter), limit: pageSize };
-    for await (const page of this.#transport.pages(PATH, query)) yield* page as NetworkAllocation[];
+    for await (const page of this.#transport.pages('GET /api/v1/allocations', { query })) yield* page;
   }
 
   /** One page of the list. @param where.cursor the `next` of the page before */
@@ -93,7 +92,7 @@ export class AllocationsClient {
     filter: AllocationFilter,
     where: { readonly cursor?: string | undefined; readonly limit: number },
   ): Promise<Page<NetworkAllocation>> {
-    return this.#transport.page(PATH, { ...queryOf(filter), ...where }) as Promise<Page<NetworkAllocation>>;
+    return this.#transport.page('GET /api/v1/allocations', { query: { ...queryOf(filter), ...where } });
   }
 
   /**
@@ -103,45 +102,51 @@ export class AllocationsClient {
    * @throws Unreachable also if the response is interrupted; the list is then incomplete
    */
   async *stream(filter: AllocationFilter = {}): AsyncGenerator<NetworkAllocation, void> {
-    for await (const entries of this.#transport.lines(PATH, queryOf(filter))) yield* entries as NetworkAllocation[];
+    for await (const entries of this.#transport.lines('GET /api/v1/allocations', { query: queryOf(filter) }))
+      yield* entries;
   }
 
   get(id: string): Promise<NetworkAllocation> {
-    return this.#transport.json('GET', pathOf(id));
+    return this.#transport.json('GET /api/v1/allocations/{id}', { params: { id } });
   }
 
   update(id: string, change: AllocationChange): Promise<NetworkAllocation> {
-    return this.#transport.json('PATCH', pathOf(id), { body: change });
+    return this.#transport.json('PATCH /api/v1/allocations/{id}', { params: { id }, body: change });
   }
 
-  release(id: string): Promise<void> {
-    return this.#transport.json('POST', `${pathOf(id)}/release`);
+  async release(id: string): Promise<void> {
+    await this.#transport.json('POST /api/v1/allocations/{id}/release', { params: { id } });
   }
 
   /** Renews a lease from now on, for the previous duration unless the request has another. */
   renew(id: string, request?: RenewRequest): Promise<NetworkAllocation> {
-    return this.#transport.json('POST', `${pathOf(id)}/renew`, request === undefined ? {} : { body: request });
+    return this.#transport.json('POST /api/v1/allocations/{id}/renew', { params: { id }, body: request });
   }
 
   /** The allocation as {@link update} would leave it. */
   previewUpdate(id: string, change: AllocationChange): Promise<NetworkAllocation> {
-    return this.#transport.json('PATCH', pathOf(id), { query: DRY_RUN, body: change });
+    return this.#transport.json('PATCH /api/v1/allocations/{id}', { params: { id }, query: DRY_RUN, body: change });
   }
 
   /** What {@link release} would do. */
   previewRelease(id: string): Promise<ReleasePreview> {
-    return this.#transport.json('POST', `${pathOf(id)}/release`, { query: DRY_RUN });
+    const call = { params: { id }, query: DRY_RUN };
+    return this.#transport.json('POST /api/v1/allocations/{id}/release', call) as Promise<ReleasePreview>;
   }
 
   /** The allocation as {@link renew} would leave it. */
   previewRenew(id: string, request: RenewRequest = {}): Promise<NetworkAllocation> {
-    return this.#transport.json('POST', `${pathOf(id)}/renew`, { query: DRY_RUN, body: request });
+    return this.#transport.json('POST /api/v1/allocations/{id}/renew', {
+      params: { id },
+      query: DRY_RUN,
+      body: request,
+    });
   }
 
   /** Allocates for up to 10,000 requests, each with its own result. With `atomic`, all succeed or none. */
   bulk(request: BulkRequest, { idempotencyKey }: Repeatable = {}): Promise<BulkResponse> {
     const headers = idempotencyKey === undefined ? {} : { 'Idempotency-Key': idempotencyKey };
-    return this.#transport.json('POST', `${PATH}/bulk`, { body: request, headers });
+    return this.#transport.json('POST /api/v1/allocations/bulk', { body: request, headers });
   }
 }
 
@@ -152,8 +157,4 @@ interface SingleResponse {
 
 function queryOf({ all, ...rest }: AllocationFilter): Query {
   return { ...rest, all: all === true ? true : undefined };
-}
-
-function pathOf(id: string): string {
-  return `${PATH}/${encodeURIComponent(id)}`;
 }

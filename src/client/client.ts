@@ -157,37 +157,37 @@ export class Client {
   }
 
   health(): Promise<HealthReport> {
-    return this.#transport.json('GET', '/api/v1/health');
+    return this.#transport.json('GET /api/v1/health');
   }
 
   /** How far the zones of the site's DNS server are behind the pool. */
   dns(): Promise<DnsStatus> {
-    return this.#transport.json('GET', '/api/v1/dns');
+    return this.#transport.json('GET /api/v1/dns');
   }
 
   /** The OpenAPI document. */
   openApi(): Promise<object> {
-    return this.#transport.json('GET', '/api/v1/openapi.json');
+    return this.#transport.json('GET /api/v1/openapi.json');
   }
 
   /** The ten networks that are expected to fill up first. @param query selects networks */
   forecast(query: SummaryQuery = {}): Promise<SummaryForecast> {
-    return this.#transport.json('GET', '/api/v1/summary/forecast', { query: { ...query } });
+    return this.#transport.json('GET /api/v1/summary/forecast', { query: { ...query } });
   }
 
   /** How all networks are used, which are the fullest, and what needs attention. @param query selects networks */
   summary(query: SummaryQuery & { readonly include?: 'cluster' } = {}): Promise<Summary> {
-    return this.#transport.json('GET', '/api/v1/summary', { query: { ...query } });
+    return this.#transport.json('GET /api/v1/summary', { query: { ...query } });
   }
 
   /** How many addresses were allocated over time, in groups of networks; see docs/reference/reports.md. */
   usage(query: UsageQuery = {}): Promise<UseOfGroup[]> {
-    return this.#transport.json('GET', '/api/v1/usage', { query: { ...query } });
+    return this.#transport.json('GET /api/v1/usage', { query: { ...query } });
   }
 
   /** Finds networks and allocations by an address, a MAC, or a part of any text. @param options.limit of each; at most 100 */
   search(text: string, { limit }: { readonly limit?: number | undefined } = {}): Promise<SearchResult> {
-    return this.#transport.json('GET', '/api/v1/search', { query: { q: text, limit } });
+    return this.#transport.json('GET /api/v1/search', { query: { q: text, limit } });
   }
 
   /** Finds what is wrong with networks and allocations. @param query.severity the least; default: info */
@@ -198,19 +198,20 @@ export class Client {
       readonly vrf?: string | undefined;
     } = {},
   ): Promise<CheckReport> {
-    return this.#transport.json('GET', '/api/v1/check', { query });
+    return this.#transport.json('GET /api/v1/check', { query });
   }
 
   /** Compares what the running service knows in several ways. */
   verify(): Promise<Verified> {
-    return this.#transport.json('GET', '/api/v1/verify');
+    return this.#transport.json('GET /api/v1/verify');
   }
 
   /** Lists changes, newest first. */
   async *audit({ limit = 100, ...filter }: AuditFilter = {}): AsyncGenerator<AuditEntry, void> {
     let left = limit;
     const query = { ...filter, details: 'object', limit: Math.min(limit, AUDIT_PAGE) };
-    for await (const page of this.#transport.pages('/api/v1/audit', query)) {
+    for await (const page of this.#transport.pages('GET /api/v1/audit', { query })) {
+      // With `details=object`, no entry has its details as text.
       yield* page.slice(0, left) as AuditEntry[];
       left -= page.length;
       if (left <= 0) return;
@@ -219,12 +220,13 @@ export class Client {
 
   /** One page of the changes, newest first. @param filter.cursor the `next` of the page before */
   auditPage(filter: AuditFilter & { readonly cursor?: string | undefined }): Promise<Page<AuditEntry>> {
-    return this.#transport.page('/api/v1/audit', { ...filter, details: 'object' }) as Promise<Page<AuditEntry>>;
+    const query = { ...filter, details: 'object' };
+    return this.#transport.page('GET /api/v1/audit', { query }) as Promise<Page<AuditEntry>>;
   }
 
   /** Lists all changes in a single response; see {@link AllocationsClient.stream}. */
   async *streamAudit(filter: AuditFilter = {}): AsyncGenerator<AuditEntry, void> {
-    for await (const page of this.#transport.lines('/api/v1/audit', { ...filter })) yield* page as AuditEntry[];
+    for await (const page of this.#transport.lines('GET /api/v1/audit', { query: { ...filter } })) yield* page;
   }
 
   /** Yields events as they happen. The only call that tries again: it continues behind the last event. */
@@ -239,27 +241,30 @@ export class Client {
 
   /** Lists the owners of an address, or the addresses of a VM, newest first. */
   history(query: HistoryQuery): Promise<Tenure[]> {
-    return this.#transport.json('GET', '/api/v1/history', { query: { ...query } });
+    return this.#transport.json('GET /api/v1/history', { query: { ...query } });
   }
 
   /** Reports allocations whose VM is not in the list of existing VMs. Releases them only with `dry_run: false`. */
   reconcile(request: ReconcileRequest): Promise<ReconcileResponse> {
-    return this.#transport.json('POST', '/api/v1/reconcile', { body: request });
+    return this.#transport.json('POST /api/v1/reconcile', { body: request });
   }
 
   /** Yields the complete state as text, from which {@link import} restores it. @param network only this one */
   export({ network, vrf }: { readonly network?: string | undefined; readonly vrf?: string | undefined } = {}) {
-    return this.#transport.text('/api/v1/export', { network, vrf });
+    return this.#transport.text('GET /api/v1/export', { query: { network, vrf } });
   }
 
   /** Yields everything as text, from which `ippool restore` restores it. */
   backup({ history = true }: { readonly history?: boolean } = {}) {
-    return this.#transport.text('/api/v1/backup', { history: history ? undefined : false }, LINES_TYPE);
+    return this.#transport.text('GET /api/v1/backup', {
+      query: { history: history ? undefined : false },
+      mediaType: LINES_TYPE,
+    });
   }
 
   /** Imports all rows or none. @throws ApiError `import_refused`; its `details.refused` lists the refused rows */
   import(request: ImportRequest, { dryRun }: { readonly dryRun?: boolean } = {}): Promise<ImportResult> {
-    return this.#transport.json('POST', '/api/v1/import', {
+    return this.#transport.json('POST /api/v1/import', {
       body: request,
       query: { dry_run: dryRun === true ? true : undefined },
     });

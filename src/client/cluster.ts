@@ -10,15 +10,15 @@ export class ClusterClient {
   }
 
   status(): Promise<ClusterStatus> {
-    return this.#transport.json('GET', '/api/v1/cluster/status');
+    return this.#transport.json('GET /api/v1/cluster/status');
   }
 
   /** Adds a member, which votes once it has started and caught up. */
   async add(node: NodeRequest['node_id'], addr: string): Promise<void> {
-    await this.#transport.json('POST', '/api/v1/cluster/nodes', { body: { node_id: node, addr } });
+    await this.#transport.json('POST /api/v1/cluster/nodes', { body: { node_id: node, addr } });
   }
 
   async remove(node: NodeRequest['node_id']): Promise<void> {
-    await this.#transport.json('DELETE', `/api/v1/cluster/nodes/${encodeURIComponent(node)}`);
+    await this.#transport.json('DELETE /api/v1/cluster/nodes/{node}', { params: { node } });
   }
 }

@@ -2,8 +2,6 @@ import type { DiscoveredResource, ObservationRequest, Resource } from '../api/sc
 import type { Sync } from '../api/schemas/providers.ts';
 import type { Page, Transport } from './transport.ts';
 
-const RESOURCES = '/api/v1/discovery/resources';
-
 /** A resource must match all members that are set. */
 export interface ResourceFilter {
   readonly provider?: string | undefined;
@@ -35,22 +33,23 @@ export class DiscoveryClient {
 
   /** All that match, as they arrive. */
   async *list(filter: ResourceFilter = {}): AsyncGenerator<DiscoveredResource, void> {
-    for await (const some of this.#transport.lines(RESOURCES, { ...filter })) yield* some as DiscoveredResource[];
+    for await (const some of this.#transport.lines('GET /api/v1/discovery/resources', { query: { ...filter } }))
+      yield* some;
   }
 
   /** @param query.cursor the `next` of the page before */
   page(
     query: ResourceFilter & { readonly limit?: number | undefined; readonly cursor?: string | undefined } = {},
   ): Promise<Page<DiscoveredResource>> {
-    return this.#transport.page(RESOURCES, { ...query }) as Promise<Page<DiscoveredResource>>;
+    return this.#transport.page('GET /api/v1/discovery/resources', { query: { ...query } });
   }
 
   get(key: string): Promise<DiscoveredResource> {
-    return this.#transport.json('GET', `${RESOURCES}/${encodeURIComponent(key)}`);
+    return this.#transport.json('GET /api/v1/discovery/resources/{resource}', { params: { resource: key } });
   }
 
   /** Reports resources that the server cannot reach. Safe to repeat. */
   push(request: ReadOnly<ObservationRequest>): Promise<Sync> {
-    return this.#transport.json('POST', '/api/v1/discovery/observations', { body: request });
+    return this.#transport.json('POST /api/v1/discovery/observations', { body: request });
   }
 }

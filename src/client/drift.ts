@@ -14,8 +14,6 @@ import type {
 } from '../api/schemas/drift.ts';
 import type { Page, Transport } from './transport.ts';
 
-const PATH = '/api/v1/drift';
-
 /** What the list of networks is filtered by, too. */
 export type OfNetworks =
   'within' | 'containing' | 'account' | 'platform' | 'environment' | 'tier' | 'region' | 'role' | 'purpose' | 'label';
@@ -35,7 +33,8 @@ export class DriftClient {
 
   /** The most severe first. @param status undefined: open */
   async *list(filter: DriftFilter = {}, status?: 'open' | 'ignored' | 'all'): AsyncGenerator<Drift, void> {
-    for await (const drifts of this.#transport.lines(PATH, { ...filter, status })) yield* drifts;
+    for await (const drifts of this.#transport.lines('GET /api/v1/drift', { query: { ...filter, status } }))
+      yield* drifts;
   }
 
   /** @param query.cursor the `next` of the page before */
@@ -46,33 +45,30 @@ export class DriftClient {
       readonly cursor?: string | undefined;
     } = {},
   ): Promise<Page<Drift>> {
-    return this.#transport.page(PATH, { ...query }) as Promise<Page<Drift>>;
+    return this.#transport.page('GET /api/v1/drift', { query: { ...query } });
   }
 
   summary(filter: DriftFilter = {}): Promise<DriftSummary> {
-    return this.#transport.json('GET', `${PATH}/summary`, { query: filter });
+    return this.#transport.json('GET /api/v1/drift/summary', { query: filter });
   }
 
   get(id: string): Promise<Drift> {
-    return this.#transport.json('GET', pathOf('items', id));
+    return this.#transport.json('GET /api/v1/drift/items/{drift}', { params: { drift: id } });
   }
 
   ignore(id: string, request: IgnoreRequest): Promise<Drift> {
-    return this.#transport.json('POST', `${pathOf('items', id)}/ignore`, { body: request });
+    return this.#transport.json('POST /api/v1/drift/items/{drift}/ignore', { params: { drift: id }, body: request });
   }
 
   async unignore(id: string): Promise<void> {
-    await this.#transport.json('DELETE', `${pathOf('items', id)}/ignore`);
+    await this.#transport.json('DELETE /api/v1/drift/items/{drift}/ignore', { params: { drift: id } });
   }
 
   /** A dry run, unless the request says otherwise. It sends as many requests as it takes, and is safe to repeat. */
   async remedy(request: RemedyRequest, filter: DriftFilter = {}): Promise<RemedyReport> {
     const applied: RemedyReport['results'] = [];
     for (;;) {
-      const report = (await this.#transport.json('POST', `${PATH}/remedies`, {
-        query: filter,
-        body: request,
-      })) as RemedyReport;
+      const report = await this.#transport.json('POST /api/v1/drift/remedies', { query: filter, body: request });
       // Each request tries again what has failed, so the last one has all failures.
       const done = new Set(applied.map(({ id }) => id));
       if (report.remaining === 0) {
@@ -86,47 +82,43 @@ export class DriftClient {
 
   /** Proposes to change providers so that drift ends. A dry run, unless the request says otherwise; safe to repeat. */
   propose(request: DriftProposalRequest, filter: DriftFilter = {}): Promise<DriftProposalReport> {
-    return this.#transport.json('POST', `${PATH}/proposals`, { query: filter, body: request });
+    return this.#transport.json('POST /api/v1/drift/proposals', { query: filter, body: request });
   }
 
   links(): Promise<Link[]> {
-    return this.#transport.json('GET', `${PATH}/links`);
+    return this.#transport.json('GET /api/v1/drift/links');
   }
 
   /** Links a subnet to a network, or an observed network to a container, even if their CIDRs differ. */
   link(request: LinkRequest): Promise<Link> {
-    return this.#transport.json('POST', `${PATH}/links`, { body: request });
+    return this.#transport.json('POST /api/v1/drift/links', { body: request });
   }
 
   /** Removes all links of a network or container. */
   async unlink(network: string, vrf?: string): Promise<void> {
-    await this.#transport.json('DELETE', pathOf('links', network), { query: { vrf } });
+    await this.#transport.json('DELETE /api/v1/drift/links/{network}', { params: { network }, query: { vrf } });
   }
 
   /** The observed networks with their VRFs. */
   mappings(): Promise<Mapping[]> {
-    return this.#transport.json('GET', `${PATH}/vrfs`);
+    return this.#transport.json('GET /api/v1/drift/vrfs');
   }
 
   map(request: MappingRequest): Promise<Mapping> {
-    return this.#transport.json('POST', `${PATH}/vrfs`, { body: request });
+    return this.#transport.json('POST /api/v1/drift/vrfs', { body: request });
   }
 
   /** In the order in which they apply. */
   rules(): Promise<DriftRule[]> {
-    return this.#transport.json('GET', `${PATH}/rules`);
+    return this.#transport.json('GET /api/v1/drift/rules');
   }
 
   /** Adds a rule, or replaces the one with its name. */
   setRule(rule: DriftRule): Promise<DriftRule> {
-    return this.#transport.json('POST', `${PATH}/rules`, { body: rule });
+    return this.#transport.json('POST /api/v1/drift/rules', { body: rule });
   }
 
   async removeRule(name: string): Promise<void> {
-    await this.#transport.json('DELETE', pathOf('rules', name));
+    await this.#transport.json('DELETE /api/v1/drift/rules/{rule}', { params: { rule: name } });
   }
-}
-
-function pathOf(list: string, name: string): string {
-  return `${PATH}/${list}/${encodeURIComponent(name)}`;
 }

@@ -40,7 +40,7 @@ interface Message {
  * @throws Unreachable if the first connection fails; ApiError when the service refuses to continue
  */
 export async function* watchEvents(
-  transport: Pick<Transport, 'text'>,
+  transport: Transport,
   { after, since, onInterrupted, ...filter }: WatchOptions,
 ): AsyncGenerator<Event, never> {
   let retry = RETRY_MS;
@@ -48,7 +48,8 @@ export async function* watchEvents(
   for (;;) {
     const start = after === undefined ? { since } : { after };
     try {
-      for await (const message of messagesIn(transport.text('/api/v1/events', { ...filter, ...start }, STREAM_TYPE))) {
+      const stream = transport.text('GET /api/v1/events', { query: { ...filter, ...start }, mediaType: STREAM_TYPE });
+      for await (const message of messagesIn(stream)) {
         isConnected = true;
         retry = message.retry ?? retry;
         if (message.data !== undefined) yield JSON.parse(message.data) as Event;
@@ -63,8 +64,8 @@ export async function* watchEvents(
 }
 
 /** Yields what changes, summed up, until the service ends the stream. @throws ApiError, Unreachable */
-export async function* watchActivity(transport: Pick<Transport, 'text'>): AsyncGenerator<Activity, void> {
-  for await (const { data } of messagesIn(transport.text('/api/v1/activity', {}, STREAM_TYPE))) {
+export async function* watchActivity(transport: Transport): AsyncGenerator<Activity, void> {
+  for await (const { data } of messagesIn(transport.text('GET /api/v1/activity', { mediaType: STREAM_TYPE }))) {
     if (data !== undefined) yield JSON.parse(data) as Activity;
   }
 }

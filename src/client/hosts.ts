@@ -46,32 +46,36 @@ export class HostsClient {
   }
 
   list(): Promise<Host[]> {
-    return this.#transport.json('GET', '/api/v1/hosts');
+    return this.#transport.json('GET /api/v1/hosts');
   }
 
   get(host: string): Promise<Host> {
-    return this.#transport.json('GET', pathOf(host));
+    return this.#transport.json('GET /api/v1/hosts/{host}', { params: { host } });
   }
 
   /** Frees the addresses that are held for a host, and lets other hosts start its VMs. Make sure first that the host is off. */
   declareDead(host: string, { force }: { readonly force?: boolean | undefined } = {}): Promise<Host> {
-    return this.#transport.json('POST', `${pathOf(host)}/declare-dead`, { query: { force } });
+    return this.#transport.json('POST /api/v1/hosts/{host}/declare-dead', { params: { host }, query: { force } });
   }
 
   /** Accepts the machine that is being refused under the name of a host. Make sure first that the previous machine is off. */
   replace(host: string, { force }: { readonly force?: boolean | undefined } = {}): Promise<Host> {
-    return this.#transport.json('POST', `${pathOf(host)}/replace`, { query: { force } });
+    return this.#transport.json('POST /api/v1/hosts/{host}/replace', { params: { host }, query: { force } });
   }
 
   /** Takes a dead host off the list. */
   async remove(host: string): Promise<void> {
-    await this.#transport.json('DELETE', pathOf(host));
+    await this.#transport.json('DELETE /api/v1/hosts/{host}', { params: { host } });
   }
 
   /** A host that was declared dead returns only with a second request, which shows that the first one was not merely delayed. */
   async report(host: string, report: HostReport): Promise<RegisteredHost> {
     const send = (order?: Ordered): Promise<RegisteredHost> =>
-      this.#transport.json('PUT', pathOf(host), { body: report, headers: this.#headersOf(order) });
+      this.#transport.json('PUT /api/v1/hosts/{host}', {
+        params: { host },
+        body: report,
+        headers: this.#headersOf(order),
+      });
     try {
       return await send();
     } catch (error) {
@@ -83,38 +87,49 @@ export class HostsClient {
 
   /** Yields the host's VMs and the names of its networks, and then their changes. When it ends, report and open it again. */
   async *feed(host: string, signal?: AbortSignal): AsyncGenerator<HostFeedMessage, void> {
-    for await (const lines of this.#transport.lines(`${pathOf(host)}/feed`, {}, { signal, timeout: SILENCE_MS }))
-      yield* lines as HostFeedMessage[];
+    const feed = this.#transport.lines('GET /api/v1/hosts/{host}/feed', {
+      params: { host },
+      signal,
+      timeout: SILENCE_MS,
+    });
+    for await (const lines of feed) yield* lines;
   }
 
   getVm(host: string, vmId: string): Promise<HostVm> {
-    return this.#transport.json('GET', vmPathOf(host, vmId), { headers: this.#headers });
+    return this.#transport.json('GET /api/v1/hosts/{host}/vms/{vm_id}', {
+      params: { host, vm_id: vmId },
+      headers: this.#headers,
+    });
   }
 
   declareVm(host: string, vmId: string, request: HostVmRequest, order?: Ordered): Promise<HostVm> {
-    return this.#transport.json('PUT', vmPathOf(host, vmId), { body: request, headers: this.#headersOf(order) });
+    return this.#transport.json('PUT /api/v1/hosts/{host}/vms/{vm_id}', {
+      params: { host, vm_id: vmId },
+      body: request,
+      headers: this.#headersOf(order),
+    });
   }
 
   updateVm(host: string, vmId: string, change: HostVmChange, order?: Ordered): Promise<HostVm> {
-    return this.#transport.json('PATCH', vmPathOf(host, vmId), { body: change, headers: this.#headersOf(order) });
+    return this.#transport.json('PATCH /api/v1/hosts/{host}/vms/{vm_id}', {
+      params: { host, vm_id: vmId },
+      body: change,
+      headers: this.#headersOf(order),
+    });
   }
 
   /** Call it only when the host has stopped serving the addresses. @param mac only those of this NIC */
   releaseVm(host: string, vmId: string, mac?: string, order?: Ordered): Promise<HostVm> {
-    return this.#transport.json('DELETE', vmPathOf(host, vmId), { query: { mac }, headers: this.#headersOf(order) });
+    return this.#transport.json('DELETE /api/v1/hosts/{host}/vms/{vm_id}', {
+      params: { host, vm_id: vmId },
+      query: { mac },
+      headers: this.#headersOf(order),
+    });
   }
 
   #headersOf({ epoch }: Ordered = {}): Record<string, string> {
     return { ...this.#headers, ...(epoch !== undefined && { 'X-Epoch': String(epoch) }) };
   }
-}
-
-function pathOf(host: string): string {
-  return `/api/v1/hosts/${encodeURIComponent(host)}`;
-}
-
-function vmPathOf(host: string, vmId: string): string {
-  return `${pathOf(host)}/vms/${encodeURIComponent(vmId)}`;
 }
 
 /** The epoch that the service names when it refuses a request as stale. Undefined for any other error. */

@@ -11,16 +11,16 @@ export class JobsClient {
   }
 
   list(): Promise<Job[]> {
-    return this.#transport.json('GET', '/api/v1/jobs');
+    return this.#transport.json('GET /api/v1/jobs');
   }
 
   /** Runs a job now; only with `dry_run: false` it changes anything. */
   run(name: string, request: { readonly dry_run?: boolean } = {}): Promise<JobResult> {
-    return this.#transport.json('POST', `/api/v1/jobs/${encodeURIComponent(name)}/run`, { body: request });
+    return this.#transport.json('POST /api/v1/jobs/{job}/run', { params: { job: name }, body: request });
   }
 
   /** How each network is used. */
   report(query: PlacementQuery = {}): Promise<UseOfNetwork[]> {
-    return this.#transport.json('GET', '/api/v1/report', { query: { ...query } });
+    return this.#transport.json('GET /api/v1/report', { query: { ...query } });
   }
 }

@@ -11,8 +11,6 @@ import type { NetworkUse } from '../api/schemas/usage.ts';
 import { type Repeatable, repeatable } from './allocations.ts';
 import type { Page, Tagged, Transport } from './transport.ts';
 
-const PATH = '/api/v1/networks';
-
 /** The VRF of a network that is selected by name or CIDR. It may be undefined if only one VRF has such a network. */
 interface InVrf {
   readonly vrf?: string | undefined;
@@ -52,7 +50,7 @@ export class NetworksClient {
 
   /** @param filter only those of a VRF, and with a status */
   list({ vrf, status }: InVrf & { readonly status?: Network['status'] | undefined } = {}): Promise<Network[]> {
-    return this.#transport.json('GET', PATH, { query: { vrf, status } });
+    return this.#transport.json('GET /api/v1/networks', { query: { vrf, status } });
   }
 
   /**
@@ -62,17 +60,20 @@ export class NetworksClient {
    * @param where.stats also how full each network is
    */
   tree({ vrf, stats }: InVrf & { readonly stats?: boolean | undefined } = {}): Promise<ListedNetwork[]> {
-    return this.#transport.json('GET', PATH, { query: { vrf, tree: true, stats } });
+    return this.#transport.json('GET /api/v1/networks', { query: { vrf, tree: true, stats } });
   }
 
   /** One page of the tree. @param query filters, `sort`, `limit`, and the `next` of the page before as `cursor`; see docs/reference/networks.md */
   page(query: Readonly<Record<string, string | number | boolean | undefined>>): Promise<Page<ListedNetwork>> {
-    return this.#transport.page(PATH, { ...query, tree: true }) as Promise<Page<ListedNetwork>>;
+    return this.#transport.page('GET /api/v1/networks', { query: { ...query, tree: true } });
   }
 
   /** What lies in a container and in no smaller one. */
   children(container: string, { vrf }: InVrf = {}): Promise<ListedNetwork[]> {
-    return this.#transport.json('GET', `${pathOf(container)}/children`, { query: { vrf } });
+    return this.#transport.json('GET /api/v1/networks/{network}/children', {
+      params: { network: container },
+      query: { vrf },
+    });
   }
 
   /** Carves networks or containers from the free space of a container. @param options.idempotencyKey makes it safe to repeat, as a name does */
@@ -82,54 +83,77 @@ export class NetworksClient {
     { vrf, idempotencyKey }: InVrf & Repeatable = {},
   ): Promise<Network[]> {
     const headers = repeatable(idempotencyKey);
-    return this.#transport.json('POST', `${pathOf(container)}/children`, { query: { vrf }, body: request, headers });
+    return this.#transport.json('POST /api/v1/networks/{network}/children', {
+      params: { network: container },
+      query: { vrf },
+      body: request,
+      headers,
+    });
   }
 
   /** The blocks of a container, page by page. @param filter.prefix_length undefined: the free space as the fewest CIDRs, and what else there is */
   async *blocks(container: string, filter: BlockFilter = {}): AsyncGenerator<ContainerBlock, void> {
-    for await (const page of this.#transport.pages(`${pathOf(container)}/blocks`, { ...filter }))
-      yield* page as ContainerBlock[];
+    const pages = this.#transport.pages('GET /api/v1/networks/{network}/blocks', {
+      params: { network: container },
+      query: { ...filter },
+    });
+    for await (const page of pages) yield* page;
   }
 
   /** Splits a network into smaller ones. @param request.dry_run changes nothing, and returns the same; as for the next ones */
   split(network: string, request: SplitRequest, where: Guarded = {}): Promise<Reshaped> {
-    return this.#reshape(`${pathOf(network)}/split`, request, where);
+    return this.#reshape('split', network, request, where);
   }
 
   /** Merges a network with its neighbors, which together are a larger block. */
   merge(network: string, request: MergeRequest, where: Guarded = {}): Promise<Reshaped> {
-    return this.#reshape(`${pathOf(network)}/merge`, request, where);
+    return this.#reshape('merge', network, request, where);
   }
 
   /** Lets a network grow or shrink. */
   resize(network: string, request: ResizeRequest, where: Guarded = {}): Promise<Reshaped> {
-    return this.#reshape(`${pathOf(network)}/resize`, request, where);
+    return this.#reshape('resize', network, request, where);
   }
 
   /** Moves a network to another VRF. @param where.vrf the one that it is in */
   move(network: string, request: MoveRequest, where: Guarded = {}): Promise<Reshaped> {
-    return this.#reshape(`${pathOf(network)}/move`, request, where);
+    return this.#reshape('move', network, request, where);
   }
 
-  #reshape(path: string, body: object, { vrf, ifMatch }: Guarded): Promise<Reshaped> {
-    return this.#transport.json('POST', path, { query: { vrf }, body, headers: guard(ifMatch) });
+  #reshape(
+    action: 'split' | 'merge' | 'resize' | 'move',
+    network: string,
+    body: object,
+    { vrf, ifMatch }: Guarded,
+  ): Promise<Reshaped> {
+    return this.#transport.json(`POST /api/v1/networks/{network}/${action}`, {
+      params: { network },
+      query: { vrf },
+      body,
+      headers: guard(ifMatch),
+    });
   }
 
   get(network: string, { vrf }: InVrf = {}): Promise<Network> {
-    return this.#transport.json('GET', pathOf(network), { query: { vrf } });
+    return this.#transport.json('GET /api/v1/networks/{network}', { params: { network }, query: { vrf } });
   }
 
   /** As {@link get}, with the ETag for `ifMatch`. */
   getTagged(network: string, { vrf }: InVrf = {}): Promise<Tagged<Network>> {
-    return this.#transport.tagged(pathOf(network), { vrf }) as Promise<Tagged<Network>>;
+    return this.#transport.tagged('GET /api/v1/networks/{network}', { params: { network }, query: { vrf } });
   }
 
   add(request: NetworkRequest): Promise<Network> {
-    return this.#transport.json('POST', PATH, { body: request });
+    return this.#transport.json('POST /api/v1/networks', { body: request });
   }
 
   update(network: string, change: NetworkChange, { vrf, ifMatch }: Guarded = {}): Promise<Network> {
-    return this.#transport.json('PATCH', pathOf(network), { query: { vrf }, body: change, headers: guard(ifMatch) });
+    return this.#transport.json('PATCH /api/v1/networks/{network}', {
+      params: { network },
+      query: { vrf },
+      body: change,
+      headers: guard(ifMatch),
+    });
   }
 
   /** @param options.force also release the allocations; the network must not be active @param options.purge nothing can restore it */
@@ -137,50 +161,67 @@ export class NetworksClient {
     network: string,
     { force, purge, vrf, ifMatch }: Guarded & Partial<Readonly<Record<'force' | 'purge', boolean | undefined>>> = {},
   ): Promise<void> {
-    return this.#transport.json('DELETE', pathOf(network), { query: { force, purge, vrf }, headers: guard(ifMatch) });
+    return this.#transport.json('DELETE /api/v1/networks/{network}', {
+      params: { network },
+      query: { force, purge, vrf },
+      headers: guard(ifMatch),
+    });
   }
 
   /** Proposes to delete the subnet of a realized network, and then the network. A dry run, unless the request says otherwise. */
   decommission(network: string, request: DecommissionRequest = {}, { vrf, ifMatch }: Guarded = {}): Promise<Network> {
-    const path = `${pathOf(network)}/decommission`;
-    return this.#transport.json('POST', path, { query: { vrf }, body: request, headers: guard(ifMatch) });
+    return this.#transport.json('POST /api/v1/networks/{network}/decommission', {
+      params: { network },
+      query: { vrf },
+      body: request,
+      headers: guard(ifMatch),
+    });
   }
 
   /** Networks and containers that can be restored. */
   deleted({ vrf }: InVrf = {}): Promise<ListedNetwork[]> {
-    return this.#transport.json('GET', PATH, { query: { vrf, deleted: true } });
+    return this.#transport.json('GET /api/v1/networks', { query: { vrf, deleted: true } });
   }
 
   /** Restores a deleted network or container. One that exists is returned as it is. */
   restore(network: string, { vrf }: InVrf = {}): Promise<Network> {
-    return this.#transport.json('POST', `${pathOf(network)}/restore`, { query: { vrf } });
+    return this.#transport.json('POST /api/v1/networks/{network}/restore', { params: { network }, query: { vrf } });
   }
 
   stats(
     network: string,
     { freeRanges, vrf }: InVrf & { readonly freeRanges?: boolean | undefined } = {},
   ): Promise<NetworkStats> {
-    return this.#transport.json('GET', `${pathOf(network)}/stats`, { query: { free_ranges: freeRanges, vrf } });
+    return this.#transport.json('GET /api/v1/networks/{network}/stats', {
+      params: { network },
+      query: { free_ranges: freeRanges, vrf },
+    });
   }
 
   /** One page of all addresses of a network: its allocations, and the ranges between them. */
   addresses(network: string, query: AddressQuery): Promise<Page<ListedAddress>> {
-    return this.#transport.page(`${pathOf(network)}/addresses`, { ...query }) as Promise<Page<ListedAddress>>;
+    return this.#transport.page('GET /api/v1/networks/{network}/addresses', {
+      params: { network },
+      query: { ...query },
+    });
   }
 
   /** What an address is, who has it, and why it is not available. */
   address(network: string, ip: string, { vrf }: InVrf = {}): Promise<AddressReport> {
-    return this.#transport.json('GET', `${pathOf(network)}/addresses/${encodeURIComponent(ip)}`, { query: { vrf } });
+    return this.#transport.json('GET /api/v1/networks/{network}/addresses/{ip}', {
+      params: { network, ip },
+      query: { vrf },
+    });
   }
 
   /** A network, or a part of it, as cells. @param view.by what the letters stand for, such as `age` or `label:team` */
   map(network: string, view: MapView = {}): Promise<NetworkMap> {
-    return this.#transport.json('GET', `${pathOf(network)}/map`, { query: { ...view } });
+    return this.#transport.json('GET /api/v1/networks/{network}/map', { params: { network }, query: { ...view } });
   }
 
   /** A network with its counts, its map, and its reservations. @param view as for {@link map} */
   summary(network: string, view: MapView = {}): Promise<NetworkSummary> {
-    return this.#transport.json('GET', `${pathOf(network)}/summary`, { query: { ...view } });
+    return this.#transport.json('GET /api/v1/networks/{network}/summary', { params: { network }, query: { ...view } });
   }
 
   /** How many addresses were allocated over time. @param period.from RFC 3339; default: 30 days before `to` @param period.to default: now */
@@ -188,39 +229,41 @@ export class NetworksClient {
     network: string,
     period: InVrf & Partial<Readonly<Record<'from' | 'to' | 'step', string>>> & { readonly include?: 'forecast' } = {},
   ): Promise<NetworkUse> {
-    return this.#transport.json('GET', `${pathOf(network)}/usage`, { query: { ...period } });
+    return this.#transport.json('GET /api/v1/networks/{network}/usage', { params: { network }, query: { ...period } });
   }
 
   /** When a network is full. */
   forecast(network: string, { vrf }: InVrf = {}): Promise<NetworkForecast> {
-    return this.#transport.json('GET', `${pathOf(network)}/forecast`, { query: { vrf } });
+    return this.#transport.json('GET /api/v1/networks/{network}/forecast', { params: { network }, query: { vrf } });
   }
 
   reservations(network: string, { vrf }: InVrf = {}): Promise<Reservation[]> {
-    return this.#transport.json('GET', `${pathOf(network)}/reservations`, { query: { vrf } });
+    return this.#transport.json('GET /api/v1/networks/{network}/reservations', { params: { network }, query: { vrf } });
   }
 
   reserve(network: string, request: ReservationRequest, { vrf }: InVrf = {}): Promise<Reservation> {
-    return this.#transport.json('POST', `${pathOf(network)}/reservations`, { query: { vrf }, body: request });
+    return this.#transport.json('POST /api/v1/networks/{network}/reservations', {
+      params: { network },
+      query: { vrf },
+      body: request,
+    });
   }
 
   /** A reservation by its id, with the ETag for `ifMatch`. */
   reservation(network: string, reservation: string, { vrf }: InVrf = {}): Promise<Tagged<Reservation>> {
-    return this.#transport.tagged(reservationPath(network, reservation), { vrf }) as Promise<Tagged<Reservation>>;
+    return this.#transport.tagged('GET /api/v1/networks/{network}/reservations/{reservation}', {
+      params: { network, reservation },
+      query: { vrf },
+    });
   }
 
   unreserve(network: string, reservation: string, { vrf, ifMatch }: Guarded = {}): Promise<void> {
-    const path = reservationPath(network, reservation);
-    return this.#transport.json('DELETE', path, { query: { vrf }, headers: guard(ifMatch) });
+    return this.#transport.json('DELETE /api/v1/networks/{network}/reservations/{reservation}', {
+      params: { network, reservation },
+      query: { vrf },
+      headers: guard(ifMatch),
+    });
   }
-}
-
-function pathOf(network: string): string {
-  return `${PATH}/${encodeURIComponent(network)}`;
-}
-
-function reservationPath(network: string, reservation: string): string {
-  return `${pathOf(network)}/reservations/${encodeURIComponent(reservation)}`;
 }
 
 function guard(ifMatch: string | undefined): Readonly<Record<string, string>> {

@@ -1,8 +1,6 @@
 import type { SavedPlan, ListedPlan, Plan, PlanApplication, PlanRequest } from '../api/schemas/plans.ts';
 import type { Query, Transport } from './transport.ts';
 
-const PATH = '/api/v1/plans';
-
 /** Plans of networks: where there is room for them, before they exist. */
 export class PlansClient {
   readonly #transport: Transport;
@@ -13,39 +11,35 @@ export class PlansClient {
 
   /** Finds room, and changes nothing. */
   preview(request: PlanRequest): Promise<Plan> {
-    return this.#transport.json('POST', PATH, { body: request });
+    return this.#transport.json('POST /api/v1/plans', { body: request });
   }
 
   /** The same, and keeps the plan for {@link apply}. */
   create(request: PlanRequest): Promise<SavedPlan> {
-    return this.#transport.json('POST', PATH, { query: { save: true }, body: request });
+    return this.#transport.json('POST /api/v1/plans', { query: { save: true }, body: request }) as Promise<SavedPlan>;
   }
 
   /** @param filter only those that add such a network, by the filters of the list of networks, such as `region` and `within` */
   list(filter: Query = {}): Promise<ListedPlan[]> {
-    return this.#transport.json('GET', PATH, { query: filter });
+    return this.#transport.json('GET /api/v1/plans', { query: filter });
   }
 
   get(id: string): Promise<SavedPlan> {
-    return this.#transport.json('GET', pathOf(id));
+    return this.#transport.json('GET /api/v1/plans/{plan}', { params: { plan: id } });
   }
 
   /** Adds its networks, all or none. Safe to repeat. With networks to realize, it is a dry run unless the application says otherwise. */
   apply(id: string, application?: PlanApplication): Promise<SavedPlan> {
-    return this.#transport.json('POST', `${pathOf(id)}/apply`, application && { body: application });
+    return this.#transport.json('POST /api/v1/plans/{plan}/apply', { params: { plan: id }, body: application });
   }
 
   /** Makes it again, for what is free now. */
   rebase(id: string): Promise<SavedPlan> {
-    return this.#transport.json('POST', `${pathOf(id)}/rebase`);
+    return this.#transport.json('POST /api/v1/plans/{plan}/rebase', { params: { plan: id } });
   }
 
   /** What it has added stays. */
   async discard(id: string): Promise<void> {
-    await this.#transport.json('DELETE', pathOf(id));
+    await this.#transport.json('DELETE /api/v1/plans/{plan}', { params: { plan: id } });
   }
-}
-
-function pathOf(id: string): string {
-  return `${PATH}/${encodeURIComponent(id)}`;
 }

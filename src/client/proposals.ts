@@ -2,9 +2,6 @@ import type { Policy, Proposal, ProposalRequest, Proposed } from '../api/schemas
 import type { OfNetworks } from './drift.ts';
 import type { Page, Transport } from './transport.ts';
 
-const PATH = '/api/v1/proposals';
-const POLICIES = '/api/v1/policies';
-
 /** `status`, `kind`, and `region` are lists, separated by commas. */
 export type ProposalFilter = Partial<
   Readonly<Record<'status' | 'kind' | 'provider' | 'drift' | 'plan' | OfNetworks, string | undefined>>
@@ -20,61 +17,67 @@ export class ProposalsClient {
 
   /** The newest first. */
   async *list(filter: ProposalFilter = {}): AsyncGenerator<Proposal, void> {
-    for await (const proposals of this.#transport.lines(PATH, { ...filter })) yield* proposals;
+    for await (const proposals of this.#transport.lines('GET /api/v1/proposals', { query: { ...filter } }))
+      yield* proposals;
   }
 
   /** @param query.cursor the `next` of the page before */
   page(
     query: ProposalFilter & { readonly limit?: number | undefined; readonly cursor?: string | undefined } = {},
   ): Promise<Page<Proposal>> {
-    return this.#transport.page(PATH, { ...query }) as Promise<Page<Proposal>>;
+    return this.#transport.page('GET /api/v1/proposals', { query: { ...query } });
   }
 
   get(id: string): Promise<Proposal> {
-    return this.#transport.json('GET', pathOf(id));
+    return this.#transport.json('GET /api/v1/proposals/{proposal}', { params: { proposal: id } });
   }
 
   /** A dry run, unless the request says otherwise. */
   propose(request: ProposalRequest): Promise<Proposed> {
-    return this.#transport.json('POST', PATH, { body: request });
+    return this.#transport.json('POST /api/v1/proposals', { body: request });
   }
 
   approve(id: string): Promise<Proposal> {
-    return this.#transport.json('POST', `${pathOf(id)}/approve`);
+    return this.#transport.json('POST /api/v1/proposals/{proposal}/approve', { params: { proposal: id } });
   }
 
   reject(id: string, reason?: string): Promise<Proposal> {
-    return this.#transport.json('POST', `${pathOf(id)}/reject`, { body: { reason } });
+    return this.#transport.json('POST /api/v1/proposals/{proposal}/reject', {
+      params: { proposal: id },
+      body: { reason },
+    });
   }
 
   withdraw(id: string, reason?: string): Promise<Proposal> {
-    return this.#transport.json('POST', `${pathOf(id)}/withdraw`, { body: { reason } });
+    return this.#transport.json('POST /api/v1/proposals/{proposal}/withdraw', {
+      params: { proposal: id },
+      body: { reason },
+    });
   }
 
   comment(id: string, text: string): Promise<Proposal> {
-    return this.#transport.json('POST', `${pathOf(id)}/comments`, { body: { text } });
+    return this.#transport.json('POST /api/v1/proposals/{proposal}/comments', {
+      params: { proposal: id },
+      body: { text },
+    });
   }
 
   /** Proposes again what has failed or is half done. A dry run, unless the request says otherwise. */
   retry(id: string, request: { readonly dry_run?: boolean } = {}): Promise<Proposed> {
-    return this.#transport.json('POST', `${pathOf(id)}/retry`, { body: request });
+    return this.#transport.json('POST /api/v1/proposals/{proposal}/retry', { params: { proposal: id }, body: request });
   }
 
   /** By name. */
   policies(): Promise<Policy[]> {
-    return this.#transport.json('GET', POLICIES);
+    return this.#transport.json('GET /api/v1/policies');
   }
 
   /** Adds a policy, or replaces the one with its name. */
   setPolicy(policy: Policy): Promise<Policy> {
-    return this.#transport.json('POST', POLICIES, { body: policy });
+    return this.#transport.json('POST /api/v1/policies', { body: policy });
   }
 
   async removePolicy(name: string): Promise<void> {
-    await this.#transport.json('DELETE', `${POLICIES}/${encodeURIComponent(name)}`);
+    await this.#transport.json('DELETE /api/v1/policies/{policy}', { params: { policy: name } });
   }
-}
-
-function pathOf(id: string): string {
-  return `${PATH}/${encodeURIComponent(id)}`;
 }

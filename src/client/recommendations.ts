@@ -1,8 +1,6 @@
 import type { Recommendation } from '../api/schemas/check.ts';
 import type { Transport } from './transport.ts';
 
-const PATH = '/api/v1/recommendations';
-
 /** How to make better use of the addresses. */
 export class RecommendationsClient {
   readonly #transport: Transport;
@@ -13,16 +11,19 @@ export class RecommendationsClient {
 
   /** The most urgent first. */
   list(): Promise<Recommendation[]> {
-    return this.#transport.json('GET', PATH);
+    return this.#transport.json('GET /api/v1/recommendations');
   }
 
   /** Sends the requests of a recommendation's plan in order, and stops at the first that is refused. */
   async apply({ plan }: Pick<Recommendation, 'plan'>): Promise<void> {
-    for (const { method, path, body } of plan) await this.#transport.json(method, path, body && { body });
+    for (const { method, path, body } of plan) await this.#transport.follow(method, path, body);
   }
 
   /** Silences a recommendation until what it depends on changes. */
   async dismiss(id: string, reason: string): Promise<void> {
-    await this.#transport.json('POST', `${PATH}/${encodeURIComponent(id)}/dismiss`, { body: { reason } });
+    await this.#transport.json('POST /api/v1/recommendations/{recommendation}/dismiss', {
+      params: { recommendation: id },
+      body: { reason },
+    });
   }
 }

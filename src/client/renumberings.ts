@@ -16,45 +16,62 @@ export class RenumberingsClient {
 
   /** Oldest first. */
   list(): Promise<Renumbering[]> {
-    return this.#transport.json('GET', '/api/v1/renumberings');
+    return this.#transport.json('GET /api/v1/renumberings');
   }
 
   /** The renumbering of a network, with its progress. */
   get(network: string, vrf?: string): Promise<Renumbering> {
-    return this.#transport.json('GET', pathOf(network), { query: { vrf } });
+    return this.#transport.json('GET /api/v1/networks/{network}/renumbering', { params: { network }, query: { vrf } });
   }
 
   /** The server then gives each VM a new address beside its old one. Safe to repeat. */
   start(network: string, request: RenumberingRequest, vrf?: string): Promise<Renumbering> {
-    return this.#transport.json('POST', pathOf(network), { query: { vrf }, body: request });
+    return this.#transport.json('POST /api/v1/networks/{network}/renumbering', {
+      params: { network },
+      query: { vrf },
+      body: request,
+    });
   }
 
   /** Pauses or resumes it, or changes its date. */
   update(network: string, change: RenumberingChange, vrf?: string): Promise<Renumbering> {
-    return this.#transport.json('PATCH', pathOf(network), { query: { vrf }, body: change });
+    return this.#transport.json('PATCH /api/v1/networks/{network}/renumbering', {
+      params: { network },
+      query: { vrf },
+      body: change,
+    });
   }
 
   /** The old addresses that are left, each with its new one. */
   addresses(network: string, vrf?: string): Promise<RenumberedAddress[]> {
-    return this.#transport.json('GET', `${pathOf(network)}/addresses`, { query: { vrf } });
+    return this.#transport.json('GET /api/v1/networks/{network}/renumbering/addresses', {
+      params: { network },
+      query: { vrf },
+    });
   }
 
   /** Releases the old addresses of up to 100 VMs, all or none. Safe to repeat. */
   confirm(network: string, vmIds: readonly string[], vrf?: string): Promise<Renumbering> {
-    return this.#transport.json('POST', `${pathOf(network)}/confirm`, { query: { vrf }, body: { vm_ids: vmIds } });
+    return this.#transport.json('POST /api/v1/networks/{network}/renumbering/confirm', {
+      params: { network },
+      query: { vrf },
+      body: { vm_ids: vmIds },
+    });
   }
 
   /** The server then releases the new addresses of VMs that still have their old ones. */
   abort(network: string, vrf?: string): Promise<Renumbering> {
-    return this.#transport.json('POST', `${pathOf(network)}/abort`, { query: { vrf } });
+    return this.#transport.json('POST /api/v1/networks/{network}/renumbering/abort', {
+      params: { network },
+      query: { vrf },
+    });
   }
 
   /** Forgets one that has ended. Requests for the old network are no longer forwarded. */
   async remove(network: string, vrf?: string): Promise<void> {
-    await this.#transport.json('DELETE', pathOf(network), { query: { vrf } });
+    await this.#transport.json('DELETE /api/v1/networks/{network}/renumbering', {
+      params: { network },
+      query: { vrf },
+    });
   }
-}
-
-function pathOf(network: string): string {
-  return `/api/v1/networks/${encodeURIComponent(network)}/renumbering`;
 }

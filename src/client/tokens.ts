@@ -1,9 +1,6 @@
 import type { NewToken, Tenant, TenantRequest, Token, TokenRequest } from '../api/schemas/tokens.ts';
 import type { Transport } from './transport.ts';
 
-const PATH = '/api/v1/tokens';
-const TENANTS = '/api/v1/tenants';
-
 /** Tokens, by id or name, and the tenants that they belong to. A secret is in the response that creates it, and nowhere else. */
 export class TokensClient {
   readonly #transport: Transport;
@@ -13,35 +10,34 @@ export class TokensClient {
   }
 
   list(): Promise<Token[]> {
-    return this.#transport.json('GET', PATH);
+    return this.#transport.json('GET /api/v1/tokens');
   }
 
   create(request: TokenRequest): Promise<NewToken> {
-    return this.#transport.json('POST', PATH, { body: request });
+    return this.#transport.json('POST /api/v1/tokens', { body: request });
   }
 
   /** @param graceSeconds for how long the old secret is still accepted */
   rotate(token: string, graceSeconds = 0): Promise<NewToken> {
-    return this.#transport.json('POST', `${pathOf(token)}/rotate`, { body: { grace_seconds: graceSeconds } });
+    return this.#transport.json('POST /api/v1/tokens/{token}/rotate', {
+      params: { token },
+      body: { grace_seconds: graceSeconds },
+    });
   }
 
   tenants(): Promise<Tenant[]> {
-    return this.#transport.json('GET', TENANTS);
+    return this.#transport.json('GET /api/v1/tenants');
   }
 
   setTenant(request: TenantRequest): Promise<Tenant> {
-    return this.#transport.json('POST', TENANTS, { body: request });
+    return this.#transport.json('POST /api/v1/tenants', { body: request });
   }
 
   async removeTenant(name: string): Promise<void> {
-    await this.#transport.json('DELETE', `${TENANTS}/${encodeURIComponent(name)}`);
+    await this.#transport.json('DELETE /api/v1/tenants/{tenant}', { params: { tenant: name } });
   }
 
   async revoke(token: string): Promise<void> {
-    await this.#transport.json('DELETE', pathOf(token));
+    await this.#transport.json('DELETE /api/v1/tokens/{token}', { params: { token } });
   }
-}
-
-function pathOf(token: string): string {
-  return `${PATH}/${encodeURIComponent(token)}`;
 }

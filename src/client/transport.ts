@@ -1,10 +1,13 @@
+import type { LineOf, OperationId, PathParameterOf, ResultOf } from '../api/endpoints.ts';
 import { ApiError, Unreachable } from './errors.ts';
 import type { Fetch, FetchInit, FetchResponse } from './fetch.ts';
 import { apiErrorOf, nextOf, parsed, warningsOf } from './response.ts';
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
-export interface Call {
+interface Call {
+  /** The values of the path's placeholders, such as `{network}`. */
+  readonly params?: Readonly<Record<string, string | number>>;
   readonly query?: Query | undefined;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
@@ -39,24 +42,48 @@ export interface Page<T> {
   readonly next: string | undefined;
 }
 
-/** For a response that does not end by itself. */
-interface StreamOptions {
+/** A call whose response is read as it arrives. */
+interface StreamCall extends Call {
+  /** The media type to ask for; JSON unless set. */
+  readonly mediaType?: string;
   /** Ends the request. */
   readonly signal?: AbortSignal | undefined;
   /** Instead of {@link ClientOptions.timeout}. */
   readonly timeout?: number;
 }
 
-/** Parsed JSON. The client trusts that it matches the schemas of src/api. */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any
-type Json = any;
+/**
+ * The arguments after an operation's ID. They must have a value for each placeholder of its path. The first condition distributes
+ * over the IDs; without it, the compiler would report a misspelled ID as a missing argument.
+ */
+type Arguments<Id extends OperationId, Options extends Call = Call> = Id extends unknown
+  ? [PathParameterOf<Id>] extends [never]
+    ? [call?: Options]
+    : [call: Options & { readonly params: Readonly<Record<PathParameterOf<Id>, string | number>> }]
+  : never;
+
+interface Route {
+  readonly method: string;
+  readonly path: string;
+}
+
+type ReadId = Extract<OperationId, `GET ${string}`>;
+
+/** An entry of the list that an operation returns. */
+type RowOf<Id extends ReadId> = ResultOf<Id> extends readonly (infer Row)[] ? Row : unknown;
 
 /** Sufficient for a bulk request of 10,000 items on a slow disk. */
 const TIMEOUT_MS = 120_000;
 const JSON_TYPE = 'application/json';
 export const LINES_TYPE = 'application/x-ndjson';
 
-/** Sends requests and parses the responses. It never repeats a change: the caller knows whether it may be made twice. */
+/**
+ * Sends requests and parses the responses. It never repeats a change: the caller knows whether it may be made twice.
+ *
+ * A request names its operation by its ID in the table of operations, such as `GET /api/v1/networks/{network}`, and the compiler
+ * takes the type of the result from that table. At run time, the client trusts that a response matches its schema.
+ * The published declarations omit these methods, so that the compilers of other projects need not read the table.
+ */
 export class Transport {
   readonly server: string;
   /** What paths are appended to. */
@@ -80,55 +107,60 @@ export class Transport {
     this.#timeout = timeout;
   }
 
-  /** @throws ApiError, Unreachable */
-  async json(method: string, path: string, call?: Call): Promise<Json> {
-    const { value } = await this.#request(method, path, call);
-    return value as Json;
+  /** @throws ApiError, Unreachable @internal */
+  async json<Id extends OperationId>(id: Id, ...[call]: Arguments<Id>): Promise<ResultOf<Id>> {
+    const { value } = await this.#request(routeOf(id, call), call);
+    return value as ResultOf<Id>;
   }
 
-  /** Gets an object with its ETag. @throws ApiError, Unreachable */
-  async tagged(path: string, query: Query): Promise<Tagged<unknown>> {
-    const { value, etag } = await this.#request('GET', path, { query });
-    return { value, etag };
+  /** Sends a request that the service has described, such as a step of a recommendation. @throws ApiError, Unreachable */
+  async follow(method: string, path: string, body: unknown): Promise<void> {
+    await this.#request({ method, path }, { body });
   }
 
-  /** Gets one page of a list. @param query.cursor where it begins: the `next` of the page before. @throws ApiError, Unreachable */
-  async page(path: string, query: Query): Promise<Page<Json>> {
-    const { value, link } = await this.#request('GET', path, { query });
-    return { rows: value as Json[], next: nextOf(link)?.searchParams.get('cursor') ?? undefined };
+  /** Gets an object with its ETag. @throws ApiError, Unreachable @internal */
+  async tagged<Id extends ReadId>(id: Id, ...[call]: Arguments<Id>): Promise<Tagged<ResultOf<Id>>> {
+    const { value, etag } = await this.#request(routeOf(id, call), call);
+    return { value: value as ResultOf<Id>, etag };
   }
 
-  /** Yields a list page by page. @throws ApiError, Unreachable */
-  async *pages(path: string, query?: Query): AsyncGenerator<Json[], void> {
-    for (let page: string | undefined = path, first = query; page !== undefined; first = undefined) {
-      const { value, link } = await this.#request('GET', page, { query: first });
-      yield value as Json[];
+  /** Gets one page of a list. The query's `cursor` is the `next` of the previous page. @throws ApiError, Unreachable @internal */
+  async page<Id extends ReadId>(id: Id, ...[call]: Arguments<Id>): Promise<Page<RowOf<Id>>> {
+    const { value, link } = await this.#request(routeOf(id, call), call);
+    return { rows: value as RowOf<Id>[], next: nextOf(link)?.searchParams.get('cursor') ?? undefined };
+  }
+
+  /** Yields a list page by page. @throws ApiError, Unreachable @internal */
+  async *pages<Id extends ReadId>(id: Id, ...[call]: Arguments<Id>): AsyncGenerator<RowOf<Id>[], void> {
+    let page = await this.#request(routeOf(id, call), call);
+    for (;;) {
+      yield page.value as RowOf<Id>[];
+      const url = nextOf(page.link);
+      if (!url) return;
       // Only the path: behind a proxy, the server may not know the host under which the client reaches it.
-      const url = nextOf(link);
-      page = url && `${url.pathname}${url.search}`;
+      page = await this.#request({ method: 'GET', path: `${url.pathname}${url.search}` });
     }
   }
 
-  /** Yields a list as it arrives, several entries at a time. @throws ApiError, or Unreachable, also if it is interrupted */
-  async *lines(path: string, query?: Query, options?: StreamOptions): AsyncGenerator<Json[], void> {
+  /** Yields a list as it arrives, several entries at a time. @throws ApiError, or Unreachable, also if it is interrupted @internal */
+  async *lines<Id extends ReadId>(id: Id, ...[call]: Arguments<Id, StreamCall>): AsyncGenerator<LineOf<Id>[], void> {
     let rest = '';
-    for await (const piece of this.text(path, query, LINES_TYPE, options)) {
+    for await (const piece of this.#stream(routeOf(id, call), { ...call, mediaType: LINES_TYPE })) {
       const text = rest + piece;
       const end = text.lastIndexOf('\n');
       rest = text.slice(end + 1);
-      if (end > 0) yield this.#parsedLines(text.slice(0, end));
+      if (end > 0) yield this.#parsedLines(text.slice(0, end)) as LineOf<Id>[];
     }
     if (rest !== '') throw new Unreachable(this.server, new Error('the response ended in the middle of a line'));
   }
 
-  /** Yields the text of a response as it arrives. @throws ApiError, or Unreachable, also if it is interrupted */
-  async *text(
-    path: string,
-    query?: Query,
-    mediaType = JSON_TYPE,
-    options: StreamOptions = {},
-  ): AsyncGenerator<string, void> {
-    const { signal, timeout: ms = this.#timeout } = options;
+  /** Yields the text of a response as it arrives. @throws ApiError, or Unreachable, also if it is interrupted @internal */
+  text<Id extends ReadId>(id: Id, ...[call]: Arguments<Id, StreamCall>): AsyncGenerator<string, void> {
+    return this.#stream(routeOf(id, call), call);
+  }
+
+  async *#stream(route: Route, call: StreamCall = {}): AsyncGenerator<string, void> {
+    const { mediaType = JSON_TYPE, signal, timeout: ms = this.#timeout } = call;
     const abort = new AbortController();
     const cancel = () => abort.abort(signal?.reason);
     if (signal?.aborted) cancel();
@@ -136,7 +168,7 @@ export class Transport {
     const startTimeout = () => setTimeout(() => abort.abort(new Error(`no data for ${ms} ms`)), ms);
     let timeout = startTimeout();
     try {
-      const response = await this.#send('GET', path, { query }, mediaType, abort.signal);
+      const response = await this.#send(route, call, mediaType, abort.signal);
       if (!response.ok) throw apiErrorOf(response, await response.text());
       const type = response.headers.get('content-type') ?? '';
       if (!type.startsWith(mediaType))
@@ -156,7 +188,7 @@ export class Transport {
     }
   }
 
-  #parsedLines(text: string): Json[] {
+  #parsedLines(text: string): unknown[] {
     try {
       return text.split('\n').map(parsedLine);
     } catch (error) {
@@ -164,8 +196,8 @@ export class Transport {
     }
   }
 
-  async #request(method: string, path: string, call?: Call): Promise<{ value: unknown; link: string; etag: string }> {
-    const response = await this.#send(method, path, call, JSON_TYPE, AbortSignal.timeout(this.#timeout));
+  async #request(route: Route, call?: Call): Promise<{ value: unknown; link: string; etag: string }> {
+    const response = await this.#send(route, call, JSON_TYPE, AbortSignal.timeout(this.#timeout));
     let text: string;
     try {
       text = await response.text();
@@ -179,13 +211,7 @@ export class Transport {
     return { value, link: headers.get('link') ?? '', etag: headers.get('etag') ?? '' };
   }
 
-  async #send(
-    method: string,
-    path: string,
-    call: Call = {},
-    accept: string,
-    signal: AbortSignal,
-  ): Promise<FetchResponse> {
+  async #send({ method, path }: Route, call: Call = {}, accept: string, signal: AbortSignal): Promise<FetchResponse> {
     refuseDotSegment(path);
     const { query = {}, body, headers } = call;
     const init: FetchInit = {
@@ -217,6 +243,13 @@ export class Transport {
   }
 }
 
+/** The method and the path of an operation, with the call's values in place of the placeholders. */
+function routeOf(id: string, { params = {} }: Call = {}): Route {
+  const [method = '', template = ''] = id.split(' ');
+  const path = template.replaceAll(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(String(params[name])));
+  return { method, path };
+}
+
 /** No encoding keeps `.` or `..` in a URL, so the request for `web/reservations/..` would reach the network. @throws ApiError */
 function refuseDotSegment(path: string): void {
   const segment = /^[^?]*\/(\.\.?)(?:[/?]|$)/.exec(path)?.[1];
@@ -239,7 +272,7 @@ function isClosed(error: unknown): boolean {
   return code === 'UND_ERR_SOCKET' || code === 'ECONNRESET' || (cause instanceof Error && isClosed(cause));
 }
 
-function parsedLine(line: string): Json {
+function parsedLine(line: string): unknown {
   return JSON.parse(line);
 }
 

@@ -50,37 +50,42 @@ export class VmsClient {
 
   /** Lists VMs in the order of their first matching address, unless the filter has `sort`. */
   async *list(filter: VmFilter = {}): AsyncGenerator<Vm, void> {
-    for await (const page of this.#transport.pages('/api/v1/vms', { ...filter, limit: PAGE })) yield* page as Vm[];
+    for await (const page of this.#transport.pages('GET /api/v1/vms', { query: { ...filter, limit: PAGE } }))
+      yield* page;
   }
 
   /** One page of the list. @param where.cursor the `next` of the page before */
   page(filter: VmFilter, where: { readonly cursor?: string | undefined; readonly limit: number }): Promise<Page<Vm>> {
-    return this.#transport.page('/api/v1/vms', { ...filter, ...where }) as Promise<Page<Vm>>;
+    return this.#transport.page('GET /api/v1/vms', { query: { ...filter, ...where } });
   }
 
   get(vmId: string, options: VmOptions = {}): Promise<Vm> {
-    return this.#transport.json('GET', pathOf(vmId), { query: { ...options } });
+    return this.#transport.json('GET /api/v1/vms/{vm_id}', { params: { vm_id: vmId }, query: { ...options } });
   }
 
   /** The network configuration for the VM's guest. `onWarning` receives what the format leaves out. */
   async config(vmId: string, format: ConfigFormat, options: ConfigOptions = {}): Promise<string> {
     let text = '';
-    for await (const piece of this.#transport.text(`${pathOf(vmId)}/config`, { format, ...options }, 'text/plain'))
+    for await (const piece of this.#transport.text('GET /api/v1/vms/{vm_id}/config', {
+      params: { vm_id: vmId },
+      query: { format, ...options },
+      mediaType: 'text/plain',
+    }))
       text += piece;
     return text;
   }
 
   /** Declares all NICs of a VM: allocates what is missing, and releases what only an earlier call listed. Safe to repeat. */
   set(vmId: string, request: VmRequest, options: ChangeOptions = {}): Promise<DeclaredVm> {
-    return this.#transport.json('PUT', pathOf(vmId), { query: { ...options }, body: request });
+    return this.#transport.json('PUT /api/v1/vms/{vm_id}', {
+      params: { vm_id: vmId },
+      query: { ...options },
+      body: request,
+    });
   }
 
   /** Releases all addresses of a VM, and returns the VM as it was. */
   delete(vmId: string, options: DeleteOptions = {}): Promise<DeletedVm> {
-    return this.#transport.json('DELETE', pathOf(vmId), { query: { ...options } });
+    return this.#transport.json('DELETE /api/v1/vms/{vm_id}', { params: { vm_id: vmId }, query: { ...options } });
   }
-}
-
-function pathOf(vmId: string): string {
-  return `/api/v1/vms/${encodeURIComponent(vmId)}`;
 }

@@ -1,8 +1,6 @@
 import type { FailedEvent, NewWebhook, Resent, Webhook, WebhookRequest, WebhookTest } from '../api/schemas/webhooks.ts';
 import type { Transport } from './transport.ts';
 
-const PATH = '/api/v1/webhooks';
-
 /** Programs outside that get each event as a signed message. A webhook is named by its id or its URL. */
 export class WebhooksClient {
   readonly #transport: Transport;
@@ -12,34 +10,30 @@ export class WebhooksClient {
   }
 
   list(): Promise<Webhook[]> {
-    return this.#transport.json('GET', PATH);
+    return this.#transport.json('GET /api/v1/webhooks');
   }
 
   /** The secret is in this response only. */
   add(request: WebhookRequest): Promise<NewWebhook> {
-    return this.#transport.json('POST', PATH, { body: request });
+    return this.#transport.json('POST /api/v1/webhooks', { body: request });
   }
 
   async remove(webhook: string): Promise<void> {
-    await this.#transport.json('DELETE', pathOf(webhook));
+    await this.#transport.json('DELETE /api/v1/webhooks/{webhook}', { params: { webhook } });
   }
 
   /** Sends a message of the type `ping`. */
   test(webhook: string): Promise<WebhookTest> {
-    return this.#transport.json('POST', `${pathOf(webhook)}/test`);
+    return this.#transport.json('POST /api/v1/webhooks/{webhook}/test', { params: { webhook } });
   }
 
   /** The events that it did not get within a day. */
   failed(webhook: string): Promise<FailedEvent[]> {
-    return this.#transport.json('GET', `${pathOf(webhook)}/failed`);
+    return this.#transport.json('GET /api/v1/webhooks/{webhook}/failed', { params: { webhook } });
   }
 
   /** Sends those again. */
   resend(webhook: string): Promise<Resent> {
-    return this.#transport.json('POST', `${pathOf(webhook)}/resend`);
+    return this.#transport.json('POST /api/v1/webhooks/{webhook}/resend', { params: { webhook } });
   }
-}
-
-function pathOf(webhook: string): string {
-  return `${PATH}/${encodeURIComponent(webhook)}`;
 }

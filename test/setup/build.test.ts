@@ -68,6 +68,17 @@ describe('the compiled server', () => {
   });
 });
 
+describe('the compiled client', () => {
+  it('loads no package and no code of the server', () => {
+    const args = ['--import', dataUrl(HOOKED), '--input-type=module', '--eval', "import 'ippool/client'"];
+    const { stderr } = spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' });
+    assert.deepEqual(packagesIn(stderr), []);
+    const code = (stderr.match(/^file:.*\.js$/gm) ?? []).map((url) => readFileSync(new URL(url), 'utf8')).join('\n');
+    const parts = new Set(code.match(/(?<=^\/\/ src\/)[^/\n]+/gm));
+    assert.deepEqual([...parts].sort(), ['client', 'retry.ts']);
+  });
+});
+
 describe('a compiled command that calls a server', () => {
   it('loads no package but its parser', () => {
     const words = ['allocate', '--vm', 'vm-1', '--server', 'unix:/dev/null'];

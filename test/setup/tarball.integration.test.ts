@@ -48,7 +48,14 @@ describe('the tarball of `npm pack`, installed globally', () => {
     writeFileSync(join(project, 'program.mjs'), program);
     assert.equal(await checkout.succeed(process.execPath, ['program.mjs'], project), '10.5.0.2\n');
     const flags = ['--noEmit', '--strict', '--checkJs', '--skipLibCheck', '--module', 'nodenext'];
-    await checkout.succeed(join(SOURCE, 'node_modules/.bin/tsc'), [...flags, 'program.mjs'], project);
+    const tsc = join(SOURCE, 'node_modules/.bin/tsc');
+    const files = await checkout.succeed(tsc, [...flags, '--listFiles', 'program.mjs'], project);
+    assert.match(files, /dist\/client\/transport\.d\.ts/);
+    assert.doesNotMatch(
+      files,
+      /dist\/api\/endpoints\.d\.ts/,
+      'the table of operations is four times as large as the rest',
+    );
   });
 
   it('has every page and section that its messages and alerts name', () => {

@@ -1,0 +1,58 @@
+// Makes mistakes in the sources of the client, in memory, and checks that the compiler reports each of them.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import ts from 'typescript';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+
+/** Each mistake has a file of its own, so that a single compilation tells them apart. */
+const MISTAKES = [
+  ['a misspelled route', 'accounts.ts', "'GET /api/v1/accounts'", "'GET /api/v1/acounts'"],
+  ['a method that the route does not have', 'webhooks.ts', "'POST /api/v1/webhooks'", "'PUT /api/v1/webhooks'"],
+  ['a misspelled placeholder', 'cluster.ts', 'params: { node }', 'params: { nod: node }'],
+  ['a placeholder without a value', 'plans.ts', "/rebase', { params: { plan: id } }", "/rebase'"],
+  ['a wrong result type', 'tokens.ts', 'Promise<Tenant[]>', 'Promise<Token[]>'],
+  ['a wrong type for one of several results', 'addresses.ts', '= {}): Promise<Allocation>', '= {}): Promise<Stats>'],
+  ['a result where the response has no body', 'networks.ts', 'Promise<void>', 'Promise<Network>'],
+  ['a wrong type for the rows of a page', 'vms.ts', 'Page<Vm>', 'Page<DeletedVm[]>'],
+  ['a wrong type for the lines of a list', 'proposals.ts', 'AsyncGenerator<Proposal,', 'AsyncGenerator<Policy,'],
+  ['a wrong type for the lines of a feed', 'hosts.ts', 'AsyncGenerator<HostFeedMessage,', 'AsyncGenerator<Host,'],
+] as const;
+
+const pathOf = (file: string) => join(ROOT, 'src/client', file);
+
+function programWithMistakes(): ts.Program {
+  const texts = new Map<string, string>();
+  for (const [, file, right, wrong] of MISTAKES) {
+    const text = readFileSync(pathOf(file), 'utf8');
+    assert.ok(text.includes(right), `${file} no longer contains ${right}`);
+    texts.set(pathOf(file), text.replace(right, wrong));
+  }
+  const { compilerOptions } = JSON.parse(readFileSync(join(ROOT, 'tsconfig.json'), 'utf8')) as {
+    compilerOptions: object;
+  };
+  const { options } = ts.convertCompilerOptionsFromJson(compilerOptions, ROOT);
+  const host = ts.createCompilerHost(options);
+  host.readFile = (path) => texts.get(path) ?? ts.sys.readFile(path);
+  return ts.createProgram([pathOf('client.ts')], options, host);
+}
+
+describe('the compiler', () => {
+  let program: ts.Program;
+  before(() => {
+    program = programWithMistakes();
+  });
+  const errorsIn = (file: string) =>
+    program
+      .getSemanticDiagnostics(program.getSourceFile(pathOf(file)))
+      .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, '\n'));
+
+  it('accepts a file of the client that has no mistake', () => assert.deepEqual(errorsIn('providers.ts'), []));
+
+  for (const [mistake, file] of MISTAKES) it(`reports ${mistake}`, () => assert.notDeepEqual(errorsIn(file), []));
+
+  it('names the misspelled route', () => assert.match(errorsIn('accounts.ts').join('\n'), /acounts/));
+});
