@@ -1,3 +1,6 @@
+// A test process. It runs the files of a batch one after another. Each file becomes a suite, so its top-level hooks surround its own
+// tests only. A module that several files import is loaded once, and must therefore register no hooks while it loads.
+import { fstatSync, readFileSync, writeSync } from 'node:fs';
 import { describe } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
@@ -5,23 +8,40 @@ import { SEED } from '../faults/random.ts';
 import { hookSources } from '../support/replay/hooks.mjs';
 import { replayOnClose } from '../support/replay/in-process.ts';
 import { observeJournals } from '../support/replay/observe.mjs';
-import { startTimer } from './times.ts';
+import { type Batch, isInTime } from './plan.ts';
+import { cpuSeconds } from './processes.ts';
+import { type Tally, tallyOf } from './reporter.ts';
 
-/**
- * Runs test files in this process, one after another. Each file becomes a suite, so its top-level hooks surround its own
- * tests only. A module that several files import is loaded once, and must therefore register no hooks while it loads.
- *
- * @param log the file to which the time of each test file is appended
- */
-export async function runBatch(files: readonly string[], log: string): Promise<void> {
-  fc.configureGlobal({ seed: SEED });
-  hookSources();
-  observeJournals(replayOnClose);
-  for (const file of files) {
-    const stop = startTimer(file, log);
-    await describe(file, async () => {
-      await import(pathToFileURL(file).href);
-    });
-    stop();
-  }
+/** What the runner receives after each file, as a line of JSON on descriptor 3. */
+export interface FileEnd extends Tally {
+  readonly cpu: number;
+  /** The number of bytes that the process has printed so far. */
+  readonly printed: number;
+  /** Whether the process goes on with the next file. */
+  readonly continues: boolean;
+}
+
+const batch = JSON.parse(readFileSync(process.argv.pop()!, 'utf8')) as Batch;
+fc.configureGlobal({ seed: SEED });
+hookSources();
+observeJournals(replayOnClose);
+
+// When a test waits for something that can no longer happen, Node 20 cancels it and accepts no further tests.
+let acceptsTests = true;
+process.on('beforeExit', () => (acceptsTests = false));
+
+let cpuBefore = 0;
+for (const [index, { file }] of batch.entries()) {
+  const reported = tallyOf(file);
+  void describe(file, async () => {
+    await import(pathToFileURL(file).href);
+  });
+  const tally = await reported;
+  const next = batch[index + 1];
+  const continues = acceptsTests && next !== undefined && isInTime(next);
+  const cpu = cpuSeconds() - cpuBefore;
+  cpuBefore += cpu;
+  const end: FileEnd = { ...tally, cpu, printed: fstatSync(1).size, continues };
+  writeSync(3, `${JSON.stringify(end)}\n`);
+  if (!continues) break;
 }

@@ -1,6 +1,6 @@
 /**
  * Tests that need nothing but Node, but do not fit into the two minutes of `npm test`: features beyond the main job, and walks over
- * the whole API. They belong to the integration tier, and CI runs all of them. An entry is the beginning of a path.
+ * the whole API. They belong to the integration tier, and CI always runs them. An entry is the beginning of a path.
  */
 export const EXTENDED: readonly string[] = [
   'test/api/openapi.',

@@ -1,48 +1,44 @@
-// Runs a tier of tests, or the files named on the command line. CONTRIBUTING.md describes the tiers.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { run } from 'node:test';
-import { spec } from 'node:test/reporters';
+// Runs tiers of tests, or the files named on the command line. CONTRIBUTING.md describes the tiers and the options.
+import { spawnSync } from 'node:child_process';
+import { setMaxListeners } from 'node:events';
+import { availableParallelism, constants } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { SEED } from '../faults/random.ts';
+import { saveCosts } from './costs.ts';
 import { type Options, parseOptions, USAGE } from './options.ts';
-import { batchesOf, type Tier, tierOf } from './tiers.ts';
-import { formatTimes, readTimes } from './times.ts';
-
-/** One more than there are cores, because many tests wait for processes, timers, and disks. */
-const PROCESSES = availableParallelism() + 1;
-/** The limit for one process. Only a test that hangs should reach it. */
-const TIMEOUT_MINUTES: Readonly<Record<Tier, number>> = { default: 30, integration: 30, faults: 360 };
+import { type Batch, plan, type Task } from './plan.ts';
+import { Results } from './results.ts';
+import { capacityOf, schedule } from './schedule.ts';
+import { failuresOf, formatFile, formatList, formatTimes, formatTotals, statusOf } from './summary.ts';
+import { type Attempt, supervise } from './supervise.ts';
+import { tasksOf } from './tasks.ts';
 
 process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
-const { tier, files, printsTimes } = optionsOrExit();
-const folder = mkdtempSync(join(tmpdir(), 'ippool-tests-'));
-process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
-const log = join(folder, 'times.jsonl');
-
+const options = optionsOrExit();
 // The test processes inherit these.
-process.execArgv.push('--import', 'tsx');
 process.env.IPPOOL_SEED = String(SEED);
-if (tier === 'faults') process.env.IPPOOL_TEST_SIZE = 'full';
+process.env.IPPOOL_TEST_SIZE = options.size;
 
-process.stdout.write(`IPPOOL_SEED=${SEED}\n`);
-const { passed, failed, skipped } = await runTests();
-const times = readTimes(log);
-if (printsTimes) process.stdout.write(`\n${formatTimes(times)}`);
+const interruption = new AbortController();
+const { signal } = interruption;
+setMaxListeners(0, signal);
+for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => interruption.abort(name));
+for (const stream of [process.stdout, process.stderr]) stream.on('error', () => interruption.abort('SIGPIPE'));
 
-const problems: string[] = [];
-if (failed > 0) problems.push(`Tests failed. Set IPPOOL_SEED=${SEED} to repeat this run.`);
-else if (passed === 0) problems.push('No test ran.');
-for (const { file, name } of skipped) {
-  if (process.env.CI) problems.push(`Skipped, which CI does not allow: ${name} (${file})`);
-  else if (tierOf(file) === 'default')
-    problems.push(`Skipped, which the default tier does not allow: ${name} (${file})`);
-}
-const unfinished = files.filter((file) => !times.some((time) => time.file === file));
-if (unfinished.length > 0) problems.push(`A process ended before these files had finished: ${unfinished.join(' ')}`);
-for (const problem of problems) process.stderr.write(`${problem}\n`);
-process.exitCode = problems.length > 0 ? 1 : 0;
+const results = new Results(options.size);
+const chosen = tasksOf(options);
+const passedEarlier = options.resumes ? results.passed() : {};
+const tasks = chosen.filter(({ file }) => !(file in passedEarlier));
+results.forget(tasks.map(({ file }) => file));
+print(`IPPOOL_SEED=${SEED}\n`);
+if (options.resumes) print(`${chosen.length - tasks.length} of ${chosen.length} files have passed already.\n`);
+
+/** The last attempt of each file that has ended. */
+const attempts: Attempt[] = [];
+const capacity = capacityOf(availableParallelism());
+await schedule(plan(tasks, capacity.processes, commit), capacity, runBatch, signal);
+if (options.savesCosts) saveCosts(options.size, results.passed());
+process.exitCode = conclude();
 
 function optionsOrExit(): Options {
   try {
@@ -54,31 +50,51 @@ function optionsOrExit(): Options {
   }
 }
 
-async function runTests() {
-  const outcome = { passed: 0, failed: 0, skipped: [] as { file: string; name: string }[] };
-  let current = '';
-  const entries = batchesOf(files, PROCESSES).map(writeEntry);
-  const report = run({ files: entries, concurrency: PROCESSES, timeout: TIMEOUT_MINUTES[tier] * 60_000 })
-    .on('test:start', ({ nesting, name }) => {
-      if (nesting === 0) current = name;
-    })
-    .on('test:fail', () => outcome.failed++)
-    .on('test:pass', ({ name, skip, details }) => {
-      if (skip !== undefined) outcome.skipped.push({ file: current, name });
-      else if (details.type !== 'suite') outcome.passed++;
-    })
-    .compose<NodeJS.ReadableStream>(new spec());
-  for await (const text of report) process.stdout.write(text);
-  return outcome;
+/** Empty outside a Git checkout. */
+function commit(): string {
+  return spawnSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' }).stdout ?? '';
 }
 
-/** Node starts one process for each file, so each batch gets a generated file that runs it. */
-function writeEntry(batch: readonly string[], index: number): string {
-  const entry = join(folder, `batch-${index + 1}.mjs`);
-  const lines = [
-    `import { runBatch } from ${JSON.stringify(new URL('batch.ts', import.meta.url))};`,
-    `await runBatch(${JSON.stringify(batch)}, ${JSON.stringify(log)});`,
-  ];
-  writeFileSync(entry, lines.join('\n'));
-  return entry;
+/** @returns the files that must still run */
+async function runBatch(batch: Batch): Promise<Batch> {
+  const retries: Task[] = [];
+  const onEnd = (attempt: Attempt) => {
+    const { task, crash, elapsed } = attempt;
+    const status = statusOf(attempt);
+    const isRetried = status === 'failed' && crash !== undefined && task.retriedAfter === undefined;
+    if (isRetried) retries.push({ ...task, retriedAfter: crash, latestStart: undefined });
+    else {
+      attempts.push(attempt);
+      results.add({ file: task.file, status, elapsed });
+    }
+    const label = isRetried ? 'RETRY' : status === 'failed' ? 'FAILED' : status;
+    const progress = `${attempts.length}/${tasks.length}`.padStart(7);
+    print(formatFile(attempt, label, progress, options.isVerbose));
+  };
+  // An error of the runner itself stops the run in the usual way, so that the other processes do not stay behind.
+  const rest = await supervise(batch, onEnd, signal).catch((error: unknown) => (interruption.abort(error), []));
+  return [...retries, ...rest];
+}
+
+/** Prints the summary. @returns the exit code */
+function conclude(): number {
+  if (options.printsTimes) print(formatTimes(attempts));
+  const ended = new Set(attempts.map(({ task }) => task.file));
+  const left = tasks.map(({ file }) => file).filter((file) => !ended.has(file));
+  if (signal.aborted) process.stderr.write(`\nInterrupted by ${signal.reason}\n`);
+  print(formatList(`Not reached (${left.length}); add --resume to run them:`, left));
+  const retried = attempts.flatMap(({ task }) => (task.retriedAfter ? [`${task.file}: ${task.retriedAfter}`] : []));
+  print(formatList('Retried once, because an outside program crashed:', retried));
+
+  const failures = attempts.flatMap((attempt) => failuresOf(attempt).map((text) => `${attempt.task.file}: ${text}`));
+  process.stderr.write(formatList(`Tests failed. Set IPPOOL_SEED=${SEED} to repeat this run.`, failures));
+  const isEmpty = tasks.length === chosen.length && failures.length === 0 && attempts.every(({ passed }) => !passed);
+  if (isEmpty) process.stderr.write('No test ran.\n');
+  print(formatTotals(attempts));
+  if (typeof signal.reason === 'string') return 128 + constants.signals[signal.reason as NodeJS.Signals];
+  return signal.aborted || failures.length > 0 || isEmpty ? 1 : 0;
+}
+
+function print(text: string): void {
+  process.stdout.write(text);
 }

@@ -1,15 +1,32 @@
 import { relative } from 'node:path';
 import { parseArgs } from 'node:util';
-import { SHORT } from './short.ts';
-import { filesOf, needsOnlyNode, type Tier, TIERS } from './tiers.ts';
+import { filesOf, type Size, SIZES, TIERS } from './tiers.ts';
 
-export const USAGE = `Usage: node test/run.mjs [--tier ${TIERS.join('|')}] [--short] [--times] [FILE|FOLDER]...`;
+export const USAGE = `Usage: node test/run.mjs [OPTION]... [FILE|FOLDER]...
+  --tier ${TIERS.join('|')}  the tests that a folder stands for; may be repeated
+  --size ${SIZES.join('|')}    the default is full for the fault tier, and otherwise quick
+  --shard I/N          run the Ith of N parts of equal cost
+  --resume             run only the files that failed or have not run yet
+  --budget MINUTES     start no file that would end after this time
+  --essential          run the files of test/runner/essential.ts first, whatever the budget
+  --timeout MINUTES    the time limit for each file, instead of one derived from its cost
+  --verbose            print the output of files that pass too, as in a run of one file
+  --times              print the CPU time and the elapsed time of each file
+  --save-costs         write the times of the files that passed to test/runner/costs.json`;
 
 export interface Options {
-  readonly tier: Tier;
   /** Relative to the root of the repository. */
   readonly files: readonly string[];
+  readonly size: Size;
+  /** The index counts from 1. */
+  readonly shard: { readonly index: number; readonly count: number };
+  readonly resumes: boolean;
+  readonly budgetSeconds: number | undefined;
+  readonly runsEssentialFirst: boolean;
+  readonly timeoutSeconds: number | undefined;
+  readonly isVerbose: boolean;
   readonly printsTimes: boolean;
+  readonly savesCosts: boolean;
 }
 
 /**
@@ -22,19 +39,52 @@ export function parseOptions(args: string[]): Options {
     args,
     allowPositionals: true,
     options: {
-      tier: { type: 'string', default: 'default' },
-      short: { type: 'boolean', default: false },
+      tier: { type: 'string', multiple: true, default: ['default'] },
+      size: { type: 'string' },
+      shard: { type: 'string', default: '1/1' },
+      resume: { type: 'boolean', default: false },
+      budget: { type: 'string' },
+      essential: { type: 'boolean', default: false },
+      timeout: { type: 'string' },
+      verbose: { type: 'boolean', default: false },
       times: { type: 'boolean', default: false },
+      'save-costs': { type: 'boolean', default: false },
     },
   });
-  const tier = TIERS.find((name) => name === values.tier);
-  if (tier === undefined) throw new Error(`There is no tier "${values.tier}".`);
-  let paths: readonly string[] = positionals.length > 0 ? positionals : ['test'];
-  if (values.short) {
-    if (tier === 'default') throw new Error('The default tier has no short form. Add --tier, or omit --short.');
-    if (positionals.length > 0) throw new Error('--short selects the files itself. Omit either it or the paths.');
-    paths = tier === 'integration' ? [...SHORT[tier], ...filesOf(tier, ['test']).filter(needsOnlyNode)] : SHORT[tier];
-  }
-  const files = filesOf(tier, paths).map((file) => relative('.', file));
-  return { tier, files, printsTimes: values.times };
+  const tiers = values.tier.map((name) => oneOf(TIERS, 'tier', name));
+  const isFull = tiers.includes('faults') || process.env.IPPOOL_TEST_SIZE === 'full';
+  const size = oneOf(SIZES, 'size', values.size ?? (isFull ? 'full' : 'quick'));
+  const paths = positionals.length > 0 ? positionals : ['test'];
+  const files = [...new Set(tiers.flatMap((tier) => filesOf(tier, size, paths)).map((file) => relative('.', file)))];
+  return {
+    files,
+    size,
+    shard: parseShard(values.shard),
+    resumes: values.resume,
+    budgetSeconds: parseMinutes('--budget', values.budget),
+    runsEssentialFirst: values.essential,
+    timeoutSeconds: parseMinutes('--timeout', values.timeout),
+    isVerbose: values.verbose || files.length === 1,
+    printsTimes: values.times,
+    savesCosts: values['save-costs'],
+  };
+}
+
+function oneOf<T extends string>(names: readonly T[], noun: string, text: string): T {
+  const name = names.find((each) => each === text);
+  if (name === undefined) throw new Error(`There is no ${noun} "${text}". Choose one of: ${names.join(', ')}.`);
+  return name;
+}
+
+function parseShard(text: string): Options['shard'] {
+  const [index = 0, count = 0] = /^(\d{1,4})\/(\d{1,4})$/.exec(text)?.slice(1).map(Number) ?? [];
+  if (index < 1 || index > count) throw new Error(`--shard "${text}" is invalid. Write the second of three as 2/3.`);
+  return { index, count };
+}
+
+/** @returns seconds */
+function parseMinutes(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  if (!/^\d+(\.\d+)?$/.test(text)) throw new Error(`${flag} "${text}" is invalid. Give minutes, such as 20 or 0.5.`);
+  return Number(text) * 60;
 }

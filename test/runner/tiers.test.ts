@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
+import { essentialPaths, isEssential } from './essential.ts';
 import { EXTENDED } from './extended.ts';
-import { parseOptions } from './options.ts';
-import { SHORT } from './short.ts';
-import { batchesOf, filesOf, type Tier } from './tiers.ts';
+import { kindOf, MODULES } from './kinds.ts';
+import { filesOf, type Size, type Tier } from './tiers.ts';
 
 describe('the tiers', () => {
   it('select the files of a folder by suffix, and a named file in any case', (t) => {
@@ -14,43 +14,58 @@ describe('the tiers', () => {
     t.after(() => rmSync(folder, { recursive: true }));
     for (const name of ['a.test.ts', 'b.integration.test.ts', 'c.faults.test.ts', 'helper.ts'])
       writeFileSync(join(folder, name), '');
-    writeFileSync(join(folder, 'sized.test.ts'), "import { sized } from '../support/size.ts';\n");
-    const names = (tier: Tier, path = folder) => filesOf(tier, [path]).map((file) => basename(file));
+    for (const name of ['sized.test.ts', 'sized.integration.test.ts'])
+      writeFileSync(join(folder, name), "import { sized } from '../support/size.ts';\n");
+    const names = (tier: Tier, size: Size = 'quick', path = folder) =>
+      filesOf(tier, size, [path]).map((file) => basename(file));
     assert.deepEqual(names('default'), ['a.test.ts', 'sized.test.ts']);
-    assert.deepEqual(names('integration'), ['b.integration.test.ts']);
-    assert.deepEqual(names('faults'), ['c.faults.test.ts', 'sized.test.ts']);
-    assert.deepEqual(names('default', join(folder, 'c.faults.test.ts')), ['c.faults.test.ts']);
-    assert.throws(() => names('default', join(folder, 'missing')), /missing does not exist/);
+    assert.deepEqual(names('integration'), ['b.integration.test.ts', 'sized.integration.test.ts']);
+    assert.deepEqual(names('faults'), ['c.faults.test.ts']);
+    assert.deepEqual(names('faults', 'full'), ['c.faults.test.ts', 'sized.integration.test.ts', 'sized.test.ts']);
+    assert.deepEqual(names('default', 'quick', join(folder, 'c.faults.test.ts')), ['c.faults.test.ts']);
+    assert.throws(() => names('default', 'quick', join(folder, 'missing')), /missing does not exist/);
   });
 
-  it('share processes only among files that need only Node', () => {
-    const simulation = 'test/store/replicated/simulation/s.test.ts';
-    const files = ['a.test.ts', 'b.test.ts', 'c.faults.test.ts', 'd.test.ts', 'e.integration.test.ts', simulation];
-    assert.deepEqual(batchesOf(files, 2), [
-      ['c.faults.test.ts'],
-      ['e.integration.test.ts'],
-      ['a.test.ts', 'd.test.ts'],
-      ['b.test.ts'],
-      [simulation],
-    ]);
-  });
-
-  it('leave each extended test out of npm test, and run it in CI', () => {
-    const quick = filesOf('default', ['test']);
-    const { files: inCi } = parseOptions(['--tier', 'integration', '--short']);
+  it('leave each extended test out of npm test, and always run it in CI', () => {
+    const quick = filesOf('default', 'quick', ['test']);
+    const always = filesOf('integration', 'quick', ['test']).filter((file) => isEssential(file, []));
     for (const start of EXTENDED) {
       const isListed = (file: string) => file.startsWith(start);
-      assert.deepEqual([quick.some(isListed), inCi.some(isListed)], [false, true], start);
+      assert.deepEqual([quick.some(isListed), always.some(isListed)], [false, true], start);
     }
   });
+});
 
-  it('have short forms that name only files of that tier', () => {
-    for (const tier of ['integration', 'faults'] as const) {
-      const all = filesOf(tier, ['test']);
-      assert.deepEqual(
-        SHORT[tier].filter((file) => !all.includes(file)),
-        [],
-      );
-    }
+describe('the essential tests', () => {
+  it('include those that the guarantees cite, and the compatibility tests', () => {
+    const paths = essentialPaths();
+    assert.ok(isEssential('test/faults/kill.faults.test.ts', paths));
+    assert.ok(isEssential('test/compatibility/hook.integration.test.ts', paths));
+    assert.ok(!isEssential('test/faults-elsewhere/a.faults.test.ts', paths));
+  });
+
+  it('exist', () => {
+    assert.deepEqual(
+      essentialPaths().filter((path) => !existsSync(path)),
+      [],
+    );
+  });
+});
+
+describe('the kind of a test', () => {
+  const kinds = {
+    'test/libvirt/first-vm.integration.test.ts': 'guest',
+    'test/web/console.integration.test.ts': 'browser',
+    'test/faults/cluster/etcd-flaws.faults.test.ts': 'cluster',
+    'test/faults/kill.faults.test.ts': undefined,
+  };
+  for (const [file, kind] of Object.entries(kinds))
+    it(`is ${kind ?? 'none'} for ${file}`, () => assert.equal(kindOf(file), kind));
+
+  it('follows from modules that exist', () => {
+    assert.deepEqual(
+      Object.keys(MODULES).filter((path) => !existsSync(path)),
+      [],
+    );
   });
 });

@@ -5,8 +5,9 @@ import { EXTENDED } from './extended.ts';
 export const TIERS = ['default', 'integration', 'faults'] as const;
 export type Tier = (typeof TIERS)[number];
 
-/** These tests replace the global timers, so no other test may share their process. */
-const ISOLATED = 'test/store/replicated/simulation/';
+/** See test/support/size.ts. */
+export const SIZES = ['quick', 'full'] as const;
+export type Size = (typeof SIZES)[number];
 
 /** The tier of a test file, which its suffix determines unless extended.ts lists it. */
 export function tierOf(file: string): Tier {
@@ -20,38 +21,24 @@ export function needsOnlyNode(file: string): boolean {
 }
 
 /**
- * The files to run. A named file runs whatever its tier; a folder stands for the tests of the tier below it.
+ * The files to run. A named file runs whatever its tier; a folder stands for the tests of the tier below it. At full size, the
+ * fault tier also includes the tests of the other tiers that have a full size.
  *
  * @throws Error when a path does not exist
  */
-export function filesOf(tier: Tier, paths: readonly string[]): string[] {
+export function filesOf(tier: Tier, size: Size, paths: readonly string[]): string[] {
   const files = paths.flatMap((path) => {
     if (!existsSync(path)) throw new Error(`${path} does not exist. Name test files or folders.`);
     if (!statSync(path).isDirectory()) return [path];
     return readdirSync(path, { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('.test.ts') && !name.includes('node_modules'))
       .map((name) => join(path, name))
-      .filter((file) => tierOf(file) === tier || (tier === 'faults' && hasFullSize(file)))
+      .filter((file) => tierOf(file) === tier || (tier === 'faults' && size === 'full' && hasFullSize(file)))
       .sort();
   });
   return [...new Set(files)];
 }
 
-/** Whether a test has a longer form, which the fault tier runs. */
 function hasFullSize(file: string): boolean {
-  return needsOnlyNode(file) && /^import .*\/support\/size\.ts';$/m.test(readFileSync(file, 'utf8'));
-}
-
-/**
- * Groups files into batches, each of which gets one process. Loading src/ takes seconds, so the files that need only Node are
- * dealt out to a few shared processes. Every other file gets a process of its own.
- */
-export function batchesOf(files: readonly string[], processes: number): string[][] {
-  const quick = files.filter(needsOnlyNode);
-  const shared = quick.filter((file) => !file.startsWith(ISOLATED));
-  return [
-    ...files.filter((file) => !needsOnlyNode(file)).map((file) => [file]),
-    ...Array.from({ length: processes }, (_, batch) => shared.filter((_file, index) => index % processes === batch)),
-    quick.filter((file) => file.startsWith(ISOLATED)),
-  ].filter((batch) => batch.length > 0);
+  return /^import .*\/support\/size\.ts';$/m.test(readFileSync(file, 'utf8'));
 }

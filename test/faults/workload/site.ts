@@ -1,10 +1,10 @@
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Config } from '../../../src/config/config.ts';
+import { ramdir } from '../../support/ramdir.ts';
 import { type IdentityProvider, startIdentityProvider } from './users.ts';
 
 export const STORES = ['journal', 'postgres', 'etcd'] as const;
@@ -51,7 +51,7 @@ interface Store {
 }
 
 function journal(): Store {
-  const folder = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'ippool-workload-'));
+  const folder = mkdtempSync(join(ramdir(), 'ippool-workload-'));
   const stop = () => rmSync(folder, { recursive: true, force: true });
   const nodesOf = (run: string) => {
     stop(); // only the data of the current run is kept

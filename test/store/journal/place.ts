@@ -1,6 +1,4 @@
-import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { PoolError } from '../../../src/errors.ts';
@@ -9,10 +7,11 @@ import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { snapshotOf } from '../../../src/pool/snapshot.ts';
 import { Journal, type JournalOptions } from '../../../src/store/journal/journal.ts';
 import type { Deliver } from '../../../src/store/delivered.ts';
+import { ramdir } from '../../support/ramdir.ts';
 import { acceptingReducers, reducersOf, poolEvents } from '../../support/reducers.ts';
 
 /** In RAM if possible: these tests are about bytes, and open a journal a thousand times. */
-const ROOT = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
+const ROOT = ramdir();
 
 export type Files = ReadonlyMap<string, Buffer>;
 

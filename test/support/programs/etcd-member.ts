@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { reportIfCrashed } from './crash.ts';
 import { etcdBinary } from './etcd-binary.ts';
 import { LIMIT_MS } from '../limit.ts';
 
@@ -85,6 +86,7 @@ export class EtcdMember {
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.#output = (this.#output + text).slice(-20_000);
     });
+    child.on('exit', (_code, signal) => reportIfCrashed('etcd', signal));
     this.#child = child;
     this.#exited = new Promise((resolve) => {
       const end = () => {

@@ -2,15 +2,32 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Finished } from '../cli.ts';
+import { reportIfCrashed } from './crash.ts';
 import { etcdBinary } from './etcd-binary.ts';
 import { assertAllReplay } from '../replay/replay.ts';
 import { MAIN } from '../server.ts';
 import { missingTools } from './tools.ts';
 import { LIMIT_MS } from '../limit.ts';
 
-const TOOLS = { unshare: 'util-linux', nsenter: 'util-linux', ip: 'iproute2', curl: 'curl' };
+const TOOLS = { unshare: 'util-linux', nsenter: 'util-linux', ip: 'iproute2', curl: 'curl', perl: 'perl-base' };
+
+/** Process 1 of a machine. For 1,000 seconds, it reaps orphans such as QEMU, and prints the signal and the name of each. */
+const REAPER = String.raw`
+  use Config;
+  my @signals = split ' ', $Config{sig_name};
+  sub contents { open my $file, '<', shift or return ''; <$file> // '' }
+  $| = 1;
+  $SIG{CHLD} = sub {}; # ends the sleep
+  while (time < $^T + 1000) {
+    for my $pid (split ' ', contents '/proc/1/task/1/children') {
+      my ($name) = contents("/proc/$pid/stat") =~ /\((.*)\) Z /s or next;
+      print "SIG$signals[$? & 127] $name\n" if waitpid($pid, 1) > 0;
+    }
+    select undef, undef, undef, 0.1;
+  }`;
 
 /** For `skip`: why such a machine cannot be made, or false. */
 export function missingMachine(more: Readonly<Record<string, string>> = {}): string | false {
@@ -38,9 +55,14 @@ export class Machine {
     const temporary = join(this.folder, 'tmp');
     mkdirSync(temporary);
     this.#env = { PATH: `${bin}:${process.env.PATH ?? ''}`, TMPDIR: temporary, HOME: this.folder };
-    // Killing process 1 of a PID namespace kills all others. Process 1 is a shell because it reaps orphans.
+    // Killing process 1 of a PID namespace kills all others.
     const words = ['--net', '--pid', '--uts', '--mount-proc', '--fork', '--kill-child', 'sh', '-c'];
-    this.#init = spawn('unshare', [...words, 'ip link set lo up; sleep 1000; true'], { stdio: 'ignore' });
+    const script = 'ip link set lo up; exec perl -e "$0"';
+    this.#init = spawn('unshare', [...words, script, REAPER], { stdio: ['ignore', 'pipe', 'ignore'] });
+    createInterface(this.#init.stdout!).on('line', (line) => {
+      const [signal = '', name = ''] = line.split(' ');
+      if (name.startsWith('qemu-system')) reportIfCrashed('QEMU', signal);
+    });
   }
 
   static async make(): Promise<Machine> {

@@ -15,6 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Client, type QueryResult } from 'pg';
 import { CACHE } from './cache.ts';
+import { reportIfCrashed } from './crash.ts';
 import { freePorts } from './etcd.ts';
 import { postgresPrograms } from './postgres-programs.ts';
 
@@ -123,6 +124,7 @@ export class Postgres {
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.#output = (this.#output + text).slice(-20_000);
     });
+    child.on('exit', (_code, signal) => reportIfCrashed('PostgreSQL', signal));
     this.#child = child;
     this.#exited = new Promise((resolve) => {
       child.on('close', () => {

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cached } from './cache.ts';
+import { reportIfCrashed } from './crash.ts';
 import { freePorts } from './etcd.ts';
 import { missingProgram, pathOf } from './tools.ts';
 
@@ -29,6 +30,7 @@ export class RedisServer {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-redis-'));
     const words = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--dir', folder];
     const child = spawn(redisBinary(), words, { stdio: ['ignore', 'pipe', 'inherit'] });
+    child.on('exit', (_code, signal) => reportIfCrashed('Redis', signal));
     for await (const text of child.stdout.setEncoding('utf8')) if (/Ready to accept/.test(text as string)) break;
     return new RedisServer(child, folder, port);
   }

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { limitOf, readCosts, saveCosts } from './costs.ts';
+
+describe('the costs of the test files', () => {
+  it('name only files that exist', () => {
+    const missing = Object.values(readCosts())
+      .flatMap((costs) => Object.keys(costs))
+      .filter((file) => !existsSync(file));
+    assert.deepEqual(missing, [], `Rename or remove these in test/runner/costs.json: ${missing.join(' ')}`);
+  });
+
+  it('are replaced for the measured files and size only', (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-costs-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const [path, a, b] = [join(folder, 'costs.json'), 'test/errors.test.ts', 'test/retry.test.ts'];
+    writeFileSync(path, JSON.stringify({ quick: { [a]: 1, [b]: 2 }, full: { [a]: 3, 'test/gone.test.ts': 4 } }));
+    saveCosts('quick', { [a]: 5.678, [path]: 6 }, path);
+    assert.deepEqual(readCosts(path), { quick: { [a]: 5.7, [b]: 2 }, full: { [a]: 3 } });
+  });
+
+  it('give a file several times its cost before it is killed, and a new file a limit too', () => {
+    const costs = { short: 0.1, long: 600 };
+    assert.ok(limitOf(costs, 'quick', 'short') >= 300);
+    assert.ok(limitOf(costs, 'quick', 'long') >= 4 * 600);
+    assert.ok(limitOf(costs, 'quick', 'new') < limitOf(costs, 'full', 'new'));
+  });
+});

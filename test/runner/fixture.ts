@@ -1,0 +1,58 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { TestContext } from 'node:test';
+import { fileURLToPath } from 'node:url';
+
+const RUNNER = fileURLToPath(new URL('../run.mjs', import.meta.url));
+const TSX_CACHE = `tsx-${process.geteuid?.() ?? ''}`;
+
+/** A folder of small test files for the runner, with results and temporary folders of its own. */
+export class Fixture {
+  readonly folder = mkdtempSync(join(tmpdir(), 'ippool-runner-'));
+
+  constructor(t: TestContext, files: Record<string, string>) {
+    t.after(() => rmSync(this.folder, { recursive: true }));
+    for (const name of ['tests', 'tmp', 'ram']) mkdirSync(join(this.folder, name));
+    symlinkSync(join(tmpdir(), TSX_CACHE), join(this.folder, 'tmp', TSX_CACHE));
+    writeFileSync(join(this.folder, 'package.json'), '{"type":"module"}');
+    for (const [name, code] of Object.entries(files)) this.write(name, code);
+  }
+
+  /** The code can use `fs`, the functions of node:test, and `path(name)` for a file in this folder. */
+  write(name: string, code: string): void {
+    const head = `import fs from 'node:fs'; import { after, describe, it } from 'node:test';
+      const path = (name) => ${JSON.stringify(this.folder)} + '/' + name;`;
+    writeFileSync(join(this.folder, 'tests', name), `${head}\n${code}`);
+  }
+
+  start(args: readonly string[] = [], env: Record<string, string> = {}) {
+    const own = {
+      PATH: process.env.PATH,
+      TMPDIR: join(this.folder, 'tmp'),
+      IPPOOL_TEST_RAMDIR: join(this.folder, 'ram'),
+      IPPOOL_TEST_RESULTS: join(this.folder, 'results'),
+    };
+    const child = spawn(process.execPath, [RUNNER, ...args, join(this.folder, 'tests')], { env: { ...own, ...env } });
+    let stdout = '';
+    child.stdout.setEncoding('utf8').on('data', (chunk: string) => (stdout += chunk));
+    const ended = Promise.all([text(child.stderr), once(child, 'close')]);
+    return {
+      child,
+      printed: () => stdout,
+      ended: ended.then(([stderr]) => ({ status: child.exitCode, stdout, stderr })),
+    };
+  }
+
+  run(args?: readonly string[], env?: Record<string, string>) {
+    return this.start(args, env).ended;
+  }
+
+  /** What a run has left in its temporary folders. */
+  leftovers(): string[] {
+    return ['tmp', 'ram'].flatMap((name) => readdirSync(join(this.folder, name))).filter((name) => name !== TSX_CACHE);
+  }
+}

@@ -1,0 +1,60 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ramdir } from '../support/ramdir.ts';
+
+/** The temporary folders of one test process. The runner removes them, because a killed test cannot. */
+export class Scratch {
+  readonly folder = makeFolder(tmpdir());
+  readonly #ram = makeFolder(ramdir());
+  /** What the process prints. */
+  readonly output = join(this.folder, 'output.log');
+  /** See test/support/programs/crash.ts. */
+  readonly crashes = join(this.folder, 'crashes.log');
+
+  constructor() {
+    // tsx keeps compiled files in the temporary folder. All processes must share them, or each would compile src/ again.
+    const cache = `tsx-${process.geteuid?.() ?? ''}`;
+    mkdirSync(join(tmpdir(), cache), { recursive: true });
+    symlinkSync(join(tmpdir(), cache), join(this.folder, cache));
+  }
+
+  get env(): Record<string, string> {
+    return {
+      TMPDIR: this.folder,
+      IPPOOL_TEST_RAMDIR: this.#ram,
+      IPPOOL_TEST_CRASHES: this.crashes,
+      // A test that starts the runner must not change the results of this run.
+      IPPOOL_TEST_RESULTS: join(this.folder, 'results'),
+    };
+  }
+
+  /** Call it when all processes have ended. Their namespaces, with the mounts in them, have then ended too. */
+  async remove(): Promise<void> {
+    for (const folder of [this.folder, this.#ram]) {
+      // If this fails, the folder must stay: removing it would delete what is mounted there.
+      for (const path of mountsBelow(folder)) execFileSync('umount', ['--lazy', path]);
+      await rm(folder, { recursive: true, force: true, maxRetries: 5 });
+    }
+  }
+}
+
+/** The name is short, because the path of a socket has at most 107 bytes. As in /tmp, every user may create files. */
+function makeFolder(parent: string): string {
+  const folder = realpathSync(mkdtempSync(join(parent, 'ipt-')));
+  chmodSync(folder, 0o1777);
+  return folder;
+}
+
+/** The newest first. */
+function mountsBelow(folder: string): string[] {
+  if (!existsSync('/proc/self/mounts')) return [];
+  const unescaped = (path: string) => path.replace(/\\(\d{3})/g, (_, octal) => String.fromCharCode(parseInt(octal, 8)));
+  return readFileSync('/proc/self/mounts', 'utf8')
+    .split('\n')
+    .map((line) => unescaped(line.split(' ')[1] ?? ''))
+    .filter((path) => path.startsWith(`${folder}/`))
+    .reverse();
+}
