@@ -1,11 +1,12 @@
 import { describe, it } from 'node:test';
 import { SEED } from '../../faults/random.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
+import { sized } from '../../support/size.ts';
 import { checkVrfs, RUNS_PER_SEED } from './property.ts';
 import { onEtcd, onJournal } from './services.ts';
 
 /** To repeat one seed that failed, set IPPOOL_SEED to it, and IPPOOL_RUNS to 25. */
-const RUNS = Number(process.env.IPPOOL_RUNS ?? 10_000);
+const RUNS = Number(process.env.IPPOOL_RUNS ?? sized(RUNS_PER_SEED, 10_000));
 /** A new service after so many seeds, because its networks and its history grow. */
 const SEEDS_PER_SERVICE = 20;
 /** `restarts` counts per 10,000 steps. Restarting a node of a cluster is expensive, because it is a process. */

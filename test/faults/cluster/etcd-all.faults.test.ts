@@ -1,3 +1,4 @@
-import { fullForm } from './forms.ts';
+import { sized } from '../../support/size.ts';
+import { fullForm, shortForm } from './forms.ts';
 
-fullForm('etcd');
+sized(shortForm, fullForm)('etcd');

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { missingTools } from '../../support/programs/tools.ts';
+import { sized } from '../../support/size.ts';
 import { besiege, FULL_SIEGE } from './siege.ts';
 import { guessTokens } from './wrong-tokens.ts';
 
@@ -12,7 +13,7 @@ describe('hooks', { skip: missingTools({ slowhttptest: 'slowhttptest' }) }, () =
   it('succeed while others hold connections and send headers slowly', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-siege-'));
     t.after(() => rmSync(folder, { recursive: true }));
-    const outcome = await besiege(FULL_SIEGE, folder);
+    const outcome = await besiege(sized({ idle: 1_000, slow: 100, seconds: 3 }, FULL_SIEGE), folder);
     t.diagnostic(JSON.stringify(outcome));
     assert.equal(outcome.failed, 0);
     assert.ok(outcome.hooks > 0);
@@ -20,7 +21,7 @@ describe('hooks', { skip: missingTools({ slowhttptest: 'slowhttptest' }) }, () =
   });
 
   it('succeed while others send wrong tokens', async () => {
-    const [{ during, perSecond } = assert.fail()] = await guessTokens(1, 8);
+    const [{ during, perSecond } = assert.fail()] = await guessTokens(1, sized(2, 8));
     assert.equal(during.failed, 0);
     assert.ok(during.count > 0 && perSecond > 0);
   });

@@ -1,15 +1,20 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { sized } from '../../support/size.ts';
 import { runSeeds } from './suite.ts';
 
-const ROUNDS = Number(process.env.IPPOOL_ROUNDS ?? 1000);
+const ROUNDS = Number(process.env.IPPOOL_ROUNDS ?? sized(12, 1000));
+const ON_CLUSTERS = Math.max(Math.min(ROUNDS, 2), Math.ceil(ROUNDS / 20));
+/** The few seeds of the quick size do not reach every route. */
+const REACHES_ALL = sized(false, true);
 
-describe('many seeds of the workload', () => {
-  it('pass on the journal, and every route succeeds in some of them', async () => {
+describe('the seeds of the workload', () => {
+  it(`pass on the journal${REACHES_ALL ? ', and every route succeeds in some of them' : ''}`, async () => {
     const { neverSucceeded, servedExpiries } = await runSeeds('journal', ROUNDS);
+    if (!REACHES_ALL) return;
     assert.deepEqual(neverSucceeded, []);
     assert.ok(servedExpiries > 0, 'no lease expired while an agent served it');
   });
-  it('pass on PostgreSQL', () => runSeeds('postgres', Math.ceil(ROUNDS / 20)));
-  it('pass on etcd', () => runSeeds('etcd', Math.ceil(ROUNDS / 20)));
+  it('pass on PostgreSQL', () => runSeeds('postgres', ON_CLUSTERS));
+  it('pass on etcd', () => runSeeds('etcd', ON_CLUSTERS));
 });

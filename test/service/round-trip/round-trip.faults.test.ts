@@ -3,12 +3,13 @@ import { PoolError } from '../../../src/errors.ts';
 import { SEED } from '../../faults/random.ts';
 import { Site } from '../../store/etcd/site.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
+import { sized } from '../../support/size.ts';
 import { AT_ONCE, checkClusterTrip } from './cluster-trip.ts';
 import { randomState } from './random-state.ts';
 import { checkRoundTrip } from './round-trip.ts';
 
 /** Random states in each test. IPPOOL_ROUNDS=10000 makes a long run. */
-const ROUNDS = Number(process.env.IPPOOL_ROUNDS ?? 500);
+const ROUNDS = Number(process.env.IPPOOL_ROUNDS ?? sized(16, 500));
 /** On a busy machine, etcd may not respond in time. That says nothing about the state, which then makes the trip again. */
 const ATTEMPTS = 10;
 /** States that make the trip at once: most of its time is spent waiting for etcd. */

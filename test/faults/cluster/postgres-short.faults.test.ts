@@ -1,3 +1,0 @@
-import { shortForm } from './forms.ts';
-
-shortForm('postgres');
