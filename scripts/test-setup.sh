@@ -2,7 +2,7 @@
 # Installs the programs that the integration tests, the fault tests, and the benchmarks need, on Debian 12.
 #
 # Command-line tools and libraries are installed with apt. Servers are only unpacked into a cache folder, so that no service
-# starts. Whatever is already there is skipped. With --short, it installs only what .ci/run needs. --cache prints the folder.
+# starts. Whatever is already there is skipped. --cache prints the folder.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export DEBIAN_FRONTEND=noninteractive
@@ -17,9 +17,10 @@ fi
 # PostgreSQL's client library, with those of its dependencies that a minimal system lacks.
 libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 libkrb5support0 libkeyutils1)
 
-short_form() {
-  install_packages buildah busybox-static chromium curl docker-compose fonts-dejavu-core gcc iproute2 iptables jq libc6-dev make \
-    mount openssl procps python3 redis-tools shellcheck strace systemd util-linux
+install_all() {
+  install_packages bsdutils buildah busybox-static chromium curl docker-compose fish fonts-dejavu-core gcc golang-go iproute2 \
+    iptables jq libc6-dev make man-db mandoc mount openssl perl-base procps python3 redis-tools shellcheck slowhttptest strace \
+    systemd util-linux zsh
   has etcd || cached etcd unpack etcd-server
   has redis-server || cached redis unpack redis-server redis-tools
   has /usr/lib/postgresql/*/bin/pgbench || cached postgresql unpack postgresql-15 postgresql-client-15 libicu72 libxml2 "${libpq[@]}"
@@ -42,10 +43,7 @@ short_form() {
   cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
   cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
   cached nodejs-org-24 unpack_node 24
-}
-
-full_form() {
-  install_packages bsdutils fish golang-go man-db mandoc perl-base slowhttptest zsh
+  cached actionlint from_conda_forge actionlint=1.7.12
   has nginx || cached nginx unpack nginx
   has prometheus promtool || cached prometheus unpack prometheus
   cached chroot-guest make_chroot cloud-init netplan.io klibc-utils iproute2
@@ -55,11 +53,12 @@ full_form() {
   for version in 13.23 14.23 16.14 17.10 18.6; do
     cached "postgresql-${version%.*}" from_conda_forge "postgresql=$version"
   done
-  cached release-568267cc build_release 568267cc
   has /usr/lib/cni/host-local || cached cni unpack containernetworking-plugins
   # For `npm run bench -- peers`.
   has kea-dhcp4 perfdhcp ||
     cached kea unpack kea-dhcp4-server kea-admin kea-common liblog4cplus-2.0.5 libmariadb3 mariadb-common "${libpq[@]}"
+  # This comes last, because it fails in a shallow checkout.
+  cached release-568267cc build_release 568267cc
 }
 
 fail() {
@@ -175,9 +174,9 @@ build_release() {
 }
 
 case "$*" in
-  '' | --short) ;;
+  '') ;;
   --cache) echo "$cache" && exit ;;
-  *) fail "unknown arguments \"$*\". Usage: scripts/test-setup.sh [--short | --cache]" 2 ;;
+  *) fail "unknown arguments \"$*\". Usage: scripts/test-setup.sh [--cache]" 2 ;;
 esac
 has apt-get dpkg || fail 'apt was not found. This script supports Debian 12; on another system, install the programs that it lists.'
 
@@ -186,6 +185,5 @@ mkdir -p "$cache"
 exec 9>"$cache/.lock"
 flock 9
 
-short_form
-[ "$*" = --short ] || full_form
+install_all
 echo "The programs for the tests are installed. Their cache is $cache."

@@ -1,0 +1,58 @@
+# shellcheck shell=bash
+# Runs the stages of .ci/run. A stage that fails does not stop the script: the failures are listed when it exits, and make it fail.
+# Set hard_limit before you source this file: no stage runs after so many seconds.
+: "${hard_limit:?}"
+
+scratch=$(mktemp -d)
+touch "$scratch/times" "$scratch/failures"
+
+# stage NAME MINUTES COMMAND...
+# Ends the command after MINUTES, or at the hard limit. A stage can run in the background.
+stage() {
+  local started=$SECONDS limit=$(($2 * 60)) log status=0 result=''
+  [ "$limit" -le $((hard_limit - started)) ] || limit=$((hard_limit - started))
+  log=$(mktemp -p "$scratch")
+  printf '\n== %s\n' "$1"
+  if [ "$limit" -gt 0 ]; then
+    # The output goes through a file, because a process that the command leaves behind would keep a pipe open.
+    timeout --kill-after=60 "$limit" "${@:3}" >"$log" 2>&1 </dev/null &
+    local command=$!
+    echo "$command" >"$log.pid"
+    tail --pid="$command" --sleep-interval=0.2 --lines=+1 --follow "$log" &
+    wait "$command" || status=$?
+    rm "$log.pid"
+    wait $!
+  else
+    status=124
+  fi
+  if [ "$status" -ne 0 ]; then
+    result=' FAILED'
+    [ $((SECONDS - started)) -lt "$limit" ] || result=' FAILED (out of time)'
+    # The test runner ends with a list of the tests that failed.
+    { echo "$1$result" && sed -n '/^Tests failed\./,/^$/{/./s/^/  /p}' "$log"; } >>"$scratch/failures"
+  fi
+  printf '%5d s  %s%s\n' $((SECONDS - started)) "$1" "$result" | tee -a "$scratch/times"
+}
+
+finish() {
+  local status=$? file
+  trap '' INT TERM
+  # After an interruption, the stages that still run must clean up first.
+  for file in "$scratch"/*.pid; do
+    [ ! -e "$file" ] || kill "$(cat "$file")" || true
+  done
+  wait
+  printf '\n== Times\n'
+  cat "$scratch/times"
+  printf '%5d s  total\n' "$SECONDS"
+  if [ -s "$scratch/failures" ]; then
+    printf '\n== Failures\n'
+    cat "$scratch/failures"
+    [ "$status" -ne 0 ] || status=1
+  fi
+  rm -rf "$scratch"
+  exit "$status"
+}
+trap finish EXIT
+trap 'exit 130' INT
+trap 'exit 143' TERM

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { missingTools } from '../support/programs/tools.ts';
+
+const STAGES = fileURLToPath(new URL('../../.ci/stages.sh', import.meta.url));
+
+/** Runs lines of shell as .ci/run does. @param stopAt SIGTERM is sent when this has been printed */
+async function run(lines: string, stopAt?: string) {
+  const child = spawn('bash', ['-euo', 'pipefail', '-c', `hard_limit=600; source "$0"\n${lines}`, STAGES]);
+  let stdout = '';
+  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+    stdout += text;
+    if (stopAt !== undefined && stdout.includes(stopAt) && !child.killed) child.kill();
+  });
+  await once(child, 'close');
+  return { status: child.exitCode, stdout, failures: stdout.split('== Failures\n')[1] };
+}
+
+describe('the stages of CI', { skip: missingTools({ bash: 'bash', timeout: 'coreutils' }) }, () => {
+  it('pass if every stage passes', async () => {
+    const { status, stdout, failures } = await run('stage one 1 echo first');
+    assert.deepEqual([status, failures], [0, undefined]);
+    assert.match(stdout, /^== one\nfirst\n +\d+ s {2}one$/m);
+  });
+
+  it('go on after a failure, and list all failures at the end', async () => {
+    const { status, stdout, failures } = await run(String.raw`stage beside 1 false & wait
+      stage tests 1 sh -c 'printf "noise\nTests failed.\n  a.test.ts: a\n\ntotals\n"; exit 1'
+      stage last 1 echo reached`);
+    assert.match(stdout, /^reached$/m);
+    assert.deepEqual([status, failures], [1, 'beside FAILED\ntests FAILED\n  Tests failed.\n    a.test.ts: a\n']);
+  });
+
+  it('end at the hard limit', async () => {
+    const { status, stdout, failures } = await run('hard_limit=1; stage slow 10 sleep 600; stage late 1 echo reached');
+    assert.doesNotMatch(stdout, /reached/);
+    assert.deepEqual([status, failures], [1, 'slow FAILED (out of time)\nlate FAILED (out of time)\n']);
+  });
+
+  it('let a stage clean up when they are interrupted', async () => {
+    const waits = `sh -c 'trap "echo cleaned; exit" TERM; echo begun; while :; do sleep 1; done'`;
+    const { status, stdout } = await run(`stage waits 10 ${waits}; stage late 1 echo reached`, 'begun');
+    assert.equal(status, 143);
+    assert.match(stdout, /^cleaned$/m);
+    assert.doesNotMatch(stdout, /reached/);
+  });
+});
