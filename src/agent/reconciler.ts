@@ -192,7 +192,7 @@ export class Reconciler {
         record = { ...record, view };
         this.#options.log.info(`Registered ${entry.ip} of VM ${record.id} again`);
       } catch (error) {
-        if (!(error instanceof ApiError) || error.status >= 500 || INCONCLUSIVE.has(error.code)) throw error;
+        if (!isRefusal(error)) throw error;
         refusals.set(entry.ip, error);
       }
     }
@@ -204,6 +204,8 @@ export class Reconciler {
       const isElsewhere = refusal.code === 'host_mismatch' && refusal.details.host !== undefined;
       return reporter.restoredAt === undefined || (isElsewhere && isOff);
     };
+    for (const entry of record.view.awaited === 'this_host' ? lostOf(record) : [])
+      if (refusals.has(entry.ip) && isGivenUp(entry)) record = await this.#withHold(record, entry);
     record = withEntries(record, this.#options.now(), isGivenUp);
     const [lost] = lostOf(record);
     if (!lost) return { record, problem: undefined };
@@ -214,12 +216,29 @@ export class Reconciler {
     };
   }
 
+  /**
+   * Asks for a hold on an address that this host gives up after a restore. The VM's guest on another host may have leased it from this
+   * dnsmasq, and the service passes the hold on to that host. It refuses if the address has another owner.
+   */
+  async #withHold(record: VmRecord, { vrf, ip }: Place): Promise<VmRecord> {
+    try {
+      return { ...record, view: await this.#update(record, { hold: [{ vrf, ip }] }) };
+    } catch (error) {
+      if (!isRefusal(error) || error.code === 'stale_request') throw error;
+      return record;
+    }
+  }
+
   /** Waits until no dnsmasq serves an entry that was removed. @throws Error if one may */
   async #withdraw(): Promise<void> {
     const { isComplete, segments } = this.#options.book;
     if (!isComplete) throw new Error('The agent has not read all VMs of this host from the service yet');
     await Promise.all(segments.map((segment) => segment.withdraw()));
   }
+}
+
+function isRefusal(error: unknown): error is ApiError {
+  return error instanceof ApiError && error.status < 500 && !INCONCLUSIVE.has(error.code);
 }
 
 function recoveryOf({ mac, network, vrf, ip, nic, name }: DhcpEntry) {

@@ -74,6 +74,21 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     assert.deepEqual([await holder(), current.lines('dhcp'), stale.lines('dhcp')], ['current', SERVED, []]);
   });
 
+  it('keeps the address that the other host has served, because its guest may have leased it from there', async (t) => {
+    const { admin, stale, current, recovered } = await start(t);
+    editCache(stale, (text) => text.replaceAll('10.9.0.2', '10.9.0.7'));
+    await current.start();
+    await recovered('current');
+    await stale.start();
+    await recovered('stale');
+    assert.deepEqual(stale.lines('dhcp'), []);
+    const { holds = [] } = await admin.hosts.get('current');
+    assert.deepEqual(
+      holds.map(({ ip }) => ip),
+      ['10.9.0.7'],
+    );
+  });
+
   it('waits for an operator if its epochs are unknown, and keeps its address on the host where it runs', async (t) => {
     const { admin, stale, current, recovered, holder } = await start(t);
     for (const hv of [stale, current]) forgetEpoch(hv);
