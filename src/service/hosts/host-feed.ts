@@ -90,7 +90,7 @@ class Reader {
   readonly #vms = new Map<string, string>();
   /** The VMs that the agent knows as its own. */
   readonly #known = new Set<string>();
-  /** The IDs of those that another host may be running, by {@link foldVm}. Any report of that host can settle that. */
+  /** The IDs of those that another host may be running, by {@link foldVm}. Its reports and confirmations settle that. */
   readonly #contested = new Map<string, string>();
   #wake = new AbortController();
   #hasEnded = false;
@@ -100,7 +100,8 @@ class Reader {
   }
 
   note(events: readonly DomainEvent[]): void {
-    if (events.some(isHostEvent)) for (const id of this.#contested.values()) this.#addVm(id);
+    const maySettle = (event: DomainEvent) => isHostEvent(event) || event.type === 'reservation_removed';
+    if (events.some(maySettle)) for (const id of this.#contested.values()) this.#addVm(id);
     for (const event of events) {
       const network = this.#local.served.find(event.network);
       if (!network || !isPoolEvent(event) || !('request_id' in event)) continue;

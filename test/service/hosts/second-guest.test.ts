@@ -57,6 +57,18 @@ describe('a VM that was deleted while it may be running', () => {
     assert.deepEqual(hosts, ['hv1', 'hv2']);
   });
 
+  it('becomes that of its new host, in the feed too, when its own confirms without any other news', async (t) => {
+    const { admin, hv1, hv2, declare } = await startRunning(t);
+    await admin.vms.delete('vm1');
+    await declare({ host: 'hv2' });
+    const hosts = [];
+    for await (const { vms } of hv2.feed()) {
+      if (hosts.push(vms[0]?.vm.host) === 3) break;
+      if (vms.length > 0) await hv1.confirm(1);
+    }
+    assert.deepEqual(hosts, [undefined, 'hv1', 'hv2']);
+  });
+
   it('stays on its host when a migration fails', async (t) => {
     const { admin, hv2 } = await startRunning(t);
     await admin.vms.delete('vm1');
