@@ -269,7 +269,13 @@ function overSocket(socketPath: string): Fetch {
 /** Whether a connection was closed without a response. */
 function isClosed(error: unknown): boolean {
   const { code, cause } = error as { readonly code?: unknown; readonly cause?: unknown };
-  return code === 'UND_ERR_SOCKET' || code === 'ECONNRESET' || (cause instanceof Error && isClosed(cause));
+  // A write to a closed Unix socket fails with EPIPE.
+  return (
+    code === 'UND_ERR_SOCKET' ||
+    code === 'ECONNRESET' ||
+    code === 'EPIPE' ||
+    (cause instanceof Error && isClosed(cause))
+  );
 }
 
 function parsedLine(line: string): unknown {

@@ -30,6 +30,12 @@ describe('client: a connection that the server closes at the moment of a request
     assert.deepEqual([...new Set(refused)], ['GET']);
   });
 
+  it('is replaced if writing a request that only reads fails, as it does on a Unix socket', async () => {
+    const outcomes = [Promise.reject(Object.assign(new Error('write EPIPE'), { code: 'EPIPE' })), Response.json([])];
+    const client = new Client({ server: 'http://ippool.test', fetch: async () => outcomes.shift()! });
+    assert.deepEqual(await client.networks.list(), []);
+  });
+
   it('is Unreachable if the request makes a change, which the server may have made', async (t) => {
     const { client, refused } = await start(t);
     await assert.rejects(client.ip.allocate({ vm_id: 'vm-1' }), Unreachable);
