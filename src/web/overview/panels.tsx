@@ -160,7 +160,7 @@ export function Changes({ changes }: { readonly changes: readonly Change[] }) {
         {changes.map(({ id, at, text, user }) => (
           <li key={id}>
             <Time at={at} />{' '}
-            <span class="text" title={`by ${user}`}>
+            <span class="text" title={`${text}, by ${user}`}>
               {text}
             </span>
           </li>
