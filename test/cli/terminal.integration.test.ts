@@ -43,7 +43,10 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
   it('shows the progress of an import', async () => {
     const file = '{"networks":[{"cidr":"10.71.0.0/24"}]}';
     const text = await terminal(`echo '${file}' | ${ippool} import - --server ${server.url}`, {});
-    assert.match(text, /importing: \d+ rows[^]*Imported 1 network and 0 allocations\r\n/);
+    assert.match(
+      text,
+      /checking █+ 100% \| 1\/1[^]*importing █+ 100% \| 1\/1[^]*Imported 1 network and 0 allocations\r\n/,
+    );
   });
 
   it('logs for people, with colors unless NO_COLOR is set', async () => {
