@@ -334,7 +334,8 @@ export class Agent {
 
   #state(): HostState {
     const { all, areChecked } = this.#records;
-    const unchecked = ({ view }: VmRecord) => view.held.map(({ id }) => ({ id, by: 'unchecked' as const }));
+    const unchecked = ({ view }: VmRecord): HostState['kept'] =>
+      view.held.map(({ id }) => ({ id, by: 'unchecked' as const }));
     return {
       problems: [
         ...this.#book.segments.flatMap(({ dnsmasqProblems }) => dnsmasqProblems),
