@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { sized } from '../../support/size.ts';
 import { STEPS } from './steps/mix.ts';
 import { assertSeedsPass } from './suite.ts';
 
-it('keeps the rule in 1,000 seeds of the simulation of agents, in which every kind of step succeeds', async () => {
-  const counts = await assertSeedsPass(101, 1100);
+const SEEDS = sized(100, 1000);
+
+it(`keeps the rule in ${SEEDS} seeds of the simulation of agents, in which every kind of step succeeds`, async () => {
+  const counts = await assertSeedsPass(1, SEEDS);
   const hasSucceeded = (name: string) => counts.has(`${name}: done`) || counts.has(`${name}: paused`);
   const names = STEPS.map(({ name }) => name);
   assert.deepEqual(

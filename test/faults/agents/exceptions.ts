@@ -10,10 +10,11 @@
  *
  * Excused:
  *   - `force` in the API, which moves a VM to another host. That VM may run twice if a guest of it is running, or if it starts on a host
- *     that has not learned of the move.
+ *     that has not learned of the move. Until its next start, a restore may undo such a move.
  *   - A restore that coincides with a lost cache: the addresses that the host's guests, images, and dnsmasq have.
  *   - A restore that coincides with an unreachable service: a VM that starts on the cut-off host may run twice, and a hold that has
  *     passed to that host is lost.
+ *   - A restore before a hold has followed its guest to another host, for example during a migration: that hold is lost.
  *   - An image of which the agent has not learned before its domain goes missing for longer than the grace period.
  *   - The source of a migration loses power between the switchover and the end of its hook `release`, and has not learned of the
  *     migration from the service: that VM may run twice.
@@ -33,6 +34,8 @@ export class Exceptions {
   readonly #site: Site;
   readonly #twins = new Set<Vm>();
   readonly #forced = new Set<Vm>();
+  /** The VMs that have not started through the service since they were moved by force. */
+  readonly #reassigned = new Set<Vm>();
   readonly #addresses = new Set<string>();
   /** The machines whose agents have not caught up since they lost their caches. */
   readonly #forgetful = new Set<Machine>();
@@ -45,6 +48,10 @@ export class Exceptions {
 
   mayRunTwice(vm: Vm): boolean {
     return this.#twins.has(vm);
+  }
+
+  mayLoseMove(vm: Vm): boolean {
+    return this.#reassigned.has(vm);
   }
 
   mayShare(ip: string): boolean {
@@ -61,17 +68,21 @@ export class Exceptions {
   /** Call it before and after the request. */
   movedByForce(vm: Vm): void {
     this.#forced.add(vm);
+    this.#reassigned.add(vm);
     const isBusy = ({ domain }: Spot) => domain.vm === vm && (domain.qemu !== undefined || domain.jobs > 0);
     if (this.#site.spots.some(isBusy)) this.#excuseTwins(vm, 'force');
   }
 
   /** Call it before the log is replaced. */
   restores(): void {
-    const { service, machines } = this.#site;
+    const { service, machines, spots } = this.#site;
     for (const { ip, vmId, hosts } of service.ledger.holds) {
       const knows = ({ cache }: Machine) => JSON.stringify(cache.recordOf(vmId) ?? {}).includes(`"${ip}"`);
       const holders = machines.filter(({ name }) => hosts.includes(name));
       if (!holders.every(knows)) this.#excuse([ip], 'restore and unreachable service');
+      const isAway = ({ machine, domain }: Spot) =>
+        domain.vm.uuid === vmId && domain.qemu !== undefined && !hosts.includes(machine.name);
+      if (spots.some(isAway)) this.#excuse([ip], 'restore before a hold has followed its guest');
     }
   }
 
@@ -94,6 +105,7 @@ export class Exceptions {
 
   /** Call it before and after the hooks of a start. */
   starts({ machine, domain }: Spot): void {
+    if (machine.link.isWorking && domain.qemu?.guest) this.#reassigned.delete(domain.vm);
     if (machine.link.isWorking) return;
     if (this.#forced.has(domain.vm)) this.#excuseTwins(domain.vm, 'force');
     if (this.#site.service.ledger.awaited.includes(machine.host))

@@ -6,7 +6,7 @@ import type { Machine } from './host/machine.ts';
 import * as lifecycle from './libvirt/lifecycle.ts';
 import type { Vm } from './profile.ts';
 import type { Site, Spot } from './site.ts';
-import { call } from './steps/operator.ts';
+import { call, nicsOf } from './steps/operator.ts';
 import { type Action, perform } from './steps/step.ts';
 import { virsh } from './steps/users.ts';
 
@@ -78,12 +78,13 @@ async function settle(site: Site): Promise<void> {
 function flawOf(site: Site): Flaw | undefined {
   const { service, spots, guests } = site;
   const { awaited, holds, grants } = service.ledger;
-  for (const { name, run, libvirt } of living(site)) {
+  for (const { name, run, libvirt, link } of living(site)) {
     const { is_connected, problems } = run?.agent?.status() ?? { is_connected: false, problems: [] };
     const about = problems.join(' ').match(/10\.0\.\d+\.\d+|\b[\da-f-]{36}\b/g) ?? [];
     if (!is_connected || problems.length > 0)
       return ['not in step', `${name}: ${problems.join('. ')}`, ...about.map((each) => site.nameOf(each))];
     if (!libvirt.daemon?.isWatchedBy(run!.process)) return ['not in step', `${name} is not connected to libvirt`];
+    if (link.isBusy) return ['not in step', `${name} is waiting for the service`];
   }
   if (awaited.length > 0) return ['not in step', `The restore still waits for ${awaited.join(' and ')}`];
   for (const { ip, vmId, hosts } of holds) {
@@ -159,7 +160,9 @@ async function startFromCache(site: Site): Promise<void> {
     const grants = service.ledger.grantsOf(vm.uuid).filter(({ host }) => host === machine.host);
     return snapshots.length === 0 && persistent?.every(({ mac }) => grants.some((grant) => grant.mac === mac));
   };
+  // An agent may still repeat the request of a hook that was interrupted.
   await stage.wait(1000);
+  await settle(site);
   const known = site.guests.filter(isKnown);
   if (known.length === 0 || stage.failure) return;
   await act(site, 'crash the service', { text: '', run: () => service.crash() });
@@ -208,6 +211,13 @@ async function startAnywhere(site: Site, vm: Vm): Promise<void> {
     const spot = { machine, domain: machine.libvirt.domainOf(vm) };
     if (!vm.isTransient && !spot.domain.persistent) lifecycle.define(machine.libvirt.daemon!, spot.domain, vm.nics);
     outcome = await act(site, 'start', virsh(spot, lifecycle.start));
+    // The definition on this host has none of the MACs that the VM has in the pool.
+    if (outcome.includes(`assign the VM to ${machine.host}`))
+      await act(
+        site,
+        'remedy assign',
+        call(vm.name, () => site.admin.vms.set(vm.uuid, { nics: nicsOf(vm), host: machine.host, force: true })),
+      );
     return outcome === 'done';
   };
   if (!stage.failure && !(await stage.until(attempt, 70_000, 5000)))

@@ -28,6 +28,8 @@ export class Link {
   readonly #stuck = new Set<() => void>();
   /** Each closes a feed. */
   readonly #feeds = new Set<() => void>();
+  /** The callers that wait for a response, or for a piece of a feed that has been sent. */
+  readonly #waiting = new Set<Pick<Caller, 'process'>>();
 
   constructor(stage: Stage, service: Service, name: string) {
     this.#stage = stage;
@@ -43,12 +45,23 @@ export class Link {
     return this.#stuck.size > 0;
   }
 
+  /** A request that was dropped keeps its caller waiting until its time limit, even after the faults have stopped. */
+  get isBusy(): boolean {
+    return [...this.#waiting].some(({ process }) => !process?.isKilled);
+  }
+
   fetchFor(process: Process | undefined): Fetch {
     return (url, init) =>
       new Promise((resolve, reject) => {
         const { time } = this.#stage;
-        const timeout = setTimeout(() => reject(new Error('the request has timed out')), TIMEOUT_MS);
+        const waiter = { process };
+        this.#waiting.add(waiter);
+        const timeout = setTimeout(() => {
+          this.#waiting.delete(waiter);
+          reject(new Error('the request has timed out'));
+        }, TIMEOUT_MS);
         const end = (settle: () => void) => {
+          this.#waiting.delete(waiter);
           clearTimeout(timeout);
           time.after(process, 1, settle);
         };
@@ -149,11 +162,14 @@ export class Link {
       close();
     });
     const weather = () => this.weather;
+    const [waiting, waiter] = [this.#waiting, { process }];
     return (async function* () {
       for (;;) {
         if (pieces.length === 0 && state === 'open') await new Promise<void>((resolve) => (wake = resolve));
+        waiting.add(waiter);
         await stage.wait(weather() === 'flaky' && stage.chance(0.3) ? stage.between(1, 4000) : 1, process);
         while (weather() === 'silent' && !signal?.aborted) await stage.wait(1000, process);
+        waiting.delete(waiter);
         if (signal?.aborted || weather() === 'refusing') throw new Error('the connection was closed');
         if (pieces.length > 0) yield Buffer.concat(pieces.splice(0));
         else if (state === 'broken') throw new Error('the connection was reset');

@@ -23,7 +23,7 @@ const vmsInPool = ({ profile, service }: Site) =>
   service.run ? profile.vms.filter(({ uuid }) => service.ledger.grantsOf(uuid).length > 0) : [];
 const networks = ({ profile, service }: Site) => (service.run ? profile.networks : []);
 
-function nicsOf({ nics }: Vm) {
+export function nicsOf({ nics }: Vm) {
   return nics.map(({ mac, network }, index) => ({ name: `eth${index}`, mac, networks: [network.name] }));
 }
 
