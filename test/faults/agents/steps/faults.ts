@@ -109,6 +109,7 @@ function declareDead(machine: Machine, site: Site): Action | undefined {
 function restore(site: Site): Action {
   const begin = async () => {
     await site.service.crash();
+    if (site.service.run) return; // another step has started it again
     site.mayHaveLostHolds = true;
     site.exceptions.restores();
     site.noteHomes();
