@@ -1,9 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, readFileSync, realpathSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ramdir } from '../support/ramdir.ts';
+import { shareTsxCache } from '../support/tsx-cache.ts';
 
 /** The temporary folders of one test process. The runner removes them, because a killed test cannot. */
 export class Scratch {
@@ -15,10 +16,7 @@ export class Scratch {
   readonly crashes = join(this.folder, 'crashes.log');
 
   constructor() {
-    // tsx keeps compiled files in the temporary folder. All processes must share them, or each would compile src/ again.
-    const cache = `tsx-${process.geteuid?.() ?? ''}`;
-    mkdirSync(join(tmpdir(), cache), { recursive: true });
-    symlinkSync(join(tmpdir(), cache), join(this.folder, cache));
+    shareTsxCache(this.folder);
   }
 
   get env(): Record<string, string> {
