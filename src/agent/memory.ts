@@ -41,7 +41,9 @@ export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boo
   const inherited = isLive(before) ? servedOf(before) : [...had, ...after.unchecked, ...addressesOf(images)];
   const isPlugged = ({ mac }: Remembered) => mac === undefined || !news.removedMacs?.includes(mac);
   const served = servedOf(after);
-  const retired = isLive(after) ? without(merged(after.retired, inherited, foreign).filter(isPlugged), served) : [];
+  // A NIC keeps an address that has gone to another NIC of the same VM.
+  const isRetired = (address: Remembered) => isPlugged(address) && !served.some((each) => isSameUse(address, each));
+  const retired = isLive(after) ? merged(after.retired, inherited, foreign).filter(isRetired) : [];
   const inUse = isLive(after) || state === 'unknown' ? [...served, ...retired] : [];
   const unchecked = hasHypervisor ? merged(after.unchecked, without([...had, ...foreign], inUse)) : [];
   const lastRun = after.lastRun && merged(after.lastRun, isLive(after) ? inUse : []);
@@ -146,20 +148,31 @@ function isSameImage(a: ImageName, b: ImageName): boolean {
   return a.kind === b.kind && a.name === b.name && a.created === b.created;
 }
 
-function isSame(a: readonly Place[], b: readonly Place[]): boolean {
-  return a.length === b.length && a.every((place) => includes(b, place));
+/** An address whose MAC is unknown matches on any NIC. */
+function isSameUse(a: Remembered, b: Remembered): boolean {
+  return keyOf(a) === keyOf(b) && (a.mac === undefined || b.mac === undefined || a.mac === b.mac);
+}
+
+function isSame(a: readonly Remembered[], b: readonly Remembered[]): boolean {
+  return a.length === b.length && a.every((address) => b.some((other) => isSameUse(address, other)));
 }
 
 function without<T extends Place>(all: readonly T[], others: readonly Place[]): T[] {
   return all.filter((place) => !includes(others, place));
 }
 
-/** Of two equal addresses the later one stays, so that an address which is added again is a new object. Its MAC stays known. */
+/**
+ * Lists an address once for each NIC that may have it. Of two equal ones the later one stays, so that an address which is added again is
+ * a new object. Its MAC stays known.
+ */
 function unique(all: readonly Remembered[]): Remembered[] {
   const byKey = new Map<string, Remembered>();
   for (const address of all) {
-    const mac = byKey.get(keyOf(address))?.mac;
-    byKey.set(keyOf(address), address.mac === undefined && mac !== undefined ? { ...address, mac } : address);
+    const mac = address.mac ?? all.find((each) => each.mac !== undefined && isSameUse(address, each))?.mac;
+    byKey.set(
+      `${keyOf(address)} ${mac ?? ''}`,
+      mac === undefined || mac === address.mac ? address : { ...address, mac },
+    );
   }
   return [...byKey.values()];
 }

@@ -1,0 +1,13 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { withMemory } from '../../src/agent/memory.ts';
+import { newRecord } from '../../src/agent/record.ts';
+
+const entry = (ip: string, mac: string) => ({ vrf: 'default', ip, mac, guarded: true });
+
+it('remembers an address on the NIC that had it, when it goes to another NIC that is then removed', () => {
+  const booted = { ...newRecord('vm1'), state: 'running', dhcp: [entry('10.9.0.2', 'a'), entry('10.9.0.3', 'b')] };
+  const moved = withMemory(booted, { ...booted, dhcp: [entry('10.9.0.3', 'a'), entry('10.9.0.4', 'b')] }, true);
+  const unplugged = withMemory(moved, { ...moved, dhcp: [entry('10.9.0.4', 'b')], news: { removedMacs: ['a'] } }, true);
+  assert.deepEqual(unplugged.retired, [{ vrf: 'default', ip: '10.9.0.3', mac: 'b' }]);
+});
