@@ -32,7 +32,7 @@ export class HoldTransfers {
   /** For a hold that the host's agent has confirmed. */
   decideConfirmed(held: HeldAddress, origin: Origin): PoolEvent[] {
     // Until a migration has ended, its source passes holds to its target, so the target must not pass them back.
-    const isTarget = this.#placesOf(held).places.some(({ migrating_to }) => migrating_to === this.#host);
+    const isTarget = this.#placesOf(held).some(({ migrating_to }) => migrating_to === this.#host);
     return isTarget && this.#successorsOf(held).length > 0 ? [] : this.decideAbandoned(held, origin);
   }
 
@@ -55,24 +55,22 @@ export class HoldTransfers {
 
   /** Where the guest may be, other than on this host. */
   #guestHostsOf(held: HeldAddress): string[] {
-    const { places, isInRealm } = this.#placesOf(held);
+    const places = this.#placesOf(held);
     const targets = places.flatMap(({ migrating_to }) => migrating_to ?? []);
-    if (places.some(({ host }) => host === this.#host)) return targets;
-    const placed = [...places.flatMap(({ host }) => host ?? []), ...targets];
-    return isInRealm ? placed : [...placed, ...this.#otherHoldersOf(held)];
+    const isHome = places.some(({ host }) => host === this.#host);
+    return [...(isHome ? [] : places.flatMap(({ host }) => host ?? [])), ...targets, ...this.#otherHoldersOf(held)];
   }
 
   /** The allocations of the VM that name a host. If the VM has lost all NICs in the realm of the hold, those in its tenant's other VRFs. */
-  #placesOf({ network, owner }: HeldAddress): { places: Attributes[]; isInRealm: boolean } {
+  #placesOf({ network, owner }: HeldAddress): Attributes[] {
     const { pool, realms } = this.#options;
     const placed = pool.ofVm(owner.vm_id).filter(({ allocation }) => allocation.attributes.host !== undefined);
     const ofTenant = placed.filter((each) => realms.tenantOf(each.network) === realms.tenantOf(network));
     const inRealm = ofTenant.filter((each) => each.network.vrf === network.vrf);
-    const isInRealm = inRealm.length > 0;
-    return { places: (isInRealm ? inRealm : ofTenant).map(({ allocation }) => allocation.attributes), isInRealm };
+    return (inRealm.length > 0 ? inRealm : ofTenant).map(({ allocation }) => allocation.attributes);
   }
 
-  /** Where a VM without addresses may be running, to judge by its holds. */
+  /** Where a VM may be running, to judge by its holds. A user may have declared it anew on another host. */
   #otherHoldersOf({ network, owner }: HeldAddress): string[] {
     const { hosts, realms } = this.#options;
     const holds = this.#holdsOf(owner.vm_id).filter((each) => realms.keyOf(each.network) === realms.keyOf(network));

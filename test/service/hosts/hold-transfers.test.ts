@@ -43,6 +43,21 @@ describe('a hold that its host lets go', () => {
     assert.deepEqual(await holds(), []);
   });
 
+  it('passes to the target of a migration that a user has erased by declaring the VM anew on its source', async (t) => {
+    const { admin, hv1, hv2, holds } = await start(t);
+    await hv2.declare(1, { reason: 'migrate' });
+    await admin.vms.delete('vm1');
+    await admin.vms.set('vm1', {
+      host: 'hv1',
+      nics: [{ name: 'eth0', mac: macOf(1), networks: ['lan'], ips: ['10.9.0.5'] }],
+    });
+    await hv1.confirm(1);
+    assert.deepEqual(await holds(), ['10.9.0.2 hv2', '10.9.0.3 hv2']);
+    await hv2.confirm(1);
+    await hv1.confirm(1);
+    assert.deepEqual(await holds(), []);
+  });
+
   it('passes on after a migration of a VM whose addresses were all released', async (t) => {
     const { admin, hv1, hv2, holds } = await start(t);
     await admin.vms.delete('vm1');
