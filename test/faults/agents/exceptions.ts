@@ -19,8 +19,9 @@
  *   - The source of a migration loses power between the switchover and the end of its hook `release`, and has not learned of the
  *     migration from the service: that VM may run twice.
  */
+import type { Guest } from './guest.ts';
 import type { Machine } from './host/machine.ts';
-import type { Image } from './libvirt/domain.ts';
+import type { Domain, Image } from './libvirt/domain.ts';
 import type { Vm } from './profile.ts';
 import type { Site, Spot } from './site.ts';
 
@@ -39,6 +40,8 @@ export class Exceptions {
   readonly #addresses = new Set<string>();
   /** The machines whose agents have not caught up since they lost their caches. */
   readonly #forgetful = new Set<Machine>();
+  /** The guests of which a restore and a lost cache have left no trace. They can lease any address of their VM from another host. */
+  readonly #untraced = new Set<Guest>();
   /** The save files that an agent has in its cache. */
   readonly #knownFiles = new Set<Image>();
 
@@ -80,10 +83,14 @@ export class Exceptions {
       const knows = ({ cache }: Machine) => JSON.stringify(cache.recordOf(vmId) ?? {}).includes(`"${ip}"`);
       const holders = machines.filter(({ name }) => hosts.includes(name));
       if (!holders.every(knows)) this.#excuse([ip], 'restore and unreachable service');
+      const mayHaveIt = ({ qemu }: Domain) => qemu && (qemu.guest?.addresses.includes(ip) ?? true);
       const isAway = ({ machine, domain }: Spot) =>
-        domain.vm.uuid === vmId && domain.qemu !== undefined && !hosts.includes(machine.name);
+        domain.vm.uuid === vmId && mayHaveIt(domain) && !hosts.includes(machine.name);
       if (spots.some(isAway)) this.#excuse([ip], 'restore before a hold has followed its guest');
     }
+    for (const { guest, domain } of this.#site.guests)
+      if (service.ledger.grantsOf(domain.vm.uuid).some(({ migratingTo }) => migratingTo !== undefined))
+        this.#excuse(guest.addresses, 'restore before a hold has followed its guest');
   }
 
   /**
@@ -141,6 +148,7 @@ export class Exceptions {
       const isKnown = machine.cache.recordOf(domain.vm.uuid)?.images.some(({ kind }) => kind === 'file');
       if (isKnown && !domain.qemu) this.#knownFiles.add(domain.file);
     }
+    for (const { addresses } of this.#untraced) this.#excuse(addresses, 'restore and lost cache');
     for (const machine of this.#forgetful) {
       if (this.#site.service.ledger.awaited.includes(machine.host)) this.#excuseAllOf(machine);
       else if (machine.run?.agent?.status().is_connected && this.#isCaughtUp(machine)) this.#forgetful.delete(machine);
@@ -161,6 +169,7 @@ export class Exceptions {
     for (const { vm, qemu, images } of libvirt.domains.values()) {
       const guests = [...images.map(({ guest }) => guest), ...(qemu?.guest ? [qemu.guest] : [])];
       if (guests.length > 0) this.#excuseTwins(vm, why);
+      if (qemu?.guest) this.#untraced.add(qemu.guest);
       this.#excuse(
         guests.flatMap(({ addresses }) => addresses),
         why,
