@@ -38,7 +38,9 @@ export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boo
   const had = isLive(before) || before.state === 'unknown' ? [...servedOf(before), ...before.retired] : [];
 
   // A guest that starts may be resuming from any image: libvirt and Proxmox do not tell a hook that it reverts to a snapshot.
-  const inherited = isLive(before) ? servedOf(before) : [...had, ...after.unchecked, ...addressesOf(images)];
+  const inherited = isLive(before)
+    ? [...servedOf(before), ...returnedOf(before, after)]
+    : [...had, ...after.unchecked, ...addressesOf(images)];
   const isPlugged = ({ mac }: Remembered) => mac === undefined || !news.removedMacs?.includes(mac);
   const served = servedOf(after);
   // A NIC keeps an address that has gone to another NIC of the same VM.
@@ -130,6 +132,12 @@ function foreignHolds(before: VmRecord, { view }: VmRecord): Remembered[] {
   const foreign = view.held.filter(({ id }) => isNew(id)).map(({ vrf, ip }) => ({ vrf, ip }));
   const own = before.dhcp.filter((entry) => !entry.isTaken);
   return without(foreign, [...own, ...view.dhcp]);
+}
+
+/** A NIC that is plugged into a bridge again calls no hook, so it may have leased its former address before dnsmasq has forgotten it. */
+function returnedOf(before: VmRecord, after: VmRecord): Remembered[] {
+  const hasNic = ({ dhcp }: VmRecord, { mac }: Remembered) => dhcp.some((entry) => entry.mac === mac);
+  return after.unchecked.filter((address) => hasNic(after, address) && !hasNic(before, address));
 }
 
 function recentOf(record: VmRecord): Remembered[] {

@@ -11,3 +11,10 @@ it('remembers an address on the NIC that had it, when it goes to another NIC tha
   const unplugged = withMemory(moved, { ...moved, dhcp: [entry('10.9.0.4', 'b')], news: { removedMacs: ['a'] } }, true);
   assert.deepEqual(unplugged.retired, [{ vrf: 'default', ip: '10.9.0.3', mac: 'b' }]);
 });
+
+it('remembers the address of a NIC that returns before the hypervisor has confirmed its removal', () => {
+  const booted = { ...newRecord('vm1'), state: 'running', dhcp: [entry('10.9.0.2', 'a')] };
+  const unplugged = withMemory(booted, { ...booted, dhcp: [], news: { removedMacs: ['a'] } }, true);
+  const returned = withMemory(unplugged, { ...unplugged, dhcp: [entry('10.9.0.3', 'a')], news: {} }, true);
+  assert.deepEqual(returned.retired, [{ vrf: 'default', ip: '10.9.0.2', mac: 'a' }]);
+});
