@@ -12,6 +12,7 @@
  *   - `force` in the API, which moves a VM to another host. That VM may run twice if a guest of it is running, or if it starts on a host
  *     that has not learned of the move. Until its next start, a restore may undo such a move.
  *   - A restore that coincides with a lost cache: the addresses that the host's guests, images, and dnsmasq have.
+ *   - A clone that loses its cache: the addresses in the files of its dnsmasq, which it cannot replace.
  *   - A restore that coincides with an unreachable service: a VM that starts on the cut-off host may run twice, and a hold that has
  *     passed to that host is lost.
  *   - A restore before a hold has followed its guest to another host, for example during a migration: that hold is lost.
@@ -105,6 +106,7 @@ export class Exceptions {
 
   cacheLost(machine: Machine): void {
     this.#forgetful.add(machine);
+    if (machine.isClone) this.#excuseEntriesOf(machine, 'clone and lost cache');
     this.unmounted(machine);
     for (const { file } of machine.libvirt.domains.values()) if (file) this.#knownFiles.delete(file);
     this.update();
@@ -164,9 +166,9 @@ export class Exceptions {
     return own.every(({ vmId }) => (cache.recordOf(vmId)?.state ?? 'unknown') !== 'unknown');
   }
 
-  #excuseAllOf({ libvirt, dnsmasqs }: Machine): void {
+  #excuseAllOf(machine: Machine): void {
     const why = 'restore and lost cache';
-    for (const { vm, qemu, images } of libvirt.domains.values()) {
+    for (const { vm, qemu, images } of machine.libvirt.domains.values()) {
       const guests = [...images.map(({ guest }) => guest), ...(qemu?.guest ? [qemu.guest] : [])];
       if (guests.length > 0) this.#excuseTwins(vm, why);
       if (qemu?.guest) this.#untraced.add(qemu.guest);
@@ -175,6 +177,10 @@ export class Exceptions {
         why,
       );
     }
+    this.#excuseEntriesOf(machine, why);
+  }
+
+  #excuseEntriesOf({ dnsmasqs }: Machine, why: string): void {
     for (const { entries = [] } of dnsmasqs.values())
       this.#excuse(
         entries.map(({ ip }) => ip),
