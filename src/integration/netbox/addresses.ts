@@ -11,7 +11,7 @@ import type { UseCases } from '../../service/use-cases.ts';
 import { allocatedAddress, gatewayAddresses, idOf, type IpAddress, STATUS_LABEL } from './address.ts';
 import { only } from './errors.ts';
 import type { AddressQuery } from './filters.ts';
-import { nextOffsetFor, STRIDE, vrfId } from './ids.ts';
+import { nextOffsetFor, vrfId } from './ids.ts';
 import type { Page } from './page.ts';
 import { impliedOf, type IpRange, isPosted, type Prefixes } from './prefixes.ts';
 import { type AddressBody, type Host, hostField, vrfIdOf } from './requests.ts';
@@ -41,7 +41,10 @@ export class Addresses {
     this.#prefixes = prefixes;
   }
 
-  /** Probes only the addresses that end as the ID does: at most one in each network of up to 65,536 addresses. */
+  /**
+   * Probes only the addresses that end as the ID does, and skips free space and whole allocations. So it reads no allocation twice,
+   * and at most one in a network of up to 65,536 addresses.
+   */
   async get(scope: Scope, id: number): Promise<IpAddress> {
     const firstIn = (network: Network) => nextOffsetFor(id, network, network.assignable.space.first);
     const found: IpAddress[] = [];
@@ -54,8 +57,8 @@ export class Addresses {
         const allocation = network.within({ first, last });
         if (!allocation) break;
         const address = allocatedAddress({ network, allocation });
-        if (allocation.offset === first && idOf(address) === id) found.push(address);
-        first = allocation.offset > first ? nextOffsetFor(id, network, allocation.offset) : first + STRIDE;
+        if (nextOffsetFor(id, network, address.offset) === address.offset && idOf(address) === id) found.push(address);
+        first = nextOffsetFor(id, network, allocation.last + 1n);
       }
     }
     return only(found);

@@ -5,7 +5,7 @@ import type { Network } from '../../service/networks/networks.ts';
 // every node has the same ones. A change of these functions makes Terraform forget its addresses.
 
 /** Addresses whose IDs can be equal are a multiple of this apart. */
-export const STRIDE = 1n << 16n;
+const STRIDE = 1n << 16n;
 const CHECK_BITS = 37;
 
 /**
