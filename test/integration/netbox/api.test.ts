@@ -125,12 +125,11 @@ describe('the NetBox API', () => {
 
   it('looks at a delegated prefix or a range only once when it searches for an ID', async (t) => {
     const { netbox, add, give, pool } = await startNetbox();
-    await add('fd00::/48', { name: 'delegating' });
+    const network = pool.network((await add('fd00::/48', { name: 'delegating' })).id);
     for (const size of [{ prefix_length: 64 }, { prefix_length: 56 }, { count: 1000 }, { prefix_length: 64 }])
       await give({ network: 'delegating', ...size });
     const own = await netbox.create('/ip-addresses/', { address: 'fd00:0:0:ff00::9/48' });
     const all = await netbox.list('/ip-addresses/');
-    const network = pool.network('delegating');
     const within = network.within.bind(network);
     let steps = 0;
     t.mock.method(network, 'within', (span) => (++steps > 10 ? assert.fail('too many steps') : within(span)));
