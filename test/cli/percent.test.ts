@@ -17,3 +17,17 @@ describe('how full a network is', () => {
     assert.match(await output('stats'), / 100\.0% /);
   });
 });
+
+describe('a count above 2^53 in the report', () => {
+  it('is a number with its digits beside it in JSON, and has all digits in a table', async (t) => {
+    const service = await startService();
+    t.after(() => service.stop());
+    await new Client({ server: service.url }).networks.add({ cidr: 'fd00::/64', name: 'v6' });
+    const output = async (...flags: string[]) => (await ippool(['report', ...flags, '--server', service.url])).stdout;
+    const [small, large] = JSON.parse(await output('--json')) as Record<string, unknown>[];
+    assert.deepEqual([small?.total, small?.total_exact], [256, undefined]);
+    assert.deepEqual([large?.total, large?.total_exact], [2 ** 64, '18446744073709551616']);
+    assert.equal(typeof large?.available, 'number');
+    assert.match(await output('-o', 'csv'), /,18446744073709551616,/);
+  });
+});

@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { Count } from './networks.ts';
+import { ExactCount } from '../schema.ts';
 
 // Background jobs, and the report that one of them sums up.
 
@@ -39,11 +39,16 @@ export const UseOfNetwork = Type.Object({
   cidr: Type.String(),
   name: Type.String(),
   tenant: Type.String(),
-  total: Type.Union(Count.anyOf, { description: 'all addresses in the CIDR; counts above 2^53 are strings of digits' }),
-  allocated: Count,
-  available: Count,
-  cooling: Count,
-  reserved: Count,
+  total: Type.Number({ description: 'all addresses in the CIDR; this count and the next four are rounded above 2^53' }),
+  allocated: Type.Number(),
+  available: Type.Number(),
+  cooling: Type.Number(),
+  reserved: Type.Number(),
+  total_exact: ExactCount,
+  allocated_exact: ExactCount,
+  available_exact: ExactCount,
+  cooling_exact: ExactCount,
+  reserved_exact: ExactCount,
   utilization_percent: Type.Number({ description: 'allocated addresses as a percentage of the capacity' }),
   recent_allocations: Type.Integer({ description: 'allocations in the last 24 hours' }),
   expiring_soon: Type.Integer({ description: 'leases that expire within 7 days' }),

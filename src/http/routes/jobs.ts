@@ -1,6 +1,6 @@
 import type { Job, JobResult, UseOfNetwork } from '../../api/schemas/jobs.ts';
 import type { JOB_OPERATIONS } from '../../api/operations/jobs.ts';
-import { countOf } from '../../net/count.ts';
+import { roundedCounts } from '../../net/count.ts';
 import type { JobStatus, Jobs } from '../../service/reports/jobs.ts';
 import type { NetworkReport, Reports } from '../../service/reports/reports.ts';
 import { scopeOf } from '../access.ts';
@@ -50,11 +50,7 @@ function viewReport(report: NetworkReport): UseOfNetwork {
     cidr: cidrText,
     name: settings.name ?? '',
     tenant,
-    total: countOf(total),
-    allocated: countOf(allocated),
-    available: countOf(available),
-    cooling: countOf(cooling),
-    reserved: countOf(reserved),
+    ...roundedCounts({ total, allocated, available, cooling, reserved }),
     utilization_percent: capacity === 0 ? 0 : Math.round((10_000 * Number(allocated)) / capacity) / 100,
     recent_allocations: recent,
     expiring_soon: expiring,

@@ -12,13 +12,15 @@ import { Table } from '../table/table.tsx';
 import { linkTo } from '../route.ts';
 import { NETWORK_FILTERS, splitFilters, TEXT_FILTER } from '../table/filter.ts';
 
-function count(name: keyof UseOfNetwork, title: string): Column<UseOfNetwork> {
+type Count = Exclude<keyof UseOfNetwork, `${string}_exact`>;
+
+function count(name: Count, title: string): Column<UseOfNetwork> {
   return {
     name,
     title,
     look: 'number medium',
     canSort: true,
-    value: (row) => row[name],
+    value: (row) => (row as Partial<Record<string, number | string>>)[`${name}_exact`] ?? row[name],
     cell: (row) => amount(row[name]),
   };
 }
@@ -49,7 +51,7 @@ const COLUMNS: readonly Column<UseOfNetwork>[] = [
   },
   { name: 'vrf', title: 'VRF', look: 'wide', canSort: true, value: ({ vrf }) => vrf },
   { name: 'tenant', title: 'Tenant', look: 'wide', canSort: true, value: ({ tenant }) => tenant },
-  { name: 'total', value: ({ total }) => total },
+  { name: 'total', value: ({ total, total_exact }) => total_exact ?? total },
   count('allocated', 'Used'),
   count('cooling', 'Cooling'),
   count('reserved', 'Reserved'),

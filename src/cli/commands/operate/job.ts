@@ -59,8 +59,13 @@ export const jobRun: Command = {
   },
 };
 
+/** A table has all digits of a count, even where the number in JSON is rounded. */
+function digitsOf(row: Readonly<Record<string, number | string>>, name: string): string {
+  return String(row[`${name}_exact`] ?? row[name]);
+}
+
 const numbers = (names: readonly (readonly [keyof UseOfNetwork, string, number])[]): Column<UseOfNetwork>[] =>
-  names.map(([name, head, rank]) => ({ name, head, rank, right: true, cell: (row) => String(row[name]) }));
+  names.map(([name, head, rank]) => ({ name, head, rank, right: true, cell: (row) => digitsOf(row, name) }));
 
 const REPORT: Listed<UseOfNetwork> = {
   none: 'No networks found.',
