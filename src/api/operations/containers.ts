@@ -27,10 +27,6 @@ export const CONTAINER_OPERATIONS = {
       rateClass: 'network',
       parameters: [NETWORK_PATH, VRF_QUERY, KEY, ACTOR],
       body: CarveRequest,
-      refusedMembers: [
-        ...['status', 'drain', 'cooldown_seconds', 'sticky_seconds', 'cooldown_policy', 'unique_mac'],
-        ...['max_addresses', 'max_prefixes', 'ranges', 'excluded', 'pools'],
-      ],
       responses: { 200: CarvedList, 201: CarvedList },
       errors: [400, 404, 409, 413, 415, ...CHANGE],
     },

@@ -2,7 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { CARVE_LIMIT } from '../limits.ts';
 import { REQUESTED_METADATA } from './metadata.ts';
-import { CidrText, Description, Kind, Name, NAME_RULE, Network, NEW_NETWORK, Tags } from './networks.ts';
+import { CidrText, Description, Kind, Name, NAME_RULE, Network, NEW_NETWORK, SETTINGS, Tags } from './networks.ts';
 import { REALIZATION_REQUEST } from './realization.ts';
 import { nullable } from '../schema.ts';
 
@@ -54,6 +54,17 @@ export const CarveRequest = Type.Object(
         'first (the first host address of each network), last (the last), or none',
       ),
     ),
+    status: Type.Optional(nullable(SETTINGS.status)),
+    drain: Type.Optional(nullable(SETTINGS.drain)),
+    cooldown_seconds: Type.Optional(nullable(SETTINGS.cooldown_seconds)),
+    sticky_seconds: Type.Optional(nullable(SETTINGS.sticky_seconds)),
+    cooldown_policy: Type.Optional(nullable(SETTINGS.cooldown_policy)),
+    unique_mac: Type.Optional(nullable(SETTINGS.unique_mac)),
+    max_addresses: SETTINGS.max_addresses,
+    max_prefixes: SETTINGS.max_prefixes,
+    ranges: SETTINGS.ranges,
+    excluded: SETTINGS.excluded,
+    pools: SETTINGS.pools,
     ...NEW_NETWORK,
     ...REQUESTED_METADATA,
     ...REALIZATION_REQUEST,

@@ -60,7 +60,7 @@ export const Most = (description: string) =>
   Type.Optional(nullable(Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }), description));
 export const PREFIXES_RULE = 'unlimited, or 0 if the number of addresses is limited';
 
-const SETTINGS = {
+export const SETTINGS = {
   gateway: Type.Optional(nullable(GatewayText)),
   name: Type.Optional(nullable(Type.Union([Name, Type.Literal('')]), `${NAME_RULE}, or "" for none`)),
   network_name: Type.Optional(

@@ -92,7 +92,9 @@ function viewBlock({ cidr, status, holders }: BlockState): ContainerBlock {
 
 function carveRequestOf(body: CarveRequest, templates: Templates): ServiceRequest {
   const { kind = 'network', prefix_length, hosts, cidr, count, name, strategy = 'best', ...rest } = body;
-  const settings = specOf(templates.complete(rest));
+  const { status, drain, cooldown_seconds, sticky_seconds, cooldown_policy, unique_mac, ...others } = rest;
+  const choices = withoutNulls({ status, drain, cooldown_seconds, sticky_seconds, cooldown_policy, unique_mac });
+  const settings = specOf(templates.complete({ ...others, ...choices }));
   if (kind === 'container') containerSpecOf(settings);
   return {
     kind,
@@ -104,4 +106,10 @@ function carveRequestOf(body: CarveRequest, templates: Templates): ServiceReques
     strategy,
     settings,
   };
+}
+
+/** For the settings in which null means the same as leaving them out, so that a template or the default applies. */
+function withoutNulls<Fields extends object>(fields: Fields) {
+  const entries = Object.entries(fields).filter(([, value]) => value !== null && value !== undefined);
+  return Object.fromEntries(entries) as { [Name in keyof Fields]?: NonNullable<Fields[Name]> };
 }

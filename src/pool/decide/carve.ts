@@ -18,8 +18,8 @@ export interface CarveSpec {
   readonly cidr?: Cidr | undefined;
   readonly prefixLength: number;
   readonly strategy: CarveStrategy;
-  /** Of all of them; a container has no gateway. */
-  readonly settings: Pick<NetworkSpec, 'description' | 'tags' | 'gateway'>;
+  /** The settings that all blocks get. A container ignores those that concern addresses. */
+  readonly settings: Omit<NetworkSpec, 'cidr' | 'name' | 'vrf'>;
 }
 
 /** What a new network or container is called. */

@@ -40,6 +40,39 @@ describe('carving', () => {
     assert.equal(body.length, 10);
   });
 
+  it('applies the settings of a network to every child', async () => {
+    const { carve } = await startContainer('10.0.0.0/16');
+    const settings = {
+      ...{ status: 'planned', unique_mac: true, sticky_seconds: 60, cooldown_seconds: 30, cooldown_policy: 'oldest' },
+      ...{ max_addresses: 9, max_prefixes: 2 },
+    };
+    const { body, headers } = await carve({ prefix_length: 24, count: 2, ...settings });
+    assert.deepEqual(body, [
+      { ...body[0], ...settings },
+      { ...body[1], ...settings },
+    ]);
+    assert.equal(headers.warning, undefined);
+
+    const addresses = { ranges: ['10.0.9.10-10.0.9.99'], excluded: ['10.0.9.20-10.0.9.29'], drain: true };
+    const [specific] = (await carve({ cidr: '10.0.9.0/24', ...addresses })).body;
+    assert.deepEqual(specific, { ...specific, ...addresses });
+    const [pooled] = (await carve({ prefix_length: 24, pools: [{ name: 'vip', share: 10 }] })).body;
+    assert.equal(pooled?.pools?.[0]?.name, 'vip');
+    const [inner] = (await carve({ kind: 'container', prefix_length: 20, status: 'planned' })).body;
+    assert.equal(inner?.status, 'planned');
+  });
+
+  it('takes null for the default of a setting, and carves nothing if a setting does not fit', async () => {
+    const { carve, get } = await startContainer('10.0.0.0/16');
+    const outside = { prefix_length: 24, count: 2, excluded: ['10.0.0.9'] };
+    assertError(await carve(outside), 400, 'invalid_request', 'excluded');
+    const ofAddresses = { kind: 'container', prefix_length: 20, unique_mac: true };
+    assertError(await carve(ofAddresses), 400, 'invalid_request', 'unique_mac');
+    assert.deepEqual((await get('/networks/all/children')).body, []);
+    const [plain] = (await carve({ prefix_length: 24, status: null, sticky_seconds: null, pools: null })).body;
+    assert.deepEqual([plain?.status, plain?.sticky_seconds], ['active', 0]);
+  });
+
   it('mistakes neither the container nor a network outside it for a child of the same name', async () => {
     const { carve } = await startContainer('10.0.0.0/16');
     assertError(await carve({ kind: 'container', prefix_length: 16, name: 'all' }), 409, 'network_exists', 'name');
@@ -152,15 +185,16 @@ describe('carving', () => {
     const { carve } = await startContainer('10.0.0.0/16');
     assertError(await carve({ prefix_length: 24, labels: { '-x': { deep: 1 } } }), 400, 'invalid_request', 'labels');
     assertError(await carve({ prefix_length: 24, vlan: 'ten' }), 400, 'invalid_request', 'vlan');
+    assertError(await carve({ prefix_length: 24, cooldown_seconds: 'x' }), 400, 'invalid_request', 'cooldown_seconds');
     const { status, body, text } = await carve({
       prefix_length: 24,
       labels: { team: 'web' },
       id: 'net-old',
-      cooldown_seconds: 'x',
-      pools: 0,
+      created_at: 'x',
+      family: 0,
     });
     assert.equal(status, 201, text);
-    assert.deepEqual([body[0]?.labels, body[0]?.cooldown_seconds], [{ team: 'web' }, 0]);
+    assert.deepEqual([body[0]?.labels, body[0]?.family], [{ team: 'web' }, 4]);
   });
 
   it('names who has a block only to callers that see them, and carves only for those that add networks', async () => {

@@ -87,7 +87,7 @@ describe('a field of a response that the call cannot set', () => {
     const request = { network: 'default', vm_id: 'a', hostname: 'a', ttl: 60 };
     const { id } = await give(request);
     for (const { status, text } of [
-      await post('/networks/c/children', { prefix_length: 24, status: 'active' }),
+      await patch(`/allocations/${id}`, { status: 'active' }),
       await post(`/allocations/${id}/renew`, request),
       await patch(`/allocations/${id}`, { network: 'default', hostname: 'b' }),
       await post('/networks/default/reservations', { network_id: 'default', range: '172.16.0.9', reason: 'a' }),
@@ -98,9 +98,7 @@ describe('a field of a response that the call cannot set', () => {
   });
 
   it('is refused if it is a setting that was not merely sent back', async () => {
-    const { add, give, patch, post } = await startSite();
-    await add('10.0.0.0/16', { kind: 'container', name: 'c' });
-    assertRefused(await post('/networks/c/children', { prefix_length: 24, status: 'planned' }), 'status');
+    const { give, patch } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
     assertRefused(await patch(`/allocations/${id}`, { expires_at: '2030-01-01T00:00:00Z' }), 'expires_at');
   });
