@@ -11,7 +11,7 @@ const FALSE: readonly unknown[] = [false, null, 0, 'false', '0'];
 /** Words in the names of filters, conditions, and lifetimes, such as `site_id`, `if_host`, and `valid_for`. */
 const REQUEST_WORDS: ReadonlySet<string> = new Set([
   ...['filter', 'where', 'query', 'search', 'match', 'only', 'except', 'exclude', 'keep', 'skip', 'sort', 'order'],
-  ...['if', 'unless', 'expected', 'force', 'cascade', 'recursive', 'reserved', 'id', 'ids'],
+  ...['if', 'unless', 'expected', 'cascade', 'recursive', 'reserved', 'id', 'ids'],
   ...['ttl', 'lease', 'expires', 'expiry', 'duration', 'valid', 'start', 'end', 'since', 'until', 'before', 'after'],
 ]);
 
@@ -41,11 +41,20 @@ export function isSetting(name: string): boolean {
 }
 
 /**
+ * Whether a name asks to skip a check. Ignoring such a name never has a wrong result: the request either does not need it, or
+ * fails that check with an error of its own.
+ */
+export function isOverride(name: string): boolean {
+  return name === 'force';
+}
+
+/**
  * Whether a request presumably has the intended result without a name that its endpoint does not know. That is not so for a name
  * that has an effect on another endpoint, for what looks like a filter, a condition, or a lifetime, and for a list or an object.
  */
 export function isHarmless(name: string, value: unknown, purpose: 'list' | 'change'): boolean {
   if (typeof value === 'object' && value !== null) return false;
+  if (isOverride(name)) return true;
   if (NEUTRAL_VALUES.has(name)) return NEUTRAL_VALUES.get(name) === value;
   if (ANNOTATIONS.has(name)) return purpose === 'change';
   const words = name

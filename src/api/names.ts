@@ -1,6 +1,6 @@
 import type { Static, TSchema } from 'typebox';
 import { PoolError } from '../errors.ts';
-import { isHarmless, isSetting, refuseDryRun } from './intent.ts';
+import { isHarmless, isOverride, isSetting, refuseDryRun } from './intent.ts';
 import type { Operation } from './operations/operation.ts';
 import type { Parameter } from './operations/parameter.ts';
 import { KnownNames } from './suggestion.ts';
@@ -121,7 +121,8 @@ export function parameterRule(
   const isLenient = isFrozen && lines === undefined && method !== 'delete';
   const purpose = method === 'get' ? 'list' : 'change';
   return (name, values, text) => {
-    if (members?.has(name)) throw misplacedError(name, `write ${name} in the body, not in the URL`);
+    if (members?.has(name) && !toleratesMisplaced(operation, name))
+      throw misplacedError(name, `write ${name} in the body, not in the URL`);
     refuseDryRun(name, text, operation);
     refuseUnless(isLenient || ((isFrozen || isTolerant) && isHarmless(name, text, purpose)), name, name, known, values);
   };
@@ -134,18 +135,25 @@ export function parameterRule(
  * @returns a function that returns the names that it ignores, and throws PoolError `invalid_request` for those of a parameter
  *   and for a dry run
  */
-export function strayMemberRule({
-  parameters = [],
-}: Pick<Operation, 'parameters'>): (object: object) => readonly string[] {
+export function strayMemberRule(operation: Omit<Declared, 'responses'>): (object: object) => readonly string[] {
+  const { parameters = [] } = operation;
   const known = queryNames(parameters);
   return (object) => {
     const names = Object.keys(object);
     for (const name of names) {
-      if (known.includes(name)) throw misplacedError(name, `write ${name} in the URL, not in the body`);
+      if (known.includes(name) && !toleratesMisplaced(operation, name))
+        throw misplacedError(name, `write ${name} in the URL, not in the body`);
       refuseDryRun(name, Reflect.get(object, name), { parameters });
     }
     return names;
   };
+}
+
+function toleratesMisplaced(
+  { isFrozen, isTolerant }: Pick<Declared, 'isFrozen' | 'isTolerant'>,
+  name: string,
+): boolean {
+  return (isFrozen === true || isTolerant === true) && isOverride(name);
 }
 
 const queryNames = (parameters: readonly Parameter[]): readonly string[] =>

@@ -147,6 +147,36 @@ describe('an unknown name on a route of the first release', () => {
       .expect('Warning', /reason/);
   });
 
+  it('is a warning if it is force, whichever call has it and wherever it is', async () => {
+    const { api, add, give, post, ips } = await startSite();
+    const allocate = (vm_id: string) => give({ network: 'default', vm_id });
+    const [, b, c, d] = [await allocate('a'), await allocate('b'), await allocate('c'), await allocate('d')];
+    const reserved = await post<{ id: string }>('/networks/default/reservations', { range: '172.16.0.9', reason: 'a' });
+    const empty = await add('10.0.0.0/24');
+    for (const send of [
+      () => api.delete(`${V1}/ip/release/a?force=true`),
+      () => api.delete(`${V1}/ip/release-by-ip/${b.ip}?force`),
+      () => api.post(`${V1}/allocations/${c.id}/release?force=1`),
+      () => api.patch(`${V1}/allocations/${d.id}?force=true`).send({ hostname: 'web' }),
+      () => api.delete(`${V1}/networks/default/reservations/${reserved.body.id}?force=true`),
+      () => api.patch(`${V1}/networks/default`).send({ description: 'lab', force: true }),
+      () => api.delete(`${V1}/networks/${empty.id}`).send({ force: true }),
+      () => api.get(`${V1}/ip/allocations?force=true`),
+    ]) {
+      const { status, text, headers } = await send();
+      assert.ok(status < 300, text);
+      assert.match(headers.warning ?? '', /force/);
+    }
+    assert.deepEqual(await ips(''), [d.ip]);
+  });
+
+  it('does not let an ignored force skip a check', async () => {
+    const { give, patch, remove } = await startSite();
+    const { id } = await give({ network: 'default', vm_id: 'a', host: 'hv1' });
+    assert.equal((await remove('/ip/release/a?host=hv2&force=true')).status, 409);
+    assert.equal((await patch(`/allocations/${id}?force=true`, { vm_id: 'b' })).status, 409);
+  });
+
   it('is refused if it would change the result', async () => {
     const { get, give, patch, post, remove } = await startSite();
     const { id } = await give({ network: 'default', vm_id: 'a' });
