@@ -5,17 +5,32 @@ import type { Input } from './parse/input.ts';
 
 /** A flag that names an existing provider. Every command that has it fails for any other name. */
 export function providerFlag(help: string): Flag {
-  return { name: 'provider', kind: 'text', namesProvider: true, help };
+  return { name: 'provider', kind: 'text', namesProvider: 'existing', help };
+}
+
+/** The flag of a rule or a policy, which is often set before its provider is added so that it applies to the first sync. */
+export function futureProviderFlag(help: string): Flag {
+  return { ...providerFlag(help), namesProvider: 'future' };
 }
 
 /** A misspelled provider would select nothing, and look like a good result. @throws ApiError `provider_not_found` */
-export async function requireProviders(client: Client, flags: readonly Flag[], input: Input): Promise<void> {
-  for (const name of flags.flatMap((flag) => (flag.namesProvider ? (input.text(flag.name) ?? []) : []))) {
+export async function checkProviders(
+  client: Client,
+  flags: readonly Flag[],
+  input: Input,
+  warn: (text: string) => void,
+): Promise<void> {
+  for (const flag of flags) {
+    const name = flag.namesProvider && input.text(flag.name);
+    if (name === undefined) continue;
     try {
       await client.providers.get(name);
     } catch (error) {
+      const code = error instanceof ApiError ? error.code : undefined;
       // A limited token may use the flag, but may not learn which providers exist.
-      if (!(error instanceof ApiError && error.code === 'forbidden')) throw error;
+      if (code === 'forbidden') continue;
+      if (code !== 'provider_not_found' || flag.namesProvider === 'existing') throw error;
+      warn(`Provider ${name} does not exist, so this has no effect until you add it. See ippool provider list`);
     }
   }
 }

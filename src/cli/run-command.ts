@@ -5,7 +5,7 @@ import type { Io } from './io.ts';
 import { Output } from './output/output.ts';
 import { viewOf } from './output/view.ts';
 import type { Input } from './parse/input.ts';
-import { requireProviders } from './provider-flag.ts';
+import { checkProviders } from './provider-flag.ts';
 
 /** Runs a command and closes its connection. Returns the exit code, and throws what the command throws. */
 export async function runCommand(
@@ -33,7 +33,7 @@ export async function runCommand(
     const missingFolder = isUnchanged ? 'empty' : command.missingFolder;
     if (connection) return connection.client;
     connection = await connect(input, io, { missingFolder, fatal, onWarning });
-    await requireProviders(connection.client, command.flags, input);
+    await checkProviders(connection.client, command.flags, input, onWarning);
     return connection.client;
   };
   const context = { input, out, env: io.env, printError: report, client, commands };

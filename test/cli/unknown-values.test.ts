@@ -25,7 +25,7 @@ describe('a misspelled value is no empty result', () => {
   });
 
   const lines = ['drift list', 'drift summary', 'drift import', 'resource list', 'proposal list'];
-  for (const line of [...lines, 'rule set r --severity info', 'policy set p --approvals two']) {
+  for (const line of lines) {
     it(`${line} --provider`, async () => {
       const { code, stderr } = await run(`${line} --provider clodu`);
       assert.equal(code, 1);
@@ -34,11 +34,20 @@ describe('a misspelled value is no empty result', () => {
     });
   }
 
-  it('watch --tenant', { timeout: 60_000 }, async () => {
-    const { code, stderr } = await run('watch --tenant amce');
-    assert.equal(code, 1);
-    assert.match(stderr, /Tenant amce not found/);
+  it('watch --tenant warns and goes on, because the tenant may be added later', { timeout: 60_000 }, async () => {
+    const { stderr } = await run('watch --tenant amce --network missing'); // the service ends the command
+    assert.match(stderr, /Tenant amce does not exist.*network_not_found/s);
   });
+
+  for (const line of ['rule set r --severity info', 'policy set p --approvals two']) {
+    it(`${line} --provider is stored with a warning, because the provider may be added later`, async () => {
+      const { code, stderr } = await run(`${line} --provider later`);
+      assert.equal(code, 0, stderr);
+      assert.match(stderr, /Provider later does not exist/);
+      assert.match((await run(line.replace(/ set .*/, ' list --json'))).stdout, /"later"/);
+      assert.doesNotMatch((await run(`${line} --provider cloud`)).stderr, /does not exist/);
+    });
+  }
 
   for (const line of [
     'audit --action ip_alocated',

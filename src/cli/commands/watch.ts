@@ -1,6 +1,5 @@
 import type { Client, Event } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
-import { PoolError } from '../../errors.ts';
 import { secondOf } from '../allocation.ts';
 import type { Command } from '../command.ts';
 import { newIn, summaryOf } from '../output/details.ts';
@@ -38,7 +37,10 @@ export const watchEvents: Command = {
       since: input.time('since'),
     };
     const service = await client();
-    if (filter.tenant !== undefined) await requireTenant(service, filter.tenant);
+    if (filter.tenant !== undefined && (await isUnknownTenant(service, filter.tenant)))
+      out.warn(
+        `Tenant ${filter.tenant} does not exist, so there are no events until you add it. See ippool tenant list`,
+      );
     let isInterrupted = false;
     const onInterrupted = (error: unknown) => {
       if (!isInterrupted) printError(error); // once, however long it lasts
@@ -53,15 +55,14 @@ export const watchEvents: Command = {
 };
 
 /** A misspelled tenant would look like one in which nothing happens. */
-async function requireTenant({ tokens }: Client, name: string): Promise<void> {
+async function isUnknownTenant({ tokens }: Client, name: string): Promise<boolean> {
   try {
-    if ((await tokens.tenants()).some((tenant) => tenant.name === name)) return;
+    return !(await tokens.tenants()).some((tenant) => tenant.name === name);
   } catch (error) {
     // A token may watch a tenant without the permission to list them.
-    if (error instanceof ApiError && error.code === 'forbidden') return;
+    if (error instanceof ApiError && error.code === 'forbidden') return false;
     throw error;
   }
-  throw new PoolError('tenant_not_found', `Tenant ${name} not found: see ippool tenant list`, { tenant: name });
 }
 
 /** One line whose first columns are aligned, as far as that is possible without knowing what follows. */

@@ -10,8 +10,8 @@ export interface Flag {
   readonly fallback?: string;
   /** The only values that the flag accepts. */
   readonly choices?: readonly string[];
-  /** Whether the value must be the name of an existing provider. */
-  readonly namesProvider?: true;
+  /** Set if the value is the name of a provider: one that must exist, or one that may also be added later. */
+  readonly namesProvider?: 'existing' | 'future';
   /** What a shell completes as the value. */
   readonly completes?: Completed;
   /** Whether an empty value means something: no description, no tags. */

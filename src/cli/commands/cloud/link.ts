@@ -5,7 +5,7 @@ import { summaryOf } from '../../output/details.ts';
 import { defined, missingInputError } from '../../parse/input.ts';
 import type { Column, Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
-import { providerFlag } from '../../provider-flag.ts';
+import { futureProviderFlag } from '../../provider-flag.ts';
 
 // How the observed network is tied to the plan: by links, by mappings to VRFs, and by rules.
 
@@ -170,7 +170,7 @@ const ruleSet: Command = {
   help: 'Create or replace a rule for VRF mapping, drift severity, or unseen addresses',
   flags: [
     { name: 'kind', kind: 'text', choices: DRIFT_KINDS, help: 'For drift of this kind' },
-    providerFlag('For this provider'),
+    futureProviderFlag('For this provider'),
     { name: 'account', kind: 'text', help: 'For this account' },
     { name: 'region', kind: 'text', help: 'For this region' },
     { name: 'tag', kind: 'text', help: 'For resources with this tag, such as env or env=lab' },

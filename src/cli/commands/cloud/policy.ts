@@ -6,7 +6,7 @@ import { summaryOf } from '../../output/details.ts';
 import { defined, type Input, flagError } from '../../parse/input.ts';
 import type { Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
-import { providerFlag } from '../../provider-flag.ts';
+import { futureProviderFlag } from '../../provider-flag.ts';
 
 const group = 'Discovery';
 
@@ -52,7 +52,7 @@ const policySet: Command = {
   operand: '<name>',
   help: 'Set how many approvals matching proposals need; the strictest policy wins',
   flags: [
-    providerFlag('For this provider'),
+    futureProviderFlag('For this provider'),
     { name: 'account', kind: 'text', help: 'For this account' },
     { name: 'severity', kind: 'text', choices: DRIFT_SEVERITIES, help: 'For drift of this severity' },
     { name: 'kind', kind: 'text', choices: ACTION_KINDS, help: 'For this kind of change, such as delete_subnet' },
