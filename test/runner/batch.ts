@@ -12,6 +12,13 @@ import { type Batch, isInTime } from './plan.ts';
 import { cpuSeconds } from './processes.ts';
 import { type Tally, tallyOf } from './reporter.ts';
 
+/** What the runner passes to this process, as a JSON file. */
+export interface Order {
+  readonly batch: Batch;
+  /** The compiled form of the batch's only file. Without it, tsx loads the files. */
+  readonly bundled?: string;
+}
+
 /** What the runner receives after each file, as a line of JSON on descriptor 3. */
 export interface FileEnd extends Tally {
   readonly cpu: number;
@@ -21,9 +28,9 @@ export interface FileEnd extends Tally {
   readonly continues: boolean;
 }
 
-const batch = JSON.parse(readFileSync(process.argv.pop()!, 'utf8')) as Batch;
+const { batch, bundled } = JSON.parse(readFileSync(process.argv.pop()!, 'utf8')) as Order;
 fc.configureGlobal({ seed: SEED });
-hookSources();
+if (bundled === undefined) hookSources();
 observeJournals(replayOnClose);
 
 // When a test waits for something that can no longer happen, Node 20 cancels it and accepts no further tests.
@@ -34,7 +41,7 @@ let cpuBefore = 0;
 for (const [index, { file }] of batch.entries()) {
   const reported = tallyOf(file);
   void describe(file, async () => {
-    await import(pathToFileURL(file).href);
+    await import(pathToFileURL(bundled ?? file).href);
   });
   const tally = await reported;
   const next = batch[index + 1];

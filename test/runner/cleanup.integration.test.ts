@@ -13,7 +13,7 @@ const INTEGRATION = ['--tier', 'integration'];
 /** Leaves folders and processes behind. Each process can be traced to the test in one way only. */
 const LITTERS = `import { execSync, spawn } from 'node:child_process';
   import { tmpdir } from 'node:os';
-  import { ramdir } from '${import.meta.resolve('../support/ramdir.ts')}';
+  import { ramdir } from '${join(import.meta.dirname, '../support/ramdir.ts')}';
   for (const parent of [tmpdir(), ramdir()]) fs.mkdtempSync(parent + '/litter-');
   const orphan = (words) => Number(execSync(words + ' sleep 600 >/dev/null 2>&1 & echo $!'));
   const pids = [process.pid, orphan('env -i'), orphan('setsid')];

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { Fixture } from './fixture.ts';
 
@@ -48,6 +49,23 @@ describe('the test runner', () => {
     assert.doesNotMatch(stdout, /noise/);
     for (const name of 'ac') assert.match(stderr, new RegExp(`${name}\\.test\\.ts: a suite > fails$`, 'm'));
     assert.match(stdout, /\nℹ tests 3\nℹ pass 1\nℹ fail 2\nℹ skipped 0\nℹ duration_ms \d+\n$/);
+  });
+
+  it('runs a file with a process of its own without tsx, and as if from its own folder', async (t) => {
+    const test = `import { url } from './helper.ts';
+      it('fails', () => { console.log(process.execArgv.includes('tsx'), url, 'import.meta.url'); throw new Error(); });`;
+    const fixture = new Fixture(t, { 'a.integration.test.ts': test, 'helper.ts': 'export const url = import.meta.url;' });
+    const { stdout } = await fixture.run(INTEGRATION);
+    assert.ok(stdout.includes(`false file://${fixture.folder}/tests/helper.ts import.meta.url\n`), stdout);
+    assert.match(stdout, /at .*\/tests\/a\.integration\.test\.ts:4:/);
+    assert.deepEqual(fixture.leftovers(), []);
+  });
+
+  it('reports a file that does not compile, and runs the others', async (t) => {
+    const files = { 'a.integration.test.ts': 'it(;', 'b.integration.test.ts': PASSES };
+    const { stdout } = await new Fixture(t, files).run(INTEGRATION);
+    assert.deepEqual(endsIn(stdout).sort(), ['a FAILED', 'b passed']);
+    assert.match(stdout, /a\.integration\.test\.ts:3:\d+: ERROR: Unexpected/);
   });
 
   const failures = {
@@ -114,7 +132,7 @@ describe('the test runner', () => {
 
   const crash = (
     signal: string,
-  ) => `import { reportIfCrashed } from '${import.meta.resolve('../support/programs/crash.ts')}';
+  ) => `import { reportIfCrashed } from '${join(import.meta.dirname, '../support/programs/crash.ts')}';
     reportIfCrashed('QEMU', '${signal}');`;
   const FAILS_ONCE = `it('fails once', () => {
     if (fs.existsSync(path('tried'))) return;

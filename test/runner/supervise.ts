@@ -1,18 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import type { FileEnd } from './batch.ts';
+import { argumentsFor } from './launch.ts';
 import type { Batch, Task } from './plan.ts';
 import { killAll } from './processes.ts';
 import type { Tally } from './reporter.ts';
 import { Scratch } from './scratch.ts';
 
-const REPORTER = new URL('reporter.ts', import.meta.url).href;
-const BATCH = fileURLToPath(new URL('batch.ts', import.meta.url));
 /** A longer timer would fire at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
@@ -36,10 +33,11 @@ export interface Attempt extends Tally {
  */
 export async function supervise(batch: Batch, onEnd: (attempt: Attempt) => void, signal: AbortSignal): Promise<Batch> {
   const scratch = new Scratch();
-  const child = start(batch, scratch);
+  const child = start(await argumentsFor(batch, scratch.folder), scratch);
   const [exited, closed] = [once(child, 'exit'), once(child, 'close')];
   const { promise: mustStop, resolve: stop } = withResolvers();
   signal.addEventListener('abort', stop);
+  if (signal.aborted) stop();
 
   let [index, started, printed, hasFailedTest, isOverdue] = [0, performance.now(), 0, false, false];
   const startTimer = () =>
@@ -91,11 +89,9 @@ export async function supervise(batch: Batch, onEnd: (attempt: Attempt) => void,
 }
 
 /** The process leads a session of its own. That identifies its descendants, and keeps Ctrl-C from reaching it before the runner. */
-function start(batch: Batch, scratch: Scratch) {
-  const list = join(scratch.folder, 'batch.json');
-  writeFileSync(list, JSON.stringify(batch));
+function start(args: readonly string[], scratch: Scratch) {
   const output = openSync(scratch.output, 'a');
-  const child = spawn(process.execPath, ['--import', 'tsx', `--test-reporter=${REPORTER}`, BATCH, list], {
+  const child = spawn(process.execPath, args, {
     // With NODE_TEST_CONTEXT, which `node --test` sets, Node would ignore the reporter.
     env: { ...process.env, ...scratch.env, NODE_TEST_CONTEXT: undefined },
     stdio: ['ignore', output, output, 'pipe'],

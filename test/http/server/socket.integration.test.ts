@@ -21,7 +21,7 @@ async function textFrom(path: string): Promise<string> {
 
 describe('http.bindSocket', () => {
   it('refuses the stale file of another user, and keeps it', { skip: process.getuid?.() !== 0 }, (t) => {
-    const shared = mkdtempSync('/tmp/ippool-socket-'); // another user may not be able to enter TMPDIR
+    const shared = mkdtempSync(join(tmpdir(), 'ippool-socket-'));
     t.after(() => rmSync(shared, { recursive: true }));
     chmodSync(shared, 0o1777);
     const path = join(shared, 'a');

@@ -40,7 +40,15 @@ function loadSync(url, context, nextLoad) {
 
 /** @param {string} url @param {import('node:module').LoadFnOutput} loaded */
 function rewritten(url, loaded) {
-  if (url !== SOURCE && !url.startsWith(DIST)) return loaded;
-  const text = Buffer.from(loaded.source).toString();
-  return { ...loaded, source: text.replace('new Journal(', 'globalThis.newObservedJournal(Journal, ') };
+  return createsJournal(url) ? { ...loaded, source: withObservedJournal(url, Buffer.from(loaded.source).toString()) } : loaded;
+}
+
+/** Rewrites the text of a module, for a bundler. @param {string} url @param {string} text */
+export function withObservedJournal(url, text) {
+  return createsJournal(url) ? text.replace('new Journal(', 'globalThis.newObservedJournal(Journal, ') : text;
+}
+
+/** @param {string} url */
+function createsJournal(url) {
+  return url === SOURCE || url.startsWith(DIST);
 }

@@ -1,0 +1,65 @@
+import { readFileSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { build, type Plugin, transform } from 'esbuild';
+import { withObservedJournal } from './replay/hooks.mjs';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const COMPILATION = { target: 'node20.19', keepNames: true, sourcesContent: false } as const;
+
+/**
+ * Compiles TypeScript programs into a few files that Node runs without tsx. On Node 20, tsx passes every import through another
+ * thread, so loading src/ with it costs several times as much as compiling and loading a bundle.
+ *
+ * Each module keeps its own `import.meta.url`, and modules that several programs import are still loaded only once.
+ * A bundle cannot import a TypeScript file whose name it computes. Run it with `--enable-source-maps`.
+ *
+ * @param programs the path of each program, by the name that it gets: `folder/NAME.mjs`
+ * @param observesJournals see replay/hooks.mjs
+ */
+export async function bundle(
+  programs: Record<string, string>,
+  folder: string,
+  { observesJournals = false } = {},
+): Promise<void> {
+  await build({
+    ...COMPILATION,
+    absWorkingDir: ROOT,
+    entryPoints: programs,
+    outdir: folder,
+    outExtension: { '.js': '.mjs' },
+    bundle: true,
+    splitting: true,
+    treeShaking: false,
+    format: 'esm',
+    platform: 'node',
+    packages: 'external',
+    loader: { '.service': 'text', '.sh': 'text' },
+    sourcemap: 'linked',
+    plugins: [inPlace(observesJournals)],
+    logLevel: 'silent',
+  });
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+}
+
+/** Makes the modules behave as they do in their own folders. */
+function inPlace(observesJournals: boolean): Plugin {
+  return {
+    name: 'in place',
+    setup(build) {
+      build.onResolve({ filter: /^\..*\.[cm]?js$/ }, ({ path, resolveDir }) => ({
+        path: pathToFileURL(join(resolveDir, path)).href,
+        external: true,
+      }));
+      build.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
+        const url = pathToFileURL(path).href;
+        const written = readFileSync(path, 'utf8');
+        const source = observesJournals ? withObservedJournal(url, written) : written;
+        if (!source.includes('import.meta')) return { contents: source, loader: 'ts' };
+        const define = { 'import.meta.url': JSON.stringify(url), 'import.meta.dirname': JSON.stringify(dirname(path)) };
+        const options = { ...COMPILATION, loader: 'ts', sourcefile: path, sourcemap: 'inline', define } as const;
+        return { contents: (await transform(source, { ...options, keepNames: false })).code };
+      });
+    },
+  };
+}
