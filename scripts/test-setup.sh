@@ -42,6 +42,7 @@ install_all() {
   cached opentofu from_conda_forge opentofu=1.11.5 terraform-provider-restapi=3.0.0
   cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
   cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
+  cached moto from_conda_forge moto=5.1.22 flask=3.1.3 flask-cors=6.0.2 jsonpath-ng=1.8.0
   cached nodejs-org-24 unpack_node 24
   cached actionlint from_conda_forge actionlint=1.7.12
   has nginx || cached nginx unpack nginx

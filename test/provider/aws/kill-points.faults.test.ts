@@ -5,7 +5,7 @@ import { type Reply, serve } from '../fake-server.ts';
 import { runKillPoints } from '../kill-points.ts';
 import { runRealizations } from '../realization-run.ts';
 import { failure, refusalOf } from './fake-wire.ts';
-import { hasMoto } from './moto.ts';
+import { missingMoto } from './moto.ts';
 import { writableAws, writableMoto } from './writable.ts';
 
 /** A request that has reached the site, and the subnet in its response. */
@@ -68,16 +68,14 @@ describe('AWS, with a node that is killed at every point', () => {
     assertOnce(log, await runRealizations(site, 4));
   });
 
-  if (hasMoto('the kill points are tested')) {
-    it('does both in moto', async (t) => {
-      const site = await writableMoto();
-      const { log, close } = await tap((change) => change % 2 === 1);
-      t.after(() => close().then(site.close));
-      const { cidrs } = await runKillPoints(site, { isThrottled: () => false, kinds: [] });
-      assertOnce(log.slice(1), cidrs);
-      const before = log.length;
-      const realized = await runRealizations(site, 4);
-      assertOnce(log.slice(before), realized);
-    });
-  }
+  it('does both in moto', { skip: missingMoto() }, async (t) => {
+    const site = await writableMoto();
+    const { log, close } = await tap((change) => change % 2 === 1);
+    t.after(() => close().then(site.close));
+    const { cidrs } = await runKillPoints(site, { isThrottled: () => false, kinds: [] });
+    assertOnce(log.slice(1), cidrs);
+    const before = log.length;
+    const realized = await runRealizations(site, 4);
+    assertOnce(log.slice(before), realized);
+  });
 });

@@ -13,7 +13,7 @@ import { setEnvironment } from '../environment.ts';
 import { describeProvider } from '../provider.conformance.ts';
 import { type Located, never } from '../reading.ts';
 import { awsEnvironment, HOME, KEY, QUEUE, ROLE } from './fake.ts';
-import { hasMoto, startMoto } from './moto.ts';
+import { missingMoto, startMoto } from './moto.ts';
 
 const region = 'eu-west-1';
 
@@ -51,7 +51,8 @@ async function seedHome(): Promise<Resource[]> {
       source: 'interface',
       network: VpcId,
       subnet: SubnetId,
-      mac: nic!.MacAddress!,
+      // moto 5.1 writes a malformed MAC address, which the provider must leave out.
+      ...(!nic!.MacAddress!.includes('x') && { mac: nic!.MacAddress! }),
     },
     { kind: 'address', id: AllocationId!, ip: PublicIp!, source: 'static' },
   ];
@@ -75,64 +76,62 @@ async function seedMember(): Promise<Located> {
   return { account: `aws:${id}`, region: 'us-east-1', resources };
 }
 
-if (hasMoto('the provider is tested')) {
-  describe('AWS in moto', () => {
-    let url: string;
-    let close: (() => Promise<void>) | undefined;
-    before(async () => {
-      const moto = await startMoto();
-      const restore = setEnvironment(awsEnvironment((url = moto.url)));
-      close = () => (restore(), moto.close());
-    });
-    after(() => close?.());
-
-    const NO_FAULTS = 'moto never fails; the fake does';
-    describeProvider(
-      'moto',
-      async () => ({
-        type: AWS,
-        settings: { accounts: 'organization', regions: `${region},us-east-1`, ...ROLE },
-        expected: [{ account: `aws:${HOME}`, region, resources: await seedHome() }, await seedMember()],
-        credentials: [KEY.SecretAccessKey],
-      }),
-      { throttled: NO_FAULTS, transient: NO_FAULTS, denied: NO_FAULTS },
-    );
-
-    it('gets an event that the pattern in config/ sends from EventBridge to SQS', async () => {
-      const events = async (action: string, input: object) => {
-        const headers = {
-          'content-type': 'application/x-amz-json-1.1',
-          'x-amz-target': `AWSEvents.${action}`,
-          authorization: `AWS4-HMAC-SHA256 Credential=${KEY.AccessKeyId}/20000101/${region}/events/aws4_request`,
-        };
-        const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(input) });
-        assert.equal(response.status, 200, await response.text());
-      };
-      const publish = (eventName: string) => {
-        const Detail = JSON.stringify({ eventSource: 'ec2.amazonaws.com', eventName });
-        return events('PutEvents', {
-          Entries: [{ Source: 'aws.ec2', DetailType: 'AWS API Call via CloudTrail', Detail }],
-        });
-      };
-      const sqs = new SQS({ region });
-      const { QueueUrl } = await sqs.createQueue({ QueueName: 'ippool' });
-      const queued = async () => {
-        const AttributeNames = ['ApproximateNumberOfMessages', 'ApproximateNumberOfMessagesNotVisible'] as const;
-        const { Attributes } = await sqs.getQueueAttributes({ QueueUrl, AttributeNames: [...AttributeNames] });
-        return Object.values(Attributes!).reduce((sum, count) => sum + Number(count), 0);
-      };
-      const pattern = new URL('../../../config/providers/aws-event-pattern.json', import.meta.url);
-      await events('PutRule', { Name: 'ippool', EventPattern: readFileSync(pattern, 'utf8') });
-      // Unlike AWS, moto leaves the account out of an event unless the target asks for all of it.
-      const InputTransformer = { InputTemplate: '<aws.events.event.json>' };
-      const Arn = `arn:aws:sqs:${region}:${HOME}:ippool`;
-      await events('PutTargets', { Rule: 'ippool', Targets: [{ Id: '1', Arn, InputTransformer }] });
-
-      await publish('CreateVolume');
-      await publish('CreateSubnet');
-      assert.equal(await queued(), 1);
-      assert.deepEqual(await AWS.create({ queue: QUEUE }, testContext()).waitForChanges?.(never()), [`aws:${HOME}`]);
-      assert.equal(await queued(), 0);
-    });
+describe('AWS in moto', { skip: missingMoto() }, () => {
+  let url: string;
+  let close: (() => Promise<void>) | undefined;
+  before(async () => {
+    const moto = await startMoto();
+    const restore = setEnvironment(awsEnvironment((url = moto.url)));
+    close = () => (restore(), moto.close());
   });
-}
+  after(() => close?.());
+
+  const NO_FAULTS = 'moto never fails; the fake does';
+  describeProvider(
+    'moto',
+    async () => ({
+      type: AWS,
+      settings: { accounts: 'organization', regions: `${region},us-east-1`, ...ROLE },
+      expected: [{ account: `aws:${HOME}`, region, resources: await seedHome() }, await seedMember()],
+      credentials: [KEY.SecretAccessKey],
+    }),
+    { throttled: NO_FAULTS, transient: NO_FAULTS, denied: NO_FAULTS },
+  );
+
+  it('gets an event that the pattern in config/ sends from EventBridge to SQS', async () => {
+    const events = async (action: string, input: object) => {
+      const headers = {
+        'content-type': 'application/x-amz-json-1.1',
+        'x-amz-target': `AWSEvents.${action}`,
+        authorization: `AWS4-HMAC-SHA256 Credential=${KEY.AccessKeyId}/20000101/${region}/events/aws4_request`,
+      };
+      const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(input) });
+      assert.equal(response.status, 200, await response.text());
+    };
+    const publish = (eventName: string) => {
+      const Detail = JSON.stringify({ eventSource: 'ec2.amazonaws.com', eventName });
+      return events('PutEvents', {
+        Entries: [{ Source: 'aws.ec2', DetailType: 'AWS API Call via CloudTrail', Detail }],
+      });
+    };
+    const sqs = new SQS({ region });
+    const { QueueUrl } = await sqs.createQueue({ QueueName: 'ippool' });
+    const queued = async () => {
+      const AttributeNames = ['ApproximateNumberOfMessages', 'ApproximateNumberOfMessagesNotVisible'] as const;
+      const { Attributes } = await sqs.getQueueAttributes({ QueueUrl, AttributeNames: [...AttributeNames] });
+      return Object.values(Attributes!).reduce((sum, count) => sum + Number(count), 0);
+    };
+    const pattern = new URL('../../../config/providers/aws-event-pattern.json', import.meta.url);
+    await events('PutRule', { Name: 'ippool', EventPattern: readFileSync(pattern, 'utf8') });
+    // Unlike AWS, moto leaves the account out of an event unless the target asks for all of it.
+    const InputTransformer = { InputTemplate: '<aws.events.event.json>' };
+    const Arn = `arn:aws:sqs:${region}:${HOME}:ippool`;
+    await events('PutTargets', { Rule: 'ippool', Targets: [{ Id: '1', Arn, InputTransformer }] });
+
+    await publish('CreateVolume');
+    await publish('CreateSubnet');
+    assert.equal(await queued(), 1);
+    assert.deepEqual(await AWS.create({ queue: QUEUE }, testContext()).waitForChanges?.(never()), [`aws:${HOME}`]);
+    assert.equal(await queued(), 0);
+  });
+});

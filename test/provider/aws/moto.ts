@@ -1,19 +1,19 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { pathOf } from '../../support/programs/tools.ts';
+import { cached } from '../../support/programs/cache.ts';
+import { missingProgram } from '../../support/programs/tools.ts';
 import type { FakeServer } from '../fake-server.ts';
 
-/** Whether moto, an emulator of AWS, is installed. If not, it says what is therefore left out: CI does not install it. */
-export function hasMoto(tests: string): boolean {
-  if (pathOf('moto_server') !== undefined) return true;
-  console.log(`moto_server is missing (pip install 'moto[server]'): ${tests} only against the fake of AWS`);
-  return false;
-}
+const program = () => join(cached('moto'), 'bin/moto_server');
+
+/** For the `skip` of a test that needs moto, an emulator of AWS. */
+export const missingMoto = (): string | false => missingProgram(program);
 
 /** Starts an empty moto on a free port. It does not outlive this process. */
 export async function startMoto(): Promise<FakeServer> {
-  const words = ['--pdeathsig', 'KILL', 'moto_server', '--host', '127.0.0.1', '--port', '0'];
+  const words = ['--pdeathsig', 'KILL', program(), '--host', '127.0.0.1', '--port', '0'];
   // Without its images, it starts an account in a region in a fraction of the time.
   const env = { ...process.env, MOTO_EC2_LOAD_DEFAULT_AMIS: 'false' };
   const moto = spawn('setpriv', words, { env, stdio: ['ignore', 'ignore', 'pipe'] });

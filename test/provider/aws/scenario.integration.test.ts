@@ -1,10 +1,11 @@
+import { describe } from 'node:test';
 import { EC2 } from '@aws-sdk/client-ec2';
 import { AWS } from '../../../src/provider/aws/type.ts';
 import { setEnvironment } from '../environment.ts';
 import { type ChangeableSite, describeScenario, SITE_CIDR } from '../site-scenario.ts';
 import { changeableAws, named, region } from './changeable.ts';
 import { awsEnvironment } from './fake.ts';
-import { hasMoto, startMoto } from './moto.ts';
+import { missingMoto, startMoto } from './moto.ts';
 import { openFake } from './site.ts';
 
 const GAPS = { resize: 'the CIDR of a subnet of AWS never changes' };
@@ -38,5 +39,6 @@ async function openMotoSite(): Promise<ChangeableSite> {
 }
 
 describeScenario('the SDK of AWS and a fake', openFakeSite, GAPS);
-if (hasMoto('the scenario runs'))
+describe('with an emulator', { skip: missingMoto() }, () => {
   describeScenario('the SDK of AWS and moto', openMotoSite, { ...GAPS, mac: 'moto chooses them at random' });
+});

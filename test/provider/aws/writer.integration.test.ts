@@ -7,15 +7,15 @@ import { testContext } from '../context.ts';
 import { never } from '../reading.ts';
 import { describeWriter } from '../writer.conformance.ts';
 import { carryOut, creationIn, targetOf } from '../writing.ts';
-import { hasMoto } from './moto.ts';
+import { missingMoto } from './moto.ts';
 import { SHOP } from './site.ts';
 import { isChange, writableAws, writableMoto } from './writable.ts';
 
 describeWriter('a fake of AWS', writableAws);
-if (hasMoto('the writer is tested')) {
+describe('with an emulator', { skip: missingMoto() }, () => {
   const NO_FAULTS = 'moto never fails; the fake does';
   describeWriter('moto', writableMoto, { throttled: NO_FAULTS, transient: NO_FAULTS, denied: NO_FAULTS });
-}
+});
 
 async function open(t: TestContext) {
   const site = await writableAws();
