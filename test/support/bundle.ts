@@ -1,4 +1,5 @@
-import { readFileSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build, type Plugin, transform } from 'esbuild';
@@ -7,6 +8,8 @@ import { withObservedJournal } from './replay/hooks.mjs';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const COMPILATION = { target: 'node20.19', keepNames: true, sourcesContent: false } as const;
 
+const programs = new Map<string, Promise<string[]>>();
+
 /**
  * Compiles TypeScript programs into a few files that Node runs without tsx. On Node 20, tsx passes every import through another
  * thread, so loading src/ with it costs several times as much as compiling and loading a bundle.
@@ -14,18 +17,18 @@ const COMPILATION = { target: 'node20.19', keepNames: true, sourcesContent: fals
  * Each module keeps its own `import.meta.url`, and modules that several programs import are still loaded only once.
  * A bundle cannot import a TypeScript file whose name it computes. Run it with `--enable-source-maps`.
  *
- * @param programs the path of each program, by the name that it gets: `folder/NAME.mjs`
+ * @param entries the path of each program, by the name that it gets: `folder/NAME.mjs`
  * @param observesJournals see replay/hooks.mjs
  */
 export async function bundle(
-  programs: Record<string, string>,
+  entries: Record<string, string>,
   folder: string,
   { observesJournals = false } = {},
 ): Promise<void> {
   await build({
     ...COMPILATION,
     absWorkingDir: ROOT,
-    entryPoints: programs,
+    entryPoints: entries,
     outdir: folder,
     outExtension: { '.js': '.mjs' },
     bundle: true,
@@ -40,6 +43,24 @@ export async function bundle(
     logLevel: 'silent',
   });
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+}
+
+/**
+ * Bundles one program into a temporary folder, once for each process.
+ *
+ * @returns the arguments with which `node` runs it
+ */
+export function compiled(program: string): Promise<string[]> {
+  const args = programs.get(program) ?? compile(program);
+  programs.set(program, args);
+  return args;
+}
+
+async function compile(main: string): Promise<string[]> {
+  const folder = mkdtempSync(join(tmpdir(), 'ippool-bundle-'));
+  process.on('exit', () => rmSync(folder, { recursive: true }));
+  await bundle({ main }, folder);
+  return ['--enable-source-maps', join(folder, 'main.mjs')];
 }
 
 /** Makes the modules behave as they do in their own folders. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { compiled } from '../../support/bundle.ts';
 import type { Flaw } from './service.ts';
 import { SUITES } from './suites.ts';
 
@@ -54,9 +55,10 @@ async function assertSurvives(t: TestContext, ...args: readonly string[]): Promi
   assert.match(output, NO_VIOLATIONS);
 }
 
-function suite(t: TestContext, ...args: readonly string[]): Promise<{ code: number | null; output: string }> {
+async function suite(t: TestContext, ...args: readonly string[]): Promise<{ code: number | null; output: string }> {
+  const program = await compiled(MAIN);
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, ['--import', 'tsx', MAIN, ...args], { signal: t.signal });
+    const child = spawn(process.execPath, [...program, ...args], { signal: t.signal });
     let output = '';
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding('utf8').on('data', (text: string) => (output += text));

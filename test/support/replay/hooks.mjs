@@ -40,7 +40,9 @@ function loadSync(url, context, nextLoad) {
 
 /** @param {string} url @param {import('node:module').LoadFnOutput} loaded */
 function rewritten(url, loaded) {
-  return createsJournal(url) ? { ...loaded, source: withObservedJournal(url, Buffer.from(loaded.source).toString()) } : loaded;
+  return createsJournal(url)
+    ? { ...loaded, source: withObservedJournal(url, Buffer.from(loaded.source).toString()) }
+    : loaded;
 }
 
 /** Rewrites the text of a module, for a bundler. @param {string} url @param {string} text */
