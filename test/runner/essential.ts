@@ -4,6 +4,9 @@ import { needsOnlyNode } from './tiers.ts';
 
 const GUARANTEES = 'docs/concepts/guarantees.md';
 
+/** So many other files count as essential for a commit: the first ones in its order. */
+export const ESSENTIAL_BY_LOT = 5;
+
 /** The compatibility tests, and a sample of the main features that the guarantees do not cite. */
 const LISTED: readonly string[] = [
   'test/compatibility',

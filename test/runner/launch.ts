@@ -24,7 +24,10 @@ export async function argumentsFor(batch: Batch, folder: string): Promise<string
   const { file } = batch[0]!;
   const compiled = (name: string) => join(folder, 'bundle', `${name}.mjs`);
   if (!needsOnlyNode(file) && (await compiles(resolve(file), join(folder, 'bundle'))))
-    return command(['--enable-source-maps'], compiled('reporter'), compiled('batch'), { batch, bundled: compiled('file') });
+    return command(['--enable-source-maps'], compiled('reporter'), compiled('batch'), {
+      batch,
+      bundled: compiled('file'),
+    });
   return command(['--import', 'tsx'], REPORTER, BATCH, { batch });
 }
 

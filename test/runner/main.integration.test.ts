@@ -54,11 +54,26 @@ describe('the test runner', () => {
   it('runs a file with a process of its own without tsx, and as if from its own folder', async (t) => {
     const test = `import { url } from './helper.ts';
       it('fails', () => { console.log(process.execArgv.includes('tsx'), url, 'import.meta.url'); throw new Error(); });`;
-    const fixture = new Fixture(t, { 'a.integration.test.ts': test, 'helper.ts': 'export const url = import.meta.url;' });
+    const fixture = new Fixture(t, {
+      'a.integration.test.ts': test,
+      'helper.ts': 'export const url = import.meta.url;',
+    });
     const { stdout } = await fixture.run(INTEGRATION);
     assert.ok(stdout.includes(`false file://${fixture.folder}/tests/helper.ts import.meta.url\n`), stdout);
     assert.match(stdout, /at .*\/tests\/a\.integration\.test\.ts:4:/);
     assert.deepEqual(fixture.leftovers(), []);
+  });
+
+  it('replays the journal of a server in such a file', async (t) => {
+    const test = `import { open } from '${join(import.meta.dirname, '../../src/library/open.ts')}';
+      it('loses its journal', async () => {
+        const pool = await open({ data: path('data') });
+        await pool.ip.allocate({ vm_id: 'vm-1' });
+        for (const name of fs.readdirSync(path('data'))) if (/^journal/.test(name)) fs.truncateSync(path('data/' + name));
+        await pool.close();
+      });`;
+    const { stdout } = await new Fixture(t, { 'a.integration.test.ts': test }).run(INTEGRATION);
+    assert.match(stdout, /✖ loses its journal\n.*(does not replay|differs from the live state)/);
   });
 
   it('reports a file that does not compile, and runs the others', async (t) => {

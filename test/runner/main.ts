@@ -5,6 +5,7 @@ import { availableParallelism, constants } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { SEED } from '../faults/random.ts';
 import { saveCosts } from './costs.ts';
+import { ESSENTIAL_BY_LOT } from './essential.ts';
 import { type Options, parseOptions, USAGE } from './options.ts';
 import { type Batch, plan, type Task } from './plan.ts';
 import { Results } from './results.ts';
@@ -36,7 +37,8 @@ if (options.resumes) print(`${chosen.length - tasks.length} of ${chosen.length} 
 /** The last attempt of each file that has ended. */
 const attempts: Attempt[] = [];
 const capacity = capacityOf(availableParallelism());
-await schedule(plan(tasks, capacity.processes, commit), capacity, runBatch, signal);
+const batches = plan(tasks, capacity.processes, commit, options.runsEssentialFirst ? ESSENTIAL_BY_LOT : 0);
+await schedule(batches, capacity, runBatch, signal);
 if (options.savesCosts) saveCosts(options.size, results.passed());
 process.exitCode = conclude();
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { parseOptions } from './options.ts';
-import { type Batch, deal, plan, type Task } from './plan.ts';
+import { type Batch, deal, isInTime, plan, type Task } from './plan.ts';
 import { capacityOf, schedule } from './schedule.ts';
 import { tasksOf } from './tasks.ts';
 
@@ -47,6 +47,15 @@ describe('the plan of a run', () => {
     assert.deepEqual(order('1'), order('1'));
     assert.notDeepEqual(order('1'), order('2'));
     assert.deepEqual(order('1').sort(), order('2').sort());
+  });
+
+  it('gives every file a turn at some commit, even if the budget is spent', () => {
+    const late = [...'abcdefgh'].map((name) => task(`${name}.faults.test.ts`, { latestStart: 0 }));
+    const started = (commit: number) =>
+      filesIn(plan(late, 2, () => String(commit), 2).filter(([first]) => isInTime(first!))).flat();
+    const runs = Array.from({ length: 30 }, (_, commit) => started(commit));
+    assert.ok(runs.every((files) => files.length === 2));
+    assert.equal(new Set(runs.flat()).size, late.length);
   });
 
   it('starts a file only if its cost fits into the budget, unless the file is essential', () => {

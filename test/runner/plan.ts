@@ -40,14 +40,20 @@ export function deal(tasks: readonly Task[], count: number): Task[][] {
 /**
  * The batches in the order in which they should start. Files that always run come first, the longest first, so that the run does
  * not end with one long file. The commit shuffles the files that the budget may leave out, so that none is left out for good.
+ *
+ * @param promoted how many of the shuffled files run whatever the budget. A long file, or any file on a slow machine, might
+ *   otherwise never have its turn.
  */
-export function plan(tasks: readonly Task[], processes: number, commit: () => string): Batch[] {
-  const certain = tasks.filter((task) => task.latestStart === undefined);
+export function plan(tasks: readonly Task[], processes: number, commit: () => string, promoted = 0): Batch[] {
   const optional = tasks.filter((task) => task.latestStart !== undefined);
   const salt = optional.length > 0 ? commit() : '';
   const rank = ({ file }: Task) => createHash('sha256').update(`${salt} ${file}`).digest().readUInt32BE();
   const cost = (batch: Batch) => batch.reduce((sum, task) => sum + task.cost, 0);
   const shuffled = optional.toSorted((a, b) => rank(a) - rank(b));
+  const certain = [
+    ...tasks.filter((task) => task.latestStart === undefined),
+    ...shuffled.splice(0, promoted).map((task) => ({ ...task, latestStart: undefined })),
+  ];
   return [
     ...batchesOf(certain, processes).sort((a, b) => cost(b) - cost(a)),
     ...batchesOf(shuffled, processes).sort((a, b) => rank(a[0]!) - rank(b[0]!)),
