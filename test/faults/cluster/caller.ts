@@ -13,8 +13,8 @@ export const REFUSED: ReadonlySet<string> = new Set([
   'payload_too_large',
 ]);
 
-/** Responses by their code: how many, and the slowest in milliseconds. */
-export type Tally = Map<string, { count: number; slowest: number }>;
+/** The number of responses with each code. */
+export type Tally = Map<string, number>;
 
 /** Calls nodes and records every attempt. */
 export class Caller {
@@ -93,7 +93,6 @@ export class Caller {
     only?: string,
   ): Promise<Answer> {
     const call = async (): Promise<Answer> => {
-      const began = performance.now();
       let code = 'no answer';
       try {
         const { status, body } = await this.#http.ask(node.url, method, path, payload);
@@ -106,15 +105,10 @@ export class Caller {
         code = 'not sent';
         return { outcome: 'refused' };
       } finally {
-        this.#count(code, performance.now() - began);
+        this.tally.set(code, (this.tally.get(code) ?? 0) + 1);
       }
     };
     return this.#recorder.note(owner, verb, call, { only, where: node.name });
-  }
-
-  #count(code: string, ms: number): void {
-    const { count, slowest } = this.tally.get(code) ?? { count: 0, slowest: 0 };
-    this.tally.set(code, { count: count + 1, slowest: Math.max(slowest, ms) });
   }
 }
 

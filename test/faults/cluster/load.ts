@@ -50,10 +50,8 @@ export class Load {
   /** The number of attempts by their outcome. */
   get tally(): Tally {
     const all: Tally = new Map();
-    for (const [code, { count, slowest }] of this.#callers.flatMap(({ tally }) => [...tally])) {
-      const sum = all.get(code) ?? { count: 0, slowest: 0 };
-      all.set(code, { count: sum.count + count, slowest: Math.max(sum.slowest, slowest) });
-    }
+    for (const [code, count] of this.#callers.flatMap(({ tally }) => [...tally]))
+      all.set(code, (all.get(code) ?? 0) + count);
     return all;
   }
 

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LIMIT_MS } from '../../../support/limit.ts';
 import { type Fault, fired } from './fault.ts';
 import { apart, CUT_MS } from './partition.ts';
 import { pause } from './pause.ts';
@@ -6,10 +7,6 @@ import { restart } from './restart.ts';
 
 /** The others forget a node that has been silent for 15 s. */
 const LONG_PAUSE_MS = 20_000;
-/** A node without its database responds with an error within this time. */
-const REFUSAL_MS = 3_000;
-/** Allowance for a request that waits on a busy machine. */
-const NOISE_MS = 500;
 
 /** What can happen to a node, whatever it shares with the others. */
 export const NODES: readonly Fault[] = [
@@ -47,11 +44,14 @@ export const NODES: readonly Fault[] = [
     async strike({ cluster, load }) {
       const { machine } = cluster.nodes[2]!;
       load.resetTally();
-      const dropped = await apart(machine, cluster.servers, () => sleep(CUT_MS));
-      const { count, slowest } = load.tally.get('store_unavailable') ?? { count: 0, slowest: 0 };
-      const said = `${dropped} packets lost, ${count} times 503, the slowest after ${Math.round(slowest)} ms`;
-      if (slowest > REFUSAL_MS + NOISE_MS) throw new Error(`too late: ${said}`);
-      return fired(dropped > 0 && count > 0, said);
+      const refusals = () => load.tally.get('store_unavailable') ?? 0;
+      // The node must refuse while it is still cut off. How soon it does is tested in store/replicated/cut-off.test.ts.
+      const dropped = await apart(machine, cluster.servers, async () => {
+        await sleep(CUT_MS);
+        for (const end = Date.now() + LIMIT_MS; refusals() === 0; await sleep(100))
+          if (Date.now() > end) throw new Error('the node refuses no request');
+      });
+      return fired(dropped > 0, `${dropped} packets lost, ${refusals()} times 503`);
     },
   },
 ];

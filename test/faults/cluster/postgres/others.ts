@@ -59,7 +59,7 @@ export const OTHERS: readonly Fault<PostgresCluster>[] = [
       const isDown = primary.pid === 0;
       rmSync(junk);
       if (isDown) await primary.resume();
-      const count = load.tally.get('storage_full')?.count ?? 0;
+      const count = load.tally.get('storage_full') ?? 0;
       await sleep(FULL_MS / 2);
       await fromSmallDisk(primary);
       return fired(count > 0 || isDown, `${count} times 507, the server ${isDown ? 'had ended' : 'ran on'}`);
