@@ -2,12 +2,12 @@ import { METADATA_FIELDS } from '../api/metadata-fields.ts';
 import type { Fields } from '../input/columns.ts';
 import { dateIn } from '../input/date.ts';
 import { lineError, quoted } from '../input/file-error.ts';
-import { addressIn, macIn, networkIn, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
+import { addressIn, completed, endsIn, macIn, networkIn, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
 import { BITS, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, parseCidr } from '../net/cidr.ts';
 import type { Warn } from '../input/decode.ts';
 import { parseMetadata } from '../api/metadata-text.ts';
-import { commonOf, flagOf, FREE, wholeOf } from './cells.ts';
+import { commonOf, flagOf, FREE, saysInUse, wholeOf } from './cells.ts';
 import type { Converted, ImpliedNetwork } from './file-rows.ts';
 import type { VrfNames } from './foreign-names.ts';
 import type { Layout } from './layout.ts';
@@ -23,6 +23,10 @@ export interface AddressRowsOptions {
   /** The network that the title or the name of the sheet mentions. */
   readonly titled: TitledNetwork | undefined;
   readonly imply: (network: ImpliedNetwork) => void;
+  /** Learns of a gateway whose network the row does not describe. */
+  readonly onGateway: (ip: string) => void;
+  /** Learns of a range that has no owner and no stated use. */
+  readonly onBareRange: (line: number) => void;
 }
 
 const IN_USE = /^(?:active|allocated|assigned|reserved|used|in use|static|dhcp|slaac|online|offline|up|down|taken)$/i;
@@ -45,7 +49,7 @@ export class AddressRows {
   readonly #fields: ReadonlySet<string | undefined>;
   readonly #hasNames: boolean;
   /** Things that hold for many rows, by their warning: each is reported once. */
-  readonly #notes = new Map<string, { readonly line: number; count: number }>();
+  readonly #notes = new Map<string, { readonly line: number; last: number; count: number }>();
   #titled: TitledNetwork | undefined;
 
   constructor(options: AddressRowsOptions) {
@@ -85,6 +89,7 @@ export class AddressRows {
       if (choices.skipsUnnamed && flagOf(values.gateway) !== true) return { skipped: 'it has only an address' };
       this.#note(line, 'an address without a name or a status counts as in use; import --skip-unnamed leaves it out');
     }
+    if (block.end_ip !== undefined) this.#noteRange(values, line);
     if (nic !== undefined && vm_id === undefined) changes.push(`without the NIC ${quoted(nic)}: the row names no VM`);
     // Spreading the parts would take longer than all the rest of this method.
     const item = {
@@ -122,8 +127,21 @@ export class AddressRows {
 
   #note(line: number, text: string): void {
     const note = this.#notes.get(text);
-    if (note) note.count++;
-    else this.#notes.set(text, { line, count: 1 });
+    if (!note) this.#notes.set(text, { line, last: line, count: 1 });
+    else if (note.last !== line) [note.last, note.count] = [line, note.count + 1];
+  }
+
+  #noteRange(values: Fields, line: number): void {
+    const { layout, onBareRange } = this.#options;
+    if ((values.vm_id ?? values.hostname ?? values.mac) !== undefined || saysInUse(values)) return;
+    const { heading = '', isChosen = false } = layout.columns.find(({ field }) => field === 'ip') ?? {};
+    // The user has said that the ranges are in use, or they are from an export of NetBox or ippool, which lists no others.
+    if (isChosen || layout.isNetBox || (heading === 'ip' && this.#fields.has('end_ip'))) return;
+    onBareRange(line);
+    if (['subnet', 'cidr', 'network'].some((field) => this.#fields.has(field))) {
+      const remedy = `if it is what ippool may allocate, add --map '${heading}=ranges'`;
+      this.#note(line, `a range without an owner counts as in use; ${remedy}`);
+    }
   }
 
   /** The network of a row that has only a text such as `Office 10.0.1.0/24`. */
@@ -141,7 +159,7 @@ export class AddressRows {
     if (cell === undefined) return { ip: undefined, end_ip, prefix_length };
     if (Object.keys(values).length === 1 && !/\d[.:,]|:[\d:a-f]/i.test(cell))
       return { skipped: `${quoted(cell)} is a heading or a remark, not an address` };
-    const [first = '', last = end_ip, more] = cell.split(/[-\u2013]| to /, 3).map((part) => part.trim());
+    const [first = '', last = end_ip, more] = endsIn(cell);
     const [text = ''] = first.split(/[ /]/, 1);
     const ip = withoutPadding(text);
     if (!parseAddress(ip) || more !== undefined || (text !== first && !networkIn(first)))
@@ -152,9 +170,7 @@ export class AddressRows {
       const remedy = "write it as a range, or add --map 'HEADING=cidr' if the file lists networks";
       return { invalid: `${cell} is a network, not an address: ${remedy}`, field: 'ip' };
     }
-    // In 10.0.1.10-20 and fd00::1a-2f, the end is the last group.
-    const isShort = last !== undefined && /^[\da-f]{1,4}$/i.test(last);
-    const end = isShort ? ip.replace(/(?<=[.:])[\da-f]*$/i, last) : last?.replace(/\/\d+$/, '');
+    const end = last && completed(last.replace(/\/\d+$/, ''), ip);
     return { ip, end_ip: end && withoutPadding(end), prefix_length };
   }
 
@@ -171,16 +187,16 @@ export class AddressRows {
       changes.push(`without the netmask ${quoted(mask)}: expected one such as 255.255.255.0 or /24`);
     const mentioned = networkIn(subnet ?? '') ?? masked;
     const around = [mentioned, titled?.cidr].find((each) => each && isAround(each, ip));
+    // phpIPAM marks the row of the gateway with Yes.
+    const router = flagOf(gateway) === true ? ip : (addressIn(gateway ?? '') ?? titled?.gateway);
     if (around) {
-      // phpIPAM marks the row of the gateway with Yes.
-      const router = flagOf(gateway) === true ? ip : (addressIn(gateway ?? '') ?? titled?.gateway);
       this.#options.imply({
         line,
         cidr: around,
         vrf,
         gateway: router !== undefined && isAround(around, router) ? router : undefined,
       });
-    }
+    } else if (router !== undefined) this.#options.onGateway(router);
     // A network's address without its length, as in "Network, Netmask, IP", names no network.
     return { network: around && addressIn(network ?? '') !== undefined ? undefined : network, cidr };
   }

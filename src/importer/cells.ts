@@ -1,6 +1,6 @@
 import { unescapeFormula } from '../api/csv-cell.ts';
 import type { Fields } from '../input/columns.ts';
-import { onOneLine } from '../input/spelling.ts';
+import { onOneLine, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
 import { asTags, type VrfNames } from './foreign-names.ts';
 
 // The cells that rows of addresses and rows of networks have in common.
@@ -70,4 +70,23 @@ export function wholeOf(cell: string | undefined): number | string | undefined {
 export function flagOf(cell: string | undefined): boolean | string | undefined {
   if (/^(?:true|yes|1)$/i.test(cell ?? '')) return true;
   return /^(?:false|no|0)$/i.test(cell ?? '') ? false : cell;
+}
+
+/** Joins an address and a netmask, from one cell or two. What is neither is passed on, and refused with the rule. */
+export function cidrOf({ cidr, netmask }: Fields): string | undefined {
+  const [address = '', mask = netmask ?? '', more] = cidr?.split(/[\s/]+/, 3) ?? [];
+  const length = prefixLengthIn(mask);
+  return cidr === undefined || length === undefined || more !== undefined
+    ? cidr
+    : `${withoutPadding(address)}/${length}`;
+}
+
+/** Joins the ends of a range that has a column for each. */
+export function rangeTextOf(first: string | undefined, last: string | undefined): string | undefined {
+  return first === undefined || last === undefined ? first : `${first}-${last}`;
+}
+
+/** Whether a row says that something other than ippool has its range. */
+export function saysInUse({ description = '', status = '', role = '', purpose = '' }: Fields): boolean {
+  return /dhcp|dynamic|reserv|exclu/i.test(`${description} ${status} ${role} ${purpose}`);
 }

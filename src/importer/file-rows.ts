@@ -37,6 +37,12 @@ export class FileRows {
   isForeign = false;
   /** Fields that come from columns whose meaning is a guess. */
   readonly guessed = new Set<string>();
+  /** The indexes of the allocations that are the second address of their row. A row is still useful without one. */
+  readonly seconds = new Set<number>();
+  /** The lines whose range has no owner and no stated use, so that it may only describe a network. */
+  readonly bareRanges = new Set<number>();
+  /** The gateways that rows name without their network. */
+  readonly gateways = new Set<string>();
   readonly #implied = new Map<string, ImpliedNetwork>();
   readonly #sheets: { readonly sheet: string; readonly offset: number }[] = [];
 
@@ -52,6 +58,13 @@ export class FileRows {
       this[list].add(line, row.item);
       for (const reason of row.changes) this.changed.push({ list, line, reason });
     }
+  }
+
+  /** Adds the second address of a row. Whatever else happens to the row has been noted with its first address. */
+  addSecond(line: number, row: Converted): void {
+    if ('item' in row) this.seconds.add(this.allocations.add(line, row.item));
+    else if ('invalid' in row)
+      this.changed.push({ list: 'allocations', line, reason: `without its second address: ${row.invalid}` });
   }
 
   /** The first gateway that is mentioned counts. */

@@ -23,8 +23,10 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
   const { client, file, isStrict, warn } = options;
   const networks = new KnownNetworks(client, rows);
   await networks.addImplied(warn);
+  await networks.checkGateways(warn);
+  await networks.leaveOutWholeRanges();
   const expendable = isStrict ? new Set<string>() : rows.guessed;
-  const check = { client, rows, networks, isLenient: rows.isForeign && !isStrict, expendable };
+  const check = { client, rows, networks, isLenient: rows.isForeign && !isStrict, isStrict, expendable };
   const totals = new Totals();
   for (const row of rows.invalid) {
     if (check.isLenient) rows.leftOut.push({ list: row.list, line: row.line, reason: row.reason });

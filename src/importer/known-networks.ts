@@ -1,12 +1,13 @@
 import type { Network } from '../client/client.ts';
 import { isObject } from '../input/json.ts';
-import { formatAddress } from '../net/address.ts';
-import { type Cidr, formatCidr, lastAddress, overlaps, parseCidr } from '../net/cidr.ts';
+import { formatAddress, parseAddress } from '../net/address.ts';
+import { type Cidr, contains, formatCidr, lastAddress, overlaps, parseCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Warn } from '../input/decode.ts';
 import { MAX_NETWORKS } from './batches.ts';
 import type { FileRows } from './file-rows.ts';
 import type { ImportClient } from './import-run.ts';
+import { rangeOf } from './overlapping-rows.ts';
 
 interface Known {
   readonly cidr: Cidr;
@@ -40,10 +41,7 @@ export class KnownNetworks {
       const text = formatCidr(cidr);
       if (other && other.cidr.prefixLength !== cidr.prefixLength)
         warn(`The file's network ${text} is not added, because it overlaps ${formatCidr(other.cidr)}`);
-      else if (other && gateway !== undefined && other.gateway !== gateway) {
-        const remedy = `set it with ippool network update ${text} --gateway ${gateway}`;
-        warn(`The file's gateway ${gateway} is not that of the existing network: ${remedy}`);
-      }
+      else if (other && gateway !== undefined && other.gateway !== gateway) warn(otherGateway(cidr, gateway));
       if (other) continue;
       this.#rows.addNetwork(network);
       known.push({ cidr, vrf: vrf ?? DEFAULT_VRF, gateway });
@@ -51,6 +49,43 @@ export class KnownNetworks {
         warn(
           `The file names no gateway for the new network ${text}: set it with ippool network update ${text} --gateway`,
         );
+    }
+  }
+
+  /** Warns of each gateway that the file names, but that the network around it could allocate. */
+  async checkGateways(warn: Warn): Promise<void> {
+    const known = this.#rows.gateways.size === 0 ? [] : await this.#all();
+    for (const gateway of this.#rows.gateways) {
+      const address = parseAddress(gateway);
+      const around = known.filter(({ cidr }) => address && contains(cidr, address));
+      if (around[0] && around.every((each) => each.gateway !== gateway)) warn(otherGateway(around[0].cidr, gateway));
+    }
+  }
+
+  /** Leaves out the ranges that only describe a network: as allocations, they would leave it without a free address. */
+  async leaveOutWholeRanges(): Promise<void> {
+    const { allocations, bareRanges, leftOut } = this.#rows;
+    if (bareRanges.size === 0) return;
+    // A usable range begins at most a gateway away from the first address, and ends as near to the last one.
+    const byStart = new Map<string, Cidr[]>();
+    for (const { cidr } of await this.#all()) {
+      if (lastAddress(cidr) - cidr.base < 7n) continue; // two addresses of a tiny network are more likely in use
+      for (const offset of [0n, 1n, 2n]) {
+        const key = `${cidr.family} ${cidr.base + offset}`;
+        byStart.set(key, [...(byStart.get(key) ?? []), cidr]);
+      }
+    }
+    for (const index of allocations.indexes()) {
+      const line = allocations.lineOf(index);
+      const range = bareRanges.has(line) ? rangeOf(allocations.at(index)) : undefined;
+      if (!range) continue;
+      const whole = byStart
+        .get(`${range.family} ${range.first}`)
+        ?.find((cidr) => range.last <= lastAddress(cidr) && lastAddress(cidr) - range.last <= 2n);
+      if (!whole) continue;
+      const remedy = 'if all of its addresses are in use, give the row the status "reserved"';
+      leftOut.push({ list: 'allocations', line, reason: `the range would take the whole network ${formatCidr(whole)}: ${remedy}` });
+      allocations.remove(index);
     }
   }
 
@@ -75,4 +110,9 @@ export class KnownNetworks {
       return cidr ? { cidr, vrf: row.vrf ?? DEFAULT_VRF, gateway: row.gateway } : [];
     });
   }
+}
+
+function otherGateway(cidr: Cidr, gateway: string): string {
+  const remedy = `set it with ippool network update ${formatCidr(cidr)} --gateway ${gateway}`;
+  return `The file's gateway ${gateway} is not that of the existing network: ${remedy}`;
 }

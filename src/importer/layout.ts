@@ -4,6 +4,7 @@ import {
   type ColumnChoice,
   headingCounter,
   IGNORE,
+  isChoiceOf,
   keyOf,
   matchColumns,
   type Vocabulary,
@@ -13,7 +14,7 @@ import type { HeadingCounter, Row } from '../input/table.ts';
 import type { Dialect } from './cells.ts';
 import { ADDRESS_FIELDS, FOREIGN_FIELDS, NETWORK_FIELDS } from './vocabulary.ts';
 
-/** How a table is understood. Its header alone decides. */
+/** How a table is understood. Its header decides, with the user's choices and those of inferred-columns.ts. */
 export interface Layout extends Dialect {
   readonly list: 'networks' | 'allocations';
   readonly columns: readonly Column[];
@@ -23,7 +24,7 @@ export interface Layout extends Dialect {
 export type Purpose = 'import' | 'allocate';
 
 /** What `--map` accepts. */
-export const FIELDS: readonly string[] = Object.keys({ ...ADDRESS_FIELDS, host: [], ...NETWORK_FIELDS });
+export const FIELDS: readonly string[] = Object.keys({ ...ADDRESS_FIELDS, second_ip: [], host: [], ...NETWORK_FIELDS });
 
 const REQUIRED: readonly string[] = ['ip', 'prefix', 'network', 'network_id', 'cidr', 'subnet', 'vm_id'];
 /** Only an allocation has these. */
@@ -56,10 +57,18 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
     (hasField('prefix') ? isForeign : hasField('cidr', 'subnet') && !hasField('prefix_length'));
   // A request may have a name or a VLAN too.
   const mayListNetworks = purpose === 'import' || isForeign || hasHeading('kind');
-  if (isListOfNetworks && mayListNetworks && !hasField(...OF_ALLOCATIONS)) {
-    const vocabulary = { ...NETWORK_FIELDS, ...(isForeign && FOREIGN_FIELDS), ...(isNautobot && { type: [] }) };
+  const isPlan = choices.some(
+    (choice) => choice.field === 'ranges' && header.cells.some((heading, index) => isChoiceOf(choice, heading, index)),
+  );
+  if (isPlan || (isListOfNetworks && mayListNetworks && !hasField(...OF_ALLOCATIONS))) {
+    const vocabulary = {
+      ...NETWORK_FIELDS,
+      ...(isForeign && FOREIGN_FIELDS),
+      ...(isNautobot && { type: [] }),
+      ...(isPlan && { end_ip: ADDRESS_FIELDS.end_ip ?? [] }),
+    };
     const columns = matchColumns(header, vocabulary, choices, file);
-    if (!isForeign) refuseTypos(columns, Object.keys(NETWORK_FIELDS), file);
+    if (!isForeign && !isPlan) refuseTypos(columns, Object.keys(NETWORK_FIELDS), file);
     return { list: 'networks', isForeign, isNetBox: isForeign && hasField('prefix'), columns };
   }
 
@@ -72,6 +81,7 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
     ...(isForeign ? FOREIGN_FIELDS : { id: [], allocated_at: [] }),
     // Nautobot's parent is a prefix, and its host is the address.
     ...(isNetBox && !isNautobot && { vm_id: [...(ADDRESS_FIELDS.vm_id ?? []), 'parent', 'device/vm'] }),
+    ...(purpose === 'import' && { second_ip: [] }),
     ...(isNautobot ? {} : hostFields(hasField, choices)),
   };
   const columns = matchColumns(header, vocabulary, choices, file);

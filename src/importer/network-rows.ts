@@ -1,10 +1,11 @@
-import type { Fields } from '../input/columns.ts';
+import { type Fields, keyOf } from '../input/columns.ts';
 import { quoted } from '../input/file-error.ts';
-import { addressIn, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
+import { addressIn, networkIn, rangeIn } from '../input/spelling.ts';
 import { BITS } from '../net/address.ts';
-import { type Cidr, contains, formatCidr, parseCidr } from '../net/cidr.ts';
+import { type Cidr, contains, formatCidr, lastAddress, parseCidr } from '../net/cidr.ts';
+import { formatRange } from '../net/range.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { commonOf, FREE, wholeOf } from './cells.ts';
+import { cidrOf, commonOf, FREE, rangeTextOf, wholeOf } from './cells.ts';
 import type { Converted } from './file-rows.ts';
 import { asName, type VrfNames } from './foreign-names.ts';
 import type { Layout } from './layout.ts';
@@ -48,6 +49,8 @@ function ownRow(values: Fields, layout: Layout, vrfs: VrfNames) {
     kind: kind?.toLowerCase(),
     status: status?.toLowerCase(),
     cidr: cidrOf(values),
+    ranges: rangesOf('ranges', values, layout, changes),
+    excluded: rangesOf('excluded', values, layout, changes),
     gateway: gateway && (addressIn(gateway) ?? gateway.toLowerCase()),
   };
   return { item, changes };
@@ -72,13 +75,23 @@ function listedRow(values: Fields, layout: Layout, vrfs: VrfNames): Converted {
   return { item: { ...item, ...known }, changes };
 }
 
-/** Joins an address and a netmask, from one cell or two. What is neither is passed on, and refused with the rule. */
-function cidrOf({ cidr, netmask }: Fields): string | undefined {
-  const [address = '', mask = netmask ?? '', more] = cidr?.split(/[\s/]+/, 3) ?? [];
-  const length = prefixLengthIn(mask);
-  return cidr === undefined || length === undefined || more !== undefined
-    ? cidr
-    : `${withoutPadding(address)}/${length}`;
+/**
+ * The list of ranges in a cell, in their strict form. Under our own heading, an invalid one is passed on and refused with the rule.
+ * Under any other heading, the network is worth importing without it.
+ */
+function rangesOf(field: 'ranges' | 'excluded', values: Fields, layout: Layout, changes: string[]) {
+  const text = field === 'ranges' ? rangeTextOf(values.ranges, values.end_ip) : values.excluded;
+  if (text === undefined) return undefined;
+  const cidr = networkIn(cidrOf(values) ?? '');
+  const isOwn = layout.columns.some((column) => column.field === field && keyOf(column.heading) === field);
+  return text.split(/[,;\n]/).flatMap((part) => {
+    const range = cidr && rangeIn(part, cidr);
+    if (cidr && range?.family === cidr.family && cidr.base <= range.first && range.last <= lastAddress(cidr))
+      return formatRange(range);
+    if (isOwn) return part.trim();
+    changes.push(`without ${quoted(part.trim())}, which is not a range in the network`);
+    return [];
+  });
 }
 
 function nest(rows: readonly { row: Converted; readonly isPool: boolean }[]): void {
@@ -106,7 +119,7 @@ function nest(rows: readonly { row: Converted; readonly isPool: boolean }[]): vo
       }
       const { item, changes } = outer.row;
       outer.entry.row = {
-        item: { ...item, kind: 'container' },
+        item: { ...item, kind: 'container', ranges: undefined },
         changes: [...changes, 'it contains other prefixes, so it becomes a container'],
       };
     }

@@ -29,7 +29,7 @@ export function overlappingRows(allocations: RowList, batches: readonly Batch[])
 }
 
 /** Undefined for a row with at most one address, and for an invalid one. */
-function rangeOf(row: unknown): Range | undefined {
+export function rangeOf(row: unknown): Range | undefined {
   if (!isObject(row)) return undefined;
   const { ip, end_ip, prefix, count, prefix_length } = row;
   if (typeof prefix === 'string') return parseRange(prefix);

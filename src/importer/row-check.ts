@@ -22,6 +22,8 @@ export interface RowCheckOptions {
   readonly networks: KnownNetworks;
   /** Whether a refused row is taken without the refused field, or left out. Otherwise, it stays refused. */
   readonly isLenient: boolean;
+  /** Whether the user wants any invalid row to stop the import. */
+  readonly isStrict: boolean;
   /** Fields that a row may lose in any case. */
   readonly expendable: ReadonlySet<string>;
 }
@@ -50,16 +52,20 @@ export async function checkBatch(
 
 /** Returns whether the row was changed or removed. */
 async function repair(
-  { rows, networks, isLenient, expendable }: RowCheckOptions,
+  options: RowCheckOptions,
   list: RowListName,
   index: number,
   { field, code, error }: Refusal,
 ): Promise<boolean> {
+  const { rows, networks, expendable } = options;
+  const isSecond = list === 'allocations' && rows.seconds.has(index);
+  const isLenient = options.isLenient || (isSecond && !options.isStrict);
   const row = rows[list].at(index);
   if (!isObject(row)) return false;
   const note = { list, line: rows[list].lineOf(index) };
   const leaveOut = (reason: string) => {
-    rows.leftOut.push({ ...note, reason });
+    if (isSecond) rows.changed.push({ ...note, reason: `without its second address ${String(row.ip)}: ${reason}` });
+    else rows.leftOut.push({ ...note, reason });
     rows[list].remove(index);
   };
   const change = (reason: string, fields: object) => {

@@ -12,8 +12,11 @@ export class RowList {
   readonly #sizes: number[] = [];
   readonly #lines: number[] = [];
 
-  add(line: number, value: unknown): void {
-    this.replace(this.#lines.push(line) - 1, value);
+  /** Returns the index of the row. */
+  add(line: number, value: unknown): number {
+    const index = this.#lines.push(line) - 1;
+    this.replace(index, value);
+    return index;
   }
 
   replace(index: number, value: unknown): void {

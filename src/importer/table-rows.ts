@@ -1,12 +1,14 @@
 import { ColumnReader, type Fields, keyOf } from '../input/columns.ts';
-import { fileError } from '../input/file-error.ts';
-import type { Row, Table } from '../input/table.ts';
+import { fileError, quoted } from '../input/file-error.ts';
+import { hasAddress } from '../input/spelling.ts';
+import type { HeadingCounter, Row, Table } from '../input/table.ts';
 import type { Warn } from '../input/decode.ts';
 import type { Progress } from './progress.ts';
 import { AddressRows } from './address-rows.ts';
 import { valuesOf } from './cells.ts';
 import { FileRows } from './file-rows.ts';
 import { VrfNames } from './foreign-names.ts';
+import { inferColumns, SAMPLE_ROWS } from './inferred-columns.ts';
 import {
   counterOf,
   FIELDS,
@@ -49,8 +51,7 @@ export async function rowsOfTables(tables: readonly Table[], options: ReadOption
     );
   }
   for (const table of tables)
-    if (count(table.header.cells) === 0)
-      warn(`Ignored ${nameOf(table, file)}: it has no column of addresses or networks`);
+    if (count(table.header.cells) === 0) warn(`Ignored ${nameOf(table, file)}: ${whyIgnored(table)}`);
   const rows = new FileRows();
   rows.isForeign = true;
   const vrfs = new VrfNames(file, choices.vrfs, warn);
@@ -58,17 +59,13 @@ export async function rowsOfTables(tables: readonly Table[], options: ReadOption
   for (const table of known) {
     if (table.sheet !== undefined) rows.beginSheet(table.sheet, offset);
     const progress = await options.progress?.(table.lines);
-    let section = startSection(
-      { table, header: table.header, titled: titledNetworkOf(table), offset, rows, vrfs },
-      options,
-    );
-    const sections = [section];
+    const sections: Section[] = [];
     try {
-      for (const row of table.rows) {
-        if (isAddressHeader(row, count) && !isSame(row, section.header)) {
-          section = startSection({ table, header: row, titled: section.titled(), offset, rows, vrfs }, options);
-          sections.push(section);
-        } else section.add(row);
+      for (const part of partsOf(table, count)) {
+        if ('sample' in part) {
+          const titled = sections.length === 0 ? titledNetworkOf(table) : sections.at(-1)?.titled();
+          sections.push(startSection({ table, ...part, titled, offset, rows, vrfs }, options));
+        } else sections.at(-1)?.add(part);
         progress?.advance(1);
       }
     } finally {
@@ -80,9 +77,38 @@ export async function rowsOfTables(tables: readonly Table[], options: ReadOption
   return rows;
 }
 
-interface Reading {
-  readonly table: Table;
+function whyIgnored({ header, rows }: Table): string {
+  return [header, ...rows].some(({ cells }) => cells.some(hasAddress))
+    ? "it contains addresses, but no known heading: add a header, or name the column with --map 'HEADING=ip'"
+    : 'it has no column of addresses or networks';
+}
+
+/** A header, with the first rows below it. */
+interface Beginning {
   readonly header: Row;
+  readonly sample: readonly Row[];
+}
+
+/** The beginning of each section of a table, followed by all of its rows. */
+function* partsOf(table: Table, count: HeadingCounter): Generator<Beginning | Row> {
+  let { header } = table;
+  /** The rows that wait for their beginning; undefined once that has been yielded. */
+  let sample: Row[] | undefined = [];
+  for (const row of table.rows) {
+    const isHeader = isAddressHeader(row, count) && !isSame(row, header);
+    if (sample && (isHeader || sample.length === SAMPLE_ROWS)) {
+      yield* [{ header, sample }, ...sample];
+      sample = undefined;
+    }
+    if (isHeader) [header, sample] = [row, []];
+    else if (sample) sample.push(row);
+    else yield row;
+  }
+  if (sample) yield* [{ header, sample }, ...sample];
+}
+
+interface Reading extends Beginning {
+  readonly table: Table;
   /** The network of the last title or heading. */
   readonly titled: TitledNetwork | undefined;
   /** The number of lines in earlier tables. */
@@ -93,17 +119,17 @@ interface Reading {
 
 /** The rows below one header. A sheet may have several, such as a list of subnets above a list of addresses. */
 interface Section {
-  readonly header: Row;
   readonly titled: () => TitledNetwork | undefined;
   readonly add: (row: Row) => void;
   /** Adds the networks, which depend on each other, and prints the warnings. */
   readonly finish: () => void;
 }
 
-function startSection({ table, header, titled, offset, rows, vrfs }: Reading, options: ReadOptions): Section {
+function startSection({ table, header, sample, titled, offset, rows, vrfs }: Reading, options: ReadOptions): Section {
   const { purpose, choices, warn } = options;
   const file = nameOf(table, options.file);
-  const layout = layoutOf(header, choices.columns, purpose, file);
+  const inferred = purpose === 'import' ? inferColumns(header, sample, choices.columns, file) : [];
+  const layout = layoutOf(header, [...choices.columns, ...inferred], purpose, file);
   options.onLayout?.(table, header, layout);
   rows.isForeign &&= layout.isForeign;
   for (const field of guessedFieldsOf(layout)) rows.guessed.add(field);
@@ -111,6 +137,8 @@ function startSection({ table, header, titled, offset, rows, vrfs }: Reading, op
   const addresses = new AddressRows({
     ...{ file, layout, choices, vrfs, titled },
     imply: (network) => rows.imply({ ...network, line: offset + network.line }),
+    onGateway: (ip) => rows.gateways.add(ip),
+    onBareRange: (line) => rows.bareRanges.add(offset + line),
   });
   const networks: { line: number; values: Fields }[] = [];
   const add = (row: Row) => {
@@ -119,7 +147,11 @@ function startSection({ table, header, titled, offset, rows, vrfs }: Reading, op
     const skipped = whyNoData(row, header, values);
     if (skipped !== undefined) rows.add(layout.list, line, { skipped });
     else if (layout.list === 'networks') networks.push({ line, values });
-    else rows.add('allocations', line, addresses.convert(values, row.line));
+    else {
+      const [first, second] = splitByAddress(values);
+      rows.add('allocations', line, addresses.convert(first, row.line));
+      if (second) rows.addSecond(line, addresses.convert(second, row.line));
+    }
   };
   const finish = () => {
     for (const { line, row } of convertNetworks(networks, layout, vrfs)) rows.add('networks', line, row);
@@ -128,9 +160,37 @@ function startSection({ table, header, titled, offset, rows, vrfs }: Reading, op
     warnOfUnused(isLater ? { ...table, titles: [] } : table, reader.ignored, warn);
     const owner = possibleOwnerOf(layout);
     if (owner !== undefined) warn(`If the column ${owner} has the IDs of VMs, add --map '${owner}=vm_id'`);
+    if (purpose === 'import') for (const name of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(name, layout)}`);
+    if (inferred.some(({ field }) => field === 'ranges')) warn(`${file} ${readAsPlan(layout)}`);
     addresses.warnOfRows(warn);
   };
-  return { header, titled: () => addresses.titled, add, finish };
+  return { titled: () => addresses.titled, add, finish };
+}
+
+/** A row with a second address is two rows that share their owner and description, but not their network. */
+function splitByAddress(values: Fields): [first: Fields, second?: Fields] {
+  if (values.second_ip === undefined) return [values];
+  const { second_ip, ...first } = values;
+  const { ip, end_ip, count, prefix, prefix_length, network, network_id, cidr, subnet, netmask, gateway, ...shared } = first;
+  const second = { ...shared, ip: second_ip };
+  // Without its own address, a row that names a network asks for any address in it.
+  return (ip ?? prefix ?? network ?? network_id ?? cidr) === undefined ? [second] : [first, second];
+}
+
+function unreadAddresses(name: string, { list, columns }: Layout): string {
+  const mapTo = (field: string) => `add --map '${name}=${field}'`;
+  const hasFirst = columns.some(({ field }) => field === 'ip');
+  const remedy =
+    list === 'networks'
+      ? `If ippool must not allocate them, ${mapTo('excluded')}`
+      : `If they are in use, ${mapTo(hasFirst ? 'second_ip' : 'ip')}`;
+  return `the column ${quoted(name)} contains addresses, which are not imported. ${remedy}`;
+}
+
+function readAsPlan({ columns }: Layout): string {
+  const heading = columns.find(({ field }) => field === 'ranges')?.heading ?? '';
+  const remedy = `If these ranges are in use instead, add --map '${heading}=ip'`;
+  return `is read as a list of networks, with the addresses that ippool may allocate in ${quoted(heading)}. ${remedy}`;
 }
 
 /** Recognizes the rows that a sheet has for its readers. */

@@ -9,10 +9,13 @@ const NETMASK: readonly string[] = ['subnet mask', 'network mask', 'mask', 'mask
 const GATEWAY: readonly string[] = ['default gateway', 'gateway address', 'gateway ip', 'gw'];
 const STATUS: readonly string[] = ['status name', 'state', 'ip state', 'ip status'];
 
+/** The headings of a range, or of its first address. */
+export const RANGE_HEADINGS: readonly string[] = ['start ip', 'start address', 'first ip', 'ip range'];
+
 export const ADDRESS_FIELDS: Vocabulary = {
   ip: [
     ...['address', 'ip address', 'ip addr', 'ipv4 address', 'ipv4', 'ipv6 address', 'ipv6', 'host ip', 'host address'],
-    ...['static ip', 'ip adresse', 'adresse ip', 'start ip', 'start address', 'first ip', 'ip range'],
+    ...['static ip', 'ip adresse', 'adresse ip', ...RANGE_HEADINGS],
   ],
   end_ip: ['end address', 'last ip', 'last address', 'ip end'],
   count: [],
@@ -45,6 +48,7 @@ export const NETWORK_FIELDS: Vocabulary = {
   ...Object.fromEntries(NETWORK_COLUMNS.map((name) => [name, []])),
   cidr: ['prefix', 'subnet', 'network', 'network address', 'subnet address'],
   netmask: [...NETMASK, 'prefix length'],
+  ranges: ['usable range', 'usable ip range', 'usable host range', 'host range'],
   name: ['network name', 'subnet name'],
   gateway: GATEWAY,
   vlan: ['vlan id', 'vlan vid', 'vid'],

@@ -1,4 +1,5 @@
 import { lineError, quoted } from './file-error.ts';
+import { hasAddress } from './spelling.ts';
 import type { HeadingCounter, Row } from './table.ts';
 
 // Decides what each column of a table means.
@@ -106,6 +107,7 @@ export class ColumnReader {
   readonly #columns: readonly Column[];
   /** Columns without a heading are worth a warning only if they have content. */
   readonly #filled = new Set<number>();
+  readonly #withAddresses = new Set<number>();
 
   constructor(columns: readonly Column[]) {
     this.#columns = columns;
@@ -116,8 +118,11 @@ export class ColumnReader {
     cells.forEach((cell, index) => {
       if (cell === '') return;
       const field = this.#columns[index]?.field;
-      if (field === undefined) this.#filled.add(index);
-      else fields[field] = cell;
+      if (field !== undefined) fields[field] = cell;
+      else {
+        this.#filled.add(index);
+        if (!this.#withAddresses.has(index) && hasAddress(cell)) this.#withAddresses.add(index);
+      }
     });
     return fields;
   }
@@ -128,6 +133,13 @@ export class ColumnReader {
       .filter(({ field, isChosen }) => field === undefined && !isChosen)
       .filter(({ heading, index }) => heading !== '' || this.#filled.has(index))
       .map(({ heading, index }) => heading.toLowerCase().replaceAll(/[\s-]+/g, '_') || `#${index + 1}`);
+  }
+
+  /** Those of the {@link ignored} columns that contain addresses, by their headings or positions. */
+  get ignoredAddresses(): string[] {
+    return this.#columns
+      .filter(({ index, isChosen }) => this.#withAddresses.has(index) && !isChosen)
+      .map(({ heading, index }) => heading || `#${index + 1}`);
   }
 }
 

@@ -1,6 +1,7 @@
 import { BITS, formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, enclosingNetwork } from '../net/cidr.ts';
 import { parseMac } from '../net/mac.ts';
+import { parseRange, type Range } from '../net/range.ts';
 
 // Addresses as people write them. The parsers in net/ accept only the strict forms.
 
@@ -13,6 +14,38 @@ export function withoutPadding(text: string): string {
 export function addressIn(text: string): string | undefined {
   const address = parseAddress(withoutPadding(text));
   return address && formatAddress(address.family, address.value);
+}
+
+/** Whether a text has an address anywhere in it. A netmask does not count. */
+export function hasAddress(text: string): boolean {
+  if (!/\d\.\d|:[\da-f]*:/i.test(text)) return false;
+  const words = text.slice(0, 1000).match(/(?:\d{1,3}\.){3}\d{1,3}|[\da-f]{1,4}:[\da-f:]{1,38}/gi) ?? [];
+  return words.some((word) => !word.startsWith('255.') && addressIn(word) !== undefined);
+}
+
+/** Splits a range at its dash, tilde, dots, or word. A text that is not a range has one part. */
+export function endsIn(text: string): string[] {
+  return text.split(/->|--|[-\u2010-\u2015\u2212~\u2026\u2192]|\.{2,3}|\s(?:to|through|bis)\s/i, 3).map((end) => end.trim());
+}
+
+/** Completes the short end of a range from another address: `20`, `.20`, and `1.20` in IPv4, `2f` and `::2f` in IPv6. */
+export function completed(end: string, other: string): string {
+  if (other.includes(':')) {
+    const group = /^:{0,2}([\da-f]{1,4})$/i.exec(end)?.[1];
+    return group === undefined ? end : other.slice(0, other.lastIndexOf(':') + 1) + group;
+  }
+  const octets = /^\.?(\d{1,3}(?:\.\d{1,3})?)$/.exec(end)?.[1]?.split('.');
+  return octets ? [...other.split('.').slice(0, -octets.length), ...octets].join('.') : end;
+}
+
+/** A range in a network, such as `10.0.1.2 to 10.0.1.9`, `10.0.1.2-9`, or `.2 - .9`; undefined for any other text. */
+export function rangeIn(text: string, { family, base }: Cidr): Range | undefined {
+  const [start = '', end, more] = endsIn(text);
+  // A number alone is more likely a count than an address.
+  if (end === undefined) return parseRange(withoutPadding(start));
+  const first = withoutPadding(completed(start.replace(/\/\d+$/, ''), formatAddress(family, base)));
+  const last = withoutPadding(completed(end.replace(/\/\d+$/, ''), first));
+  return more === undefined ? parseRange(`${first}-${last}`) : undefined;
 }
 
 /** The network of `10.0.1.5/24`, `10.0.1.0 / 24`, or `10.0.1.0 255.255.255.0`; undefined for any other text. */

@@ -1,3 +1,10 @@
+import { readFileSync } from 'node:fs';
+
+/** A file in the folder fixtures. */
+export function fixture(name: string): Buffer {
+  return readFileSync(new URL(`fixtures/${name}`, import.meta.url));
+}
+
 /** Configurations that all say the same: 10.7.0.0/24 with a gateway, a dynamic range, the hosts fir and oak, and one without an address. */
 export const CONFIGURATIONS = {
   libvirt: `<network connections='2'>

@@ -3,7 +3,7 @@ import { type Output, plural } from '../output/output.ts';
 import { oneLine } from '../output/printable.ts';
 import type { Listed } from '../output/table.ts';
 import { describePlace, type FileRows } from '../../importer/file-rows.ts';
-import { type ListOutcome, outcomeOf, sentenceOf } from '../../importer/outcome.ts';
+import { describeNothing, type ListOutcome, outcomeOf, sentenceOf } from '../../importer/outcome.ts';
 import type { RowNote, Totals } from '../../importer/totals.ts';
 
 export interface ImportSummary {
@@ -59,5 +59,7 @@ export async function reportImport(out: Output, summary: ImportSummary): Promise
     return EXIT_REFUSED;
   }
   if (!out.isJson) await out.line(sentenceOf(totals, leftOut.length, isDry ? 'Would import' : 'Imported'));
+  const nothing = describeNothing(totals, source);
+  if (nothing !== undefined) out.warn(`${file}: ${nothing}`);
   return 0;
 }

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Client } from '../../client/client.ts';
-import { outcomeOf, sentenceOf } from '../../importer/outcome.ts';
+import { describeNothing, outcomeOf, sentenceOf } from '../../importer/outcome.ts';
 import type { Totals } from '../../importer/totals.ts';
 import { Check, CommandLine, counted, Pending } from '../parts.tsx';
 import { urlOf } from '../root.ts';
@@ -181,6 +181,14 @@ interface VerdictProps {
 
 function Verdict({ totals, checked, isDry }: VerdictProps) {
   const { refused, leftOut } = outcomeOf(totals, checked?.rows);
+  const nothing = describeNothing(totals, checked?.rows);
+  if (nothing !== undefined) {
+    return (
+      <p class="problem" role="alert">
+        <strong>{nothing}.</strong>
+      </p>
+    );
+  }
   if (refused.length === 0) {
     return (
       <p class="outcome" role="status">

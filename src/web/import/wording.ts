@@ -7,6 +7,7 @@ import { labelOf } from '../words.ts';
 const TITLES: Readonly<Record<string, string>> = {
   ...Object.fromEntries(SETTINGS.map(({ name, label }) => [name, label])),
   ip: 'Address',
+  second_ip: 'Second address',
   end_ip: 'Last address',
   count: 'Number of addresses',
   prefix: 'Delegated prefix',

@@ -1,0 +1,61 @@
+import { type ColumnChoice, ColumnReader, type Fields, keyOf, matchColumns } from '../input/columns.ts';
+import { hasAddress, networkIn, rangeIn } from '../input/spelling.ts';
+import type { Row } from '../input/table.ts';
+import { formatCidr, lastAddress } from '../net/cidr.ts';
+import { cidrOf, rangeTextOf, saysInUse } from './cells.ts';
+import { ADDRESS_FIELDS, NETWORK_FIELDS, RANGE_HEADINGS } from './vocabulary.ts';
+
+// Some headings have more than one meaning. The first rows below them decide.
+
+/** The number of rows that are examined. */
+export const SAMPLE_ROWS = 100;
+
+const SECOND_ADDRESS = /^(?:ipv?[46]|(?:second|secondary)ip|ip(?=.*2$))(?:addr|address|adresse)?2?$/;
+
+/** The meanings of columns that only their content reveals, in the form in which the user could have chosen them. */
+export function inferColumns(
+  header: Row,
+  sample: readonly Row[],
+  choices: readonly ColumnChoice[],
+  file: string,
+): ColumnChoice[] {
+  const columns = matchColumns(header, ADDRESS_FIELDS, choices, file);
+  const ip = columns.find(({ field }) => field === 'ip');
+  if (!ip) return [];
+  const hasField = (...some: string[]) => columns.some(({ field = '' }) => some.includes(field));
+  const unread = columns.filter(
+    ({ field, isChosen, index }) =>
+      field === undefined && !isChosen && sample.some(({ cells }) => hasAddress(cells[index] ?? '')),
+  );
+  const choose = (index: number, field: string) => ({ column: `#${index + 1}`, field });
+  const isRange = RANGE_HEADINGS.some((heading) => keyOf(heading) === keyOf(ip.heading));
+  // A heading that is merged across two columns stands above the first and the last address.
+  const end = unread.find(({ heading, index }) => isRange && heading === '' && index === ip.index + 1);
+  const ends = end && !hasField('end_ip') ? [choose(end.index, 'end_ip')] : [];
+  if (isRange && !ip.isChosen && !hasField('vm_id', 'nic', 'hostname', 'mac')) {
+    const { cidr = [], netmask = [], vrf = [], description = [], status = [] } = NETWORK_FIELDS;
+    const vocabulary = { cidr, netmask, vrf, description, status, ip: [], end_ip: ADDRESS_FIELDS.end_ip ?? [] };
+    const reader = new ColumnReader(
+      matchColumns(header, vocabulary, [...choices, ...ends, choose(ip.index, 'ip')], file),
+    );
+    if (isSubnetPlan(sample.map((row) => reader.read(row)))) return [...ends, choose(ip.index, 'ranges')];
+  }
+  const second = unread.find(({ heading }) => SECOND_ADDRESS.test(keyOf(heading)));
+  const isChosen = choices.some(({ field }) => field === 'second_ip');
+  return second && !isChosen ? [...ends, choose(second.index, 'second_ip')] : ends;
+}
+
+/**
+ * A subnet plan has one row for each network, with the range that its hosts can use. A list of ranges that are in use
+ * repeats its networks, has only small ranges, or says what they are used for.
+ */
+function isSubnetPlan(rows: readonly Fields[]): boolean {
+  const planned = rows.flatMap((values) => {
+    const cidr = networkIn(cidrOf(values) ?? '');
+    const range = cidr && rangeIn(rangeTextOf(values.ip, values.end_ip) ?? '', cidr);
+    if (!cidr || !range) return [];
+    const isMost = 2n * (range.last - range.first) > lastAddress(cidr) - cidr.base;
+    return { key: `${values.vrf ?? ''} ${formatCidr(cidr)}`, isUsable: isMost && !saysInUse(values) };
+  });
+  return planned.some(({ isUsable }) => isUsable) && new Set(planned.map(({ key }) => key)).size === planned.length;
+}

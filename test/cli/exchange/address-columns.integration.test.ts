@@ -1,0 +1,153 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { fixture } from '../../input/samples.ts';
+import { workbookOf } from '../../input/workbook.ts';
+import { startSite } from './site.ts';
+
+describe('ippool import of a subnet plan', () => {
+  it('adds its networks, and leaves their addresses free', async (t) => {
+    const site = await startSite(t);
+    const plan = fixture('01-subnet-plan-with-range.csv');
+    assert.match(await site.import(plan), /list of networks.*--map 'IP Range=ip'/);
+    assert.deepEqual([await site.added('gateway', 'vlan'), await site.held()], [['10.20.1.0/24 10.20.1.1 10'], []]);
+    assert.match(await site.import(plan), /1 already there/);
+    assert.equal((await site.run('allocate', '--vm', 'fir', '-c', '10.20.1.0/24', '-q')).stdout, '10.20.1.2\n');
+  });
+
+  it('reads the usual spellings of a range', async (t) => {
+    const site = await startSite(t);
+    const ends = ['-250', ' - .250', ' – N.250', '—N.250', ' to N.250', '..N.250', ' ~ N.250'];
+    const cells = [...ends.map((end) => `N.10${end}`), '.10 - .250', 'N.010-N.250'];
+    const rows = cells.map((cell, at) => `N.0/24,${cell}`.replaceAll('N', `10.7.${at}`));
+    await site.import(['Subnet,IP Range', ...rows, 'fd00:7::/64,fd00:7::10 - ::ff'].join('\n'));
+    const expected = cells.map((_, at) => 'N.0/24 N.10-N.250'.replaceAll('N', `10.7.${at}`));
+    assert.deepEqual(await site.added('ranges'), [...expected, 'fd00:7::/64 fd00:7::10-fd00:7::ff']);
+  });
+
+  for (const text of [
+    'Network,Netmask,Start IP,End IP\n10.7.0.0,255.255.255.0,10.7.0.2,10.7.0.254',
+    'Prefix,First IP,Last IP,Count\n10.7.0.0/24,10.7.0.2,10.7.0.254,253',
+    'CIDR,Start Address,End Address\n10.7.0.0/24,10.7.0.2,10.7.0.254',
+    'Subnet,IP Range,\n10.7.0.0/24,10.7.0.2,10.7.0.254',
+    'Subnet,Usable Range\n10.7.0.0/24,10.7.0.2 - 10.7.0.254',
+  ]) {
+    it(`reads the header ${text.split('\n')[0]}`, async (t) => {
+      const site = await startSite(t);
+      await site.import(text);
+      assert.deepEqual([await site.added('ranges'), await site.held()], [['10.7.0.0/24 10.7.0.2-10.7.0.254'], []]);
+    });
+  }
+
+  it('keeps a network whose range is invalid, and one that contains the others', async (t) => {
+    const site = await startSite(t);
+    const rows = ['10.7.0.0/16,10.7.0.1-255.254', '10.7.1.0/24,tbd', '10.7.2.0/24,10.7.3.1-9'];
+    assert.match(await site.import(['Subnet,IP Range', ...rows].join('\n')), /line 3: without "tbd"/);
+    assert.deepEqual(await site.added('kind'), ['10.7.0.0/16 container', '10.7.1.0/24 network', '10.7.2.0/24 network']);
+  });
+
+  for (const [what, rows, held, ...flags] of [
+    ['a small range', '10.7.0.0/24,10.7.0.10-19,Printers', ['10.7.0.10 10.7.0.19']],
+    ['a range for DHCP', '10.7.0.0/24,10.7.0.2-254,DHCP', ['10.7.0.2 10.7.0.254']],
+    ['a range that --map calls so', '10.7.0.0/24,10.7.0.2-254,', ['10.7.0.2 10.7.0.254'], '--map', 'IP Range=ip'],
+    [
+      'several ranges of a network',
+      '10.7.0.0/24,10.7.0.2-9,Switches\n10.7.0.0/24,10.7.0.20-220,Desks',
+      ['10.7.0.2 10.7.0.9', '10.7.0.20 10.7.0.220'],
+    ],
+  ] as const) {
+    it(`still takes ${what} for addresses in use`, async (t) => {
+      const site = await startSite(t);
+      await site.import(`Subnet,IP Range,Notes\n${rows}`, ...flags);
+      assert.deepEqual(await site.held('end_ip'), held);
+    });
+  }
+
+  it('offers to read a small range as the usable one', async (t) => {
+    const site = await startSite(t);
+    const text = 'Network,IP Range\n10.6.0.0/24,10.6.0.10-19';
+    assert.match(await site.import(text, '--dry-run'), /counts as in use.*--map 'IP Range=ranges'/);
+    await site.import(text.replaceAll('.6.', '.7.'), '--map', 'IP Range=ranges');
+    assert.deepEqual(await site.added('ranges'), ['10.7.0.0/24 10.7.0.10-10.7.0.19']);
+  });
+
+  it('leaves out a range that would take a whole network, unless it is reserved', async (t) => {
+    const site = await startSite(t);
+    for (const text of ['VLAN,IP Range\n6,10.6.0.2-254', 'Lab 10.7.0.0/24\nIP,Notes\n10.7.0.1-254,Lab'])
+      assert.match(await site.import(text), /Left out line \d: the range would take the whole network/);
+    assert.deepEqual(await site.held(), []);
+    await site.import('IP Range,Status\n10.6.0.2-254,reserved');
+    assert.deepEqual(await site.held('end_ip'), ['10.6.0.2 10.6.0.254']);
+  });
+});
+
+describe('ippool import of several columns of addresses', () => {
+  it('gives a host its IPv4 and its IPv6 address', async (t) => {
+    const site = await startSite(t);
+    for (const cidr of ['10.0.1.0/24', 'fd00:1::/64']) await site.client.networks.add({ cidr });
+    await site.import(fixture('03-ipv4-and-ipv6.csv'));
+    await site.import('VM,IPv6 Address,IP Address,Netmask\nfir,fd00:1::6,10.0.1.6,24\noak,fd00:1::7,,\nash,-,10.0.1.8,24');
+    assert.deepEqual(await site.held('vm_id', 'hostname'), [
+      ...['10.0.1.5 alder', '10.0.1.6 fir', '10.0.1.8 ash'],
+      ...['fd00:1::5 alder', 'fd00:1::6 fir', 'fd00:1::7 oak'],
+    ]);
+  });
+
+  it('imports a row without a second address that is invalid or has no network', async (t) => {
+    const site = await startSite(t);
+    const text = 'ip,ipv6\n10.6.0.5,fd00:9::5\n10.6.0.6,fd00::x';
+    assert.equal((await site.tryImport(text, '--strict')).code, 1);
+    assert.match(await site.import(text), /line 2: without its second address fd00:9::5.*\n.*line 3: without.*fd00::x/);
+    assert.deepEqual(await site.held(), ['10.6.0.5', '10.6.0.6']);
+  });
+
+  it('names any other column with addresses, and the flag that imports it', async (t) => {
+    const site = await startSite(t);
+    const text = 'IP,iLO,Firmware,Wildcard\n10.6.0.5,10.6.0.105,2.81,255.0.0.0';
+    assert.deepEqual((await site.import(text)).match(/".*" contains addresses.*/g), [
+      `"iLO" contains addresses, which are not imported. If they are in use, add --map 'iLO=second_ip'`,
+    ]);
+    assert.doesNotMatch(await site.import(text, '--map', 'iLO=ignore'), /contains addresses/);
+    await site.import(text, '--map', 'iLO=second_ip');
+    assert.deepEqual(await site.held(), ['10.6.0.105', '10.6.0.5']);
+  });
+
+  it('names such a column of a list of networks', async (t) => {
+    const site = await startSite(t);
+    const text = 'Subnet,DHCP\n10.7.0.0/24,10.7.0.100 to 200';
+    assert.match(await site.import(text, '--dry-run'), /contains addresses.*--map 'DHCP=excluded'/);
+    await site.import(text, '--map', 'DHCP=excluded');
+    assert.deepEqual(await site.added('excluded'), ['10.7.0.0/24 10.7.0.100-10.7.0.200']);
+  });
+
+  it('names a sheet whose addresses have no heading, and a gateway that the network lacks', async (t) => {
+    const site = await startSite(t);
+    const Lab = [
+      ['IP', 'Gateway'],
+      ['10.6.0.5', '10.6.0.254'],
+    ];
+    const output = await site.import(workbookOf({ Lab, Old: [['fir', '10.6.0.9']] }));
+    assert.match(output, /"Old": it contains addresses/);
+    assert.match(output, /network update 10.6.0.0\/24 --gateway 10.6.0.254/);
+  });
+});
+
+describe('ippool import of a file without a usable row', () => {
+  it('ends with a warning, and keeps its exit code and output', async (t) => {
+    const site = await startSite(t);
+    for (const text of ['IP Address\n10.6.0.256', 'IP Address\n192.0.2.9', 'ip,hostname', '127.0.0.1 localhost']) {
+      const { code, stdout, stderr } = await site.tryImport(text);
+      assert.equal(code, 0);
+      assert.match(stdout, /^Imported 0 networks and 0 allocations.*\n$/m);
+      assert.match(stderr, /Warning: .*Nothing is imported: no row was understood.*\n$/);
+    }
+    assert.match((await site.tryImport('ip', '--json', '--dry-run')).stderr, /^\{"warning":".*no row was understood/);
+  });
+
+  it('does not warn of rows that are already there', async (t) => {
+    const site = await startSite(t);
+    for (const text of ['ip\n10.6.0.5', 'cidr\n10.7.0.0/24', 'subnet 10.8.0.0 netmask 255.255.255.0 {}']) {
+      await site.import(text);
+      assert.doesNotMatch(await site.import(text), /no row was understood/);
+    }
+  });
+});
