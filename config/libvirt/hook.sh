@@ -30,9 +30,20 @@ fail() {
   exit "${2:-1}"
 }
 
+# Reads the settings as editors save them: in UTF-8, UTF-16, or Windows-1252, with a byte order mark, and with any line ends.
 load_settings() {
-  # shellcheck source=/dev/null
-  [ ! -e "$settings" ] || . "$settings"
+  [ -e "$settings" ] || return 0
+  if ! LC_ALL=C grep -aqs '[^[:print:][:blank:]]' "$settings"; then
+    # shellcheck source=/dev/null
+    . "$settings"
+    return
+  fi
+  case $(od -An -tx1 -N2 "$settings") in
+    *'ff fe' | *' 00') text=$(iconv -f UTF-16LE -t UTF-8 "$settings") ;;
+    *'fe ff' | *'00 '*) text=$(iconv -f UTF-16BE -t UTF-8 "$settings") ;;
+    *) text=$(iconv -f UTF-8 -t UTF-8 "$settings") || text=$(iconv -f WINDOWS-1252 -t UTF-8 "$settings") || text=$(cat "$settings") ;;
+  esac 2>/dev/null || fail "Cannot decode $settings. Save it as UTF-8"
+  eval "$(printf '%s\n' "$text" | LC_ALL=C sed "$(printf 's/^\357\273\277//; s/\r*$//')" | tr '\r' '\n')"
 }
 
 # post PATH SECONDS: sends $input to the agent, and sets $status and $body. Returns the exit code of curl.

@@ -12,8 +12,7 @@
 set -fu
 
 IPPOOL_HOOK_SOCKET=/run/ippool-agent/agent.sock IPPOOL_HOOK_WAIT=5
-# shellcheck source=/dev/null
-[ ! -e /etc/ippool/hook.conf ] || . /etc/ippool/hook.conf
+settings=${IPPOOL_HOOK_SETTINGS:-/etc/ippool/hook.conf}
 vmid=${1:-} action=${2:-}
 
 usage() {
@@ -26,6 +25,22 @@ fail() {
   # Proxmox starts a stopped VM to back it up. A missing address is no reason to go without a backup.
   [ "$action" = pre-start ] && grep -qsx 'lock: backup' "/etc/pve/qemu-server/$vmid.conf" && exit 0
   exit 1
+}
+
+# Reads the settings as editors save them: in UTF-8, UTF-16, or Windows-1252, with a byte order mark, and with any line ends.
+load_settings() {
+  [ -e "$settings" ] || return 0
+  if ! LC_ALL=C grep -aqs '[^[:print:][:blank:]]' "$settings"; then
+    # shellcheck source=/dev/null
+    . "$settings"
+    return
+  fi
+  case $(od -An -tx1 -N2 "$settings") in
+    *'ff fe' | *' 00') text=$(iconv -f UTF-16LE -t UTF-8 "$settings") ;;
+    *'fe ff' | *'00 '*) text=$(iconv -f UTF-16BE -t UTF-8 "$settings") ;;
+    *) text=$(iconv -f UTF-8 -t UTF-8 "$settings") || text=$(iconv -f WINDOWS-1252 -t UTF-8 "$settings") || text=$(cat "$settings") ;;
+  esac 2>/dev/null || fail "Cannot decode $settings. Save it as UTF-8"
+  eval "$(printf '%s\n' "$text" | LC_ALL=C sed "$(printf 's/^\357\273\277//; s/\r*$//')" | tr '\r' '\n')"
 }
 
 # post SECONDS: sets $status and $body. Returns the exit code of curl.
@@ -41,11 +56,12 @@ case $action in pre-* | post-*) [ ! -e "/etc/pve/lxc/$vmid.conf" ] || exit 0 ;; 
 case $action in
   pre-start | show | ipconfig | force) ;;
   # The agent also notices these by itself.
-  post-start | post-stop) post 5; exit 0 ;;
+  post-start | post-stop) (load_settings; post 5); exit 0 ;;
   pre-* | post-*) exit 0 ;;
   *) usage ;;
 esac
 
+load_settings
 waited=0
 until post 60; do
   case $? in

@@ -51,7 +51,15 @@ export const LAYERS = {
   },
   'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'claim.ts'] },
   'provider/': {
-    imports: ['net/', 'errors.ts', 'retry.ts', 'time-slicer.ts', 'drift/resource.ts', 'drift/action.ts'],
+    imports: [
+      'net/',
+      'errors.ts',
+      'retry.ts',
+      'time-slicer.ts',
+      'drift/resource.ts',
+      'drift/action.ts',
+      'input/decode.ts',
+    ],
     packages: [
       'async-mutex',
       '@rgrove/parse-xml',
@@ -138,6 +146,7 @@ export const LAYERS = {
       ...['net/', 'errors.ts', 'retry.ts', 'api/', 'client/', 'dnsmasq/', 'guest/', 'host/', 'pool/uuid.ts'],
       ...['provider/libvirt/definition.ts', 'provider/libvirt/ticket.ts', 'provider/libvirt/virsh.ts'],
       'provider/proxmox/properties.ts',
+      'config/input-file.ts',
       'shell-quote.ts',
     ],
     packages: ['typebox', 'async-mutex', 'pino'],

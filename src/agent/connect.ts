@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { Client } from '../client/client.ts';
 import { nodeFetch } from '../client/node-fetch.ts';
+import { readSettingsText } from '../config/input-file.ts';
 import { PoolError } from '../errors.ts';
 import type { AgentSettings } from './settings.ts';
 
@@ -17,9 +17,9 @@ export function clientOf(settings: AgentSettings, token?: string): Client {
   const read = (name: 'token_file' | 'ca_file' | 'cert_file' | 'key_file') => {
     const path = settings[name];
     try {
-      return path === undefined ? undefined : readFileSync(path, 'utf8');
+      return path === undefined ? undefined : readSettingsText(path, name);
     } catch (cause) {
-      const text = `Cannot read ${name} (${(cause as Error).message}): correct the path, or the permissions of the file`;
+      const text = `${(cause as Error).message}. Correct ${name}, or the file or its permissions`;
       throw new PoolError('usage', text, { field: name }, cause);
     }
   };

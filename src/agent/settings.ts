@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import type { Static } from 'typebox';
@@ -6,6 +5,7 @@ import * as Type from 'typebox';
 import { HOST_RULE } from '../api/schema.ts';
 import { Vrf } from '../api/schemas/networks.ts';
 import { checker } from '../api/validate.ts';
+import { isMissingFile, readSettingsJson } from '../config/input-file.ts';
 import { PoolError } from '../errors.ts';
 
 export const DEFAULT_SETTINGS_FILE = '/etc/ippool/agent.json';
@@ -78,9 +78,10 @@ export function hypervisorOf({ hypervisor = 'libvirt' }: SettingsFile): Hypervis
 /** @throws PoolError `usage` */
 export function readSettingsFile(path: string): SettingsFile {
   try {
-    return checkSettings(JSON.parse(readFileSync(path, 'utf8')));
+    return checkSettings(readSettingsJson(path, '--config'));
   } catch (cause) {
-    const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
+    const isMissing = isMissingFile(cause);
+    if (cause instanceof PoolError && !isMissing) throw cause;
     const text = isMissing
       ? `${path} does not exist: create it with ippool setup libvirt or ippool setup proxmox, or run the agent with --dnsmasq DIR`
       : `Cannot use the settings in ${path}: ${(cause as Error).message}`;

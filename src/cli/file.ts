@@ -1,4 +1,4 @@
-import { readUpTo, STANDARD_INPUT } from '../config/input-file.ts';
+import { readError, readUpTo, STANDARD_INPUT } from '../config/input-file.ts';
 import { PoolError } from '../errors.ts';
 import { textOf, type Warn } from '../input/decode.ts';
 import { FILE_BYTES } from '../input/limits.ts';
@@ -21,8 +21,7 @@ export function readBytes(file: string, field: string, limit = FILE_BYTES): Uint
   try {
     return readUpTo(isStandardInput(file) ? STANDARD_INPUT : file, limit);
   } catch (cause) {
-    if (cause instanceof PoolError) throw cause;
-    throw new PoolError('usage', `Cannot read ${file}: ${(cause as Error).message}`, { field }, cause);
+    throw cause instanceof PoolError ? cause : readError(file, field, cause);
   }
 }
 

@@ -1,17 +1,8 @@
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  linkSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { closeSync, existsSync, fsyncSync, linkSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { PoolError } from '../errors.ts';
+import { isMissingFile, readSettingsJson } from './input-file.ts';
 
 export interface HostPort {
   readonly host: string;
@@ -54,16 +45,13 @@ export function urlOf({ tls }: { readonly tls: unknown }, address: string): stri
 export function readClusterFile(path: string): ClusterFile {
   let parsed: unknown;
   try {
-    parsed = JSON.parse(readFileSync(path, 'utf8'));
+    parsed = readSettingsJson(path, '--config');
   } catch (cause) {
-    const { code, message } = cause as NodeJS.ErrnoException;
-    const remedy = 'correct it, or delete it and create it again with ippool cluster init or ippool cluster join';
-    const broken = cause instanceof SyntaxError ? `${message}: ${remedy}` : message;
-    const why =
-      code === 'ENOENT'
-        ? 'it does not exist. Create it with ippool cluster init, or specify another file with --config'
-        : broken;
-    throw new PoolError('usage', `Cannot read the cluster file ${path}: ${why}`, { field: '--config' }, cause);
+    const remedy = 'Correct it, or delete it and create it again with ippool cluster init or ippool cluster join';
+    const text = isMissingFile(cause)
+      ? `Cannot read the cluster file ${path}: it does not exist. Create it with ippool cluster init, or specify another file with --config`
+      : `${(cause as Error).message}. ${remedy}`;
+    throw new PoolError('usage', text, { field: '--config' }, cause);
   }
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new PoolError('usage', `${path} must contain one JSON object`, { field: '--config' });

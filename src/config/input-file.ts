@@ -1,7 +1,9 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { getSystemErrorMap } from 'node:util';
 import { PoolError } from '../errors.ts';
 import { decode } from '../input/decode.ts';
 import { fileError } from '../input/file-error.ts';
+import { isObject, readJson } from '../input/json.ts';
 import { MIB, SETTINGS_BYTES } from '../input/limits.ts';
 
 /** Read by its descriptor: standard input may be a socket, which has no path that can be opened. */
@@ -39,8 +41,36 @@ export function readSettingsText(path: string, field: string): string {
   try {
     return decode(readUpTo(path, SETTINGS_BYTES), path).text;
   } catch (cause) {
-    const { message } = cause as Error;
-    const text = cause instanceof PoolError ? message : `Cannot read ${path}: ${message}`;
-    throw new PoolError('usage', text, { field }, cause);
+    throw cause instanceof PoolError
+      ? new PoolError('usage', cause.message, { field }, cause)
+      : readError(path, field, cause);
   }
+}
+
+/**
+ * Reads a JSON file of settings. In any of its objects, `null` means not set, and a key that begins with `//` is a comment.
+ *
+ * @throws PoolError `usage`
+ */
+export function readSettingsJson(path: string, field: string): unknown {
+  return withoutRemarks(readJson(readSettingsText(path, field), path));
+}
+
+function withoutRemarks(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutRemarks);
+  if (!isObject(value)) return value;
+  const entries = Object.entries(value).filter(([key, each]) => !key.startsWith('//') && each !== null);
+  return Object.fromEntries(entries.map(([key, each]) => [key, withoutRemarks(each)]));
+}
+
+/** The error for a file that the system cannot read, in the system's words. */
+export function readError(path: string, field: string, cause: unknown): PoolError {
+  const { code, errno = 0 } = cause as NodeJS.ErrnoException;
+  const reason = code === 'EISDIR' ? 'it is a folder' : (getSystemErrorMap().get(errno)?.[1] ?? 'the path is invalid');
+  return new PoolError('usage', `Cannot read ${path}: ${reason}`, { field }, cause);
+}
+
+/** Whether an error of {@link readSettingsText} says that the file does not exist. */
+export function isMissingFile(error: unknown): boolean {
+  return ((error as Error).cause as NodeJS.ErrnoException | undefined)?.code === 'ENOENT';
 }

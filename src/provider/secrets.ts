@@ -1,5 +1,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { PoolError } from '../errors.ts';
+import { decode } from '../input/decode.ts';
 import { ProviderError } from './error.ts';
 
 /** Neither a path nor a hidden file. */
@@ -27,9 +29,9 @@ export async function readSecret(folder: string | undefined, name: string): Prom
   let reason = 'it is not a regular file, or is larger than 1 MiB';
   try {
     const facts = await stat(path);
-    if (facts.isFile() && facts.size <= MAX_BYTES) return await readFile(path, 'utf8');
+    if (facts.isFile() && facts.size <= MAX_BYTES) return decode(await readFile(path), 'it').text;
   } catch (error) {
-    reason = (error as NodeJS.ErrnoException).code ?? 'unknown error';
+    reason = error instanceof PoolError ? error.message : ((error as NodeJS.ErrnoException).code ?? 'unknown error');
   }
   throw new ProviderError('denied', `The secret ${name} cannot be read (${reason}): check the --secrets folder`);
 }

@@ -1,3 +1,4 @@
+import { readSettingsText } from '../../config/input-file.ts';
 import { shellQuoted } from '../../shell-quote.ts';
 import { type AgentSettings, DEFAULT_STATE_DIR } from '../settings.ts';
 
@@ -10,6 +11,15 @@ type HookSource = Pick<AgentSettings, 'socket' | 'bindings'> & { readonly state_
 
 /** The one setting that an operator adds. */
 const WAIT = /^IPPOOL_HOOK_WAIT=(?:\d+|'\d+'|"\d+")$/m;
+
+/** The text of the installed file, decoded as the hooks do it. It is empty if the file cannot be read, so that setup replaces it. */
+export function installedHookSettings(path = HOOK_SETTINGS_PATH): string {
+  try {
+    return readSettingsText(path, 'hook.conf');
+  } catch {
+    return '';
+  }
+}
 
 /**
  * The hook's settings, in shell syntax. They tell it which domains cannot start without the agent.

@@ -1,8 +1,7 @@
 // The checks that are the same for every hypervisor.
 import { existsSync } from 'node:fs';
-import { HOOK_SETTINGS_PATH, matchesHookSettings } from '../../agent/hooks/hook-settings.ts';
+import { HOOK_SETTINGS_PATH, installedHookSettings, matchesHookSettings } from '../../agent/hooks/hook-settings.ts';
 import { type AgentSettings, hypervisorOf } from '../../agent/settings.ts';
-import { textOf } from '../setup/files.ts';
 import { labelOf } from '../setup/record.ts';
 import { type Diagnosis, ok, problem } from './diagnosis.ts';
 
@@ -18,6 +17,6 @@ export function checkBridge(about: string, bridge: string): Diagnosis {
 
 /** @returns undefined if they are right */
 export function checkHookSettings(settings: AgentSettings): Diagnosis | undefined {
-  if (matchesHookSettings(textOf(HOOK_SETTINGS_PATH) ?? '', settings)) return undefined;
+  if (matchesHookSettings(installedHookSettings(), settings)) return undefined;
   return problem('Hooks', `${HOOK_SETTINGS_PATH} does not match the agent's settings`, repairOf(settings));
 }

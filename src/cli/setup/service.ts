@@ -8,7 +8,7 @@ import { clientTls } from '../connect/client-tls.ts';
 import { targetOf } from '../connect/target.ts';
 import { readText } from '../file.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
-import { SETTINGS_FOLDER, textOf } from './files.ts';
+import { SETTINGS_FOLDER } from './files.ts';
 
 export const TOKEN_PATH = join(SETTINGS_FOLDER, 'agent.token');
 export const CA_PATH = join(SETTINGS_FOLDER, 'agent-ca.pem');
@@ -53,7 +53,8 @@ export class Service {
   }
 
   get storedSecret(): string | undefined {
-    return textOf(this.settings.token_file ?? TOKEN_PATH)?.trim();
+    const path = this.settings.token_file ?? TOKEN_PATH;
+    return existsSync(path) ? readText(path, 'token_file').trim() : undefined;
   }
 
   /** Whether it runs on another host, and so probably serves several. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { hookSettings, matchesHookSettings } from '../../../src/agent/hooks/hook-settings.ts';
+import { fileURLToPath } from 'node:url';
+import { hookSettings, installedHookSettings, matchesHookSettings } from '../../../src/agent/hooks/hook-settings.ts';
 
 const settingsOf = (...names: string[]) => ({
   socket: '/run/agent.sock',
@@ -17,6 +18,14 @@ describe('an installed hook.conf', () => {
     const text = `${hookSettings(settingsOf('lan'))}IPPOOL_HOOK_WAIT=30\n`;
     assert.equal(matchesHookSettings(text, settingsOf('lan')), true);
     assert.match(hookSettings(settingsOf('dmz'), text), /'dmz'\n.*\nIPPOOL_HOOK_WAIT=30\n$/);
+  });
+
+  it('keeps that time if the file has other line ends', () => {
+    const installed = installedHookSettings(
+      fileURLToPath(new URL('../../input/fixtures/13-hook-crlf.conf', import.meta.url)),
+    );
+    assert.match(installed, /^IPPOOL_HOOK_SOCKET=[^\r]*$/);
+    assert.match(hookSettings(settingsOf('lan'), installed), /\nIPPOOL_HOOK_WAIT=0\n$/);
   });
 
   it('does not match other networks, even if their names look like comments', () => {

@@ -1,6 +1,6 @@
 import { existsSync, lstatSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { HOOK_SETTINGS_PATH, hookSettings } from '../../../agent/hooks/hook-settings.ts';
+import { HOOK_SETTINGS_PATH, hookSettings, installedHookSettings } from '../../../agent/hooks/hook-settings.ts';
 import type { AgentSettings } from '../../../agent/settings.ts';
 import { isWritten, removeSteps, SETTINGS_FOLDER, textOf, writeFile, writeSteps } from '../files.ts';
 import { LIBVIRT_HOOK } from '../shipped.ts';
@@ -28,7 +28,7 @@ export function planHooks(settings: AgentSettings): Plan {
     reloadDaemons();
   };
   const steps = [
-    ...writeSteps(HOOK_SETTINGS_PATH, hookSettings(settings, textOf(HOOK_SETTINGS_PATH))),
+    ...writeSteps(HOOK_SETTINGS_PATH, hookSettings(settings, installedHookSettings())),
     ...replaced.map((name) => moveStep(join(FOLDER, name), join(REPLACED, name))),
     ...(HOOK_PATHS.every(isCurrentHook) ? [] : [{ text: `Install ${HOOK_PATHS.join(' and ')}`, run: install }]),
   ];

@@ -1,11 +1,11 @@
-import { HOOK_SETTINGS_PATH, hookSettings } from '../../../agent/hooks/hook-settings.ts';
+import { HOOK_SETTINGS_PATH, hookSettings, installedHookSettings } from '../../../agent/hooks/hook-settings.ts';
 import { type Cluster, type Process, ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
 import { boundNics, HOOKSCRIPT, type VmConfig } from '../../../agent/proxmox/config.ts';
 import type { AgentSettings } from '../../../agent/settings.ts';
 import type { Network } from '../../../client/client.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { bridgeNotes, bridgeSegment } from '../bridge.ts';
-import { isWritten, removeSteps, textOf, writeFile, writeSteps } from '../files.ts';
+import { isWritten, removeSteps, writeFile, writeSteps } from '../files.ts';
 import type { Hypervisor } from '../hypervisor.ts';
 import { readLinks, readRoutes } from '../links.ts';
 import type { NewSegment } from '../networks.ts';
@@ -85,7 +85,7 @@ export class Proxmox implements Hypervisor {
       );
     const install = { text: `Install ${this.hook}`, run: () => writeFile(this.hook, PROXMOX_HOOK, 0o755) };
     const steps = [
-      ...writeSteps(HOOK_SETTINGS_PATH, hookSettings(settings, textOf(HOOK_SETTINGS_PATH))),
+      ...writeSteps(HOOK_SETTINGS_PATH, hookSettings(settings, installedHookSettings())),
       ...(this.hasCurrentHook ? [] : [install]),
     ];
     return { steps, notes: [] };

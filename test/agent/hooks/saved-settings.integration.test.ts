@@ -1,0 +1,111 @@
+// The files of a hypervisor and a cluster, as editors save them.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { clientOf } from '../../../src/agent/connect.ts';
+import { hookSettings, installedHookSettings, matchesHookSettings } from '../../../src/agent/hooks/hook-settings.ts';
+import { readSettings, readSettingsFile } from '../../../src/agent/settings.ts';
+import { readClusterFile } from '../../../src/config/cluster-file.ts';
+import { readSecret } from '../../../src/provider/secrets.ts';
+import { startService } from '../../cli/in-process.ts';
+import { fixture, SAVED } from '../../input/samples.ts';
+import { missingTools } from '../../support/programs/tools.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'ippool-saved-'));
+after(() => rmSync(folder, { recursive: true }));
+
+function write(content: string | Buffer, name = 'file'): string {
+  writeFileSync(join(folder, name), content);
+  return join(folder, name);
+}
+
+describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
+  function run(script: string, args: string[], settings: Buffer, input = '') {
+    const path = fileURLToPath(new URL(`../../../config/${script}`, import.meta.url));
+    const env = { PATH: process.env.PATH, IPPOOL_HOOK_SETTINGS: write(settings) };
+    return new Promise<[unknown, string]>((resolve) => {
+      const child = execFile(path, args, { env, cwd: folder }, (error, _, stderr) =>
+        resolve([error?.code ?? 0, stderr]),
+      );
+      child.stdin!.on('error', () => undefined).end(input);
+    });
+  }
+  const prepare = (settings: Buffer, bridge: string) =>
+    run(
+      'libvirt/hook.sh',
+      ['web1', 'prepare', 'begin', '-'],
+      settings,
+      `<domain><source bridge='${bridge}'/></domain>`,
+    );
+  const notRunning = (socket: string) => [
+    1,
+    `ippool: The agent is not running: nothing answers at ${socket}. Start it with: systemctl start ippool-agent\n`,
+  ];
+
+  it('with CRLF keeps a bound domain from starting without the agent', async () => {
+    assert.deepEqual(await prepare(fixture('13-hook-crlf.conf'), 'br0'), notRunning('./none.sock'));
+  });
+
+  const source = { socket: './none.sock', bindings: ['brücke', 'br1'].map((bridge) => ({ bridge, dnsmasq: '/a' })) };
+  for (const [how, save] of Object.entries(SAVED)) {
+    it(`in ${how} means the same to both hooks and to doctor`, async () => {
+      const settings = save(`${hookSettings(source)}IPPOOL_HOOK_WAIT=0\n`);
+      assert.deepEqual(await prepare(settings, 'brücke'), notRunning(source.socket));
+      assert.deepEqual(await prepare(settings, 'br2'), [0, '']);
+      assert.deepEqual(await run('proxmox/hookscript.sh', ['100', 'pre-start'], settings), notRunning(source.socket));
+      assert.equal(matchesHookSettings(installedHookSettings(write(settings)), source), true);
+    });
+  }
+
+  it('stops a start if it cannot be decoded', async () => {
+    const [code, stderr] = await prepare(Buffer.from('\uFEFFab', 'utf16le').subarray(0, 5), 'br0');
+    assert.equal(code, 1);
+    assert.match(stderr, /Cannot decode .*UTF-8/);
+  });
+});
+
+describe('agent.json', () => {
+  const binding = { bridge: 'brücke', networks: ['lan'], dnsmasq: '/var/lib/a' };
+
+  it('may have any encoding, comments, and null', () => {
+    const text = JSON.stringify(
+      { '// why': 'x', host: null, bindings: [{ ...binding, '//': 'y', vrf: null }] },
+      null,
+      2,
+    );
+    for (const save of Object.values(SAVED))
+      assert.deepEqual(readSettingsFile(write(save(text))), { bindings: [binding] });
+    assert.throws(() => readSettings(write(fixture('14-agent-bom.json'))), { code: 'usage', message: /: bindings / });
+  });
+
+  it('is refused with the cause and its position', () => {
+    assert.throws(() => readSettings(write('{\n"bindings": [],\n}')), {
+      message: /comma before \} \(line 3, column 1\)$/,
+    });
+    assert.throws(() => readSettings(folder), { code: 'usage', message: /it is a folder$/ });
+    assert.throws(() => readSettings(join(folder, 'missing')), { message: /does not exist: create it/ });
+  });
+
+  it('may name a token in any encoding', async (t) => {
+    const secret = 'made-up-'.repeat(5);
+    const server = await startService({ memory: true, 'admin-token-file': write(secret, 'admin') });
+    t.after(() => server.stop());
+    for (const save of Object.values(SAVED)) {
+      const settings = { server: server.url, token_file: write(save(`${secret}\n`), 'token'), bindings: [binding] };
+      await assert.doesNotReject(clientOf(readSettings(write(JSON.stringify(settings)))).networks.list());
+    }
+  });
+});
+
+it('cluster.json and the secrets of providers may have any encoding', async () => {
+  const cluster = { node_id: 1, cluster_id: 1, raft_addr: 'a:5001', data_dir: 'Küche', enable_single_node: true };
+  for (const save of Object.values(SAVED)) {
+    assert.equal(readClusterFile(write(save(JSON.stringify(cluster, null, 2)))).data_dir, 'Küche');
+    write(save('user=Küche\n'), 'secret');
+    assert.equal(await readSecret(folder, 'secret'), 'user=Küche\n');
+  }
+});
