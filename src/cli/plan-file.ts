@@ -3,6 +3,7 @@ import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, type Node, parseD
 import { BULK_BODY_LIMIT, PLAN_LIMIT } from '../api/limits.ts';
 import type { PlanRequest } from '../client/client.ts';
 import { PoolError } from '../errors.ts';
+import { reading } from '../input/file-error.ts';
 import { isObject, readJson } from '../input/json.ts';
 import { DEPTH_LIMIT } from '../input/limits.ts';
 import { onOneLine } from '../input/spelling.ts';
@@ -22,7 +23,7 @@ const TEXT_FIELD =
 /** Reads what to plan, in YAML or JSON. @throws PoolError `usage`, `import_refused` */
 export function readPlan(file: string, warn?: Warn): PlanRequest {
   const text = readText(file, 'FILE', { limit: MAX_BYTES, warn });
-  const request = jsonOf(text, file) ?? yamlOf(text, file);
+  const request = jsonOf(text, file) ?? reading(file, () => yamlOf(text, file));
   if (isObject(request)) return request;
   throw planError(`${file} is not a plan: expected an object with a list of requirements`);
 }

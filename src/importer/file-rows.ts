@@ -41,6 +41,8 @@ export class FileRows {
   readonly seconds = new Set<number>();
   /** The lines whose range has no owner and no stated use, so that it may only describe a network. */
   readonly bareRanges = new Set<number>();
+  /** The lines that have their VM from a merged cell. A VM has only one address for each NIC and network. */
+  readonly mergedOwners = new Set<number>();
   /** The gateways that rows name without their network. */
   readonly gateways = new Set<string>();
   readonly #implied = new Map<string, ImpliedNetwork>();

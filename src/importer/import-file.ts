@@ -1,7 +1,8 @@
 import { countLines } from '../input/csv.ts';
-import { fileError } from '../input/file-error.ts';
+import { fileError, reading } from '../input/file-error.ts';
 import { readStaticHosts } from '../input/hosts/read.ts';
 import { isObject, readJson } from '../input/json.ts';
+import { textProblemOf } from '../input/other-kinds.ts';
 import { choiceError, isMapped } from './choices.ts';
 import { type ExportRecord, recordsOfDocument } from './export-records.ts';
 import type { FileRows } from './file-rows.ts';
@@ -18,7 +19,11 @@ export interface ExportFile {
 }
 
 /** Reads a file of any known format. @throws PoolError `usage`, `import_refused` */
-export async function readImportFile(found: Content, options: ReadOptions): Promise<ExportFile | FileRows> {
+export function readImportFile(content: Content, options: ReadOptions): Promise<ExportFile | FileRows> {
+  return reading(options.file, () => readContent(content, options));
+}
+
+async function readContent(found: Content, options: ReadOptions): Promise<ExportFile | FileRows> {
   const { file, choices, warn } = options;
   const content = overridden(found, options);
   if (content.format !== 'workbook') {
@@ -29,6 +34,10 @@ export async function readImportFile(found: Content, options: ReadOptions): Prom
       throw fileError(file, 'is a lease file: report it with ippool observe');
     if (format !== 'table' && choices.vrfs.size > 0)
       throw choiceError('rename-vrf', `needs a table, which ${file} is not`);
+    // The syntax of BIND resembles that of dhcpd, and a list of tables in TOML begins like JSON.
+    const isLookalike = format === 'dhcpd' ? !/\b(?:host|subnet6?)\s/i.test(text) : /^\s*\[\[\w/.test(text);
+    const problem = isLookalike ? textProblemOf(text) : undefined;
+    if (problem !== undefined) throw fileError(file, problem);
     if (format === 'json') {
       if (isMapped(choices)) throw choiceError('map', `needs a table, but ${file} is JSON`);
       const value = readJson(text, file);

@@ -84,7 +84,11 @@ export class KnownNetworks {
         ?.find((cidr) => range.last <= lastAddress(cidr) && lastAddress(cidr) - range.last <= 2n);
       if (!whole) continue;
       const remedy = 'if all of its addresses are in use, give the row the status "reserved"';
-      leftOut.push({ list: 'allocations', line, reason: `the range would take the whole network ${formatCidr(whole)}: ${remedy}` });
+      leftOut.push({
+        list: 'allocations',
+        line,
+        reason: `the range would take the whole network ${formatCidr(whole)}: ${remedy}`,
+      });
       allocations.remove(index);
     }
   }

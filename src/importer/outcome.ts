@@ -42,7 +42,10 @@ export function describeStop({ totals, failed }: ImportStop, source?: FileRows):
 }
 
 /** The warning for a file of which nothing is imported, refused, or already there; undefined for any other file. */
-export function describeNothing({ counts, unchanged, refused }: Totals, source: FileRows | undefined): string | undefined {
+export function describeNothing(
+  { counts, unchanged, refused }: Totals,
+  source: FileRows | undefined,
+): string | undefined {
   // An export may be empty. An implied network that exists is not sent, so the service has not counted it.
   if (!source || source.implied.length > 0 || unchanged + refused.length > 0) return undefined;
   if (Object.values(counts).some((count) => count > 0)) return undefined;

@@ -63,6 +63,8 @@ async function repair(
   const row = rows[list].at(index);
   if (!isObject(row)) return false;
   const note = { list, line: rows[list].lineOf(index) };
+  const hasMergedOwner = rows.mergedOwners.has(note.line) && !options.isStrict;
+  const isExpendable = expendable.has(field) || (hasMergedOwner && field === 'vm_id');
   const leaveOut = (reason: string) => {
     if (isSecond) rows.changed.push({ ...note, reason: `without its second address ${String(row.ip)}: ${reason}` });
     else rows.leftOut.push({ ...note, reason });
@@ -75,12 +77,12 @@ async function repair(
   const role =
     list === 'allocations' && /^(?:invalid_address|address_reserved)$/.test(code) && (await roleOf(row, networks));
   if (role) leaveOut(`${String(row.ip)} is the ${role}, which ippool never allocates`);
-  else if (OPTIONAL.has(field) && row[field] !== undefined && (isLenient || expendable.has(field)))
+  else if (OPTIONAL.has(field) && row[field] !== undefined && (isLenient || isExpendable))
     change(`without ${field}`, { [field]: undefined, ...(field === 'vm_id' && { nic: undefined }) });
-  else if (!isLenient) return false;
   // The address is in use, even if its VM has another one here.
-  else if (code === 'address_mismatch' && row.vm_id !== undefined)
+  else if (code === 'address_mismatch' && row.vm_id !== undefined && (isLenient || hasMergedOwner))
     change('without vm_id', { vm_id: undefined, nic: undefined });
+  else if (!isLenient) return false;
   else if (list === 'allocations' && code === 'network_not_found' && typeof row.vrf === 'string') {
     // A site may have imported the addresses of all VRFs into the one network that contains them.
     const tag = `vrf:${row.vrf}`;

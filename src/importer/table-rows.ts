@@ -148,6 +148,7 @@ function startSection({ table, header, sample, titled, offset, rows, vrfs }: Rea
     if (skipped !== undefined) rows.add(layout.list, line, { skipped });
     else if (layout.list === 'networks') networks.push({ line, values });
     else {
+      if (row.merged?.some((index) => layout.columns[index]?.field === 'vm_id')) rows.mergedOwners.add(line);
       const [first, second] = splitByAddress(values);
       rows.add('allocations', line, addresses.convert(first, row.line));
       if (second) rows.addSecond(line, addresses.convert(second, row.line));
@@ -157,10 +158,11 @@ function startSection({ table, header, sample, titled, offset, rows, vrfs }: Rea
     for (const { line, row } of convertNetworks(networks, layout, vrfs)) rows.add('networks', line, row);
     const isLater = header !== table.header;
     if (isLater) warn(`${file}: took line ${header.line} for the header of another table`);
-    warnOfUnused(isLater ? { ...table, titles: [] } : table, reader.ignored, warn);
+    warnOfUnused(isLater ? { ...table, titles: [], remarks: [] } : table, reader.ignored, warn);
     const owner = possibleOwnerOf(layout);
     if (owner !== undefined) warn(`If the column ${owner} has the IDs of VMs, add --map '${owner}=vm_id'`);
-    if (purpose === 'import') for (const name of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(name, layout)}`);
+    if (purpose === 'import')
+      for (const name of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(name, layout)}`);
     if (inferred.some(({ field }) => field === 'ranges')) warn(`${file} ${readAsPlan(layout)}`);
     addresses.warnOfRows(warn);
   };
@@ -171,7 +173,8 @@ function startSection({ table, header, sample, titled, offset, rows, vrfs }: Rea
 function splitByAddress(values: Fields): [first: Fields, second?: Fields] {
   if (values.second_ip === undefined) return [values];
   const { second_ip, ...first } = values;
-  const { ip, end_ip, count, prefix, prefix_length, network, network_id, cidr, subnet, netmask, gateway, ...shared } = first;
+  const { ip, end_ip, count, prefix, prefix_length, network, network_id, cidr, subnet, netmask, gateway, ...shared } =
+    first;
   const second = { ...shared, ip: second_ip };
   // Without its own address, a row that names a network asks for any address in it.
   return (ip ?? prefix ?? network ?? network_id ?? cidr) === undefined ? [second] : [first, second];

@@ -1,8 +1,9 @@
 import { type ColumnChoice, IGNORE, isChoiceOf } from '../input/columns.ts';
 import { readCsv } from '../input/csv.ts';
 import { isZip, textOf, type Warn } from '../input/decode.ts';
-import { quoted } from '../input/file-error.ts';
+import { fileError, quoted, reading } from '../input/file-error.ts';
 import { formatOf, type TextFormat } from '../input/format.ts';
+import { textProblemOf } from '../input/other-kinds.ts';
 import type { HeadingCounter, Table } from '../input/table.ts';
 import { choiceError } from './choices.ts';
 
@@ -14,15 +15,28 @@ export type Content =
 /** Recognizes the format of a file. @throws PoolError `import_refused` */
 export function contentOf(bytes: Uint8Array, file: string, warn: Warn): Content {
   if (isZip(bytes)) return { format: 'workbook', bytes };
-  const text = textOf(bytes, file, warn);
-  return { format: formatOf(text), text };
+  return reading(file, () => {
+    const text = textOf(bytes, file, warn);
+    return { format: formatOf(text), text };
+  });
 }
 
 /** The sheets of a workbook, or a text as one table. @throws PoolError `import_refused` */
 export async function tablesOf(content: Content, file: string, count: HeadingCounter): Promise<Table[]> {
-  if (content.format !== 'workbook') return [readCsv(content.text, file, count)];
+  if (content.format !== 'workbook') return [textTableOf(content.text, file, count)];
   const { readWorkbook } = await import('../input/workbook.ts');
   return readWorkbook(content.bytes, file, count);
+}
+
+/** @throws PoolError `import_refused` that names the kind of a text that is not a table */
+function textTableOf(text: string, file: string, count: HeadingCounter): Table {
+  const table = readCsv(text, file, count);
+  const { cells } = table.header;
+  // In other kinds of text, a line such as `network:` or `[Network]` is a known heading by chance.
+  const hasHeader = count(cells) > 1 || (count(cells) === 1 && !cells.some((cell) => /^[[-]|[:{=]$/.test(cell)));
+  const problem = hasHeader ? undefined : textProblemOf(text);
+  if (problem !== undefined) throw fileError(file, problem);
+  return table;
 }
 
 /** The tables that --sheet names, in any case, or else all. @throws PoolError `usage` */
@@ -61,10 +75,11 @@ export function headingsOf(table: Table | undefined): string {
 }
 
 /** Names the columns and the rows above the header that have no effect. */
-export function warnOfUnused({ sheet, titles }: Table, ignored: readonly string[], warn: Warn): void {
+export function warnOfUnused({ sheet, titles, remarks = [] }: Table, ignored: readonly string[], warn: Warn): void {
   const where = sheet === undefined ? '' : ` in sheet ${quoted(sheet)}`;
   const lines = titles.map(({ line }) => line).join(', ');
   if (titles.length > 0)
     warn(`Took line${titles.length === 1 ? '' : 's'} ${lines}${where} for a title above the header`);
+  for (const remark of remarks) warn(`Sheet ${quoted(sheet ?? '')}: ${remark}`);
   if (ignored.length > 0) warn(`Ignored unknown columns${where}: ${ignored.join(', ').slice(0, 1000)}`);
 }

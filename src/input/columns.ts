@@ -113,7 +113,8 @@ export class ColumnReader {
     this.#columns = columns;
   }
 
-  read({ cells }: Row): Fields {
+  /** A row has no fields if all of them would come from merged cells above it: it only continues that row. */
+  read({ cells, merged }: Row): Fields {
     const fields: Record<string, string> = {};
     cells.forEach((cell, index) => {
       if (cell === '') return;
@@ -124,7 +125,8 @@ export class ColumnReader {
         if (!this.#withAddresses.has(index) && hasAddress(cell)) this.#withAddresses.add(index);
       }
     });
-    return fields;
+    const inherited = merged?.filter((index) => this.#columns[index]?.field !== undefined).length;
+    return inherited === Object.keys(fields).length ? {} : fields;
   }
 
   /** The names of the columns that were left out of the rows so far, without those that the user chose to ignore. */

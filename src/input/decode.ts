@@ -1,4 +1,5 @@
 import { fileError, lineError } from './file-error.ts';
+import { binaryProblemOf, SAVE_AS_UTF8 } from './other-kinds.ts';
 
 export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252';
 
@@ -13,16 +14,7 @@ export interface Decoded {
 }
 
 const ZIP: readonly number[] = [0x50, 0x4b, 0x03, 0x04];
-const SAVE_AS_UTF8 = 'save it as UTF-8 (in Excel: "CSV UTF-8")';
-
-/** The first bytes of files that people mistake for ones that can be read. */
-const OTHER_FILES: readonly (readonly [start: readonly number[], problem: string])[] = [
-  [ZIP, 'is a workbook or another ZIP archive, not text: save it as CSV, or unpack it'],
-  [[0xd0, 0xcf, 0x11, 0xe0], 'is an .xls workbook, or has a password: save it as .xlsx without a password, or as CSV'],
-  [[0x1f, 0x8b], 'is compressed with gzip: unpack it first, or pass a backup to ippool restore'],
-  [[0xff, 0xfe, 0, 0], `is in UTF-32: ${SAVE_AS_UTF8}`],
-  [[0, 0, 0xfe, 0xff], `is in UTF-32: ${SAVE_AS_UTF8}`],
-];
+const BINARY = `contains binary data: if it is text, ${SAVE_AS_UTF8}`;
 
 /** The bytes 0x80 to 0x9f of Windows-1252, which the TextDecoder of some versions of Node reads as Latin-1. */
 const WINDOWS_1252 = '€\u0081‚ƒ„…†‡ˆ‰Š‹Œ\u008dŽ\u008f\u0090‘’“”•–—˜™š›œ\u009džŸ';
@@ -33,10 +25,10 @@ const WINDOWS_1252 = '€\u0081‚ƒ„…†‡ˆ‰Š‹Œ\u008dŽ\u008f\u0090
  * @throws PoolError `import_refused` if it is not text, or its encoding is broken
  */
 export function decode(bytes: Uint8Array, file: string): Decoded {
-  const other = OTHER_FILES.find(([start]) => startsWith(bytes, start));
-  if (other) throw fileError(file, other[1]);
+  const other = binaryProblemOf(bytes);
+  if (other !== undefined) throw fileError(file, other);
   const { text, encoding } = decodeAny(bytes, file);
-  if (text.includes('\0')) throw fileError(file, `contains binary data: if it is text, ${SAVE_AS_UTF8}`);
+  if (text.includes('\0')) throw fileError(file, BINARY);
   // Windows programs that write \r\n in text mode produce \r\r\n.
   const lines = text.includes('\r') ? text.replaceAll(/\r\r\n|\r\n?/g, '\n') : text;
   // Files that were joined have a mark on a later line.
@@ -62,6 +54,7 @@ function decodeAny(bytes: Uint8Array, file: string): Decoded {
     return { text: new TextDecoder(encoding, { fatal: true }).decode(bytes), encoding };
   } catch {
     const damaged = new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes);
+    if (damaged.includes('\0')) throw fileError(file, BINARY);
     // Windows-1252 would garble the characters that are valid Unicode.
     if (encoding !== 'utf-8' || /[\u0080-\uFFFC]/.test(damaged)) {
       const line = damaged.slice(0, damaged.indexOf('\uFFFD')).split(/\r\n?|\n/).length;

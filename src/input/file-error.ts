@@ -10,6 +10,28 @@ export function lineError(file: string, line: number, problem: string): PoolErro
   return new PoolError('import_refused', `${file}: line ${line} ${problem}`, { field: 'FILE', line });
 }
 
+/**
+ * Runs a reader of a file. An error that it did not expect has a message for programmers, so the user gets one about the file instead.
+ *
+ * @throws PoolError of the reader, or `import_refused`
+ */
+export function reading<T>(file: string, read: () => T): T {
+  const refuse = (error: unknown): never => {
+    if (error instanceof PoolError) throw error;
+    throw fileError(
+      file,
+      'cannot be read: it is damaged, or has a form that ippool does not know. Save or export it again',
+      error,
+    );
+  };
+  try {
+    const result = read();
+    return result instanceof Promise ? (result.catch(refuse) as T) : result;
+  } catch (error) {
+    return refuse(error);
+  }
+}
+
 /** Quotes the beginning of a text from a file, for a message. */
 export function quoted(text: string): string {
   return `"${text.length > 60 ? `${text.slice(0, 60)}…` : text}"`;

@@ -1,3 +1,5 @@
+import { addressIn } from './spelling.ts';
+
 /** The kinds of text that are told apart by their content. */
 export type TextFormat =
   | 'json'
@@ -9,9 +11,11 @@ export type TextFormat =
   | 'dnsmasq-leases'
   | 'kea-leases'
   | 'hosts'
+  | 'ethers'
+  | 'ansible'
   | 'table';
 
-/** The beginning of a file that is examined; a configuration may begin with long comments. */
+/** The beginning of a file that is examined, after the comments at its top. */
 const BEGINNING = 256 * 1024;
 
 const DHCPD = new RegExp(
@@ -28,16 +32,21 @@ const KEA_HEADER = /^address,(?:hwaddr|duid),|valid[ _]lifetime.*\bexpire\b|\bex
 const DHCPD_LINE =
   /^(?:host\s+\S+\s*\{\s*)?(?:hardware\s+ethernet|fixed-address6?)\s.*;|^subnet\s+[\d.]+\s+netmask\s.*\{/;
 const DNSMASQ_OPTION = /^(?:dhcp-(?:host|range|hostsfile|hostsdir)|host-record|conf-(?:file|dir))\s*=/;
-/** A file of dnsmasq's --dhcp-hostsfile has only the values, which begin with a MAC or a client ID. */
+/** A file of dnsmasq's --dhcp-hostsfile has only the values, which usually begin with a MAC or a client ID. */
 const DNSMASQ_HOST = /^(?:(?:[\da-f]{1,2}:){5}[\da-f]{1,2}|id:[^,]+),/i;
 const HOSTS_LINE = /^(?:\d+\.\d+\.\d+\.\d+|[\da-f]*:[\da-f]*:[\da-f:.]*(?:%\w+)?)(?:\s|$)/i;
+const ETHERS_LINE = /^(?:[\da-f]{1,2}[:-]){5}[\da-f]{1,2}\s+[\w.:-]+(?:\s|$)/i;
+const MAC_OR_TAG = /^(?:(?:[\da-f*]{1,2}[:-]){5,6}[\da-f*]{1,2}|(?:id|set|tag|net):\S+)$/i;
+const GROUP = /^\[[\w.-]+(?::\w+)?\]$/;
 
 /** Recognizes a decoded text. What nothing else matches is a table. */
 export function formatOf(text: string): TextFormat {
   const lines = firstLinesOf(text);
   const [first = '', second = first] = lines;
   const start = lines.slice(0, 5).join('\n');
-  if (first.startsWith('{')) return /"Dhcp[46]"\s*:/.test(text) ? 'kea' : 'json';
+  if (first.startsWith('{')) return /"Dhcp[46]"\s*[:/#]/.test(text) ? 'kea' : 'json';
+  // Kea's control agent responds to config-get with a list.
+  if (/^\[\s*\{\s*"(?:arguments|result)"/.test(start) && /"Dhcp[46]"\s*:/.test(text)) return 'kea';
   if (/^\[\s*(?:[[{\]]|$)/.test(start))
     return text.includes('"ip-address"') && text.includes('"expiry-time"') ? 'libvirt-leases' : 'json';
   if (/^<(?:[?!]|[\w:-]+[\s>])/.test(start) && /<\/|\/>/.test(text)) return 'libvirt';
@@ -45,15 +54,64 @@ export function formatOf(text: string): TextFormat {
   if (lines.slice(0, 10).some((line) => KEA_HEADER.test(line))) return 'kea-leases';
   if (DHCPD.test(start) || lines.some((line) => DHCPD_LINE.test(line))) return 'dhcpd';
   if (DNSMASQ_HOST.test(first) || lines.some((line) => DNSMASQ_OPTION.test(line))) return 'dnsmasq';
+  if (isHostsfile(lines.slice(0, 50))) return 'dnsmasq';
+  if (isInventory(lines.filter((line) => !line.startsWith(';')))) return 'ansible';
+  if (ETHERS_LINE.test(first) && ETHERS_LINE.test(second)) return 'ethers';
+  if (/^\S+ dev \S+ /.test(first)) return 'table'; // the output of ip neighbor, which is refused by name
   // A title may begin with an address too, but then the header follows.
   return HOSTS_LINE.test(first) && HOSTS_LINE.test(second) ? 'hosts' : 'table';
 }
 
+/**
+ * Whether each line has the values of `dhcp-host` in any order. A table without a header may look the same, so each line has at most
+ * one name and one IPv4 address, and some line has a MAC or a tag, or has its name before its address.
+ */
+function isHostsfile(lines: readonly string[]): boolean {
+  const shapes = lines.map((line) =>
+    line
+      .replace(/\s#.*/, '')
+      .split(',')
+      .map((value) => shapeOf(value.trim()))
+      .join(''),
+  );
+  const isHost = (shape: string) => /^(?!.*(?:n.*n|4.*4))(?=.*[46mt])[46mnt]{2,}$/.test(shape);
+  return shapes.every(isHost) && shapes.some((shape) => /m|^n[46]/.test(shape));
+}
+
+/** One letter for a value: 4 or 6 for an address, m for a MAC or a tag, t for a lease time, and n for a name. */
+function shapeOf(value: string): string {
+  if (MAC_OR_TAG.test(value)) return 'm';
+  if (/^\[[\da-f:/]+\]$/i.test(value)) return '6';
+  if (!value.includes(':') && addressIn(value) !== undefined) return '4';
+  if (/^(?:\d+[smhdw]?|infinite|ignore)$/.test(value)) return 't';
+  return /^[a-z\d][\w.-]*$/i.test(value) ? 'n' : '?';
+}
+
+/** Whether the lines are an inventory of Ansible in the INI format: hosts with variables, in groups. */
+function isInventory(lines: readonly string[]): boolean {
+  const [first = ''] = lines;
+  if (!/^[^\s,;|]+(?:\s+\w+=.*)?$/.test(first)) return false; // it may be the header of a table
+  const hasVariables = (line: string) =>
+    /^[^\s,;|=]+\s+(?:\w+=\S*\s+)*ansible_\w+=|^\[[\w.-]+:(?:vars|children)\]$/.test(line) ||
+    (HOSTS_LINE.test(line) && /^\S+\s+\w+=/.test(line));
+  if (lines.some(hasVariables)) return true;
+  // Without variables, only the hosts tell it from a table with a title in brackets and the heading "ip".
+  const isHost = (line: string) => GROUP.test(line) || /^[\w:-]*[\d.][\w.:[\]-]*$/.test(line);
+  return (
+    GROUP.test(first) &&
+    lines.some((line) => HOSTS_LINE.test(line)) &&
+    lines.every(isHost) &&
+    !/^ipv?[46]$/i.test(lines[1] ?? '')
+  );
+}
+
 /** Without empty lines and comments. */
 function firstLinesOf(text: string): string[] {
+  const comment = /\s*(?:(?:#|\/\/).*|\/\*[^]*?\*\/)/y;
+  let start = 0;
+  while (comment.test(text)) start = comment.lastIndex;
   return text
-    .slice(0, BEGINNING)
-    .replace(/^\s*\/\*[^]*?\*\//, '')
+    .slice(start, start + BEGINNING)
     .split('\n')
     .map((line) => line.trim().slice(0, 1000))
     .filter((line) => line !== '' && !/^(?:#|\/\/)/.test(line));

@@ -1,4 +1,5 @@
 import { PoolError } from '../errors.ts';
+import { syntaxErrorOf } from './json-syntax.ts';
 import { DEPTH_LIMIT } from './limits.ts';
 
 /** Parses JSON. @throws PoolError `usage` */
@@ -8,10 +9,7 @@ export function readJson(text: string, file: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    const { message } = cause as Error;
-    const position = /at position (\d+)$/.exec(message)?.[1];
-    const line = position === undefined ? '' : ` (line ${text.slice(0, Number(position)).split('\n').length})`;
-    throw new PoolError('usage', `${file} is not valid JSON: ${message}${line}`, { field: 'FILE' }, cause);
+    throw new PoolError('usage', `${file} is not valid JSON: ${syntaxErrorOf(text)}`, { field: 'FILE' }, cause);
   }
 }
 

@@ -25,7 +25,9 @@ export function hasAddress(text: string): boolean {
 
 /** Splits a range at its dash, tilde, dots, or word. A text that is not a range has one part. */
 export function endsIn(text: string): string[] {
-  return text.split(/->|--|[-\u2010-\u2015\u2212~\u2026\u2192]|\.{2,3}|\s(?:to|through|bis)\s/i, 3).map((end) => end.trim());
+  return text
+    .split(/->|--|[-\u2010-\u2015\u2212~\u2026\u2192]|\.{2,3}|\s(?:to|through|bis)\s/i, 3)
+    .map((end) => end.trim());
 }
 
 /** Completes the short end of a range from another address: `20`, `.20`, and `1.20` in IPv4, `2f` and `::2f` in IPv6. */

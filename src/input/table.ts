@@ -4,6 +4,8 @@ export interface Row {
   readonly line: number;
   /** Without blanks around them. */
   readonly cells: readonly string[];
+  /** The indexes of the cells that are merged with one above them, and have its value. */
+  readonly merged?: readonly number[];
 }
 
 export interface Table {
@@ -16,6 +18,8 @@ export interface Table {
   readonly rows: Iterable<Row>;
   /** The number of the last line. */
   readonly lines: number;
+  /** What the user should know about how the sheet was read. */
+  readonly remarks?: readonly string[];
 }
 
 /** Counts the known headings among the cells of a row; 0 if the row cannot be the header. */

@@ -3,7 +3,9 @@ import readXlsxFile from 'read-excel-file/universal';
 import { PoolError } from '../errors.ts';
 import { fileError } from './file-error.ts';
 import { MIB } from './limits.ts';
-import { HEADER_WITHIN, type HeadingCounter, headOf, rowOf, type Table } from './table.ts';
+import { zipProblemOf } from './other-kinds.ts';
+import { areaOf, attributeOf, type Merge, mergesOf, normalized, tagsOf } from './sheet-xml.ts';
+import { HEADER_WITHIN, type HeadingCounter, headOf, type Row, rowOf, type Table } from './table.ts';
 
 /** Maximum size of the XML in a workbook, which is read as a whole. */
 const UNPACKED_BYTES = 100 * MIB;
@@ -11,9 +13,10 @@ const UNPACKED_BYTES = 100 * MIB;
 const CELL_LIMIT = 20_000_000;
 
 const FORMULA_WITHOUT_VALUE = /<c( [^<>]*)><f\b[^<>]*>(?:[^<]*<\/f>)?(<v ?\/>|<v><\/v>)?<\/c>/;
-const ERROR_TYPE = /(<c [^<>]*)\bt="e"/;
+const WORKBOOK = 'xl/workbook.xml';
 
-type Parts = readonly { readonly path: string; readonly xml: string }[];
+/** The XML files of a workbook, by their paths. */
+type Parts = Map<string, string>;
 
 /**
  * Reads the sheets of an .xlsx workbook that have content. A formula gives its saved result.
@@ -24,20 +27,67 @@ export async function readWorkbook(bytes: Uint8Array, file: string, count: Headi
   try {
     const parts = unpack(bytes, file);
     refuseUncalculated(parts, file);
+    const entries = entriesOf(parts);
     const sheets = await readXlsxFile<string>(repack(parts), { parseNumber: numberAsShown });
-    return sheets.flatMap(({ sheet, data }) => {
+    // A sheet that is a chart, a dialog, or a macro has no data.
+    return sheets.flatMap(({ sheet, data = [] }, at) => {
       const all = data.flatMap((values, index) => rowOf(index + 1, values.map(textOf)) ?? []);
+      if (all.length === 0) return [];
       const { titles, header } = headOf(all.slice(0, HEADER_WITHIN), count);
-      return all.length === 0 ? [] : { sheet, titles, header, rows: all.slice(titles.length + 1), lines: data.length };
+      const { xml = '', isHidden = false } = entries[at] ?? {};
+      const { rows, remarks } = withMerges(all.slice(titles.length + 1), mergesOf(xml), data.length, file);
+      if (isHidden) remarks.push('it is hidden, but was read too; to leave it out, choose the other sheets');
+      return { sheet, titles, header, rows, lines: data.length, remarks };
     });
   } catch (error) {
     if (error instanceof PoolError) throw error;
-    throw fileError(
-      file,
-      `is not a valid .xlsx workbook (${(error as Error).message}): save it again, or as CSV`,
-      error,
-    );
+    const [, row, column] = /at row (\d+),? col (\d+)/.exec(String(error)) ?? [];
+    const where =
+      row === undefined ? 'it is damaged or incomplete' : `the cell in row ${row}, column ${column} is damaged`;
+    throw fileError(file, `is not a valid .xlsx workbook, because ${where}: save it again, or as CSV`, error);
   }
+}
+
+/** What the library does not tell about the sheets, in its order. */
+function entriesOf(parts: Parts): { readonly xml: string | undefined; readonly isHidden: boolean }[] {
+  const relations = tagsOf(parts.get('xl/_rels/workbook.xml.rels') ?? '', 'Relationship');
+  const targets = new Map(relations.map((tag) => [attributeOf(tag, 'Id'), attributeOf(tag, 'Target')]));
+  return tagsOf(parts.get(WORKBOOK) ?? '', 'sheet')
+    .filter((tag) => attributeOf(tag, 'name'))
+    .map((tag) => {
+      const target = targets.get(attributeOf(tag, 'id')) ?? '';
+      const xml = parts.get(target.startsWith('/') ? target.slice(1) : `xl/${target}`);
+      return { xml, isHidden: /hidden/i.test(attributeOf(tag, 'state') ?? '') };
+    });
+}
+
+/**
+ * Gives the value of a merged cell to each of its rows that has other content. Across columns, it stays in the first one:
+ * such a cell is usually a heading or a remark, and not a value of each column.
+ *
+ * @param body the rows below the header
+ */
+function withMerges(body: readonly Row[], merges: readonly Merge[], lines: number, file: string) {
+  const byLine = new Map(merges.length === 0 ? [] : body.map((row) => [row.line, row]));
+  const across: string[] = [];
+  let steps = 0;
+  for (const { name, top, bottom, left, right } of merges) {
+    const { cells = [] } = byLine.get(top + 1) ?? {};
+    const value = cells[left] ?? '';
+    if (value === '') continue;
+    if (right > left && cells.some((cell, index) => cell !== '' && index !== left)) across.push(name);
+    for (let line = top + 2; line <= Math.min(bottom + 1, lines); line++) {
+      if (++steps > CELL_LIMIT) throw fileError(file, 'has merged cells that overlap: save it again, or as CSV');
+      const row = byLine.get(line);
+      if (row?.cells[left] === '')
+        byLine.set(line, { line, cells: row.cells.with(left, value), merged: [...(row.merged ?? []), left] });
+    }
+  }
+  const names = across.slice(0, 10).join(', ') + (across.length > 10 ? ', and others' : '');
+  return {
+    rows: merges.length === 0 ? body : [...byLine.values()],
+    remarks: across.length === 0 ? [] : [`the merged cells ${names} count only for their first column`],
+  };
 }
 
 /** Programs store 101 as 101.0 or 1.01E2, too. Digits alone stay as they are, because a double could change them. */
@@ -52,22 +102,35 @@ function textOf(value: unknown): string {
   return Number.isNaN(rounded.getTime()) ? 'invalid date' : rounded.toISOString().replace(/(?:T00:00:00)?\.000Z$/, '');
 }
 
-/** The XML files of a workbook, by their paths. @throws PoolError `import_refused` if it is too large */
+/** @throws PoolError `import_refused` if it is too large, or another kind of archive */
 function unpack(bytes: Uint8Array, file: string): Parts {
-  const sizes = new Map<string, number>();
+  // Some Windows programs write paths with backslashes.
+  const pathOf = (name: string) => name.replaceAll('\\', '/');
+  const isXml = (name: string) => /\.(?:xml|rels)$/i.test(name);
+  const paths: string[] = [];
+  let size = 0;
   unzipSync(bytes, {
     filter: ({ name, originalSize }) => {
-      if (/\.(?:xml|rels)$/i.test(name)) sizes.set(name, (sizes.get(name) ?? 0) + originalSize);
+      paths.push(pathOf(name));
+      if (isXml(name)) size += originalSize;
       return false;
     },
   });
-  if (!sizes.has('xl/workbook.xml'))
-    throw fileError(file, 'is a ZIP archive, but not an .xlsx workbook: save it as .xlsx or CSV');
-  if ([...sizes.values()].reduce((sum, size) => sum + size, 0) > UNPACKED_BYTES)
+  if (!paths.includes(WORKBOOK)) throw fileError(file, zipProblemOf(bytes, paths));
+  if (size > UNPACKED_BYTES)
     throw fileError(file, `is larger than the limit of ${UNPACKED_BYTES / MIB} MiB when unpacked: save it as CSV`);
-  const files = unzipSync(bytes, { filter: ({ name }) => sizes.has(name) });
-  const parts = Object.entries(files).map(([path, content]) => ({ path, xml: strFromU8(content) }));
-  if (parts.reduce((sum, { xml }) => sum + areaOf(xml), 0) > CELL_LIMIT) {
+  const parts: Parts = new Map();
+  let area = 0;
+  for (const [name, content] of Object.entries(unzipSync(bytes, { filter: (entry) => isXml(entry.name) }))) {
+    const text = strFromU8(content);
+    // The library recognizes dates that count from 1904 only by "1", but LibreOffice writes "true".
+    const xml = /<(?:\w+:)?sheetData\b/.test(text)
+      ? normalized(text)
+      : text.replace(/\bdate1904=["']true["']/, 'date1904="1"');
+    area += areaOf(xml);
+    parts.set(pathOf(name), xml);
+  }
+  if (area > CELL_LIMIT) {
     const remedy = 'delete any cells far below or to the right of the tables, or save it as CSV';
     throw fileError(file, `spans more than the limit of ${CELL_LIMIT} cells: ${remedy}`);
   }
@@ -76,7 +139,7 @@ function unpack(bytes: Uint8Array, file: string): Parts {
 
 /** Scripts write formulas without their results, which the library would read as empty cells. */
 function refuseUncalculated(parts: Parts, file: string): void {
-  for (const { xml } of parts) {
+  for (const xml of parts.values()) {
     for (const [, attributes = '', emptyValue] of xml.matchAll(new RegExp(FORMULA_WITHOUT_VALUE, 'g'))) {
       if (emptyValue !== undefined && attributes.includes('t="str"')) continue; // the result is an empty text
       const cell = /\br="(\w{1,10})"/.exec(attributes)?.[1] ?? 'of a sheet';
@@ -85,26 +148,7 @@ function refuseUncalculated(parts: Parts, file: string): void {
   }
 }
 
-/**
- * The workbook as the library needs it. It would read an error such as #REF! as an empty cell, and unpack a large compressed sheet
- * in a worker, which the console's content security policy forbids.
- */
+/** Without compression: the library would unpack a large sheet in a worker, which the console's content security policy forbids. */
 function repack(parts: Parts): Uint8Array {
-  const files = parts.map(
-    ({ path, xml }) => [path, strToU8(xml.replaceAll(new RegExp(ERROR_TYPE, 'g'), '$1t="str"'))] as const,
-  );
-  return zipSync(Object.fromEntries(files), { level: 0 });
-}
-
-/** The number of cells from A1 to the last row and column that have a value. */
-function areaOf(xml: string): number {
-  let [rows, columns, area] = [0, 0, 0];
-  for (const [tag, letters = '', row] of xml.matchAll(/\sr=["']([A-Z]{0,9})(\d+)["'][^<>]{0,200}>/g)) {
-    rows = Math.max(rows, Number(row));
-    if (letters === '' || tag.endsWith('/>')) continue;
-    const column = letters.split('').reduce((sum, letter) => sum * 26 + letter.charCodeAt(0) - 64, 0);
-    columns = Math.max(columns, column);
-    area = rows * columns;
-  }
-  return Math.max(area, rows);
+  return zipSync(Object.fromEntries([...parts].map(([path, xml]) => [path, strToU8(xml)])), { level: 0 });
 }

@@ -6,8 +6,15 @@ type Cell = string | number | Date;
 const MAIN = 'xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"';
 const RELATIONS = 'http://schemas.openxmlformats.org/officeDocument/2006/relationships';
 
-/** Writes an .xlsx workbook. A sheet is a list of rows, or the XML of its rows. */
-export function workbookOf(sheets: Readonly<Record<string, readonly (readonly Cell[])[] | string>>): Buffer {
+/**
+ * Writes an .xlsx workbook. A sheet is a list of rows, or the XML of its rows.
+ *
+ * @param edit changes the XML of each part
+ */
+export function workbookOf(
+  sheets: Readonly<Record<string, readonly (readonly Cell[])[] | string>>,
+  edit = (xml: string) => xml,
+): Buffer {
   const names = Object.keys(sheets);
   const relation = (id: string, type: string, target: string) =>
     `<Relationship Id="${id}" Type="${RELATIONS}/${type}" Target="${target}"/>`;
@@ -24,7 +31,9 @@ export function workbookOf(sheets: Readonly<Record<string, readonly (readonly Ce
       ]),
     ),
   };
-  return Buffer.from(zipSync(Object.fromEntries(Object.entries(files).map(([path, xml]) => [path, strToU8(xml)]))));
+  return Buffer.from(
+    zipSync(Object.fromEntries(Object.entries(files).map(([path, xml]) => [path, strToU8(edit(xml))]))),
+  );
 }
 
 function rowOf(cells: readonly Cell[], index: number): string {

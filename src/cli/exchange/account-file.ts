@@ -4,7 +4,7 @@ import { AccountRequest } from '../../api/schemas/accounts.ts';
 import { checker } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
 import { type ColumnChoice, ColumnReader, headingCounter, matchColumns, type Vocabulary } from '../../input/columns.ts';
-import { fileError, lineError } from '../../input/file-error.ts';
+import { fileError, lineError, reading } from '../../input/file-error.ts';
 import type { Warn } from '../file.ts';
 import { checkChoices, headingsOf, nameOf, tablesOf, warnOfUnused } from '../../importer/tables.ts';
 import { readContent } from './content.ts';
@@ -19,11 +19,11 @@ const FIELDS: Vocabulary = {
 const checkAccount = checker(AccountRequest);
 
 /** Reads a table of accounts. @throws PoolError `invalid_request` that names the first invalid line, `import_refused`, `usage` */
-export async function readAccounts(
-  file: string,
-  choices: readonly ColumnChoice[],
-  warn: Warn,
-): Promise<AccountRequest[]> {
+export function readAccounts(file: string, choices: readonly ColumnChoice[], warn: Warn): Promise<AccountRequest[]> {
+  return reading(file, () => accountsIn(file, choices, warn));
+}
+
+async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: Warn): Promise<AccountRequest[]> {
   const count = headingCounter(FIELDS, ['key'], choices);
   const tables = await tablesOf(readContent(file, warn), file, count);
   checkChoices(choices, tables, Object.keys(FIELDS));

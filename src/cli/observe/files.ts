@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { ObservedAddress, Resource, ResourceKind } from '../../drift/resource.ts';
 import type { ColumnChoice } from '../../input/columns.ts';
 import { countLines } from '../../input/csv.ts';
-import { fileError } from '../../input/file-error.ts';
+import { fileError, reading } from '../../input/file-error.ts';
 import type { TextFormat } from '../../input/format.ts';
 import { parseStatements } from '../../input/hosts/dhcpd-syntax.ts';
 import { readDhcpd } from '../../input/hosts/dhcpd.ts';
@@ -57,8 +57,11 @@ export async function readFiles(
   const older = new Set(files.flatMap(olderKeaFiles).map((file) => resolve(file)));
   for (const file of files.filter((each) => !older.has(resolve(each)))) {
     const content = readContent(file, warn);
-    const served = content.format === 'workbook' ? undefined : servedBy(content.format, content.text, file, now, warn);
-    if (!served) sheets.push(await readPhpIpam(content, file, columns, warn));
+    const served =
+      content.format === 'workbook'
+        ? undefined
+        : reading(file, () => servedBy(content.format, content.text, file, now, warn));
+    if (!served) sheets.push(await reading(file, () => readPhpIpam(content, file, columns, warn)));
     else servers.push(served.leased, served.fixed ? staticAddresses(served.fixed, file, warn) : []);
     isPartial ||= served?.fixed?.skipped.some(({ hidesHosts }) => hidesHosts) ?? false;
   }

@@ -14,7 +14,7 @@ export function readDhcpd(statements: readonly Statement[], file: string): Stati
   const hosts = new Map<string | Statement, Statement>();
   const visit = (statement: Statement, inherited: readonly string[]) => {
     const { line, words, body } = statement;
-    const routers = valuesOf(body, 'option', 'routers') ?? inherited;
+    const routers = [...(valuesOf(body, 'option', 'routers') ?? []), ...inherited];
     const [keyword, ...values] = words;
     switch (keyword?.toLowerCase()) {
       case 'host':
@@ -26,7 +26,7 @@ export function readDhcpd(statements: readonly Statement[], file: string): Stati
         if (values.at(-1) === '0.0.0.0') break; // lets the server listen on any interface
         const cidr = networkIn(values.filter((word) => word.toLowerCase() !== 'netmask').join(' '));
         if (!cidr) throw lineError(file, line, `has the invalid subnet ${quoted(values.join(' '))}`);
-        found.networks.push({ line, cidr, gateway: gatewayOf(cidr, routers) });
+        found.networks.push({ line, cidr, gateway: gatewayOf(cidr, [...routersIn(body), ...inherited]) });
         break;
       }
       case 'range':
@@ -43,6 +43,11 @@ export function readDhcpd(statements: readonly Statement[], file: string): Stati
   visit({ line: 1, words: [], body: [...statements] }, []);
   for (const host of hosts.values()) if (!valuesOf(host.body, 'deleted')) readHost(found, host, file);
   return found;
+}
+
+/** The routers of a block, followed by those of the pools, groups, and hosts in it. */
+function routersIn(body: readonly Statement[]): string[] {
+  return [...(valuesOf(body, 'option', 'routers') ?? []), ...body.flatMap((inner) => routersIn(inner.body))];
 }
 
 function readHost({ hosts, skipped }: StaticHosts, { line, words, body }: Statement, file: string): void {

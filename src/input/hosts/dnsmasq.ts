@@ -29,7 +29,7 @@ export function readDnsmasq(text: string): StaticHosts {
     else if (INCLUDES.test(option)) found.skipped.push(otherFile(line, values[0] ?? ''));
     else if (/^dhcp-option(?:-force)?$/.test(option)) {
       const at = values.findIndex((each) => /^(?:\d+$|option:)/.test(each)); // after the tags
-      if (values[at] === '3' || values[at] === 'option:router') routers.push(values[at + 1] ?? '');
+      if (values[at] === '3' || values[at] === 'option:router') routers.push(...values.slice(at + 1, at + 9));
     }
   });
   const taken = new Set(found.hosts.map(({ ip }) => ip));

@@ -1,9 +1,10 @@
 // hosts(5)
-import { addressIn } from '../spelling.ts';
+import { addressIn, macIn } from '../spelling.ts';
 import { noHosts, type StaticHosts } from './static-hosts.ts';
 
 /** Loopback, unspecified, broadcast, link-local, and multicast addresses, which systems put into every hosts file. */
 const NO_MACHINE = /^(?:127\.|0\.0\.0\.0$|255\.255\.255\.255$|::[01]?$|f[ef][\da-f]{2}:)/i;
+const NAME = /^[\p{L}\p{N}_][^=:]*$/u;
 
 /** Reads a hosts file. An address has its first name. */
 export function readEtcHosts(text: string): StaticHosts {
@@ -11,7 +12,7 @@ export function readEtcHosts(text: string): StaticHosts {
   const lines = new Map<string, number>();
   text.split('\n').forEach((content, index) => {
     const line = index + 1;
-    const [ip = '', name, ...aliases] = content.replace(/#.*/s, '').trim().split(/\s+/);
+    const [ip = '', ...words] = content.replace(/#.*/s, '').trim().split(/\s+/);
     if (ip === '') return;
     const address = addressIn(ip) ?? ip;
     const earlier = lines.get(address);
@@ -19,7 +20,10 @@ export function readEtcHosts(text: string): StaticHosts {
     else if (earlier !== undefined) found.skipped.push({ line, reason: `${ip} has its name from line ${earlier}` });
     else {
       lines.set(address, line);
-      found.hosts.push({ line, ip, name, aliases });
+      // Lists that people write in this form have MACs, netmasks, and remarks too.
+      const mac = words.find((word) => /[:-]/.test(word) && macIn(word) !== undefined);
+      const name = words.find((word) => word !== mac && NAME.test(word) && addressIn(word) === undefined);
+      found.hosts.push({ line, ip, mac, name, aliases: words.filter((word) => word !== mac && word !== name) });
     }
   });
   return found;

@@ -2,7 +2,7 @@
 import { lineError, quoted } from '../file-error.ts';
 import { isObject, readJson } from '../json.ts';
 import { networkIn } from '../spelling.ts';
-import { dynamicRange, noHosts, otherFile, type StaticHosts, withoutAddress } from './static-hosts.ts';
+import { dynamicRange, gatewayOf, noHosts, otherFile, type StaticHosts, withoutAddress } from './static-hosts.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
 
@@ -16,30 +16,53 @@ export function readKea(text: string, file: string): StaticHosts {
   readJson(json, file); // its errors quote the user's text, without the added members
   const root = readJson(withLines(json), file);
   const found = noHosts();
-  // The response to config-get wraps the configuration.
-  const configuration = isObject(root) && isObject(root.arguments) ? root.arguments : root;
-  const servers = isObject(configuration) ? [configuration.Dhcp4, configuration.Dhcp6].filter(isObject) : [];
+  // The response to config-get wraps the configuration, and the control agent sends a list of responses.
+  const servers = entriesOf(root)
+    .map((entry) => (isObject(entry.arguments) ? entry.arguments : entry))
+    .flatMap(({ Dhcp4, Dhcp6 }) => [Dhcp4, Dhcp6].filter(isObject));
   for (const server of servers) {
     for (const database of [...entriesOf(server['hosts-database']), ...entriesOf(server['hosts-databases'])])
       found.skipped.push(otherFile(lineOf(database), 'a database of hosts'));
-    const subnets = [server, ...entriesOf(server['shared-networks'])].flatMap(({ subnet4, subnet6 }) => [
-      ...entriesOf(subnet4),
-      ...entriesOf(subnet6),
-    ]);
-    for (const subnet of subnets) readSubnet(found, subnet, file);
+    const global = [...entriesOf(server['client-classes']), server].flatMap(routersOf);
+    const subnets = [server, ...entriesOf(server['shared-networks'])].flatMap((parent) => {
+      const children = [...entriesOf(parent.subnet4), ...entriesOf(parent.subnet6)];
+      const inherited = parent === server ? global : [...routersOf(parent), ...global];
+      for (const subnet of children) readSubnet(found, subnet, inherited, file);
+      return children;
+    });
     for (const { reservations } of [server, ...subnets])
       for (const reservation of entriesOf(reservations)) readReservation(found, reservation);
   }
   return found;
 }
 
-function readSubnet({ networks, skipped }: StaticHosts, subnet: Entry, file: string): void {
+/** @param inherited the routers of the levels above the subnet, nearest first */
+function readSubnet(
+  { networks, skipped }: StaticHosts,
+  subnet: Entry,
+  inherited: readonly string[],
+  file: string,
+): void {
   const [line, text = ''] = [lineOf(subnet), textOf(subnet.subnet)];
   const cidr = networkIn(text);
   if (!cidr) throw lineError(file, line, `has the invalid subnet ${quoted(text)}`);
-  const routers = entriesOf(subnet['option-data']).find(({ name, code }) => name === 'routers' || code === 3);
-  networks.push({ line, cidr, gateway: textOf(routers?.data)?.split(',')[0]?.trim() });
-  for (const pool of entriesOf(subnet.pools)) skipped.push(dynamicRange(lineOf(pool), textOf(pool.pool) ?? ''));
+  const pools = entriesOf(subnet.pools);
+  const own = [subnet, ...pools].flatMap(routersOf);
+  // A router of its own that lies outside the subnet is passed on, so that the import reports it.
+  networks.push({ line, cidr, gateway: gatewayOf(cidr, own) ?? own[0] ?? gatewayOf(cidr, inherited) });
+  for (const pool of pools) skipped.push(dynamicRange(lineOf(pool), textOf(pool.pool) ?? ''));
+}
+
+/** The addresses in option 3 of DHCPv4, which is given by its name or its code, as text or in hexadecimal. */
+function routersOf(scope: Entry): string[] {
+  return entriesOf(scope['option-data']).flatMap(({ name, code, space = 'dhcp4', data, 'csv-format': isText }) => {
+    if (space !== 'dhcp4' || (name !== 'routers' && code !== 3)) return [];
+    const text = textOf(data)?.trim() ?? '';
+    if (isText !== false) return text.split(/\s*,\s*/).filter((router) => router.includes('.'));
+    const bytes = /[: ]/.test(text) ? text.split(/[: ]+/) : (text.replace(/^0x/i, '').match(/../g) ?? []);
+    const decimal = bytes.map((byte) => parseInt(byte, 16)).join('.');
+    return decimal.match(/\d+(?:\.\d+){3}/g) ?? [];
+  });
 }
 
 function readReservation({ hosts, skipped }: StaticHosts, entry: Entry): void {
@@ -51,7 +74,7 @@ function readReservation({ hosts, skipped }: StaticHosts, entry: Entry): void {
   for (const ip of addresses) hosts.push({ line, ip, mac, name });
 }
 
-/** Blanks what Kea accepts beyond JSON: three kinds of comments, and commas before a closing bracket. */
+/** Rewrites what Kea accepts beyond JSON: three kinds of comments, extra commas, and numbers such as .5, +1, and 007. */
 function toJson(text: string, file: string): string {
   const extensions = new RegExp(String.raw`${STRING}|(?:#|//).*|/\*[^]*?(?:\*/|$)|<\?include`, 'g');
   return text
@@ -60,7 +83,10 @@ function toJson(text: string, file: string): string {
       const problem = 'includes another file: paste its content there, or save the result of the command config-get';
       throw lineError(file, text.slice(0, at).split('\n').length, problem);
     })
-    .replaceAll(new RegExp(String.raw`${STRING}|,(?=\s*[\]}])`, 'g'), (token) => (token === ',' ? ' ' : token));
+    .replaceAll(new RegExp(String.raw`${STRING}|,(?=\s*[,\]}])|[-+.\d][-+.\deE]*`, 'g'), (token) => {
+      if (token === ',') return ' ';
+      return Number.isFinite(Number(token)) ? String(Number(token)) : token;
+    });
 }
 
 /** JSON.parse tells no positions, so each object that is not empty gets its line as a member. */

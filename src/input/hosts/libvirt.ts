@@ -2,6 +2,7 @@
 import { parseXml, XmlElement } from '@rgrove/parse-xml';
 import { fileError, lineError, quoted } from '../file-error.ts';
 import { DEPTH_LIMIT } from '../limits.ts';
+import { xmlProblemOf } from '../other-kinds.ts';
 import { networkIn } from '../spelling.ts';
 import { dynamicRange, noHosts, type StaticHosts, withoutAddress } from './static-hosts.ts';
 
@@ -33,6 +34,9 @@ export function readLibvirt(text: string, file: string): StaticHosts {
 }
 
 function rootOf(text: string, file: string): XmlElement {
+  // Other kinds of markup, such as HTML, need not be valid XML.
+  const name = /<([a-z_][\w:.-]{0,60})/i.exec(text.replaceAll(/<!--[^]*?(?:-->|$)/g, ''))?.[1];
+  if (name !== undefined && name !== 'network') throw fileError(file, xmlProblemOf(name));
   let depth = 0;
   for (const [tag] of text.matchAll(/<\/|<[a-z_]|\/>/gi)) {
     depth += tag.includes('/') ? -1 : 1;
@@ -45,7 +49,7 @@ function rootOf(text: string, file: string): XmlElement {
     throw fileError(file, `is not valid XML: ${(error as Error).message.split('\n')[0] ?? ''}`, error);
   }
   if (root?.name === 'network') return root;
-  throw fileError(file, `is XML with the root <${root?.name ?? ''}>: expected the output of virsh net-dumpxml`);
+  throw fileError(file, xmlProblemOf(root?.name ?? ''));
 }
 
 /** Without a netmask, libvirt takes that of the address's class, or 64 bits for IPv6. */

@@ -14,6 +14,12 @@ import { reworded } from './wording.ts';
 /** A pause in typing after which the file is checked again; milliseconds. */
 const PAUSE_MS = 200;
 
+const FORMAT_NAMES: Readonly<Record<string, string>> = {
+  hosts: '/etc/hosts',
+  ethers: '/etc/ethers',
+  ansible: 'Ansible',
+};
+
 const NO_CHOICES: ImportChoices = {
   format: undefined,
   columns: [],
@@ -162,7 +168,7 @@ function Understanding({ preview: { format, tables, understood }, choices, onCha
     return <p class="hint">No table was read.</p>;
   return (
     <>
-      <p class="hint">It has static hosts in the format of {format === 'hosts' ? '/etc/hosts' : format}.</p>
+      <p class="hint">It has static hosts in the format of {FORMAT_NAMES[format] ?? format}.</p>
       <Check
         label="Host names are VM names"
         hint="Each address then belongs to the VM with that name."

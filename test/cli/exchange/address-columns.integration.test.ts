@@ -85,7 +85,9 @@ describe('ippool import of several columns of addresses', () => {
     const site = await startSite(t);
     for (const cidr of ['10.0.1.0/24', 'fd00:1::/64']) await site.client.networks.add({ cidr });
     await site.import(fixture('03-ipv4-and-ipv6.csv'));
-    await site.import('VM,IPv6 Address,IP Address,Netmask\nfir,fd00:1::6,10.0.1.6,24\noak,fd00:1::7,,\nash,-,10.0.1.8,24');
+    await site.import(
+      'VM,IPv6 Address,IP Address,Netmask\nfir,fd00:1::6,10.0.1.6,24\noak,fd00:1::7,,\nash,-,10.0.1.8,24',
+    );
     assert.deepEqual(await site.held('vm_id', 'hostname'), [
       ...['10.0.1.5 alder', '10.0.1.6 fir', '10.0.1.8 ash'],
       ...['fd00:1::5 alder', 'fd00:1::6 fir', 'fd00:1::7 oak'],

@@ -1,0 +1,36 @@
+// https://docs.ansible.com/ansible/latest/inventory_guide/intro_inventory.html
+import { addressIn } from '../spelling.ts';
+import { noHosts, type StaticHosts, withoutAddress } from './static-hosts.ts';
+
+const HOST_VARIABLE = /\sansible_(?:ssh_)?host=["']?([^\s"']+)/;
+const PORT = /(?<=^[^:]*|\]):\d+$/;
+
+/** Reads an inventory in the INI format. A host is an address, or a name with `ansible_host`; it may be in several groups. */
+export function readAnsible(text: string): StaticHosts {
+  const found = noHosts();
+  const seen = new Set<string>();
+  const unresolved = new Map<string, number>();
+  let hasHosts = true;
+  text.split('\n').forEach((raw, index) => {
+    const line = index + 1;
+    const content = raw.replace(/^\s*;.*|(?:^|\s)#.*/s, '').trim();
+    if (/^\[[^\]:]+(?::(?:vars|children))?\]$/.test(content)) hasHosts = !content.includes(':');
+    else if (content !== '' && hasHosts) {
+      const host = (content.split(/\s/, 1)[0] ?? '')
+        .slice(0, 300)
+        .replace(PORT, '')
+        .replace(/^\[(.*:.*:.*)\]$/, '$1');
+      const ip = HOST_VARIABLE.exec(content)?.[1] ?? host;
+      if (!isAddress(ip)) unresolved.set(host, unresolved.get(host) ?? line);
+      else if (!seen.has(ip)) found.hosts.push({ line, ip, name: isAddress(host) ? undefined : host });
+      if (isAddress(ip)) seen.add(ip).add(host);
+    }
+  });
+  for (const [host, line] of unresolved) if (!seen.has(host)) found.skipped.push(withoutAddress(line, host));
+  return found;
+}
+
+/** A mistyped address, or a pattern such as 10.0.1.[1:9], counts too, so that it is reported as invalid. */
+function isAddress(text: string): boolean {
+  return /^\d+\.[\d.[\]:]+$/.test(text) || addressIn(text) !== undefined;
+}

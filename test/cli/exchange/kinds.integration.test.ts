@@ -1,0 +1,171 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import { strToU8, zipSync } from 'fflate';
+import { fixture } from '../../input/samples.ts';
+import { workbookOf } from '../../input/workbook.ts';
+import { startSite } from './site.ts';
+
+const MAC = '52:54:00:00:00:01';
+
+describe('ippool import reads', () => {
+  for (const [name, held] of [
+    ['04-chart-sheet.xlsx', '10.0.1.5 alder'],
+    ['06-kea-fraction.json', `10.0.1.5 ${MAC}`],
+    ['07-kea-comments.conf', `10.0.1.5 ${MAC}`],
+    ['08-ethers.txt', `10.0.1.5 ${MAC}`],
+    ['09-hostsfile-name-first.txt', `10.0.1.5 alder ${MAC}`],
+    ['10-ansible-inventory.ini', '10.0.1.5'],
+    ['12-cells-without-position.xlsx', '10.0.1.5 alder'],
+  ] as const) {
+    it(name, async (t) => {
+      const site = await startSite(t);
+      await site.client.networks.add({ cidr: '10.0.1.0/24' });
+      await site.import(fixture(name), '--strict');
+      assert.deepEqual(await site.held('hostname', 'mac'), [held]);
+    });
+  }
+
+  it('05-kea-global-router.json', async (t) => {
+    const site = await startSite(t);
+    await site.import(fixture('05-kea-global-router.json'));
+    assert.deepEqual(await site.added('gateway'), ['10.20.1.0/24 10.20.1.1']);
+  });
+});
+
+describe('ippool import of a workbook', () => {
+  const merged = (...names: string[]) => {
+    const merges = names.map((name) => `<mergeCell ref="${name}"/>`).join('');
+    return (xml: string) => xml.replace('</sheetData>', `$&<mergeCells>${merges}</mergeCells>`);
+  };
+
+  it('counts a merged cell for each of its rows', async (t) => {
+    const site = await startSite(t);
+    await site.import(fixture('02-merged-cells.xlsx'));
+    assert.deepEqual(await site.added('vrf'), ['10.20.1.0/24 blue', '10.20.2.0/24 blue']);
+  });
+
+  it('keeps a cell that is merged across columns in the first one', async (t) => {
+    const site = await startSite(t);
+    const Lab = [['IP', 'Notes', 'VM'], ['Printers'], ['10.6.0.5', 'Spare'], ['10.6.0.6']];
+    const output = await site.import(workbookOf({ Lab }, merged('A2:C2', 'B3:C4')));
+    assert.match(output, /the merged cells B3:C4 count only for their first column/);
+    assert.deepEqual(await site.held('description', 'vm_id'), ['10.6.0.5 Spare', '10.6.0.6 Spare']);
+  });
+
+  it('imports a record that spans rows once, and every address of a merged VM', async (t) => {
+    const site = await startSite(t);
+    const Lab = [
+      ['VM', 'IP', 'Rack'],
+      ['fir', '10.6.0.5', 'a'],
+      ['', '', 'b'],
+      [],
+      ['oak', '10.6.0.6'],
+      ['', '10.6.0.7'],
+    ];
+    await site.import(workbookOf({ Lab }, merged('A2:A4', 'B2:B4', 'A5:A1048576')));
+    assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak', '10.6.0.7']);
+  });
+
+  it('reads the forms that other programs write', async (t) => {
+    const site = await startSite(t);
+    const edits: ((xml: string) => string)[] = [
+      (xml) => xml.replaceAll(/(<row) r="\d+"/g, '$1'),
+      (xml) => xml.replaceAll(/ r="(?:[AC]\d+|\d+)"/g, ''),
+      (xml) => xml.replaceAll(/<is><t>(.*?)<\/t><\/is>/g, '<v>$1</v>'),
+      (xml) => xml.replaceAll(/<t>(.)(.*?)<\/t>/g, '<r><t>$1</t></r><r><t>$2</t></r>'),
+      (xml) => xml.replace('<sheetData>', '<dimension ref="A:C"/>$&'),
+      (xml) =>
+        xml.startsWith('<worksheet')
+          ? xml
+              .replaceAll(/ r="\w+"/g, '')
+              .replaceAll(/<\/?(?=\w)/g, '$&x:')
+              .replace('xmlns', 'xmlns:x')
+          : xml,
+      (xml) =>
+        xml
+          .replace('<sheets>', '<workbookPr date1904="true"/>$&')
+          .replace(/(?<=<v>)\d+/, (days) => String(Number(days) - 1462)),
+    ];
+    for (const [index, edit] of edits.entries()) {
+      const row = [`10.6.0.${10 + index}`, 'fir', new Date('2035-06-30')];
+      await site.import(workbookOf({ Lab: [['IP', 'Notes', 'Expires'], row] }, edit), '--strict');
+    }
+    const expected = edits.map((_, index) => `10.6.0.${10 + index} fir 2035-06-30T00:00:00.000Z`);
+    assert.deepEqual(await site.held('description', 'expires_at'), expected);
+  });
+
+  it('skips a dialog sheet, and says that it has read a hidden one', async (t) => {
+    const site = await startSite(t);
+    const edit = (xml: string) =>
+      merged('B2:B3')(xml.replace('/worksheet"', '/dialogsheet"').replace('name="Old"', '$& state="veryHidden"'));
+    const Old = [['IP', 'Notes'], ['10.6.0.5', 'old'], ['10.6.0.6']];
+    assert.match(await site.import(workbookOf({ Dialog: [], Old }, edit)), /Sheet "Old": it is hidden/);
+    assert.deepEqual(await site.held('description'), ['10.6.0.5 old', '10.6.0.6 old']);
+  });
+});
+
+describe('a file that ippool does not read', () => {
+  const zip = (files: Record<string, string>) =>
+    Buffer.from(
+      zipSync(Object.fromEntries(Object.entries(files).map(([path, text]) => [path, strToU8(text)])), { level: 0 }),
+    );
+  const bytes = (text: string) => Buffer.from(text, 'latin1');
+
+  it('is refused with the name of its kind, or the place of its damage', async (t) => {
+    const site = await startSite(t);
+    for (const [content, message, exitCode = 1] of [
+      [fixture('11-zone.txt'), /DNS zone file/],
+      ['; Lab\nfir.example.net.\t300\tIN\tA\t10.6.0.5', /DNS zone file/],
+      ['fir A 10.6.0.5\noak A 10.6.0.6', /DNS zone file/],
+      ['zone "lab" {\n type master;\n};', /BIND/],
+      ['network:\n  ethernets:\n    eth0:\n      addresses: [10.6.0.5/24]', /YAML/],
+      ['---\n- ip: 10.6.0.5\n  name: fir', /YAML/],
+      ['[Network]\nAddress=10.6.0.5/24', /INI or TOML/],
+      ['[[hosts]]\nip = "10.6.0.5"', /INI or TOML/],
+      ['<!DOCTYPE html>\n<html><br><table><tr><td>IP</table></html>', /HTML page/],
+      ['<?xml version="1.0"?>\n<!-- <a> -->\n<Workbook></Workbook>', /Excel 2003/],
+      ['<hosts><host ip="10.6.0.5"/></hosts>', /XML with the root <hosts>/],
+      ["INSERT INTO hosts VALUES ('10.6.0.5');", /SQL dump/],
+      [`10.6.0.5 dev eth0 lladdr ${MAC} STALE`, /ip neighbor/],
+      ['auto eth0\niface eth0 inet static\n  address 10.6.0.5', /interfaces file/],
+      ['{"ip":"10.6.0.5"}\n{"ip":"10.6.0.6"}', /JSON Lines.*line 2/, 2],
+      [zip({ mimetype: 'application/vnd.oasis.opendocument.spreadsheet', 'content.xml': '' }), /\(\.ods\)/],
+      [zip({ 'xl/workbook.bin': '' }), /\(\.xlsb\)/],
+      [zip({ 'word/document.xml': '' }), /Word document/],
+      [zip({ 'hosts.csv': 'ip' }), /ZIP archive/],
+      [bytes('\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1'), /\.xls workbook/],
+      [bytes('%PDF-1.7\n%\xe2\xe3'), /PDF/],
+      [gzipSync('ip'), /gzip/],
+      [bytes('\xfd7zXZ\0\0'), /xz/],
+      [bytes(`${'hosts.csv'.padEnd(257, '\0')}ustar\0`), /tar archive/],
+      [bytes('SQLite format 3\0'), /SQLite/],
+      [bytes('\x7fELF\0\xc3\xa4\xff'), /binary data/],
+      [
+        workbookOf({ Lab: '<row r="3"><c r="B3" t="s"><v>7</v></c></row>' }),
+        /the cell in row 3, column 2 is damaged: save/,
+      ],
+      [
+        workbookOf({ Lab: '<row r="1"><c r="?"><v>7</v></c></row>' }),
+        /workbook, because it is damaged or incomplete: save/,
+      ],
+    ] as const) {
+      const { code, stderr } = await site.tryImport(content);
+      assert.match(stderr, message);
+      assert.equal(code, exitCode, stderr);
+    }
+    for (const command of [
+      ['observe', '--name', 'lab'],
+      ['account', 'import'],
+      ['allocate', '--from'],
+    ])
+      assert.match((await site.run(...command, site.write(fixture('11-zone.txt')))).stderr, /DNS zone file/);
+  });
+
+  it('is not confused with a table that quotes such a file', async (t) => {
+    const site = await startSite(t);
+    await site.import('IP\tNotes\n10.6.0.5\tfir IN A 10.6.0.5\n10.6.0.6\tansible_user=root');
+    await site.import('Site: Lab\nFloor: 2\nIP:\n  10.6.0.7');
+    assert.deepEqual(await site.held(), ['10.6.0.5', '10.6.0.6', '10.6.0.7']);
+  });
+});

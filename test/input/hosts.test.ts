@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { formatOf } from '../../src/input/format.ts';
+import { readStaticHosts } from '../../src/input/hosts/read.ts';
+
+const MAC = '52:54:00:00:07:0a';
+const read = (text: string) => readStaticHosts(formatOf(text), text, 'f');
+const hostsOf = (text: string) =>
+  read(text)?.hosts.map(({ ip, name, mac }) => [ip, name, mac].filter(Boolean).join(' '));
+const gatewaysOf = (text: string) => read(text)?.networks.map(({ gateway }) => gateway);
+
+describe("Kea's configuration", () => {
+  const routers = (data: string, more = {}) => ({ 'option-data': [{ name: 'routers', data, ...more }] });
+  const subnet = (more = {}) => ({ subnet4: [{ subnet: '10.7.0.0/24', ...more }] });
+  const option = (more: object) => subnet({ 'option-data': [{ code: 3, ...more }] });
+
+  for (const [what, Dhcp4, gateway] of [
+    [
+      'a shared network',
+      { ...routers('10.7.0.9'), 'shared-networks': [{ ...routers('10.7.0.1'), ...subnet() }] },
+      '10.7.0.1',
+    ],
+    [
+      'the server, past a shared network',
+      { ...routers('10.8.0.1, 10.7.0.1'), 'shared-networks': [subnet()] },
+      '10.7.0.1',
+    ],
+    ['the subnet first', { ...routers('10.7.0.9'), ...subnet(routers('10.7.0.1')) }, '10.7.0.1'],
+    ['a pool', subnet({ pools: [{ pool: '10.7.0.8/29', ...routers('10.7.0.1') }] }), '10.7.0.1'],
+    ['a class', { 'client-classes': [routers('10.7.0.1')], ...subnet() }, '10.7.0.1'],
+    ['its code', option({ data: '10.7.0.1' }), '10.7.0.1'],
+    ['hexadecimal data', option({ 'csv-format': false, data: '0x0A0700010A070002' }), '10.7.0.1'],
+    ['bytes with colons', option({ 'csv-format': false, data: 'a:7:0:1' }), '10.7.0.1'],
+    ["no vendor's option", option({ space: 'vendor-4491', data: '10.7.0.1' }), undefined],
+    ['no router of another network', { ...routers('10.8.0.1'), ...subnet() }, undefined],
+  ] as const)
+    it(`gives the gateway from ${what}`, () => assert.deepEqual(gatewaysOf(JSON.stringify({ Dhcp4 })), [gateway]));
+
+  it("may have Kea's own numbers, commas, and comments, or be a response of the control agent", () => {
+    const body = '"reservations": [{ "ip-address": "10.7.0.10", "hostname": "007" }]';
+    for (const text of [
+      `{"Dhcp4": { "a": [.5, -.5, +1, 007, 5., 1.e3,, true, false],, ${body} }}`,
+      `# a\n/* b */ /* c\n d */ // e\n/* f */{"Dhcp4" /* g */ : { ${body} }}`,
+      `${'// a long comment\n'.repeat(20_000)}{"Dhcp4": { ${body} }}`,
+      `[ { "arguments": { "Dhcp4": { ${body} } }, "result": 0 } ]`,
+    ])
+      assert.deepEqual(hostsOf(text), ['10.7.0.10 007']);
+  });
+});
+
+it('a subnet of dhcpd has the router of any level around or in it', () => {
+  const subnet = (body = '') => `subnet 10.7.0.0 netmask 255.255.255.0 { ${body} }`;
+  for (const text of [
+    `option routers 10.7.0.1;\ngroup { option routers 10.8.0.1; ${subnet()} }`,
+    subnet('pool { option routers 10.7.0.1; }'),
+    `option routers 10.7.0.9;\n${subnet('option routers 10.7.0.1;')}`,
+  ])
+    assert.deepEqual(gatewaysOf(text), ['10.7.0.1'], text);
+});
+
+describe('a list of hosts', () => {
+  for (const [text, hosts] of [
+    [`10.7.0.10,fir,${MAC},12h\noak,ignore`, [`10.7.0.10 fir ${MAC}`]],
+    ['fir,10.7.0.10 # rack\nset:lab,oak,[fd00::b]', ['10.7.0.10 fir', 'fd00::b oak']],
+    [`# Lab\n${MAC}\t10.7.0.10\n8:0:20:1:2:3 oak`, [`10.7.0.10 ${MAC}`]],
+    [`10.7.0.10 ${MAC} fir\n10.7.0.11 255.255.255.0`, [`10.7.0.10 fir ${MAC}`, '10.7.0.11']],
+    ['[web]\n10.7.0.10:2222\n10.7.0.11\nwww.example.net', ['10.7.0.10', '10.7.0.11']],
+    [
+      '; Lab\nfir ansible_port=22 ansible_host="10.7.0.10"\n[web]\nfir\nfd00::b x=1\n[web:vars]\nntp=10.7.0.1\n[db]\nfd00::b',
+      ['10.7.0.10 fir', 'fd00::b'],
+    ],
+  ] as const)
+    it(`is read from ${JSON.stringify(text.slice(0, 30))}`, () => assert.deepEqual(hostsOf(text), hosts));
+
+  it('is not assumed for a table', () => {
+    for (const text of [
+      'Gateway,10.7.0.1\nIP,Host\n10.7.0.10,fir',
+      '10.7.0.10,free',
+      'lab,10.7.0.0,255.255.255.0',
+      '[Lab]\nIPv4\n10.7.0.10',
+    ])
+      assert.equal(formatOf(text), 'table', text);
+  });
+});
