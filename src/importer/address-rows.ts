@@ -25,8 +25,8 @@ export interface AddressRowsOptions {
   readonly imply: (network: ImpliedNetwork) => void;
   /** Learns of a gateway whose network the row does not describe. */
   readonly onGateway: (ip: string) => void;
-  /** Learns of a range that has no owner and no stated use. */
-  readonly onBareRange: (line: number) => void;
+  /** Learns of a range that has no owner, and whether its row says that it is in use. */
+  readonly onBareRange: (line: number, range: { readonly isInUse: boolean }) => void;
 }
 
 const IN_USE = /^(?:active|allocated|assigned|reserved|used|in use|static|dhcp|slaac|online|offline|up|down|taken)$/i;
@@ -133,12 +133,13 @@ export class AddressRows {
 
   #noteRange(values: Fields, line: number): void {
     const { layout, onBareRange } = this.#options;
-    if ((values.vm_id ?? values.hostname ?? values.mac) !== undefined || saysInUse(values)) return;
+    if ((values.vm_id ?? values.mac) !== undefined) return;
     const { heading = '', isChosen = false } = layout.columns.find(({ field }) => field === 'ip') ?? {};
     // The user has said that the ranges are in use, or they are from an export of NetBox or ippool, which lists no others.
     if (isChosen || layout.isNetBox || (heading === 'ip' && this.#fields.has('end_ip'))) return;
-    onBareRange(line);
-    if (['subnet', 'cidr', 'network'].some((field) => this.#fields.has(field))) {
+    const isInUse = saysInUse(values);
+    onBareRange(line, { isInUse });
+    if (!isInUse && ['subnet', 'cidr', 'network'].some((field) => this.#fields.has(field))) {
       const remedy = `if it is what ippool may allocate, add --map '${heading}=ranges'`;
       this.#note(line, `a range without an owner counts as in use; ${remedy}`);
     }

@@ -39,8 +39,8 @@ export class FileRows {
   readonly guessed = new Set<string>();
   /** The indexes of the allocations that are the second address of their row. A row is still useful without one. */
   readonly seconds = new Set<number>();
-  /** The lines whose range has no owner and no stated use, so that it may only describe a network. */
-  readonly bareRanges = new Set<number>();
+  /** The lines whose range has no owner, so that it may only describe a network, and whether the row says that it is in use. */
+  readonly bareRanges = new Map<number, { readonly isInUse: boolean }>();
   /** The lines that have their VM from a merged cell. A VM has only one address for each NIC and network. */
   readonly mergedOwners = new Set<number>();
   /** The gateways that rows name without their network. */

@@ -24,7 +24,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
   const networks = new KnownNetworks(client, rows);
   await networks.addImplied(warn);
   await networks.checkGateways(warn);
-  await networks.leaveOutWholeRanges();
+  await networks.checkBareRanges(warn);
   const expendable = isStrict ? new Set<string>() : rows.guessed;
   const check = { client, rows, networks, isLenient: rows.isForeign && !isStrict, isStrict, expendable };
   const totals = new Totals();

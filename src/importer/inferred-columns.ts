@@ -32,7 +32,7 @@ export function inferColumns(
   // A heading that is merged across two columns stands above the first and the last address.
   const end = unread.find(({ heading, index }) => isRange && heading === '' && index === ip.index + 1);
   const ends = end && !hasField('end_ip') ? [choose(end.index, 'end_ip')] : [];
-  if (isRange && !ip.isChosen && !hasField('vm_id', 'nic', 'hostname', 'mac')) {
+  if (isRange && !ip.isChosen && !hasField('vm_id', 'hostname', 'mac')) {
     const { cidr = [], netmask = [], vrf = [], description = [], status = [] } = NETWORK_FIELDS;
     const vocabulary = { cidr, netmask, vrf, description, status, ip: [], end_ip: ADDRESS_FIELDS.end_ip ?? [] };
     const reader = new ColumnReader(

@@ -1,11 +1,11 @@
 import type { Network } from '../client/client.ts';
 import { isObject } from '../input/json.ts';
-import { formatAddress, parseAddress } from '../net/address.ts';
+import { BITS, formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress, overlaps, parseCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Warn } from '../input/decode.ts';
 import { MAX_NETWORKS } from './batches.ts';
-import type { FileRows } from './file-rows.ts';
+import { describePlace, type FileRows } from './file-rows.ts';
 import type { ImportClient } from './import-run.ts';
 import { rangeOf } from './overlapping-rows.ts';
 
@@ -62,34 +62,35 @@ export class KnownNetworks {
     }
   }
 
-  /** Leaves out the ranges that only describe a network: as allocations, they would leave it without a free address. */
-  async leaveOutWholeRanges(): Promise<void> {
-    const { allocations, bareRanges, leftOut } = this.#rows;
-    if (bareRanges.size === 0) return;
-    // A usable range begins at most a gateway away from the first address, and ends as near to the last one.
-    const byStart = new Map<string, Cidr[]>();
-    for (const { cidr } of await this.#all()) {
-      if (lastAddress(cidr) - cidr.base < 7n) continue; // two addresses of a tiny network are more likely in use
-      for (const offset of [0n, 1n, 2n]) {
-        const key = `${cidr.family} ${cidr.base + offset}`;
-        byStart.set(key, [...(byStart.get(key) ?? []), cidr]);
-      }
-    }
-    for (const index of allocations.indexes()) {
-      const line = allocations.lineOf(index);
-      const range = bareRanges.has(line) ? rangeOf(allocations.at(index)) : undefined;
+  /**
+   * Leaves out the ranges that only describe a network: as allocations, they would leave it without a free address. Warns of the
+   * others that take most of one.
+   */
+  async checkBareRanges(warn: Warn): Promise<void> {
+    const rows = this.#rows;
+    if (rows.bareRanges.size === 0) return;
+    const known = new Set((await this.#all()).map(({ cidr }) => formatCidr(cidr)));
+    for (const index of rows.allocations.indexes()) {
+      const line = rows.allocations.lineOf(index);
+      const bare = rows.bareRanges.get(line);
+      const range = bare && rangeOf(rows.allocations.at(index));
       if (!range) continue;
-      const whole = byStart
-        .get(`${range.family} ${range.first}`)
-        ?.find((cidr) => range.last <= lastAddress(cidr) && lastAddress(cidr) - range.last <= 2n);
-      if (!whole) continue;
-      const remedy = 'if all of its addresses are in use, give the row the status "reserved"';
-      leftOut.push({
-        list: 'allocations',
-        line,
-        reason: `the range would take the whole network ${formatCidr(whole)}: ${remedy}`,
-      });
-      allocations.remove(index);
+      // A range that takes most of a network crosses its middle, so that network is the smallest prefix around the range.
+      const { family, first, last } = range;
+      const bits = (first ^ last).toString(2).length;
+      const size = 1n << BigInt(bits);
+      const network = `${formatAddress(family, first - (first % size))}/${BITS[family] - bits}`;
+      const others = size - (last - first + 1n);
+      // Two addresses of a tiny network are more likely in use.
+      if (!known.has(network) || size < 8n || 2n * others >= size) continue;
+      // The others may be the network address, the broadcast address, and the gateway.
+      const share = `${others <= 3n ? 'the whole' : 'most of the'} network ${network}`;
+      if (others > 3n || bare.isInUse) warn(`The range in ${describePlace(rows.placeOf(line))} counts as in use, and takes ${share}`);
+      else {
+        const remedy = 'if all of its addresses are in use, give the row the status "reserved"';
+        rows.leftOut.push({ list: 'allocations', line, reason: `the range would take ${share}: ${remedy}` });
+        rows.allocations.remove(index);
+      }
     }
   }
 

@@ -138,7 +138,7 @@ function startSection({ table, header, sample, titled, offset, rows, vrfs }: Rea
     ...{ file, layout, choices, vrfs, titled },
     imply: (network) => rows.imply({ ...network, line: offset + network.line }),
     onGateway: (ip) => rows.gateways.add(ip),
-    onBareRange: (line) => rows.bareRanges.add(offset + line),
+    onBareRange: (line, range) => rows.bareRanges.set(offset + line, range),
   });
   const networks: { line: number; values: Fields }[] = [];
   const add = (row: Row) => {

@@ -27,7 +27,7 @@ describe('ippool import of a subnet plan', () => {
   for (const text of [
     'Network,Netmask,Start IP,End IP\n10.7.0.0,255.255.255.0,10.7.0.2,10.7.0.254',
     'Prefix,First IP,Last IP,Count\n10.7.0.0/24,10.7.0.2,10.7.0.254,253',
-    'CIDR,Start Address,End Address\n10.7.0.0/24,10.7.0.2,10.7.0.254',
+    'Interface,CIDR,Start Address,End Address\nVlan7,10.7.0.0/24,10.7.0.2,10.7.0.254',
     'Subnet,IP Range,\n10.7.0.0/24,10.7.0.2,10.7.0.254',
     'Subnet,Usable Range\n10.7.0.0/24,10.7.0.2 - 10.7.0.254',
   ]) {
@@ -72,10 +72,11 @@ describe('ippool import of a subnet plan', () => {
 
   it('leaves out a range that would take a whole network, unless it is reserved', async (t) => {
     const site = await startSite(t);
-    for (const text of ['VLAN,IP Range\n6,10.6.0.2-254', 'Lab 10.7.0.0/24\nIP,Notes\n10.7.0.1-254,Lab'])
+    for (const text of ['Name,IP Range\nLab,10.6.0.2-254', 'Lab 10.7.0.0/24\nIP,Notes\n10.7.0.1-254,Lab'])
       assert.match(await site.import(text), /Left out line \d: the range would take the whole network/);
     assert.deepEqual(await site.held(), []);
-    await site.import('IP Range,Status\n10.6.0.2-254,reserved');
+    assert.match(await site.import('IP Range\n10.6.0.10-250', '--dry-run'), /line 2 .*takes most of the network/);
+    assert.match(await site.import('IP Range,Status\n10.6.0.2-254,reserved'), /line 2 .*takes the whole network/);
     assert.deepEqual(await site.held('end_ip'), ['10.6.0.2 10.6.0.254']);
   });
 });
