@@ -63,7 +63,9 @@ export function commonOf(values: Fields, { isForeign, isNetBox }: Dialect, vrfs:
 
 /** What is not a number is passed on as it is, and refused with the rule; so is a number that a double would change. */
 export function wholeOf(cell: string | undefined): number | string | undefined {
-  const digits = /^(\d{1,15})(?:[.,]0{1,2})?$/.exec(cell ?? '')?.[1];
+  // A spreadsheet may show 10 as 10.00 or 1.0E+01.
+  const plain = /^\d(?:\.\d{1,14})?E\+?\d\d?$/i.test(cell ?? '') ? String(Number(cell)) : cell;
+  const digits = /^(\d{1,15})(?:[.,]0{1,2})?$/.exec(plain ?? '')?.[1];
   return digits === undefined ? cell : Number(digits);
 }
 

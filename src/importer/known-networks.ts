@@ -85,7 +85,8 @@ export class KnownNetworks {
       if (!known.has(network) || size < 8n || 2n * others >= size) continue;
       // The others may be the network address, the broadcast address, and the gateway.
       const share = `${others <= 3n ? 'the whole' : 'most of the'} network ${network}`;
-      if (others > 3n || bare.isInUse) warn(`The range in ${describePlace(rows.placeOf(line))} counts as in use, and takes ${share}`);
+      if (others > 3n || bare.isInUse)
+        warn(`The range in ${describePlace(rows.placeOf(line))} counts as in use, and takes ${share}`);
       else {
         const remedy = 'if all of its addresses are in use, give the row the status "reserved"';
         rows.leftOut.push({ list: 'allocations', line, reason: `the range would take ${share}: ${remedy}` });

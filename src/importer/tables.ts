@@ -16,9 +16,14 @@ export type Content =
 export function contentOf(bytes: Uint8Array, file: string, warn: Warn): Content {
   if (isZip(bytes)) return { format: 'workbook', bytes };
   return reading(file, () => {
-    const text = textOf(bytes, file, warn);
+    const text = withoutFence(textOf(bytes, file, warn));
     return { format: formatOf(text), text };
   });
+}
+
+/** A text that is copied from Markdown may have its code fence. The lines keep their numbers. */
+function withoutFence(text: string): string {
+  return /^\s*```\w*\n/.test(text) ? text.replaceAll(/^ *```\w* *$/gm, '') : text;
 }
 
 /** The sheets of a workbook, or a text as one table. @throws PoolError `import_refused` */

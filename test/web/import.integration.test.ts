@@ -3,6 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import type { Client } from '../../src/client/client.ts';
 import { take } from '../../src/web/lists.ts';
 import { startSite } from '../cli/exchange/site.ts';
+import { fixture } from '../input/samples.ts';
 import { workbookOf } from '../input/workbook.ts';
 import { assertAccessible } from '../support/programs/chromium.ts';
 import { openNewSite } from './new-site.ts';
@@ -24,6 +25,21 @@ async function contentsOf(client: Client) {
 }
 
 describe('the import page', () => {
+  it('names a kind of file that it does not read, unread addresses, and a file without a usable row', async (t) => {
+    const { page, choose, shows, importButton } = await start(t);
+    await choose('zone.txt', fixture('11-zone.txt'));
+    await shows('zone.txt is a DNS zone file');
+    await choose('hosts.json', '[1,]');
+    await shows('hosts.json is not valid JSON: remove the comma before ]');
+    await choose('hosts.csv', 'IP,iLO\n10.6.0.5,10.6.0.105');
+    await shows('If they are in use, set "iLO" to "Second address"');
+    await choose('far.csv', 'IP Address\n192.0.2.9');
+    await page.getByRole('alert').getByText('no row was understood').waitFor();
+    assert.equal(await importButton.isDisabled(), true);
+    await choose('networks.xlsx', fixture('02-merged-cells.xlsx'));
+    await shows('Would import 2 networks');
+  });
+
   it('shows how a CSV file is understood, changes nothing until asked, and then does what the command does', async (t) => {
     const { client, page, problems, choose, meaningOf, press, shows, countImages } = await start(t);
     const csv = Buffer.from(

@@ -26,6 +26,13 @@ describe('ippool import reads', () => {
     });
   }
 
+  it('a text in a code fence, and a number with an exponent', async (t) => {
+    const site = await startSite(t);
+    await site.import('```csv\nVLAN,Subnet\n1.2E+01,10.7.0.0/24\n```\n');
+    await site.import(`\`\`\`json\n${fixture('05-kea-global-router.json').toString()}\`\`\``);
+    assert.deepEqual(await site.added('vlan'), ['10.20.1.0/24', '10.7.0.0/24 12']);
+  });
+
   it('05-kea-global-router.json', async (t) => {
     const site = await startSite(t);
     await site.import(fixture('05-kea-global-router.json'));
