@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { missingFrom } from './compare.ts';
+import { missingFrom, newTypes } from './compare.ts';
+import { typesOf } from './surface/types.ts';
 
 describe('missingFrom', () => {
   const recorded = { list: { exit: 0, flags: ['--vm', '--tag'], columns: ['IP', 'VM'] } };
@@ -25,4 +26,27 @@ describe('missingFrom', () => {
       assert.deepEqual(after({ columns }), [`list > columns changed from ["IP","VM"] to ${JSON.stringify(columns)}`]);
     });
   }
+});
+
+describe('newTypes', () => {
+  const between = (recorded: unknown, current: unknown) =>
+    newTypes({ report: typesOf(recorded) }, { report: typesOf(current) });
+
+  it('reports a type that only one item of a list has, at any depth', () => {
+    assert.deepEqual(between([{ use: { total: 1 } }], [{ use: { total: 1 } }, { use: { total: '2' } }]), [
+      'types > report > [].use.total may now be string',
+    ]);
+  });
+
+  it('reports a list that became an object', () => {
+    assert.deepEqual(between({ tags: [] }, { tags: {} }), ['types > report > .tags may now be object']);
+  });
+
+  it('accepts new fields, null, and fewer types', () => {
+    assert.deepEqual(between([{ a: 1, b: null }, { a: '2' }], [{ a: 1, b: 1, c: '' }, { a: null }]), []);
+  });
+
+  it('reports a request that no longer succeeds', () => {
+    assert.deepEqual(newTypes({ report: {} }, {}), ['types > report is gone']);
+  });
 });

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Server, startServer } from '../../support/server.ts';
@@ -7,6 +8,11 @@ import { type Server, startServer } from '../../support/server.ts';
 export function importSource<Module>(root: string, path: string, earlier = path): Promise<Module> {
   const file = join(root, 'src', hasSource(root, path) ? path : earlier);
   return import(pathToFileURL(file).href) as Promise<Module>;
+}
+
+/** Imports an entry of a built checkout's `exports`, as a program that depends on it would. */
+export function importExport<Module>(root: string, name: string): Promise<Module> {
+  return import(pathToFileURL(createRequire(join(root, 'package.json')).resolve(name)).href) as Promise<Module>;
 }
 
 /** Whether a checkout has a file or a folder below `src/`. */

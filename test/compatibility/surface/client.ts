@@ -1,17 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type TypeScript from 'typescript';
 import type * as ClientModule from '../../../src/client/client.ts';
+import type * as LibraryModule from '../../../src/library/open.ts';
+import { hasSource, importExport } from './checkout.ts';
 
 // `require` loads the compiler several times faster than `import`, which scans it for exports.
 const ts = createRequire(import.meta.url)('typescript') as typeof TypeScript;
 
 /** The exports of `ippool/client`: values and their members from the build, and the names of types from the source. */
 export async function clientOf(root: string) {
-  const file = createRequire(join(root, 'package.json')).resolve('ippool/client');
-  const exported = (await import(pathToFileURL(file).href)) as typeof ClientModule;
+  const exported = await importExport<typeof ClientModule>(root, 'ippool/client');
   const client = new exported.Client({ server: 'http://localhost' });
   const parts = Object.entries(client).filter(([, part]) => typeof part === 'object');
   const error = { error: '', code: '', status: 400, details: {}, request_id: '' };
@@ -27,6 +27,23 @@ export async function clientOf(root: string) {
   };
 }
 
+/** The exports of `ippool`, the options of `open`, and the members of a pool. Empty for a release without the library. */
+export async function libraryOf(root: string) {
+  if (!hasSource(root, 'library')) return {};
+  const exported = await importExport<typeof LibraryModule>(root, 'ippool');
+  const pool = await exported.open({ memory: true, jobs: 'off' });
+  await pool.close();
+  const types = join(root, 'src/library/types.ts');
+  const interfaces = statementsOf(types).filter(ts.isInterfaceDeclaration);
+  const settings = interfaces.find(({ name }) => name.text === 'Settings');
+  return {
+    values: Object.keys(exported),
+    options: settings?.members.map(({ name }) => (name as TypeScript.Identifier).text),
+    members: { Pool: membersOf(pool), PoolError: membersOf(new exported.PoolError('usage', '')) },
+    names: exportedNames(types).sort(),
+  };
+}
+
 /** Fields, and methods with parentheses, including inherited ones. */
 function membersOf(object: object): string[] {
   if (object === Object.prototype || object === Error.prototype) return [];
@@ -36,9 +53,12 @@ function membersOf(object: object): string[] {
   return [...own, ...membersOf(Object.getPrototypeOf(object) as object)].sort();
 }
 
+function statementsOf(file: string): readonly TypeScript.Statement[] {
+  return ts.createSourceFile(file, readFileSync(file, 'utf8'), ts.ScriptTarget.Latest).statements;
+}
+
 function exportedNames(file: string): string[] {
-  const { statements } = ts.createSourceFile(file, readFileSync(file, 'utf8'), ts.ScriptTarget.Latest);
-  return statements.flatMap((statement) => {
+  return statementsOf(file).flatMap((statement) => {
     if (ts.isExportDeclaration(statement)) {
       const { exportClause: clause, moduleSpecifier: from } = statement;
       if (!clause) return exportedNames(join(dirname(file), (from as TypeScript.StringLiteral).text));

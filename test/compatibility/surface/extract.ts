@@ -8,9 +8,11 @@ export const PARTS = [
   'errors',
   'commands',
   'output',
+  'types',
   'settings',
   'variables',
   'client',
+  'library',
   'hook',
 ] as const;
 
@@ -20,10 +22,10 @@ export interface Extracted {
   readonly warnings: string;
 }
 
-/** Extracts the public surface of a built checkout. */
-export async function extract(root: string): Promise<Extracted> {
+/** Extracts the public surface of a built checkout. @param serverRoot the checkout whose server its commands talk to */
+export async function extract(root: string, serverRoot = root): Promise<Extracted> {
   const main = fileURLToPath(new URL('main.ts', import.meta.url));
-  const args = ['--import', import.meta.resolve('tsx'), main, root];
+  const args = ['--import', import.meta.resolve('tsx'), main, root, serverRoot];
   const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { maxBuffer: Infinity });
   return { surface: JSON.parse(stdout) as Extracted['surface'], warnings: stderr };
 }

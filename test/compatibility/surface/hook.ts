@@ -43,8 +43,8 @@ const CALLS = [
 ];
 
 /** Runs the hook script, which needs curl. Returns the exit code and output of each call, and the allocations after it. */
-export function hookCallsOf(root: string) {
-  return withServer(root, ['--memory'], async ({ url }) => {
+export function hookCallsOf(root: string, serverRoot = root) {
+  return withServer(serverRoot, ['--memory'], async ({ url }) => {
     await fetch(`${url}/api/v1/networks`, {
       method: 'POST',
       headers: { 'Content-Type': 'application/json' },

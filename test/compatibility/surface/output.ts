@@ -1,10 +1,12 @@
 // A session with the command line, and the shape of what each command prints into a pipe.
 import { writeFileSync } from 'node:fs';
 import type { Result, Run } from './terminal.ts';
+import { type Types, typesOf } from './types.ts';
 
 /** Runs commands and notes their exit codes and output. */
 class Session {
   readonly results: Record<string, object> = {};
+  readonly types: Record<string, Types> = {};
   readonly #run: Run;
   readonly #values: Map<string, string>;
 
@@ -28,7 +30,13 @@ class Session {
   }
 
   async json(...lines: string[]): Promise<void> {
-    for (const line of lines) await this.#note(`${line} --json`, (text) => jsonShapeOf(JSON.parse(text) as object));
+    for (const line of lines) {
+      await this.#note(`${line} --json`, (text) => {
+        const value = JSON.parse(text) as object;
+        this.types[`${line} --json`] = typesOf(value);
+        return jsonShapeOf(value);
+      });
+    }
   }
 
   async csv(...lines: string[]): Promise<void> {
@@ -67,7 +75,6 @@ class Session {
   }
 }
 
-/** Only the names of fields: whether one is null may depend on timing, and the API has the types. */
 function jsonShapeOf(value: object) {
   if (!Array.isArray(value)) return { fields: Object.keys(value) };
   return { items: [...new Set(value.flatMap((item: object) => Object.keys(item)))] };
@@ -83,11 +90,22 @@ function shapeOf(stdout: string) {
   return { columns, second: second && { columns: second }, labels: labels.length > 0 ? labels : undefined };
 }
 
-/** Needs an empty server at `url` and IPPOOL_SERVER, and writes files into the working directory. */
-export async function outputOf(run: Run, url: string): Promise<Record<string, object>> {
+/**
+ * Needs an empty server at `url` and IPPOOL_SERVER, and writes files into the working directory.
+ *
+ * @param paths what else is read, for its types, once the server has all kinds of data
+ */
+export async function outputOf(run: Run, url: string, paths: readonly string[]) {
   const session = new Session(run, new Map(Object.entries({ SERVER: url, FOLDER: process.cwd() })));
-  for (const part of [addresses, networks, planning, discovery, operation, failures, tokens]) await part(session);
-  return session.results;
+  for (const part of [addresses, networks, planning, discovery, operation, failures, largeCounts]) await part(session);
+  for (const path of paths) {
+    const response = await fetch(url + path);
+    const isJson = response.ok && response.headers.get('Content-Type')?.startsWith('application/json') === true;
+    if (isJson) session.types[`GET ${path}`] = typesOf(await response.json());
+    else await response.body?.cancel(); // it may be an endless stream
+  }
+  await tokens(session);
+  return { output: session.results, types: session.types };
 }
 
 async function addresses(ippool: Session) {
@@ -196,6 +214,18 @@ async function failures(ippool: Session) {
     'list --server unix:$FOLDER/no.sock --json',
     'network show web --db no-such-folder --json',
   );
+}
+
+/** Counts above 2^53, which a JSON number cannot hold exactly. */
+async function largeCounts(ippool: Session) {
+  await ippool.text(
+    'network add fd00::/32 --name site6 --container',
+    'network add fd00:0:1::/48 --name v6',
+    'allocate -n v6 --vm router --prefix-length 56',
+  );
+  await ippool.json('network show v6', 'network show site6', 'network forecast v6', 'stats v6 --free', 'list -n v6');
+  // The session has run these lists before, and each line may appear only once.
+  await ippool.json(...['report', 'stats', 'network tree', 'check'].map((line) => `${line} --server $SERVER`));
 }
 
 /** Comes last, because the server requires a token once it has one. */

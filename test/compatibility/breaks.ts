@@ -1,0 +1,16 @@
+import { apiBreaks } from './compare-api.ts';
+import { missingFrom, newTypes } from './compare.ts';
+import { readFixture, unlisted } from './fixtures.ts';
+import type { Api } from './surface/api.ts';
+import type { Types } from './surface/types.ts';
+
+/** How a part of the surface differs from the fixture of a release, apart from the differences that are intended. */
+export function breaksOf(release: string, part: string, current: unknown): string[] {
+  return unlisted(release, part, compare(part, readFixture(release, part), current));
+}
+
+function compare(part: string, recorded: unknown, current: unknown): string[] {
+  if (part === 'api') return apiBreaks(recorded as Api, current as Api);
+  if (part === 'types') return newTypes(recorded as Record<string, Types>, current as Record<string, Types>);
+  return missingFrom(recorded, current, [part]);
+}

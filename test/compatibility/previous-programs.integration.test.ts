@@ -1,0 +1,78 @@
+// Runs the programs of release 568267cc with the current code, as during an upgrade that begins with the server.
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import type * as Library from '../../src/library/open.ts';
+import { cached } from '../support/programs/cache.ts';
+import { missingProgram } from '../support/programs/tools.ts';
+import { breaksOf } from './breaks.ts';
+import { importExport, withServer } from './surface/checkout.ts';
+import { extract } from './surface/extract.ts';
+import { hookCallsOf } from './surface/hook.ts';
+
+const RELEASE = 'fixture-v0.1.0-568267cc';
+const CURRENT = fileURLToPath(new URL('../..', import.meta.url));
+const previous = () => cached('release-568267cc');
+
+/** A user's program, written for the previous release. It must work unchanged with a client and with the library. */
+async function provision(ippool: Library.Client, { ApiError }: Pick<typeof Library, 'ApiError'>): Promise<void> {
+  const { networks, allocations, ip, vms } = ippool;
+  await networks.add({ name: 'site', cidr: '10.7.0.0/16', kind: 'container' });
+  const [web] = await networks.carve('site', { prefix_length: 24, name: 'web', gateway: 'first' });
+  assert.equal(web?.cidr, '10.7.0.0/24');
+  await networks.reserve('web', { range: '10.7.0.2-10.7.0.9', reason: 'routers' });
+
+  assert.equal((await ip.allocate({ vm_id: 'vm-1' }, { network: 'web' })).ip, '10.7.0.10');
+  const leased = await allocations.create({ network: 'web', vm_id: 'vm-2', ttl: 60 }, { idempotencyKey: 'key' });
+  assert.equal((await allocations.renew(leased.id, { ttl: 3600 })).ip, '10.7.0.11');
+  await allocations.update(leased.id, { tags: ['db'] });
+  const tagged = [];
+  for await (const { vm_id } of allocations.list({ tag: 'db' })) tagged.push(vm_id);
+  assert.deepEqual(tagged, ['vm-2']);
+  await assert.rejects(
+    allocations.create({ network: 'web', vm_id: 'vm-3', ip: leased.ip }),
+    (error) => error instanceof ApiError && error.code === 'address_taken',
+  );
+  await vms.delete('vm-2');
+  assert.equal((await networks.stats('web')).allocated_ips, 1);
+
+  for await (const { resource } of ippool.watch({ since: new Date(0).toISOString(), type: 'ip_released' })) {
+    assert.equal(resource, leased.ip);
+    break;
+  }
+}
+
+describe('release 568267cc and the current code', { skip: missingProgram(previous) }, () => {
+  it('its command line prints the same with the current server', async () => {
+    const { surface, warnings } = await extract(previous(), CURRENT);
+    assert.deepEqual(warnings.match(/^ippool .*/gm), null);
+    for (const part of ['output', 'types'] as const) assert.deepEqual(breaksOf(RELEASE, part, surface[part]), []);
+  });
+
+  it('its hook script does the same with the current server', async () => {
+    assert.deepEqual(breaksOf(RELEASE, 'hook-calls', await hookCallsOf(previous(), CURRENT)), []);
+  });
+
+  it('its client works with the current server', async () => {
+    const exported = await importExport<typeof Library>(previous(), 'ippool/client');
+    await withServer(CURRENT, ['--memory'], ({ url }) => provision(new exported.Client({ server: url }), exported));
+  });
+
+  it('a program for its library works with the current one, which also opens its folder', async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-library-'));
+    t.after(() => rmSync(folder, { recursive: true, force: true }));
+    const current = await importExport<typeof Library>(CURRENT, 'ippool');
+    const writers = { previous: await importExport<typeof Library>(previous(), 'ippool'), current };
+    for (const [name, writer] of Object.entries(writers)) {
+      const options = { data: join(folder, name), network: '10.5.0.0/24', sticky: '1h', actor: 'ci', jobs: 'off' };
+      const pool = await writer.open(options);
+      await provision(pool, writer).finally(() => pool.close());
+      const reopened = await current.open(options);
+      const again = await reopened.ip.allocate({ vm_id: 'vm-1' }, { network: 'web' }).finally(() => reopened.close());
+      assert.equal(again.ip, '10.7.0.10', name);
+    }
+  });
+});
