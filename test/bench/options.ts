@@ -58,6 +58,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   durable    latency percentiles, and latency against how full a network is
   scale      a pool alone with its last address, and a large IPv6 network
   restart    time until ready with many allocations, and idle
+  memory     resident memory of a server and of an agent, with more and more VMs; Linux only
   bulk       many allocations in one request
   tree       carving beside 100,000 networks against allocating, and pages of the tree
   console    the pages for browsers: the map of a /8 in Chromium, and what ten of them cost

@@ -241,6 +241,12 @@ describe('bench', { concurrency: 2 }, () => {
     for (const table of CONSOLE) assertTable(stdout, table);
   });
 
+  it('measures the memory of a server and an agent', async () => {
+    const { code, stdout, stderr } = await bench('memory', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assertTable(stdout, { heading: 'Resident memory', rows: ['agent', 'server', 'server, restarted'], columns: 4 });
+  });
+
   it('carves, and lists a tree', async () => {
     const { code, stdout, stderr } = await bench('tree', '--quick', '--markdown');
     assert.equal(code, 0, stderr);

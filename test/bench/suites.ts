@@ -6,6 +6,7 @@ const SUITES = {
   durable: async () => (await import('./durable/suite.ts')).durable,
   scale: async () => (await import('./scale/suite.ts')).scale,
   restart: async () => (await import('./restart/suite.ts')).restart,
+  memory: async () => (await import('./memory/suite.ts')).memory,
   bulk: async () => (await import('./bulk/suite.ts')).bulk,
   tree: async () => (await import('./tree/suite.ts')).tree,
   console: async () => (await import('./console/suite.ts')).consoleSuite,

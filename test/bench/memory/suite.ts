@@ -1,0 +1,119 @@
+import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { Client } from '../../../src/client/client.ts';
+import { peakMiB, residentMiB } from '../machine.ts';
+import { type OwnServer, Servers } from '../servers.ts';
+import { formatNumber } from '../spread.ts';
+import type { Progress, Suite } from '../suite.ts';
+
+interface Figures {
+  readonly process: string;
+  readonly vms: number;
+  readonly residentMiB: number;
+  readonly peakMiB: number;
+}
+
+const MAIN = fileURLToPath(new URL('../../../dist/main.js', import.meta.url));
+const NETWORK = ['--network', '10.0.0.0/8'];
+const BATCH = 100;
+/** The first VMs run on the host of the agent, and the others on hosts of the same size. */
+const VMS_PER_HOST = 100;
+/** Time for a process to return the memory that only its last task needed. */
+const SETTLE_MS = 1000;
+
+/** The resident memory of a real server and a real agent, as Linux reports it. */
+export const memory: Suite<readonly Figures[]> = {
+  async measure({ quick, folder }, progress) {
+    const servers = new Servers(folder);
+    try {
+      return [
+        ...(await measureAgent(servers, quick ? [100] : [100, 1000, 20_000], progress)),
+        ...(await measureServer(servers, quick ? [100] : [0, 10_000, 100_000, 1_000_000], progress)),
+      ];
+    } finally {
+      servers.close();
+    }
+  },
+  tables: (rows) => [
+    {
+      title: 'Resident memory',
+      head: ['process', 'VMs', 'resident, MiB', 'peak, MiB'],
+      rows: rows.map((row) => [row.process, ...[row.vms, row.residentMiB, row.peakMiB].map((n) => formatNumber(n, 0))]),
+      notes: [`Each VM has a UUID, a host name, a MAC, and a host. ${VMS_PER_HOST} of them run on the agent's host.`],
+    },
+  ],
+  plots: () => [],
+};
+
+/** One server grows through all sizes, and is then restarted on its data. */
+async function measureServer(servers: Servers, sizes: readonly number[], progress: Progress): Promise<Figures[]> {
+  const options = { args: NETWORK, pin: false, data: servers.makeFolder() };
+  const server = await servers.start('ippool', options);
+  const rows: Figures[] = [];
+  for await (const vms of grow(server, sizes, progress)) rows.push(await figuresOf('server', vms, server.pid));
+  await server.kill();
+  const restarted = await servers.start('ippool', options);
+  return [...rows, await figuresOf('server, restarted', Math.max(...sizes), restarted.pid)];
+}
+
+/** An agent starts anew for each size, and writes the files for a dnsmasq that does not run. */
+async function measureAgent(servers: Servers, sizes: readonly number[], progress: Progress): Promise<Figures[]> {
+  const server = await servers.start('ippool', { args: NETWORK, pin: false });
+  const folder = servers.makeFolder();
+  const rows: Figures[] = [];
+  for await (const vms of grow(server, sizes, progress)) {
+    const args = [MAIN, 'agent', '--server', server.url, '--host', 'hv0', '--dnsmasq', folder];
+    const agent = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'inherit'] });
+    const exit = once(agent, 'exit');
+    try {
+      while (!mentions(folder, `vm${vms - 1}.vm.test`)) {
+        if (agent.exitCode !== null) throw new Error(`The agent exited with ${agent.exitCode}`);
+        await delay(SETTLE_MS);
+      }
+      rows.push(await figuresOf('agent', vms, agent.pid ?? 0));
+    } finally {
+      agent.kill();
+      await exit;
+    }
+  }
+  await server.stop();
+  return rows;
+}
+
+/** Adds VMs, and yields each size when the server has reached it. */
+async function* grow(server: OwnServer, sizes: readonly number[], progress: Progress): AsyncGenerator<number> {
+  const { networks, allocations } = new Client({ server: server.url });
+  await networks.update('default', { unique_mac: true, domain: 'vm.test' });
+  let count = 0;
+  for (const size of sizes) {
+    progress(`adding VMs up to ${formatNumber(size, 0)}`);
+    for (; count < size; count += BATCH) {
+      const requests = Array.from({ length: BATCH }, (_, index) => requestOf(count + index));
+      await allocations.bulk({ atomic: true, requests });
+    }
+    yield size;
+  }
+}
+
+function requestOf(number: number) {
+  const host = `hv${Math.floor(number / VMS_PER_HOST)}`;
+  return { network: 'default', vm_id: randomUUID(), hostname: `vm${number}`, mac: 'auto', host };
+}
+
+async function figuresOf(process: string, vms: number, pid: number): Promise<Figures> {
+  await delay(SETTLE_MS);
+  return { process, vms, residentMiB: residentMiB(pid), peakMiB: peakMiB(pid) };
+}
+
+/** Whether the agent has written a name for dnsmasq. */
+function mentions(folder: string, name: string): boolean {
+  const hosts = join(folder, 'hosts');
+  if (!existsSync(hosts)) return false;
+  const files = readdirSync(hosts).filter((file) => !file.startsWith('.'));
+  return files.some((file) => readFileSync(join(hosts, file), 'utf8').includes(name));
+}
