@@ -108,7 +108,7 @@ const AUDIT_PAGE = 1000;
  *     const { ip } = await ippool.ip.allocate({ vm_id: 'vm-4711' });
  *
  * Every call throws {@link ApiError} if the service refuses it, and {@link Unreachable} if there is no response. The client
- * never retries. It is safe to repeat an allocation that has a vm_id or an idempotency key.
+ * does not retry a failed change. It is safe to repeat an allocation that has a vm_id or an idempotency key.
  */
 export class Client {
   readonly server: string;
