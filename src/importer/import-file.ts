@@ -3,6 +3,7 @@ import { fileError, reading } from '../input/file-error.ts';
 import { readStaticHosts } from '../input/hosts/read.ts';
 import { isObject, readJson } from '../input/json.ts';
 import { textProblemOf } from '../input/other-kinds.ts';
+import { HEADER_WITHIN } from '../input/table.ts';
 import { choiceError, isMapped } from './choices.ts';
 import { type ExportRecord, recordsOfDocument } from './export-records.ts';
 import type { FileRows } from './file-rows.ts';
@@ -59,10 +60,15 @@ function overridden(content: Content, { file, choices }: ReadOptions): Content {
   const { format, text } = content;
   if (choices.format === 'csv') return { format: 'table', text };
   if (choices.format === 'json') return { format: format === 'kea' ? format : 'json', text };
-  const [first = ''] = text.slice(0, 10_000).split('\n', 1);
-  const hasHeader = counterOf(choices.columns)(first.split(/[,;\t]/, 100)) > 0;
+  const lines = text.slice(0, 10_000).split('\n', HEADER_WITHIN);
+  const [first = ''] = lines;
+  const count = counterOf(choices.columns);
+  const isHeader = (line: string) => count(line.split(/[,;\t]/, 100)) > 0;
+  const hasHeader = isHeader(first);
   // A header such as `#,IP,Name` is a comment in the other formats, whose lines the rows may resemble.
   if (hasHeader && /^#[^ #]/.test(first)) return { format: 'table', text };
+  if (format === 'hostsfile' && lines.some((line) => line.startsWith('#') && isHeader(line)))
+    return { format: 'table', text };
   const isBroken = format === 'table' && /\.json$/i.test(file) && !hasHeader;
   return isBroken ? { format: 'json', text } : content;
 }

@@ -10,6 +10,7 @@ export type TextFormat =
   | 'dnsmasq'
   | 'dnsmasq-leases'
   | 'kea-leases'
+  | 'hostsfile'
   | 'hosts'
   | 'ethers'
   | 'ansible'
@@ -54,7 +55,7 @@ export function formatOf(text: string): TextFormat {
   if (lines.slice(0, 10).some((line) => KEA_HEADER.test(line))) return 'kea-leases';
   if (DHCPD.test(start) || lines.some((line) => DHCPD_LINE.test(line))) return 'dhcpd';
   if (DNSMASQ_HOST.test(first) || lines.some((line) => DNSMASQ_OPTION.test(line))) return 'dnsmasq';
-  if (isHostsfile(lines.slice(0, 50))) return 'dnsmasq';
+  if (isHostsfile(lines.slice(0, 50))) return 'hostsfile';
   if (isInventory(lines.filter((line) => !line.startsWith(';')))) return 'ansible';
   if (ETHERS_LINE.test(first) && ETHERS_LINE.test(second)) return 'ethers';
   if (/^\S+ dev \S+ /.test(first)) return 'table'; // the output of ip neighbor, which is refused by name

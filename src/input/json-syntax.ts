@@ -3,7 +3,6 @@ import { quoted } from './file-error.ts';
 // Explains why JSON.parse has refused a text. Its own messages differ between engines, often lack the position, and quote the
 // text around the error, which may be a secret.
 
-// eslint-disable-next-line no-control-regex -- JSON forbids these characters in a string
 const STRING = /"[^"\\\0-\x1f]*(?:\\(?:["\\/bfnrt]|u[\da-fA-F]{4})[^"\\\0-\x1f]*)*"/;
 const LITERAL = /(?:-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)(?![\w.])/;
 

@@ -21,7 +21,7 @@ export function readEtcHosts(text: string): StaticHosts {
     else {
       lines.set(address, line);
       // Lists that people write in this form have MACs, netmasks, and remarks too.
-      const mac = words.find((word) => /[:-]/.test(word) && macIn(word) !== undefined);
+      const mac = words.find((word) => word.split(/[:-]/).length === 6 && macIn(word) !== undefined);
       const name = words.find((word) => word !== mac && NAME.test(word) && addressIn(word) === undefined);
       found.hosts.push({ line, ip, mac, name, aliases: words.filter((word) => word !== mac && word !== name) });
     }

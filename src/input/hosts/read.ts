@@ -15,6 +15,7 @@ const READERS: Readonly<Partial<Record<TextFormat, (text: string, file: string) 
   dnsmasq: readDnsmasq,
   ethers: readEthers,
   hosts: readEtcHosts,
+  hostsfile: readDnsmasq,
   kea: readKea,
   libvirt: readLibvirt,
 };

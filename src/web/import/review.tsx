@@ -18,6 +18,7 @@ const FORMAT_NAMES: Readonly<Record<string, string>> = {
   hosts: '/etc/hosts',
   ethers: '/etc/ethers',
   ansible: 'Ansible',
+  hostsfile: 'dnsmasq',
 };
 
 const NO_CHOICES: ImportChoices = {

@@ -33,6 +33,19 @@ describe('ippool import reads', () => {
     assert.deepEqual(await site.added('vlan'), ['10.20.1.0/24', '10.7.0.0/24 12']);
   });
 
+  it('a table whose header is a comment by that header, although its rows could be those of dnsmasq', async (t) => {
+    const site = await startSite(t);
+    await site.import('# Lab\n# vm_id,ip\nfir,10.6.0.5');
+    await site.import('# Static addresses, do not edit\noak,10.6.0.6');
+    assert.deepEqual(
+      [await site.held('vm_id'), await site.held('hostname')],
+      [
+        ['10.6.0.5 fir', '10.6.0.6'],
+        ['10.6.0.5', '10.6.0.6 oak'],
+      ],
+    );
+  });
+
   it('05-kea-global-router.json', async (t) => {
     const site = await startSite(t);
     await site.import(fixture('05-kea-global-router.json'));
