@@ -8,6 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { OPERATIONS_BY_ID } from '../../src/api/endpoints.ts';
 import { missingHost } from '../dnsmasq/host.ts';
+import { compiled } from '../support/bundle.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { missingPostgres } from '../support/programs/postgres-programs.ts';
 
@@ -15,7 +16,7 @@ const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 
 /** Runs the benchmark like `npm run bench`, with its own output folder. */
 async function bench(...args: string[]): Promise<{ code: unknown; stdout: string; stderr: string }> {
-  const child = spawn(process.execPath, ['--import', 'tsx', MAIN, ...args]);
+  const child = spawn(process.execPath, [...(await compiled(MAIN)), ...args]);
   let stdout = '';
   let stderr = '';
   child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString()));
