@@ -36,9 +36,12 @@ const TRIALS = 6;
 /** 90 % of a normal distribution lie within this many standard deviations. */
 const WIDTH = 1.645;
 
+/** One day's change is a jump if it is this many times as large as that of any other day, and at least this many addresses. */
+const JUMP = { ratio: 5, addresses: 10 } as const;
+
 /**
- * Continues the levels of the last weeks by the median of all slopes between two of them (Theil and Sen), which a single jump, an
- * import, or a cleanup hardly moves: https://doi.org/10.1080/01621459.1968.10480934
+ * Continues today's level with the trend of the last weeks. The trend is the median of all slopes between two weeks (Theil and Sen),
+ * which a few unusual weeks hardly move: https://doi.org/10.1080/01621459.1968.10480934
  *
  * The interval is that of a random walk with drift, whose errors add up with time (Hyndman and Athanasopoulos, Forecasting,
  * https://otexts.com/fpp3/prediction-intervals.html), and widened by how much the trend itself has changed.
@@ -48,13 +51,14 @@ const WIDTH = 1.645;
  */
 export function forecast(levels: readonly number[]): Forecast | undefined {
   if (levels.length < MIN_DAYS) return undefined;
-  const weeks = weeksOf(levels);
+  const steady = withoutJump(levels);
+  const weeks = weeksOf(steady);
   const window = bestWindow(weeks);
   const slope = slopeOf(weeks, window);
   const growth = slope / WEEK;
-  const last = (weeks.at(-1) ?? 0) + ((WEEK - 1) / 2) * growth;
-  const [walk, drift, daily] = [deviation(weeks, slope), driftOf(weeks, slope), dailyDeviation(levels, weeks)];
-  const allocatedAt = (days: number) => Math.max(0, last + growth * days);
+  const today = levels.at(-1) ?? 0;
+  const [walk, drift, daily] = [deviation(weeks, slope), driftOf(weeks, slope), dailyDeviation(steady, weeks)];
+  const allocatedAt = (days: number) => Math.max(0, today + growth * days);
   const at = (days: number): Expected => {
     const allocated = allocatedAt(days);
     const ahead = days / WEEK;
@@ -66,8 +70,7 @@ export function forecast(levels: readonly number[]): Forecast | undefined {
     return Infinity;
   };
   const reaches = (level: number): Reached => {
-    // Weekly medians take days to notice a jump.
-    if ((levels.at(-1) ?? 0) >= level) return { earliest: 0, expected: 0, latest: 0 };
+    if (today >= level) return { earliest: 0, expected: 0, latest: 0 };
     // The bounds take far longer, and a ranking of all networks does not read them.
     return {
       get earliest() {
@@ -80,6 +83,17 @@ export function forecast(levels: readonly number[]): Forecast | undefined {
     };
   };
   return { growth, at, reaches };
+}
+
+/** Levels out a single jump, such as an import or a cleanup. In a history of a few weeks, even a median would take it for a trend. */
+function withoutJump(levels: readonly number[]): readonly number[] {
+  const changes = levels.slice(1).map((level, day) => level - (levels[day] ?? 0));
+  const sizes = changes.map(Math.abs);
+  const largest = Math.max(...sizes);
+  if (largest < JUMP.addresses || sizes.filter((size) => size * JUMP.ratio > largest).length > 1) return levels;
+  const dayBefore = sizes.indexOf(largest);
+  const jump = (changes[dayBefore] ?? 0) - median(changes);
+  return levels.map((level, day) => (day <= dayBefore ? level + jump : level));
 }
 
 /** The median of each whole week, counted back from the last day. */

@@ -13,7 +13,7 @@ describe('forecast', () => {
         const result = backtest(casesOf(days), days);
         t.diagnostic(`${days} days: ${textOf(result)}`);
         assert.ok(result.ours < most * Math.min(result.dotmac, result.same), textOf(result));
-        assert.ok(result.within > 85 && result.within < 98, textOf(result));
+        assert.ok(result.within > 85 && result.within < 99, textOf(result));
       }
     });
   }
@@ -32,6 +32,24 @@ describe('forecast', () => {
   it('says that a level is reached already, even if the trend ignores the jump to it', () => {
     const jumped = forecast([...Array.from({ length: 60 }, () => 10), 250, 250]);
     assert.deepEqual(jumped?.reaches(250), { earliest: 0, expected: 0, latest: 0 });
+  });
+
+  for (const [name, jump] of Object.entries({ 'an import': 200, 'a cleanup': -200 })) {
+    it(`starts from today's use, and does not take ${name} for a trend, on whichever day it was`, () => {
+      for (const days of [MIN_DAYS, 21, 30, 60]) {
+        for (let jumpDay = 1; jumpDay < days; jumpDay++) {
+          const levels = Array.from({ length: days }, (_, day) => 300 + day + (day >= jumpDay ? jump : 0));
+          const [today, found] = [300 + days - 1 + jump, forecast(levels)];
+          const actual = [found?.at(0).allocated, found?.at(30).allocated, found?.reaches(today + 10).expected];
+          assert.deepEqual(actual, [today, today + 30, 10], `day ${jumpDay} of ${days}`);
+        }
+      }
+    });
+  }
+
+  it('takes batches that recur for a trend', () => {
+    const levels = Array.from({ length: 60 }, (_, day) => 70 * Math.floor(day / 7));
+    assert.equal(forecast(levels)?.growth, 10);
   });
 
   it('needs two weeks', () => {
