@@ -46,16 +46,20 @@ export class KnownNames {
     if (name.length > MAX_LENGTH) return undefined;
     const known = (this.#prepared ??= this.all.map((one) => ({ name: one, plain: plainOf(one), stem: stemOf(one) })));
     const plain = plainOf(name);
+    // `host_name` is `hostname`, although it has the stem of `host`.
+    const respelled = known.find((one) => one.plain === plain);
+    if (respelled) return isPresent(respelled.name) ? undefined : respelled.name;
     const stem = stemOf(name);
     const words = name.replaceAll(/(?<=[a-z\d])(?=[A-Z])/g, '_').toLowerCase();
     const isOwner = OWNER.test(words.replace(ENDING, ''));
     const related = known.filter((one) => one.stem === stem || (isOwner && one.name === 'vm_id'));
     if (related.length > 0) {
       const hasCounterpart = related.some((one) => isPresent(one.name)) || (isOwner && isPresent(DOTMAC_OWNER));
-      return hasCounterpart ? undefined : related[0]?.name;
+      if (hasCounterpart) return undefined;
+      return isOwner && this.all.includes('vm_id') ? 'vm_id' : closestTo(plain, related);
     }
     const typos = known.filter((one) => isTypo(plain, one.plain) && !isPresent(one.name));
-    return typos.sort((a, b) => editDistance(plain, a.plain) - editDistance(plain, b.plain))[0]?.name;
+    return closestTo(plain, typos);
   }
 }
 
@@ -66,6 +70,10 @@ export function suggestionFor(
   isPresent: (name: string) => boolean,
 ): string | undefined {
   return new KnownNames(known).suggestionFor(name, isPresent);
+}
+
+function closestTo(plain: string, names: readonly KnownName[]): string | undefined {
+  return names.toSorted((a, b) => editDistance(plain, a.plain) - editDistance(plain, b.plain))[0]?.name;
 }
 
 function isTypo(name: string, known: string): boolean {

@@ -17,6 +17,9 @@ describe('an unknown name', () => {
   const misspelled: [path: string, body: object, field: string, suggestion: string][] = [
     [ALLOCATE, { vmid: 'a' }, 'vmid', 'vm_id'],
     [ALLOCATE, { vm_id: 'a', hostnmae: 'b' }, 'hostnmae', 'hostname'],
+    [ALLOCATE, { vm_id: 'a', host_name: 'b' }, 'host_name', 'hostname'],
+    [ALLOCATE, { vm_id: 'a', host: 'kvm1', hostName: 'b' }, 'hostName', 'hostname'],
+    [ALLOCATE, { vm_id: 'a', host_id: 'kvm1' }, 'host_id', 'host'],
     [ALLOCATE, { vm_id: 'a', network_id: 'blue' }, 'network_id', 'network'],
     [ALLOCATIONS, { network: 'default', vmid: 'a' }, 'vmid', 'vm_id'],
     [ALLOCATIONS, { network: 'default', vmId: 'a' }, 'vmId', 'vm_id'],
