@@ -39,6 +39,9 @@ export class Zone {
   /** The names to update, each with the time of its change, the oldest first. */
   readonly #pending = new Map<string, number>();
   readonly #problems = new Map<string, string>();
+  /** The names whose prerequisites the server has rejected: since the last transfer, and between that one and the one before. */
+  #rejected = new Set<string>();
+  #rejectedBefore = new Set<string>();
   #error: string | undefined;
   #isClaimed = false;
   /** The time of the oldest change that only a comparison can deliver. */
@@ -156,6 +159,7 @@ export class Zone {
       throw new Error(`${cause}. Check --data and --dns-vrf. If the records are obsolete, delete them`);
     }
     this.#copy = copy;
+    [this.#rejectedBefore, this.#rejected] = [this.#rejected, new Set()];
     for (const names of [this.#wanted, copy, this.#problems]) {
       for (const name of names.keys()) {
         if (names === copy && this.#wanted.has(name)) continue;
@@ -199,10 +203,13 @@ export class Zone {
       const isFirstCurrent = await this.#send(plans.slice(0, plans.length >> 1));
       return (await this.#send(plans.slice(plans.length >> 1))) && isFirstCurrent;
     }
-    if (code === 'NXRRSET' || code === 'YXRRSET') return false;
     for (const [name, { result, problem }] of plans) {
-      const remedy = "See the server's log. The zone's update-policy must grant A, AAAA, PTR, and TXT";
-      this.#note(name, code === 'NOERROR' ? problem : `The DNS server refuses to update ${name} (${code}). ${remedy}`);
+      if (isFailedPrerequisite(code)) {
+        this.#rejected.add(name);
+        // The usual cause is an outdated copy. If a new transfer has not helped, it is a problem of this name.
+        if (!this.#rejectedBefore.has(name)) return false;
+      }
+      this.#note(name, code === 'NOERROR' ? problem : refusalText(name, code));
       if (code !== 'NOERROR') continue;
       if (result.length > 0) this.#copy?.set(name, result);
       else this.#copy?.delete(name);
@@ -229,4 +236,15 @@ export class Zone {
     const isCut = this.#copy?.get(parent)?.some(({ type }) => type === 'NS' || type === 'DNAME');
     return isCut ? parent : this.#cutAbove(parent);
   }
+}
+
+function isFailedPrerequisite(code: string): boolean {
+  return code === 'NXRRSET' || code === 'YXRRSET';
+}
+
+function refusalText(name: string, code: string): string {
+  const remedy = isFailedPrerequisite(code)
+    ? 'Its records there do not match its own zone transfer, as with a long TXT record in PowerDNS. Rewrite or delete those records'
+    : "See the server's log. The zone's update-policy must grant A, AAAA, PTR, and TXT";
+  return `The DNS server refuses to update ${name} (${code}). ${remedy}`;
 }

@@ -38,6 +38,8 @@ function setUp({ meta = { domain: 'vm.test' } as { domain?: string }, vrf = 'def
     now: 0,
     isLeader: true,
     isDown: false,
+    /** The response to an update of a name, if it is not NOERROR. */
+    codes: new Map<string, string>(),
     atBarrier: [] as PoolEvent[],
   };
   const answer = <T>(value: T) => (state.isDown ? Promise.reject(new Error('Down')) : Promise.resolve(value));
@@ -49,6 +51,8 @@ function setUp({ meta = { domain: 'vm.test' } as { domain?: string }, vrf = 'def
       yield await answer(state.zone);
     },
     async update(_zone: string, updates: readonly Update[]) {
+      const [refusal] = updates.flatMap(({ changes }) => state.codes.get(String(changes[0]?.name)) ?? []);
+      if (refusal !== undefined) return refusal;
       const code = await answer('NOERROR');
       for (const { type, name, data, class: kind } of updates.flatMap(({ changes }) => changes)) {
         const sign = kind === 'NONE' ? '-' : '+';
@@ -133,6 +137,40 @@ describe('SiteDns', () => {
     await dns.sync();
     assert.deepEqual([dns.status.zones[0]?.lag_seconds, dns.status.zones[0]?.error], [0, null]);
     assert.deepEqual(state.sent, ['+vm1.vm.test']);
+  });
+
+  for (const code of ['NXRRSET', 'YXRRSET']) {
+    it(`reports a name that always gets ${code}, and retries it only once a minute`, async () => {
+      const { dns, state, apply } = setUp();
+      const wait = async (seconds: number) => {
+        const before = state.transfers;
+        for (const end = state.now + seconds * 1000; state.now < end; state.now += 1000) await dns.sync();
+        return state.transfers - before;
+      };
+      state.codes.set('vm1.vm.test', code);
+      apply(allocated(1), allocated(2));
+      await dns.sync();
+      assert.deepEqual([state.sent, dns.status.zones[0]?.problems], [['+vm2.vm.test'], []]);
+      state.zone = recordsOf(2);
+      await wait(180);
+      assert.match(String(dns.status.zones[0]?.problems), new RegExp(`vm1\\.vm\\.test \\(${code}\\)`));
+      assert.equal(await wait(180), 3);
+      assert.equal(dns.status.zones[0]?.lag_seconds, 0);
+      state.codes.clear();
+      await wait(60);
+      assert.deepEqual([state.sent.at(-1), dns.status.zones[0]?.problems], ['+vm1.vm.test', []]);
+    });
+  }
+
+  it('does not report a name whose updates fail only because its copy of the zone is outdated', async () => {
+    const { dns, state, apply } = setUp();
+    await dns.sync();
+    state.codes.set('vm1.vm.test', 'NXRRSET');
+    for (const index of [1, 2]) {
+      apply({ ...allocated(index), hostname: 'vm1' } as PoolEvent);
+      await dns.sync();
+    }
+    assert.deepEqual([state.transfers, dns.status.zones[0]?.problems], [1, []]);
   });
 
   const WRONG_POOLS = {
