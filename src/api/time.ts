@@ -1,6 +1,7 @@
 // Times that people and programs write. Without the schema library, so that the command line loads quickly.
 
 const MINUTE_MS = 60_000;
+export const DAY_MS = 24 * 60 * MINUTE_MS;
 /** RFC 3339 has no text for later years. */
 const YEAR_10000 = Date.UTC(10_000, 0);
 
@@ -9,7 +10,12 @@ const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|
 /** A `+` in a query is a blank. */
 const BLANK_OFFSET = /^\d{4}-\d\d-\d\d[T ][\d:.]+ \d\d:\d\d$/i;
 
-export const TIME_RULE = 'an RFC 3339 time such as 2026-01-31T12:00:00Z, or a date such as 2026-01-31';
+const UNIT_MS = { s: 1000, m: MINUTE_MS, h: 60 * MINUTE_MS, d: DAY_MS, w: 7 * DAY_MS } as const;
+const RELATIVE = /^(?:([+-]?)((?:\d{1,10}[smhdw])+)|((?:\d{1,10}[smhdw])+) ago)$/;
+/** Days from today, in UTC like every date. */
+const DAYS: ReadonlyMap<string, number> = new Map(Object.entries({ yesterday: -1, today: 0, tomorrow: 1 }));
+
+const TIME_RULE = 'an RFC 3339 time such as 2026-01-31T12:00:00Z, or a date such as 2026-01-31';
 
 /** Why a text is not a time, and what to write instead. */
 export interface TimeProblem {
@@ -43,6 +49,31 @@ export function parseTime(text: string): number | TimeProblem {
   const local = (Number(hours) * 60 + Number(minutes)) * MINUTE_MS + Number(seconds) * 1000;
   const at = midnight + local + Number(fraction.padEnd(3, '0').slice(0, 3)) - shift * MINUTE_MS;
   return at < YEAR_10000 ? at : { message: 'it is after the year 9999' };
+}
+
+/**
+ * Also reads `now`, `today`, `yesterday`, `tomorrow`, and a duration such as `12h`, `1h30m`, `-2d`, `2d ago`, or `+1w`.
+ *
+ * @param now milliseconds since 1970, as is the result
+ * @param direction where a duration without a sign leads
+ */
+export function parseRelativeTime(text: string, now: number, direction: 'past' | 'future'): number | TimeProblem {
+  if (text === 'now') return now;
+  const days = DAYS.get(text);
+  if (days !== undefined) return (Math.floor(now / DAY_MS) + days) * DAY_MS;
+  if (/^\d{4}-/.test(text)) return parseTime(text);
+  const [, sign, signed, ago] = RELATIVE.exec(text) ?? [];
+  const duration = signed ?? ago;
+  if (duration === undefined) return { message: `it must be a duration such as 12h or 7d, ${TIME_RULE}` };
+  let ms = 0;
+  for (const [, count, unit] of duration.matchAll(/(\d+)(\D)/g)) ms += Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
+  const at = sign === '+' || (sign === '' && direction === 'future') ? now + ms : now - ms;
+  return at >= 0 && at < YEAR_10000 ? at : { message: 'it must lead to a year from 1970 to 9999' };
+}
+
+/** Whether a text names a whole day rather than a moment. */
+export function isDay(text: string): boolean {
+  return DATE.test(text) || DAYS.has(text);
 }
 
 /** Midnight UTC of a day in the form 2026-01-31; undefined when the calendar has no such day. */

@@ -44,7 +44,7 @@ export interface UsageQuery {
 export interface HistoryQuery extends PlacementQuery {
   readonly vrf?: string | undefined;
   readonly ip?: string | undefined;
-  /** RFC 3339; only what was allocated at this time. */
+  /** Only what was allocated at this RFC 3339 time, or at any time on this date in UTC. */
   readonly at?: string | undefined;
   readonly vm_id?: string | undefined;
   readonly limit?: number | undefined;

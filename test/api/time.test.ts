@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseTime } from '../../src/api/time.ts';
+import { parseRelativeTime, parseTime } from '../../src/api/time.ts';
 
 const NOON = Date.UTC(2026, 0, 31, 12);
 
@@ -47,4 +47,35 @@ describe('parseTime', () => {
       assert.match(problem.message, message);
     });
   }
+});
+
+describe('parseRelativeTime', () => {
+  const HOUR = 3_600_000;
+  const times: readonly (readonly [text: string, past: number, future: number])[] = [
+    ['12h', -12, 12],
+    ['3600s', -1, 1],
+    ['1h30m', -1.5, 1.5],
+    ['2w', -336, 336],
+    ['-1d', -24, -24],
+    ['1d ago', -24, -24],
+    ['+1d', 24, 24],
+    ['now', 0, 0],
+    ['today', -12, -12],
+    ['yesterday', -36, -36],
+    ['tomorrow', 12, 12],
+    ['2026-01-31T13:00:00Z', 1, 1],
+  ];
+  for (const [text, past, future] of times) {
+    it(`reads ${text}`, () => {
+      const found = [parseRelativeTime(text, NOON, 'past'), parseRelativeTime(text, NOON, 'future')];
+      assert.deepEqual(found, [NOON + past * HOUR, NOON + future * HOUR]);
+    });
+  }
+
+  it('refuses a number without a unit, an unknown unit, and a time out of range, with the remedy', () => {
+    const problemOf = (text: string) => JSON.stringify(parseRelativeTime(text, NOON, 'past'));
+    for (const text of ['12', '2026', '1M', '1y', '1.5h', 'h', '+1d ago', '']) assert.match(problemOf(text), /such as 12h/);
+    for (const text of ['9999999999w', '+9999999999w']) assert.match(problemOf(text), /1970 to 9999/);
+    assert.match(problemOf('2026-02-30'), /does not exist/);
+  });
 });

@@ -44,7 +44,7 @@ describe('exit code 2 means a wrong command line:', () => {
     ['list --limit 0', /--limit/],
     ['list --server http://127.0.0.1:2 --db x', /--db/],
     ['history', /history 192/],
-    ['audit --since yesterday', /--since/],
+    ['audit --since 12', /--since/],
     ['reconcile', /--live/],
     ['reconcile --live no-such-file', /no-such-file/],
     ['import', /needs <file>/],

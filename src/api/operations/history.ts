@@ -11,7 +11,7 @@ import {
   PLACEMENT,
   VRF_QUERY,
 } from './operation.ts';
-import { ID_TEXT, NAME, oneOf, query, TEXT, TIME } from './parameter.ts';
+import { ID_TEXT, NAME, oneOf, query, TEXT, TIME, TIME_OR_DAY } from './parameter.ts';
 
 /** The audit log, the history of addresses, and the reclaiming of addresses of deleted VMs. */
 export const HISTORY_OPERATIONS = {
@@ -58,7 +58,7 @@ export const HISTORY_OPERATIONS = {
         query('ip', 'the address', TEXT),
         VRF_QUERY,
         query('vm_id', 'the VM, instead of an address', ID_TEXT),
-        query('at', 'only allocations that existed at this time', TIME),
+        query('at', 'only allocations that existed at this RFC 3339 time, or at any time on this date in UTC', TIME_OR_DAY),
         ...PLACEMENT,
         LIMIT_QUERY,
       ],

@@ -1,6 +1,7 @@
 import type { TSchema } from 'typebox';
 import { isVrfName, VRF_RULE } from '../../net/vrf.ts';
 import { cidrField, rangeField, invalid, macField, timeField, vmIdField } from '../fields.ts';
+import { DAY_MS, isDay } from '../time.ts';
 import { Vrf } from '../schemas/networks.ts';
 import { VmId } from '../schema.ts';
 
@@ -50,6 +51,14 @@ export const ID_TEXT: ParameterType<string> = { ...NAME, hasPlus: true };
 export const VM_ID: ParameterType<string> = { schema: VmId, parse: vmIdField };
 /** Milliseconds since 1970. */
 export const TIME: ParameterType<number> = { schema: { type: 'string', format: 'date-time' }, parse: timeField };
+/** A moment, or a whole day in UTC: its first and last millisecond since 1970. */
+export const TIME_OR_DAY: ParameterType<{ readonly first: number; readonly last: number }> = {
+  schema: TEXT.schema,
+  parse(name, text) {
+    const first = timeField(name, text);
+    return { first, last: isDay(text) ? first + DAY_MS - 1 : first };
+  },
+};
 export const CIDR = { schema: TEXT.schema, parse: cidrField } as const;
 /** An address, a range, or a CIDR. */
 export const RANGE = { schema: TEXT.schema, parse: rangeField } as const;

@@ -48,27 +48,32 @@ export const audit: Command = {
   group: 'Service',
   help: 'Show who changed what and when, newest first',
   flags: [
-    { name: 'since', kind: 'text', help: 'Only from this time on: RFC 3339, or a date' },
-    { name: 'until', kind: 'text', help: 'Only before this time' },
+    { name: 'since', kind: 'text', help: 'Only from this time on: RFC 3339, a date, or 12h for 12 hours ago' },
+    { name: 'until', kind: 'text', help: 'Only before this time, written like --since' },
+    { name: 'user', kind: 'text', help: 'Only changes that this user or token made' },
     { name: 'action', kind: 'text', help: 'Only this action, such as ip_allocated, ip_released, network_added' },
     { name: 'resource', kind: 'text', help: 'Only changes to this address or network' },
     VRF_FLAG,
     { name: 'follow', short: 'f', kind: 'switch', help: 'Show the latest entries, then new ones as they arrive' },
     ...viewFlags(ENTRIES.columns).filter(({ name }) => name !== 'watch'),
   ],
-  examples: ['audit -l 20', 'audit --action ip_released --since 2026-01-27', 'audit -f'],
+  examples: ['audit -l 20', 'audit --action ip_released --since 2026-01-27', 'audit --user ada --since 12h', 'audit -f'],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
     const limit = input.whole('limit', 1, MAX_ENTRIES);
     const { EVENT_TYPES } = await import('../../api/schemas/events.ts');
     const filter = {
-      since: input.time('since'),
-      until: input.time('until'),
+      since: input.time('since', 'past'),
+      until: input.time('until', 'past'),
+      user: input.text('user'),
       action: input.oneOf('action', [...EVENT_TYPES, ...GO_IPAM_ACTIONS]),
       resource: input.text('resource'),
       vrf: input.text('vrf'),
     };
     if (input.on('follow') && filter.until !== undefined) throw flagError('until', 'cannot be combined with --follow');
+    const actor = input.text('actor');
+    if (actor !== undefined && filter.user === undefined)
+      out.warn(`--actor names the caller and filters nothing: for the changes of that user, add --user ${actor}`);
     const service = await client();
     if (!input.on('follow')) {
       await out.list(service.audit({ ...filter, limit: limit ?? DEFAULT_ENTRIES }), ENTRIES);

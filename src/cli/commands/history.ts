@@ -1,7 +1,8 @@
+import { isDay } from '../../api/time.ts';
 import type { Tenure } from '../../client/client.ts';
 import { ownerOf, secondOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import { missingInputError, flagError } from '../parse/input.ts';
+import { type Input, missingInputError, flagError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
@@ -43,13 +44,13 @@ export const history: Command = {
   flags: [
     VRF_FLAG,
     { name: 'vm', kind: 'text', help: 'Show the addresses of this VM' },
-    { name: 'at', kind: 'text', help: 'Show the owner at this time: RFC 3339, or a date' },
+    { name: 'at', kind: 'text', help: 'Only at this time (RFC 3339, or 12h for 12 hours ago), or on this date in UTC' },
     ...viewFlags(TENURES.columns),
   ],
   examples: ['history 192.168.1.7 --at 2026-01-27T09:00:00Z', 'history --vm vm-4711'],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
-    const [ip, vm_id, at] = [input.operand, input.text('vm'), input.time('at')];
+    const [ip, vm_id, at] = [input.operand, input.text('vm'), atOf(input)];
     const limit = input.whole('limit', 1, MAX_ENTRIES);
     if (ip === undefined && vm_id === undefined) throw missingInputError('an address or a VM', 'history 192.168.1.7');
     if (ip !== undefined && vm_id !== undefined) throw flagError('vm', 'cannot be combined with an address');
@@ -58,3 +59,9 @@ export const history: Command = {
     return 0;
   },
 };
+
+/** A day is sent as a date, which the service takes for all of that day. */
+function atOf(input: Input): string | undefined {
+  const time = input.time('at', 'past');
+  return isDay(input.text('at') ?? '') ? time?.slice(0, 10) : time;
+}

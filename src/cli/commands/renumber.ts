@@ -9,7 +9,7 @@ const OF_NETWORK = { group: 'Networks', operand: '<network>', operandCompletes: 
 const DATE_FLAG: Flag = {
   name: 'release-at',
   kind: 'text',
-  help: 'When to release old addresses without confirmation: RFC 3339, a date, or none',
+  help: 'When to release old addresses without confirmation: RFC 3339, a date, 7d from now, or none',
 };
 
 const RENUMBERINGS: Listed<Renumbering> = {
@@ -76,7 +76,7 @@ function command(
 }
 
 function dateOf(input: Input) {
-  return defined({ release_at: input.text('release-at') === 'none' ? null : input.time('release-at') });
+  return defined({ release_at: input.text('release-at') === 'none' ? null : input.time('release-at', 'future') });
 }
 
 /** The commands that move the VMs of a network into another one. */

@@ -43,7 +43,7 @@ export const reservationAdd: Command = {
     { name: 'vm', kind: 'text', help: 'VM that may still be given an address from the range' },
     { name: 'nic', kind: 'text', help: 'With --vm: only for this NIC' },
     { name: 'ttl', short: 'T', kind: 'text', help: 'Expire after this long: seconds, 90m, 12h, 7d (default: never)' },
-    { name: 'until', kind: 'text', help: 'Expire at this time: RFC 3339, or a date' },
+    { name: 'until', kind: 'text', help: 'Expire at this time: RFC 3339, a date, or 7d for 7 days from now' },
   ],
   examples: ['reservation add 10.1.0.10-10.1.0.20 --reason printers', 'reservation add 10.1.0.7 --vm vm-4711 --ttl 7d'],
   run: async ({ input, out, client }) => {
@@ -118,7 +118,7 @@ function withName(name: string, known: readonly Row[]): Row {
 }
 
 function endOf(input: Input): string | undefined {
-  const [ttl, until] = [input.seconds('ttl'), input.time('until')];
+  const [ttl, until] = [input.seconds('ttl'), input.time('until', 'future')];
   if (ttl !== undefined && until !== undefined) throw flagError('until', 'cannot be combined with --ttl');
   return ttl === undefined ? until : new Date(Date.now() + ttl * 1000).toISOString();
 }

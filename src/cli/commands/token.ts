@@ -139,9 +139,9 @@ async function show(
   return 0;
 }
 
-/** A time, or a duration from now on. */
+/** Unlike other times, this one may also be a number of seconds without a unit. */
 function endOf(input: Input): string | undefined {
-  if (!/^\d+[smhd]?$/.test(input.text('expires') ?? '')) return input.time('expires');
+  if (!/^\d+$/.test(input.text('expires') ?? '')) return input.time('expires', 'future');
   return new Date(Date.now() + (input.seconds('expires') ?? 0) * 1000).toISOString();
 }
 

@@ -1,4 +1,4 @@
-import { parseTime } from '../../api/time.ts';
+import { parseRelativeTime } from '../../api/time.ts';
 import { DURATION_RULE, parseDuration } from '../../config/duration.ts';
 import type { Raw } from '../../config/setting-values.ts';
 import { PoolError } from '../../errors.ts';
@@ -84,11 +84,11 @@ export class Input {
     return found;
   }
 
-  /** A time with an offset, or a date; as RFC 3339 in UTC. */
-  time(name: string): string | undefined {
+  /** A time with an offset, a date, or a duration from now in a direction; as RFC 3339 in UTC. */
+  time(name: string, direction: 'past' | 'future'): string | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
-    const time = parseTime(text);
+    const time = parseRelativeTime(text, Date.now(), direction);
     if (typeof time !== 'number') throw flagError(name, `is invalid: ${time.message}`);
     return new Date(time).toISOString();
   }

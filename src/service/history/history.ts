@@ -81,7 +81,6 @@ export class HistoryService {
    * Who had an address, or what addresses a VM had, and when; newest first.
    *
    * @param vrf undefined: the only one with a network that contains the address, and the VRFs that its allocations were moved from
-   * @param at only allocations that existed at this moment; milliseconds since 1970
    * @throws PoolError `ambiguous_vrf`
    */
   async *tenures(scope: Scope, { ip, vrf, vmId, at, ...placement }: HistoryFilter): AsyncGenerator<Tenure> {
@@ -93,10 +92,10 @@ export class HistoryService {
     });
     for await (const tenure of this.#walk(scope, walk, ip, vmId)) {
       const { from, until = Infinity } = tenure;
-      if (!isPlacedRecord(tenure, placement) || (at !== undefined && (at < from || at >= until))) continue;
+      if (!isPlacedRecord(tenure, placement) || (at && (at.last < from || at.first >= until))) continue;
       yield tenure;
-      // In one VRF, an address has one holder at a time.
-      if (at !== undefined && ip !== undefined && only !== undefined && !walk.hasFollowed) return;
+      // In one VRF, an address has one holder at a time, so all older tenures ended before the period.
+      if (at && from <= at.first && ip !== undefined && only !== undefined && !walk.hasFollowed) return;
     }
   }
 

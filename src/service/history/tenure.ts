@@ -32,7 +32,8 @@ export interface HistoryFilter extends Placement {
   readonly ip?: string | undefined;
   readonly vrf?: string | undefined;
   readonly vmId?: string | undefined;
-  readonly at?: number | undefined;
+  /** Only those that overlap this period, which includes both of its ends; milliseconds since 1970. */
+  readonly at?: { readonly first: number; readonly last: number } | undefined;
 }
 
 /** An allocation without a release in the history. `until`: when its lease ended, if the release is not committed yet. */

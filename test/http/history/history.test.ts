@@ -70,6 +70,28 @@ describe('GET /api/v1/history?ip=', () => {
     assert.equal((await history('ip=172.16.0.9&limit=1')).length, 1);
   });
 
+  it('with a date in at=, has every owner of that day in UTC', async () => {
+    const { post, remove, pass, history } = await start();
+    const DAY = 86_400_000;
+    const give = (vm_id: string) => post('/allocations', { ...NET, vm_id, ip: '172.16.0.9' });
+    const take = (vm_id: string) => remove(`/vms/${vm_id}`);
+    const midnight = NOW - (NOW % DAY) + DAY;
+    await give('until-midnight');
+    pass(midnight - NOW);
+    await take('until-midnight');
+    for (const vm_id of ['morning', 'evening']) {
+      await give(vm_id);
+      pass(DAY / 2);
+      await take(vm_id);
+    }
+    await give('next-day');
+    const day = new Date(midnight).toISOString().slice(0, 10);
+    const owners = async (query: string) => (await history(query)).map(({ vm_id }) => vm_id);
+    assert.deepEqual(await owners(`ip=172.16.0.9&at=${day}`), ['evening', 'morning']);
+    assert.deepEqual(await owners(`vm_id=evening&at=${day}`), ['evening']);
+    assert.deepEqual(await owners(`ip=172.16.0.9&at=${day}T00:00:00Z`), ['morning']);
+  });
+
   it('with at=, has the owner at that time, including the start and excluding the end', async () => {
     const { spans } = await startTwo();
     const at = (seconds: number) => spans(`ip=172.16.0.9&at=${after(NOW, seconds)}`);

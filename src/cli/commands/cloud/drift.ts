@@ -161,12 +161,12 @@ const driftIgnore: Command = {
   help: 'Ignore a drift until a date',
   flags: [
     { name: 'reason', short: 'd', kind: 'text', help: 'Reason, shown to other users and recorded in the audit log' },
-    { name: 'until', kind: 'text', help: 'When to stop ignoring it: a date, or a time with an offset' },
+    { name: 'until', kind: 'text', help: 'When to stop ignoring it: RFC 3339, a date, or 7d for 7 days from now' },
   ],
   examples: ['drift ignore drift-73ac7edc056a69d7 --reason "the lab moves" --until 2030-01-31'],
   run: async ({ input, out, client }) => {
     const { operand: id = '' } = input;
-    const [reason, until] = [input.text('reason'), input.time('until')];
+    const [reason, until] = [input.text('reason'), input.time('until', 'future')];
     if (reason === undefined || until === undefined)
       throw missingInputError('a reason and an end date', `drift ignore ${id} --reason TEXT --until 2030-01-31`);
     await out.value(await (await client()).drift.ignore(id, { reason, until }), `${id} is ignored until ${until}`);

@@ -74,7 +74,7 @@ export const journalSetTime: Command = {
     const { operand: dir = '' } = input;
     const { offline, FIRST_SET } = await import('../../../compose/offline.ts');
     const now = Date.now();
-    const time = Date.parse(input.time('to') ?? new Date(now).toISOString());
+    const time = Date.parse(input.time('to', 'past') ?? new Date(now).toISOString());
     if (time < FIRST_SET)
       throw flagError('to', 'must give the correct time, because the clock of this machine is not set');
     if (time > now && now >= FIRST_SET)

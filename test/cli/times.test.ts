@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { AuditEntry, Reservation, Tenure } from '../../src/client/client.ts';
+import { served } from './served.ts';
+
+const { json, output, run } = served();
+const HOUR = 3_600_000;
+
+describe('ippool audit', () => {
+  it('filters by --user, and says that --actor does not', async () => {
+    for (const name of ['bert', 'carl']) await output('allocate', '--vm', name, '--actor', name);
+    const usersOf = (entries: AuditEntry[]) => entries.map(({ user }) => user);
+    assert.deepEqual(usersOf(await json('audit', '--user', 'bert')), ['bert']);
+    const { stdout, stderr } = await run('audit', '--actor', 'bert', '--action', 'ip_allocated');
+    assert.match(stdout, /carl/);
+    assert.match(stderr, /--user bert/);
+  });
+
+  it('counts a duration back from now', async () => {
+    await output('allocate', '--vm', 'recent', '--actor', 'dora');
+    const count = async (...flags: string[]) => (await json<AuditEntry[]>('audit', '--user', 'dora', ...flags)).length;
+    assert.equal(await count('--since', '12h'), 1);
+    assert.equal(await count('--since', '-12h', '--until', '+1h'), 1);
+    assert.equal(await count('--until', '12h'), 0);
+  });
+});
+
+describe('ippool history --at', () => {
+  it('takes a day for all of that day, and a duration for a moment', async () => {
+    const ip = '10.50.0.77';
+    await output('allocate', '--vm', 'owner', '--ip', ip);
+    const [tenure] = await json<Tenure[]>('history', ip);
+    const owners = async (at: string) => (await json<Tenure[]>('history', ip, '--at', at)).map(({ vm_id }) => vm_id);
+    assert.deepEqual(await owners(String(tenure?.from.slice(0, 10))), ['owner']);
+    assert.deepEqual(await owners('today'), ['owner']);
+    assert.deepEqual(await owners('12h'), []);
+  });
+});
+
+describe('ippool reservation add --until', () => {
+  it('counts a duration from now on', async () => {
+    const before = Date.now();
+    const { expires_at } = await json<Reservation>('reservation', 'add', '10.50.0.200', '--until', '1d12h');
+    const start = Date.parse(String(expires_at)) - 36 * HOUR;
+    assert.ok(before <= start && start <= Date.now(), String(expires_at));
+  });
+});
