@@ -57,7 +57,8 @@ export function forecast(levels: readonly number[]): Forecast | undefined {
   const slope = slopeOf(weeks, window);
   const growth = slope / WEEK;
   const today = levels.at(-1) ?? 0;
-  const [walk, drift, daily] = [deviation(weeks, slope), driftOf(weeks, slope), dailyDeviation(steady, weeks)];
+  // A jump is no trend, but another one may come, so it widens the interval.
+  const [walk, drift, daily] = [deviation(weeksOf(levels), slope), driftOf(weeks, slope), dailyDeviation(steady, weeks)];
   const allocatedAt = (days: number) => Math.max(0, today + growth * days);
   const at = (days: number): Expected => {
     const allocated = allocatedAt(days);
