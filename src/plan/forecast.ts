@@ -58,12 +58,17 @@ export function forecast(levels: readonly number[]): Forecast | undefined {
   const growth = slope / WEEK;
   const today = levels.at(-1) ?? 0;
   // A jump is no trend, but another one may come, so it widens the interval.
-  const [walk, drift, daily] = [deviation(weeksOf(levels), slope), driftOf(weeks, slope), dailyDeviation(steady, weeks)];
+  const [walk, drift, daily] = [
+    deviation(weeksOf(levels), slope),
+    driftOf(weeks, slope),
+    dailyDeviation(steady, weeks),
+  ];
   const allocatedAt = (days: number) => Math.max(0, today + growth * days);
   const at = (days: number): Expected => {
     const allocated = allocatedAt(days);
     const ahead = days / WEEK;
-    const error = WIDTH * Math.hypot(daily, walk * Math.sqrt(ahead), drift * ahead);
+    // Today differs from its week by as much as the day ahead does from its own.
+    const error = WIDTH * Math.hypot(daily, daily, walk * Math.sqrt(ahead), drift * ahead);
     return { allocated, low: Math.max(0, allocated - error), high: allocated + error };
   };
   const firstDay = (isReached: (day: number) => boolean): number => {
