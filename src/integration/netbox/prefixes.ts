@@ -1,7 +1,7 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import { cidrField, invalid } from '../../api/fields.ts';
 import { PoolError } from '../../errors.ts';
-import { formatAddress } from '../../net/address.ts';
+import { type Address, formatAddress, parseAddress } from '../../net/address.ts';
 import { contains, formatCidr } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
@@ -14,6 +14,8 @@ import { type Host, hostField, type PrefixBody, type RangeBody, vrfIdOf } from '
 
 /** The label of a network that a client has posted: `created`, or `adopted` if ippool had it before. */
 const POSTED = 'ippool/netbox';
+/** The label with the gateway that an adopted network had before a client posted one: an address, or `none`. */
+const OWN_GATEWAY = 'ippool/netbox-gateway';
 /** The reason of the reservation that keeps a replaced gateway from being allocated until its client deletes it. */
 const PREVIOUS_GATEWAY = 'Previous gateway (NetBox API)';
 /** The start of the names of the pools that clients have posted. */
@@ -107,14 +109,21 @@ export class Prefixes {
     });
   }
 
-  /** Deletes a network that a client has created, if it has no addresses. One that was adopted stays, because others may rely on it. */
+  /**
+   * Deletes a network that a client has created, if it has no addresses. One that was adopted stays, because others may rely on it,
+   * and gets its own gateway back unless it has addresses.
+   */
   async remove(scope: Scope, network: Network): Promise<void> {
     requirePosted(network, 'delete it with ippool network delete');
     if (!isAdopted(network)) return this.#cases.deletions.delete(scope, { network: network.id });
+    const own = ownGatewayOf(network);
     await this.#update(scope, network, () => {
-      const { [POSTED]: _, ...labels } = network.settings.meta?.labels ?? {};
-      return { meta: { labels } };
+      const { [POSTED]: _, [OWN_GATEWAY]: __, ...labels } = network.settings.meta?.labels ?? {};
+      return { meta: { labels }, gateway: network.count === 0 ? own : undefined };
     });
+    const reservation =
+      own && own.value === network.gateway && previousGatewaysOf(network).get(own.value - network.origin);
+    if (reservation) await this.#cases.reservations.remove(scope, network.id, reservation);
   }
 
   async ranges(scope: Scope, test: (range: IpRange) => boolean): Promise<IpRange[]> {
@@ -135,6 +144,7 @@ export class Prefixes {
     if (!contains(network.cidr, end) || end.value < start.value)
       throw invalid('end_address', `it must be in ${network.cidrText}, and not before start_address`);
     const range = { family: start.family, first: start.value, last: end.value };
+    if (isPosted(network)) refuseUnusable(network, start.value - network.origin, end.value - network.origin);
     const same = () => rangesOf(network).filter(({ pool }) => pool.settings.range === formatRange(range));
     await this.#update(scope, network, () => {
       if (same().length > 0) return {};
@@ -161,9 +171,9 @@ export class Prefixes {
 
   /** Proxmox adds a new gateway before it deletes the old one, which nobody else may get in between. */
   async addGateway(scope: Scope, network: Network, gateway: Host): Promise<void> {
-    const { networks, reservations } = this.#cases;
+    const { reservations } = this.#cases;
     const { gateway: old, cidr, origin, id } = network;
-    const mustKeep = old !== undefined && old !== gateway.value && !previousGatewaysOf(network).has(old - origin);
+    const mustKeep = old !== undefined && old !== gateway.value && !network.assignable.reservedAt(old - origin);
     const kept = mustKeep
       ? await reservations.add(scope, id, {
           range: { family: cidr.family, first: old, last: old },
@@ -173,7 +183,10 @@ export class Prefixes {
         })
       : undefined;
     try {
-      await networks.update(scope, id, { gateway });
+      await this.#update(scope, network, () => {
+        const labels = { [OWN_GATEWAY]: network.gatewayText ?? 'none', ...network.settings.meta?.labels };
+        return { gateway, meta: isAdopted(network) ? { labels } : undefined };
+      });
     } catch (error) {
       // After any other error, the gateway may have changed.
       const isRefused = error instanceof PoolError && ['network_in_use', 'invalid_request'].includes(error.code);
@@ -243,10 +256,30 @@ export function rangesOf(network: Network): IpRange[] {
   return network.pools?.all.map((pool) => ({ network, pool })) ?? [];
 }
 
-/** The offsets of the gateway, and of previous ones that have not been deleted. */
+/**
+ * The offsets of the gateway, and of previous ones that have not been deleted. The gateway that an adopted network had before is left
+ * out, because Proxmox does not know it, and deletes no subnet with more than one address.
+ */
 export function gatewaysOf(network: Network): bigint[] {
   const current = network.gateway === undefined ? [] : [network.gateway - network.origin];
-  return network.reservations.size === 0 ? current : [...new Set([...current, ...previousGatewaysOf(network).keys()])];
+  if (network.reservations.size === 0) return current;
+  const own = ownGatewayOf(network)?.value;
+  const previous = [...previousGatewaysOf(network).keys()].filter((offset) => network.origin + offset !== own);
+  return [...new Set([...current, ...previous])];
+}
+
+function ownGatewayOf({ settings }: Network): Address | undefined {
+  return parseAddress(settings.meta?.labels?.[OWN_GATEWAY] ?? '');
+}
+
+/** Refuses a range of offsets from which no guest could ever get an address. @throws PoolError `invalid_request` */
+function refuseUnusable(network: Network, first: bigint, last: bigint): void {
+  const next = network.assignable.nextAssignable(first);
+  if (next !== undefined && next <= last) return;
+  const why = network.assignable.unassignableAt(first);
+  const cause = `${network.ipAt(first)} is ${why === 'outside the ranges' || why === 'excluded' ? why : 'reserved'}`;
+  const remedy = `choose another range, or change the network (ippool network show ${network.id})`;
+  throw invalid('start_address', `${network.cidrText} can allocate no address of this range (${cause}): ${remedy}`);
 }
 
 /** The IDs of their reservations, by offset. */

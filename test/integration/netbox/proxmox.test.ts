@@ -1,6 +1,7 @@
 // Replays the requests of the NetBox plugin of Proxmox SDN (pve-network, February 2026), in its order and with its reactions.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { pageText } from '../../support/page.ts';
 import { startNetbox } from './site.ts';
 
 type Range = readonly [start: string, end: string];
@@ -107,6 +108,58 @@ describe('the NetBox API with Proxmox SDN', () => {
     await proxmox.deleteSubnet('10.250.0.1', [DHCP]);
     assert.deepEqual(await network(), before);
     await proxmox.addSubnet('10.250.0.1');
+  });
+
+  for (const isReserved of [false, true]) {
+    it(`adopts a network with another gateway${isReserved ? ' in a reservation' : ''}, and gives that gateway back`, async () => {
+      const { proxmox, add, network, post, get } = await start();
+      const before = await add('10.250.0.0/24', { gateway: 'last' });
+      const path = `/networks/${before.id}/reservations`;
+      if (isReserved) await post(path, { range: '10.250.0.250-10.250.0.254', reason: 'routers' });
+      const reservations = (await get(path)).body;
+      await proxmox.addSubnet('10.250.0.1', [DHCP]);
+      assert.equal((await network()).gateway, '10.250.0.1');
+      await proxmox.addIp('10.250.0.2', 'gateway');
+      await proxmox.deleteIp('10.250.0.1');
+      assert.equal((await post('/allocations', { network: before.id, ip: '10.250.0.254' })).status, 409);
+      await proxmox.deleteSubnet('10.250.0.2', [DHCP]);
+      assert.deepEqual([await network(), (await get(path)).body], [before, reservations]);
+    });
+  }
+
+  for (const [settings, reason] of [
+    [{ ranges: ['10.250.0.10-10.250.0.20'] }, /400 .*10\.250\.0\.100 is outside the ranges/],
+    [{ excluded: ['10.250.0.96/28'] }, /400 .*10\.250\.0\.100 is excluded/],
+  ] as const) {
+    it(`refuses a DHCP range without a usable address, because of ${Object.keys(settings).join()}`, async () => {
+      const { proxmox, add, network } = await start();
+      await add('10.250.0.0/24', settings);
+      await proxmox.addSubnet('10.250.0.1');
+      await assert.rejects(proxmox.addRange(DHCP), reason);
+      assert.equal((await network()).pools, undefined);
+      const overlapping: Range = ['10.250.0.20', '10.250.0.101'];
+      await proxmox.addRange(overlapping);
+      assert.equal(await proxmox.next(mac(1), 'web', [overlapping]), '10.250.0.20/24');
+    });
+  }
+
+  it("frees a leaked address with the guide's command, so that the restored guest gets another one", async () => {
+    const { proxmox } = await start();
+    await proxmox.addSubnet('10.250.0.1', [DHCP]);
+    // Proxmox asks its IPAM only for a MAC that is not in this cache (Ipams.pm), and only its own deletion clears it (Subnets.pm).
+    const cache = new Map<string, string>();
+    const boot = async (text: string) => {
+      if (!cache.has(text)) cache.set(text, (await proxmox.next(text, undefined, [DHCP])).replace('/24', ''));
+      return cache.get(text);
+    };
+    const leaked = await boot(mac(1));
+    const command = /^pvesh delete \/cluster\/sdn\/vnets\/\w+\/ips --zone \w+ --mac (\S+) --ip (\S+)$/m;
+    const [, text = '', ip = ''] = command.exec(pageText('docs/guides/netbox-api.md')) ?? [];
+    assert.equal(ip, leaked);
+    await proxmox.deleteIp(ip);
+    cache.delete(text);
+    // The range has two addresses, so both guests get one only if the leak has ended.
+    assert.deepEqual(new Set([await boot(mac(2)), await boot(mac(1))]), new Set(DHCP));
   });
 
   it('replaces a range that has VMs in it', async () => {
