@@ -35,6 +35,7 @@ install_all() {
   cached chroot-virtinst make_chroot virtinst
   cached bind unpack bind9 bind9-libs bind9-dnsutils libedit2 libfstrm0 libicu72 libjemalloc2 libjson-c5 liblmdb0 libmaxminddb0 \
     libnghttp2-14 libprotobuf-c1 libuv1 libxml2
+  cached powerdns unpack pdns-server pdns-backend-sqlite3 libboost-program-options1.74.0 libluajit-5.1-2 libsodium23 libsqlite3-0
   cached ansible unpack ansible-core python3-jinja2 python3-markupsafe python3-packaging python3-resolvelib python3-yaml \
     python3-cryptography python3-cffi-backend libyaml-0-2
   cached netbox-clients unpack_netbox_clients python3-pynetbox python3-requests python3-urllib3 python3-certifi python3-idna \

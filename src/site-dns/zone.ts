@@ -244,7 +244,7 @@ function isFailedPrerequisite(code: string): boolean {
 
 function refusalText(name: string, code: string): string {
   const remedy = isFailedPrerequisite(code)
-    ? 'Its records there do not match its own zone transfer, as with a long TXT record in PowerDNS. Rewrite or delete those records'
+    ? 'The records of that name do not match the zone transfer. Rewrite them; in PowerDNS, split TXT strings of more than 255 characters'
     : "See the server's log. The zone's update-policy must grant A, AAAA, PTR, and TXT";
   return `The DNS server refuses to update ${name} (${code}). ${remedy}`;
 }

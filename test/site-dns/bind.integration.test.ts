@@ -14,7 +14,9 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     const { host } = site;
     await host.run(`mkdir /run/upper /run/work
       mount -t overlay overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work /etc; mkdir -p /etc/bind`);
-    const blocks = pageText('docs/guides/site-dns.md').matchAll(/^```(shell|text)\n([^]*?)\n```$/gm);
+    const blocks = pageText('docs/guides/site-dns.md')
+      .replace(/^## PowerDNS\n[^]*?^## /m, '')
+      .matchAll(/^```(shell|text)\n([^]*?)\n```$/gm);
     for (const [, kind, block = ''] of blocks) {
       if (kind === 'text') {
         await site.configure(block);
