@@ -66,7 +66,8 @@ export function parseRelativeTime(text: string, now: number, direction: 'past' |
   const duration = signed ?? ago;
   if (duration === undefined) return { message: `it must be a duration such as 12h or 7d, ${TIME_RULE}` };
   let ms = 0;
-  for (const [, count, unit] of duration.matchAll(/(\d+)(\D)/g)) ms += Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
+  for (const [, count, unit] of duration.matchAll(/(\d+)(\D)/g))
+    ms += Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
   const at = sign === '+' || (sign === '' && direction === 'future') ? now + ms : now - ms;
   return at >= 0 && at < YEAR_10000 ? at : { message: 'it must lead to a year from 1970 to 9999' };
 }

@@ -22,7 +22,9 @@ describe('the suggestion for a name in another case or with other separators', (
       const wrong = LISTS.flatMap((names) => {
         const known = new KnownNames(names);
         return names.flatMap((name) =>
-          spellingsOf(name).filter((each) => known.suggestionFor(each, (other) => hasOthers && other !== name) !== name),
+          spellingsOf(name).filter(
+            (each) => known.suggestionFor(each, (other) => hasOthers && other !== name) !== name,
+          ),
         );
       });
       assert.deepEqual([...new Set(wrong)], []);

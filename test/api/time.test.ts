@@ -74,7 +74,8 @@ describe('parseRelativeTime', () => {
 
   it('refuses a number without a unit, an unknown unit, and a time out of range, with the remedy', () => {
     const problemOf = (text: string) => JSON.stringify(parseRelativeTime(text, NOON, 'past'));
-    for (const text of ['12', '2026', '1M', '1y', '1.5h', 'h', '+1d ago', '']) assert.match(problemOf(text), /such as 12h/);
+    for (const text of ['12', '2026', '1M', '1y', '1.5h', 'h', '+1d ago', ''])
+      assert.match(problemOf(text), /such as 12h/);
     for (const text of ['9999999999w', '+9999999999w']) assert.match(problemOf(text), /1970 to 9999/);
     assert.match(problemOf('2026-02-30'), /does not exist/);
   });

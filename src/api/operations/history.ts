@@ -58,7 +58,11 @@ export const HISTORY_OPERATIONS = {
         query('ip', 'the address', TEXT),
         VRF_QUERY,
         query('vm_id', 'the VM, instead of an address', ID_TEXT),
-        query('at', 'only allocations that existed at this RFC 3339 time, or at any time on this date in UTC', TIME_OR_DAY),
+        query(
+          'at',
+          'only allocations that existed at this RFC 3339 time, or at any time on this date in UTC',
+          TIME_OR_DAY,
+        ),
         ...PLACEMENT,
         LIMIT_QUERY,
       ],

@@ -57,7 +57,12 @@ export const audit: Command = {
     { name: 'follow', short: 'f', kind: 'switch', help: 'Show the latest entries, then new ones as they arrive' },
     ...viewFlags(ENTRIES.columns).filter(({ name }) => name !== 'watch'),
   ],
-  examples: ['audit -l 20', 'audit --action ip_released --since 2026-01-27', 'audit --user ada --since 12h', 'audit -f'],
+  examples: [
+    'audit -l 20',
+    'audit --action ip_released --since 2026-01-27',
+    'audit --user ada --since 12h',
+    'audit -f',
+  ],
   missingFolder: 'empty',
   run: async ({ input, out, client }) => {
     const limit = input.whole('limit', 1, MAX_ENTRIES);

@@ -25,7 +25,11 @@ export const watchEvents: Command = {
     { name: 'vrf', kind: 'text', help: 'Only in this VRF' },
     { name: 'tenant', kind: 'text', help: 'Only in the networks of this tenant' },
     { name: 'type', kind: 'text', help: 'Only these types, separated by commas, such as ip_allocated,ip_released' },
-    { name: 'since', kind: 'text', help: 'Start at this time: RFC 3339, a date, or 12h for 12 hours ago (default: now)' },
+    {
+      name: 'since',
+      kind: 'text',
+      help: 'Start at this time: RFC 3339, a date, or 12h for 12 hours ago (default: now)',
+    },
   ],
   examples: ['watch', 'watch -n vms --type ip_allocated,ip_released', 'watch --since 2026-01-27 --json'],
   run: async ({ input, out, client, printError }) => {
