@@ -37,6 +37,8 @@ export function takeRealizing<Body extends Requested>(body: Body) {
   if (stray !== undefined) throw invalid(stray, ONLY_WITH);
   if (range_of !== undefined && (provider_network ?? zone) !== undefined)
     throw invalid('range_of', 'an additional range has the location of its subnet, so omit provider_network and zone');
+  if (realize && 'expires_at' in rest && rest.expires_at)
+    throw invalid('expires_at', 'a network becomes active once its subnet exists, so it cannot expire');
   const request = { provider, parent: provider_network, zone, rangeOf: range_of };
   const realizing: Realizing = { realize, request, terms: { isDryRun: dry_run, ...(reason && { reason }) } };
   return { realizing, rest };

@@ -219,6 +219,7 @@ export class AddressSpace {
       const added = this.#additions.get(event) ?? this.#make(event, vrf);
       this.#additions.delete(event);
       if (added) this.#add(added, { created_at, updated_at, created_by: creatorOf(event) });
+      if (added && 'expires_at' in event) this.timed.add(added);
       return;
     }
     if (event.type === 'time_told') return;

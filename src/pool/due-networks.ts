@@ -50,9 +50,9 @@ export function nextCoolingEnd({ released }: Network): number {
   return released?.nextEnd ?? Infinity;
 }
 
-/** When the next lease or reservation of a network expires. */
-export function nextExpiry({ leases, reservations }: Network): number {
-  let next = leases.next ?? Infinity;
+/** When a network, or its next lease or reservation, expires. */
+export function nextExpiry({ leases, reservations, settings }: Network): number {
+  let next = Math.min(leases.next ?? Infinity, settings.expires_at ?? Infinity);
   for (const { expires_at = Infinity } of reservations.values()) next = Math.min(next, expires_at);
   return next;
 }

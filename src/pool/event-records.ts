@@ -49,6 +49,7 @@ export function reservationOf(network: Pick<Network, 'origin'>, event: Reservati
     first: (range?.first ?? 0n) - network.origin,
     last: (range?.last ?? 0n) - network.origin,
     reason,
+    ...(event.owner !== undefined && { responsible: event.owner }),
     held_for: heldForOf(event),
     owner: vm_id === undefined ? undefined : { vm_id, nic },
     expires_at,

@@ -123,6 +123,8 @@ export interface ReservationAdded extends Origin, InNetwork {
   readonly reservation: string;
   readonly range: string;
   readonly reason: string;
+  /** The responsible person or team. */
+  readonly owner?: string;
   /** Makes the reservation a hold for these hosts. Read it with `heldForOf`, because older holds lack it. */
   readonly held_for?: readonly string[];
   readonly vm_id?: string;

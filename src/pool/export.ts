@@ -81,7 +81,7 @@ function* records<E>(
 
 function networkRecord(event: NetworkAdded): object {
   const { network: id, vrf, cidr, gateway, at, updated_at = at } = event;
-  const { flags: _, meta, ...settings } = settingsOf(event); // the flags belong to the installation
+  const { flags: _, meta, expires_at, ...settings } = settingsOf(event); // the flags belong to the installation
   return defined({
     id,
     vrf,
@@ -89,6 +89,7 @@ function networkRecord(event: NetworkAdded): object {
     gateway,
     ...settings,
     ...meta,
+    expires_at: timeText(expires_at),
     created_at: timeText(at),
     updated_at: timeText(updated_at),
   });
@@ -124,12 +125,13 @@ function deletedRecord({ at, kept: { since = at, until, events } }: Deletion, no
 }
 
 function reservationRecord(event: ReservationAdded): object {
-  const { reservation: id, range, reason, vm_id, nic, expires_at, at } = event;
+  const { reservation: id, range, reason, owner, vm_id, nic, expires_at, at } = event;
   return defined({
     id,
     ...placeOf(event),
     range,
     reason,
+    owner,
     ...(vm_id === undefined ? {} : ownerRecord({ vm_id, nic: nic ?? '' })),
     created_at: timeText(at),
     expires_at: timeText(expires_at),

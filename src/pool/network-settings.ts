@@ -22,6 +22,8 @@ export interface NetworkSettings extends Lifecycle {
   readonly sticky_seconds?: number;
   /** Absent: refuse. */
   readonly cooldown_policy?: CooldownPolicy;
+  /** When a reserved network is deleted; milliseconds since 1970. Absent: never. */
+  readonly expires_at?: number;
   /** A MAC belongs to one VM. Absent: a second VM with it causes a warning only. */
   readonly unique_mac?: true;
   /** How many addresses are allocated at most; absent: any number. */
@@ -48,6 +50,7 @@ const SETTINGS = [
   'cooldown_policy',
   'drain',
   'status',
+  'expires_at',
   'unique_mac',
   'max_addresses',
   'max_prefixes',

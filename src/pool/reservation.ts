@@ -5,6 +5,8 @@ import { type Span, subtractSpans } from '../collections/span.ts';
 export interface Reservation extends Span {
   readonly id: string;
   readonly reason: string;
+  /** The responsible person or team, which events and the API call `owner`. It has no effect on allocation. */
+  readonly responsible?: string | undefined;
   /** The hosts whose agents may still serve the address, if this is a hold. It is undefined for a user's reservation. */
   readonly held_for: readonly string[] | undefined;
   /** Undefined if the addresses are reserved for nobody. */

@@ -164,13 +164,14 @@ function containerAdded(container: CapturedContainer): ContainerChanged {
 }
 
 function reserved(where: InNetwork, text: Text, reservation: Reservation): ReservationAdded {
-  const { id, first, last, reason, held_for, owner, expires_at, created_at } = reservation;
+  const { id, first, last, reason, responsible, held_for, owner, expires_at, created_at } = reservation;
   return {
     type: 'reservation_added',
     ...where,
     reservation: id,
     range: first === last ? text(first) : `${text(first)}-${text(last)}`,
     reason,
+    ...(responsible !== undefined && { owner: responsible }),
     ...(held_for && { held_for }),
     ...owner,
     ...(expires_at === undefined ? {} : { expires_at }),

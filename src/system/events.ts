@@ -59,6 +59,7 @@ export interface AccountFacts {
   readonly tier?: string;
   readonly environment?: string;
   readonly regions?: readonly string[];
+  readonly labels?: Readonly<Record<string, string>>;
 }
 
 /** With all that is known: it replaces what was known before. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { AuditEntry, Reservation, Tenure } from '../../src/client/client.ts';
+import type { AuditEntry, Network, Reservation, Tenure } from '../../src/client/client.ts';
 import { served } from './served.ts';
 
 const { json, output, run } = served();
@@ -37,7 +37,15 @@ describe('ippool history --at', () => {
   });
 });
 
-describe('ippool reservation add --until', () => {
+describe('the flag --until', () => {
+  it('sets and removes the end of a reserved network', async () => {
+    await output('network', 'add', '10.60.0.0/16', '--container');
+    const reserved = ['--status', 'reserved', '--until', '2999-01-01'];
+    const [carved] = await json<Network[]>('network', 'carve', '10.60.0.0/16', '--length', '24', ...reserved);
+    assert.equal(carved?.expires_at, '2999-01-01T00:00:00.000Z');
+    assert.equal((await json<Network>('network', 'update', carved.id, '--until', 'none')).expires_at, undefined);
+  });
+
   it('counts a duration from now on', async () => {
     const before = Date.now();
     const { expires_at } = await json<Reservation>('reservation', 'add', '10.50.0.200', '--until', '1d12h');

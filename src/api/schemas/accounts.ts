@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { REQUESTED_METADATA } from './metadata.ts';
+import { METADATA, REQUESTED_METADATA } from './metadata.ts';
 import { Description, Text, Time } from './networks.ts';
 import { nullable } from '../schema.ts';
 
@@ -22,11 +22,13 @@ export const AccountRequest = Type.Object(
     name: Type.Optional(nullable(ShortText)),
     provider: Type.Optional(nullable(ShortText, 'a string; default: the part of the key before the colon')),
     external_id: Type.Optional(nullable(ShortText)),
+    ext_id: Type.Optional(nullable(ShortText, 'an alias of external_id: a string')),
     description: Type.Optional(nullable(Description)),
     platform: REQUESTED_METADATA.platform,
     tier: REQUESTED_METADATA.tier,
     environment: REQUESTED_METADATA.environment,
     regions: Type.Optional(nullable(Regions)),
+    labels: REQUESTED_METADATA.labels,
   },
   { description: 'a JSON object such as {"key":"aws:123456789012","name":"shop","regions":["eu-west-1"]}' },
 );
@@ -46,6 +48,7 @@ export const Account = Type.Object({
   tier: Type.Union([Type.String(), Type.Null()]),
   environment: Type.String(),
   regions: Type.Array(Type.String()),
+  labels: METADATA.labels,
   created_at: Time,
   updated_at: Time,
 });

@@ -2,7 +2,18 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { CARVE_LIMIT } from '../limits.ts';
 import { REQUESTED_METADATA } from './metadata.ts';
-import { CidrText, Description, Kind, Name, NAME_RULE, Network, NEW_NETWORK, SETTINGS, Tags } from './networks.ts';
+import {
+  CidrText,
+  Description,
+  ExpiresAt,
+  Kind,
+  Name,
+  NAME_RULE,
+  Network,
+  NEW_NETWORK,
+  SETTINGS,
+  Tags,
+} from './networks.ts';
 import { REALIZATION_REQUEST } from './realization.ts';
 import { nullable } from '../schema.ts';
 
@@ -55,6 +66,7 @@ export const CarveRequest = Type.Object(
       ),
     ),
     status: Type.Optional(nullable(SETTINGS.status)),
+    expires_at: ExpiresAt,
     drain: Type.Optional(nullable(SETTINGS.drain)),
     cooldown_seconds: Type.Optional(nullable(SETTINGS.cooldown_seconds)),
     sticky_seconds: Type.Optional(nullable(SETTINGS.sticky_seconds)),

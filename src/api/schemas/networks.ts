@@ -98,6 +98,14 @@ export const SETTINGS = {
   pools: Type.Optional(nullable(PoolRequests)),
 } as const;
 
+/** It is not among the settings, because a template cannot have a fixed end. */
+export const ExpiresAt = Type.Optional(
+  nullable(
+    Type.String({ maxLength: 40 }),
+    'a future RFC 3339 time or date, at which a network with the status reserved is deleted',
+  ),
+);
+
 const Ends = (which: string) =>
   Type.Optional(
     nullable(
@@ -152,7 +160,10 @@ const EXAMPLE = {
   description: 'a JSON object such as {"cidr":"10.1.0.0/16","gateway":"10.1.0.1","name":"vms"}',
 } as const;
 /** A network that is only in the plan, as those of an import are. */
-export const PlainNetworkRequest = Type.Object({ ...PLACE, ...SETTINGS, ...NEW_NETWORK, ...ALIASES }, EXAMPLE);
+export const PlainNetworkRequest = Type.Object(
+  { ...PLACE, ...SETTINGS, expires_at: ExpiresAt, ...NEW_NETWORK, ...ALIASES },
+  EXAMPLE,
+);
 export const NetworkRequest = Type.Object({ ...PlainNetworkRequest.properties, ...REALIZATION_REQUEST }, EXAMPLE);
 export type NetworkRequest = Static<typeof NetworkRequest>;
 
@@ -164,6 +175,7 @@ export const NetworkChange = Type.Object(
       Type.Union(Kind.anyOf, { description: 'the current kind, network or container, which cannot be changed' }),
     ),
     ...SETTINGS,
+    expires_at: ExpiresAt,
     ...REALIZATION_REQUEST,
   },
   { description: 'a JSON object with the settings to change, such as {"status":"deprecated"}' },
@@ -188,6 +200,9 @@ const NETWORK = {
   cooldown_policy: Type.String(),
   status: NetworkStatus,
   drain: Type.Boolean({ description: 'whether new allocations are disabled; false only if status is active' }),
+  expires_at: Type.Optional(
+    Type.String({ format: 'date-time', description: 'when a reserved network is deleted; absent if never' }),
+  ),
   unique_mac: Type.Boolean(),
   max_addresses: Type.Union([Type.Integer(), Type.Null()], { description: 'null: unlimited' }),
   max_prefixes: Type.Union([Type.Integer(), Type.Null()], { description: `null: ${PREFIXES_RULE}` }),

@@ -1,6 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { TtlHours } from './allocations.ts';
+import { METADATA, REQUESTED_METADATA } from './metadata.ts';
 import { Nic, Text, Time } from './networks.ts';
 import { nullable, VmId } from '../schema.ts';
 
@@ -13,8 +14,9 @@ const Seconds = Type.Integer({
   description: 'the duration, in whole seconds from 1 to 315360000',
 });
 
-/** DotMac's names. */
+/** The names of CloudPAM (the first) and DotMac. */
 const ALIASES = {
+  cidr_or_ip: Type.Optional(Type.String({ maxLength: 96, description: 'an alias of range' })),
   ip_address: Type.Optional(Type.String({ maxLength: 96, description: 'an alias of range' })),
   reserved_for: Type.Optional(nullable(VmId)),
   description: Type.Optional(nullable(Text(256, 'an alias of reason: a string'))),
@@ -32,6 +34,7 @@ export const ReservationRequest = Type.Object(
   {
     range: Type.Optional(Type.String({ maxLength: 96, description: 'an address, a range a-b, or a CIDR' })),
     reason: Type.Optional(Text(256, 'a reason')),
+    owner: REQUESTED_METADATA.owner,
     vm_id: Type.Optional(nullable(VmId)),
     nic: Type.Optional(nullable(Nic)),
     expires_at: Type.Optional(
@@ -50,6 +53,7 @@ export const Reservation = Type.Object({
   network_id: Type.String(),
   range: Type.String(),
   reason: Type.String(),
+  owner: METADATA.owner,
   vm_id: Type.Union([Type.String(), Type.Null()]),
   nic: Type.String(),
   expires_at: Type.Union([Time, Type.Null()]),

@@ -6,6 +6,7 @@ import { defined, missingInputError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { METADATA_FLAGS, metadataIn } from '../metadata.ts';
+import { STATUS_FLAGS, statusIn } from '../network-status.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn } from '../new-network.ts';
 import { confirm, REALIZATION_FLAGS, realizationIn } from '../realization.ts';
 import { TREE } from './tree.ts';
@@ -44,6 +45,7 @@ export const networkCarve: Command = {
     },
     { name: 'description', short: 'd', kind: 'text', help: 'Description' },
     { name: 'tags', short: 't', kind: 'list', help: 'Tags, separated by commas' },
+    ...STATUS_FLAGS,
     ...NEW_NETWORK_FLAGS,
     ...METADATA_FLAGS,
     ...REALIZATION_FLAGS,
@@ -69,6 +71,7 @@ export const networkCarve: Command = {
       gateway: input.oneOf('gateway', ['first', 'last', 'none']),
       description: input.text('description'),
       tags: input.list('tags'),
+      ...statusIn(input),
       ...newNetworkIn(input),
       ...metadataIn(input),
       ...realizationIn(input),

@@ -6,6 +6,7 @@ import type { Flag } from '../parse/flag.ts';
 import { IF_MATCH_FLAG, ifMatch, shownEtag } from '../etag.ts';
 import { defined, type Input, missingInputError } from '../parse/input.ts';
 import { METADATA_FLAGS, metadataFacts, metadataIn } from '../metadata.ts';
+import { STATUS_FLAGS, STATUSES, statusIn } from '../network-status.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn } from '../new-network.ts';
 import { QUOTA_FLAGS, quotaOf, quotaText } from '../quota.ts';
 import { confirm, REALIZATION_FLAGS, realizationFacts, realizationIn } from '../realization.ts';
@@ -14,7 +15,6 @@ import { viewFlags } from '../output/view.ts';
 
 const STRATEGIES = ['round-robin', 'lowest', 'random'] as const;
 const POLICIES = ['refuse', 'oldest'] as const;
-const STATUSES = ['planned', 'active', 'reserved', 'blocked', 'deprecated'] as const;
 
 const SETTINGS_FLAGS: readonly Flag[] = [
   { name: 'description', short: 'd', kind: 'text', allowsEmpty: true, help: 'Description' },
@@ -35,7 +35,7 @@ const SETTINGS_FLAGS: readonly Flag[] = [
   { name: 'special', kind: 'switch', help: 'Accept a CIDR whose addresses no VM can use, such as 127.0.0.0/8' },
   { name: 'unique-mac', kind: 'switch', help: 'Refuse a MAC that another VM in the network already uses' },
   ...QUOTA_FLAGS,
-  { name: 'status', kind: 'text', choices: STATUSES, help: `${STATUSES.join(', ')}; only an active network allocates` },
+  ...STATUS_FLAGS,
   { name: 'drain', kind: 'switch', help: 'Same as --status deprecated; --no-drain is the same as --status active' },
   ...METADATA_FLAGS,
   ...REALIZATION_FLAGS,
@@ -192,7 +192,7 @@ function settingsOf(input: Input): Omit<NetworkChange, 'cidr'> {
     unique_mac: input.switch('unique-mac'),
     max_addresses: quota.addresses,
     max_prefixes: quota.prefixes,
-    status: input.oneOf('status', STATUSES),
+    ...statusIn(input),
     drain: input.switch('drain'),
   });
 }
@@ -214,6 +214,7 @@ function factsOf(network: Network): [string, string | undefined][] {
     ['Description', network.description],
     ['Tags', network.tags.join(', ')],
     ['Status', network.status],
+    ['Expires', network.expires_at],
     ...realizationFacts(network.realization),
     ...metadataFacts(network),
     ['Created by', network.created_by],

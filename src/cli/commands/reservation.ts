@@ -40,6 +40,7 @@ export const reservationAdd: Command = {
   flags: [
     { ...NETWORK_FLAG, help: 'Network (default: the one that contains the range)' },
     { name: 'reason', short: 'd', alias: 'description', kind: 'text', help: 'Reason for the reservation' },
+    { name: 'owner', kind: 'text', help: 'Responsible person or team' },
     { name: 'vm', kind: 'text', help: 'VM that may still be given an address from the range' },
     { name: 'nic', kind: 'text', help: 'With --vm: only for this NIC' },
     { name: 'ttl', short: 'T', kind: 'text', help: 'Expire after this long: seconds, 90m, 12h, 7d (default: never)' },
@@ -51,6 +52,7 @@ export const reservationAdd: Command = {
     const request = defined({
       range,
       reason: input.text('reason') ?? '',
+      owner: input.text('owner'),
       vm_id: input.text('vm'),
       nic: input.text('nic'),
       expires_at: endOf(input),
@@ -62,6 +64,7 @@ export const reservationAdd: Command = {
     await out.value(reservation, `${reservation.range} reserved successfully`, [
       ['ID', id],
       ['Reason', reason],
+      ['Owner', reservation.owner],
       ['VM', vm_id ?? ''],
       ['Expires', expires_at ?? ''],
     ]);

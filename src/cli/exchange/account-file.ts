@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { unescapeFormula } from '../../api/csv-cell.ts';
+import { METADATA_FIELDS } from '../../api/metadata-fields.ts';
+import { parseMetadata } from '../../api/metadata-text.ts';
 import { AccountRequest } from '../../api/schemas/accounts.ts';
 import { checker } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
@@ -38,11 +40,12 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
     }
     const reader = new ColumnReader(matchColumns(table.header, FIELDS, choices, name));
     for (const row of table.rows) {
-      const { regions, ...texts } = reader.read(row);
+      const { regions, labels, ...texts } = reader.read(row);
       const checked = checkAccount({
         ...Object.fromEntries(Object.entries(texts).map(([field, cell = '']) => [field, unescapeFormula(cell)])),
         // CloudPAM separates them by |.
         ...(regions !== undefined && { regions: regions.split(/[|;,]/).map((region) => region.trim()) }),
+        ...(labels !== undefined && { labels: parseMetadata(METADATA_FIELDS.labels, labels) ?? labels }),
       });
       if ('problem' in checked) {
         const text = `${name}: line ${row.line} is refused, so nothing was changed: ${checked.problem.message}`;

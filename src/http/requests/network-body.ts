@@ -1,4 +1,4 @@
-import { addressField, cidrField, rangeField, rangesField } from '../../api/fields.ts';
+import { addressField, cidrField, rangeField, rangesField, timeField } from '../../api/fields.ts';
 import type { NetworkRequest } from '../../api/schemas/networks.ts';
 import type { PoolRequests } from '../../api/schemas/pools.ts';
 import { PoolError } from '../../errors.ts';
@@ -27,7 +27,8 @@ function poolSpecOf({ range, share, ...rest }: PoolRequests[number], index: numb
 
 /** Parses the addresses and ranges in the settings of a network, which may have the names of other products. */
 export function specOf(settings: NetworkNames) {
-  const { vrf, gateway, ranges, excluded, pools, tags, name, description, ...more } = withOwnNames(settings);
+  const { vrf, gateway, ranges, excluded, pools, tags, name, description, expires_at, ...more } =
+    withOwnNames(settings);
   const { meta, rest } = takeMetadata(more);
   if (gateway === '')
     throw new PoolError('invalid_request', 'gateway is invalid: use none for no gateway', { field: 'gateway' });
@@ -38,6 +39,7 @@ export function specOf(settings: NetworkNames) {
     // Responses have "" for none.
     name: name === '' ? null : name,
     description: description === '' ? null : description,
+    expires_at: typeof expires_at === 'string' ? timeField('expires_at', expires_at) : expires_at,
     tags: tags === null ? ([] as const) : tags,
     gateway: gateway === undefined || gateway === null ? gateway : gatewayOf(gateway),
     ranges: ranges === undefined ? undefined : rangesField('ranges', ranges ?? []),

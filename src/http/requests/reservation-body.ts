@@ -4,9 +4,10 @@ import { PoolError } from '../../errors.ts';
 import type { ReservationRequest } from '../../service/allocations/reservations.ts';
 import { ttlOf } from './allocation-body.ts';
 
-/** Converts the body that describes a new reservation, including DotMac's names. @throws PoolError `invalid_request` */
+/** Converts the body that describes a new reservation, including other products' names. @throws PoolError `invalid_request` */
 export function reservationOf(body: ReservationBody): ReservationRequest {
-  const { range = body.ip_address, nic, expires_at, reservation_time, ttl, ttl_hours, priority = 0 } = body;
+  const field = (['range', 'ip_address', 'cidr_or_ip'] as const).find((name) => body[name] !== undefined) ?? 'range';
+  const { [field]: range, nic, expires_at, reservation_time, ttl, ttl_hours, priority = 0 } = body;
   if (range === undefined) throw missing('range', 'specify an address, a range a-b, or a CIDR');
   const reason = body.reason ?? body.description ?? (body.ip_address === undefined ? undefined : '');
   if (reason === undefined) throw missing('reason', 'say why the addresses are reserved');
@@ -19,9 +20,10 @@ export function reservationOf(body: ReservationBody): ReservationRequest {
   });
   if (seconds !== undefined && expires_at) throw invalid('expires_at', 'it cannot be combined with a duration');
   return {
-    range: rangeField(body.range === undefined ? 'ip_address' : 'range', range),
+    range: rangeField(field, range),
     // It has no effect: reservations never overlap. It is for people.
     reason: priority === 0 ? reason : `${reason} (priority ${priority})`.trimStart(),
+    responsible: body.owner || undefined,
     owner: vm_id ? { vm_id, nic: nic ?? '' } : undefined,
     expires_at: expires_at === undefined || expires_at === null ? undefined : timeField('expires_at', expires_at),
     ttl: seconds,

@@ -41,7 +41,7 @@ function networkOf({ vrf = DEFAULT_VRF, gateway, status, drain, reservations, ..
   const { meta: change, rest } = takeMetadata(row);
   const meta = changeMetadata(undefined, change);
   return {
-    ...withTimes(rest, ['created_at', 'updated_at', 'deleted_at', 'kept_until']),
+    ...withTimes(rest, ['created_at', 'updated_at', 'expires_at', 'deleted_at', 'kept_until']),
     vrf,
     gateway,
     reservations: reservations?.map(reservationOf),
@@ -50,9 +50,9 @@ function networkOf({ vrf = DEFAULT_VRF, gateway, status, drain, reservations, ..
   };
 }
 
-function reservationOf({ vm_id, nic = '', ...row }: ReservationRecord) {
+function reservationOf({ vm_id, nic = '', owner: responsible, ...row }: ReservationRecord) {
   const owner = vm_id === undefined ? undefined : { vm_id, nic };
-  return { expires_at: undefined, ...withTimes(row, ['created_at', 'expires_at']), owner };
+  return { expires_at: undefined, ...withTimes(row, ['created_at', 'expires_at']), responsible, owner };
 }
 
 function allocationOf(row: AllocationRecord) {

@@ -34,18 +34,20 @@ export function accountHandlers({ accounts }: Services): Handlers<typeof ACCOUNT
 }
 
 /** What a request, or a row of an import, says about an account. */
-export function accountSpecOf({ created_at, ...facts }: AccountRequest & Partial<AccountRecord>): AccountSpec {
-  // Responses have "" and [] for none.
-  const known = Object.entries(facts).filter(([, value]) => value !== null && value.length > 0);
+export function accountSpecOf({ created_at, ext_id, ...rest }: AccountRequest & Partial<AccountRecord>): AccountSpec {
+  const facts = { ...rest, external_id: rest.external_id ?? ext_id ?? null };
+  // An empty text, list, or object means none.
+  const known = Object.entries(facts).filter(([, value]) => value !== null && Object.keys(value).length > 0);
   const time = created_at === undefined ? {} : { created_at: timeField('created_at', created_at) };
   return { ...Object.fromEntries(known), ...time } as AccountSpec;
 }
 
 function viewAccount({ account: key, at, created_at = at, ...facts }: AccountSet): Account {
   const { name = '', provider = key.split(':')[0] ?? '', external_id = '', description = '' } = facts;
-  const { platform = '', tier = null, environment = '', regions = [] } = facts;
+  const { platform = '', tier = null, environment = '', regions = [], labels } = facts;
   return {
     ...{ key, name, provider, external_id, description, platform, tier, environment, regions: [...regions] },
+    ...(labels && { labels }),
     created_at: new Date(created_at).toISOString(),
     updated_at: new Date(at).toISOString(),
   };

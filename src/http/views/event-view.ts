@@ -26,7 +26,7 @@ const SETTINGS = [
 ] as const;
 const QUOTA = ['addresses', 'prefixes', 'requests'] as const;
 const CONTAINER = ['cidr', 'name', 'description', 'tags', 'drain'] as const;
-const RESERVATION = ['range', 'reason', 'vm_id', 'nic', 'expires_at'] as const;
+const RESERVATION = ['range', 'reason', 'owner', 'vm_id', 'nic', 'expires_at'] as const;
 const POLICY_MATCH = ['provider', 'account', 'severity', 'kind', 'min_size', 'max_size'] as const;
 const PROPOSAL = ['proposal', 'action', 'description', 'calls'] as const;
 const CALL = ['proposal', 'call', 'provider', 'operation'] as const;
@@ -38,8 +38,8 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   ip_adopted: [...ALLOCATION, 'from'],
   ip_released: [...ALLOCATION, 'reason', 'cooling_until'],
   ip_remembered: [...ADDRESS, 'cooling_until'],
-  network_added: [...SETTINGS, 'restored'],
-  network_updated: SETTINGS,
+  network_added: [...SETTINGS, 'expires_at', 'restored'],
+  network_updated: [...SETTINGS, 'expires_at'],
   network_removed: ['cidr'],
   networks_reshaped: ['cidr', 'merged', 'to_vrf'], // and parts, as of network_added
   container_added: [...CONTAINER, 'restored'],
@@ -63,6 +63,7 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
     'tier',
     'environment',
     'regions',
+    'labels',
   ],
   account_removed: ['account'],
   host_declared_dead: ['name'],

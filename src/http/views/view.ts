@@ -161,6 +161,7 @@ export class Views {
       cooldown_policy: settings.cooldown_policy ?? 'refuse',
       status: statusOf(settings),
       drain: settings.drain ?? false,
+      ...(settings.expires_at !== undefined && { expires_at: this.#times.format(settings.expires_at) }),
       unique_mac: settings.unique_mac ?? false,
       max_addresses: settings.max_addresses ?? null,
       max_prefixes: settings.max_prefixes ?? null,
@@ -218,13 +219,14 @@ export class Views {
   });
 
   readonly reservation = ({ network, reservation }: LocatedReservation): ReservationResponse => {
-    const { id, first, last, reason, owner, expires_at, created_at } = reservation;
+    const { id, first, last, reason, responsible, owner, expires_at, created_at } = reservation;
     const { family } = network.cidr;
     return {
       id,
       network_id: network.id,
       range: formatRange({ family, first: network.origin + first, last: network.origin + last }),
       reason,
+      ...(responsible !== undefined && { owner: responsible }),
       vm_id: owner?.vm_id ?? null,
       nic: owner?.nic ?? '',
       expires_at: expires_at === undefined ? null : this.#times.format(expires_at),

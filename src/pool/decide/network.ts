@@ -42,6 +42,8 @@ export interface NetworkSpec extends LifecycleSpec {
   /** Seconds. */
   readonly sticky_seconds?: number | undefined;
   readonly cooldown_policy?: NetworkSettings['cooldown_policy'] | undefined;
+  /** Only with the status `reserved`; milliseconds since 1970. Any other status removes it. */
+  readonly expires_at?: number | null | undefined;
   /** Allocations that share a MAC already stay. */
   readonly unique_mac?: boolean | undefined;
   /** Allocations beyond it stay. Null: any number. */
@@ -72,6 +74,7 @@ export function decideAddNetwork(
   const excluded = [...(spec.excluded ?? []), ...endsOf(spec.cidr, spec)];
   const gateway = gatewayIn(spec.cidr, spec.gateway ?? undefined);
   const settings = settingsOf({ ...spec, excluded }, spec.cidr, gateway, { excluded: [], strategy: 'round-robin' });
+  refuseInvalidEnd(spec, settings, origin);
   if (!spec.special) refuseUnreachable(spec.cidr);
   assertValidNetwork(pool, undefined, vrf, spec.cidr, settings);
   if (!spec.special) refuseUnusable(spec.cidr, settings.meta); // a restore takes a network as it was
@@ -106,6 +109,7 @@ export function decideUpdateNetwork(
     throw invalid('cidr', `cidr ${formatCidr(cidr)} is not in the same address family as ${network.cidrText}`);
   }
   const settings = settingsOf(spec, cidr, gateway, network.settings);
+  refuseInvalidEnd(spec, settings, origin, network.settings.expires_at);
   const before = { cidr: network.cidrText, gateway: network.gatewayText ?? null, ...network.settings };
   const after = {
     cidr: formatCidr(cidr),
@@ -159,6 +163,32 @@ export function decideRemoveNetwork(
   return [...released, { type: 'network_removed', network: id, ...vrfField, cidr, ...restorable, ...origin }];
 }
 
+/** Removes a reserved network whose time has passed. One that has allocations stays until they are released. */
+export function decideExpireNetwork(network: Network, origin: Origin, keepMs: number): PoolEvent[] {
+  return isExpired(network, origin.at) ? decideRemoveNetwork(network, false, origin, Infinity, keepMs) : [];
+}
+
+/** Whether {@link decideExpireNetwork} would remove a network. @param now milliseconds since 1970 */
+export function isExpired({ settings: { expires_at = Infinity }, count }: Network, now: number): boolean {
+  return expires_at <= now && count === 0;
+}
+
+/** @param current the end that the network has, which a client may send back even if it has passed */
+function refuseInvalidEnd(
+  { expires_at }: NetworkSpec,
+  settings: NetworkSettings,
+  { at }: Origin,
+  current?: number,
+): void {
+  if (expires_at === undefined || expires_at === null || expires_at === current) return;
+  if (settings.status !== 'reserved')
+    throw invalid(
+      'expires_at',
+      'expires_at is invalid: only a reserved network can expire, so set its status to reserved',
+    );
+  if (expires_at <= at) throw invalid('expires_at', 'expires_at is invalid: it must be in the future');
+}
+
 function settingsOf(
   spec: NetworkSpec,
   cidr: Cidr,
@@ -176,6 +206,8 @@ function settingsOf(
   const cooldown_policy = spec.cooldown_policy ?? before.cooldown_policy;
   const max_addresses = either(spec.max_addresses, before.max_addresses);
   const max_prefixes = either(spec.max_prefixes, before.max_prefixes);
+  const lifecycle = lifecycleOf(spec, before);
+  const expires_at = lifecycle.status === 'reserved' ? either(spec.expires_at, before.expires_at) : undefined;
   const flags = spec.flags ?? before.flags;
   const meta = changeMetadata(before.meta, spec.meta);
   const excluded = spec.excluded ? rangeTexts(cidr, spec.excluded, 'excluded') : before.excluded;
@@ -191,7 +223,8 @@ function settingsOf(
     ...(cooldown_seconds ? { cooldown_seconds } : {}),
     ...(sticky_seconds ? { sticky_seconds } : {}),
     ...(cooldown_policy && cooldown_policy !== 'refuse' ? { cooldown_policy } : {}),
-    ...lifecycleOf(spec, before),
+    ...lifecycle,
+    ...(expires_at === undefined ? {} : { expires_at }),
     ...((spec.unique_mac ?? before.unique_mac) ? { unique_mac: true } : {}),
     ...(max_addresses === undefined ? {} : { max_addresses }),
     ...(max_prefixes === undefined ? {} : { max_prefixes }),

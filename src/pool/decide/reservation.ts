@@ -11,6 +11,7 @@ import { isSameVm, storedOwner } from '../normalize.ts';
 export interface ReservationSpec {
   readonly range: Range;
   readonly reason: string;
+  readonly responsible?: string | undefined;
   /** Undefined: for nobody. */
   readonly owner: Owner | undefined;
   /** Milliseconds since 1970; undefined: never. */
@@ -23,7 +24,7 @@ export interface ReservationSpec {
  * @throws PoolError `invalid_address` outside the network, `reservation_overlap`, `address_taken` when another owner has one
  */
 export function decideReserve(network: Network, id: string, spec: ReservationSpec, origin: Origin): [ReservationAdded] {
-  const { range, reason, expires_at } = spec;
+  const { range, reason, responsible, expires_at } = spec;
   const owner = spec.owner && storedOwner(network, spec.owner);
   const { cidr } = network;
   const text = formatRange(range);
@@ -58,6 +59,7 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
       reservation: id,
       range: text,
       reason,
+      ...(responsible !== undefined && { owner: responsible }),
       ...(owner ? { vm_id: owner.vm_id, nic: owner.nic } : {}),
       ...(expires_at === undefined ? {} : { expires_at }),
       ...origin,

@@ -18,9 +18,11 @@ export function decideRestoreDeleted(pool: AddressSpace, { network: id, kept }: 
   for (const { vrf } of [...networks, ...tree.containers]) assertUniqueName(pool, undefined, vrf, id);
   return kept.events.flatMap((event): PoolEvent[] => {
     const { at, created_at = at } = event;
-    if (event.type !== 'reservation_added')
-      return [{ ...event, ...origin, created_at, updated_at: origin.at, restored: true }];
-    const isOver = event.expires_at !== undefined && event.expires_at <= origin.at;
-    return isOver ? [] : [{ ...event, ...origin, created_at }];
+    const isOver = 'expires_at' in event && event.expires_at <= origin.at;
+    if (event.type === 'reservation_added') return isOver ? [] : [{ ...event, ...origin, created_at }];
+    const restored = { ...event, ...origin, created_at, updated_at: origin.at, restored: true } as const;
+    // With an end that has passed, the network would be deleted again at once.
+    if (isOver) Reflect.deleteProperty(restored, 'expires_at');
+    return [restored];
   });
 }

@@ -46,6 +46,7 @@ export interface ReservationToRestore {
   readonly id: string;
   readonly range: string;
   readonly reason: string;
+  readonly responsible?: string | undefined;
   readonly owner: Owner | undefined;
   readonly created_at: number;
   readonly expires_at: number | undefined;
@@ -89,7 +90,7 @@ export function restoreNetwork(spec: NetworkToRestore, vrfField: Pick<InNetwork,
 /** @throws PoolError `invalid_address`, `reservation_overlap` */
 export function restoreReservation(
   network: Network,
-  { id, range: text, reason, owner, created_at, expires_at }: ReservationToRestore,
+  { id, range: text, reason, responsible, owner, created_at, expires_at }: ReservationToRestore,
   origin: Origin,
 ): ReservationAdded | undefined {
   const range = parseRange(text);
@@ -105,6 +106,7 @@ export function restoreReservation(
     reservation: id,
     range: formatRange(range),
     reason,
+    ...(responsible !== undefined && { owner: responsible }),
     ...owner,
     ...(expires_at === undefined ? {} : { expires_at }),
     created_at,

@@ -1,12 +1,14 @@
 import type { Range } from '../../net/range.ts';
 import {
   decideAddNetwork,
+  decideExpireNetwork,
   decideRemoveNetwork,
   decideUpdateNetwork,
+  isExpired,
   type NetworkSpec,
 } from '../../pool/decide/network.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
-import { PoolError } from '../../errors.ts';
+import { type ErrorCode, PoolError } from '../../errors.ts';
 import { changeMetadata, type Metadata, type MetadataChange, type Route } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
 import { lifecycleOf, statusOf } from '../../pool/network-status.ts';
@@ -29,6 +31,9 @@ import { type NetworkStats, statsOf } from './network-stats.ts';
 
 /** The sidecar's own network. */
 export const DEFAULT_NETWORK_ID = 'default';
+
+/** An agent, a subnet, or a renumbering depends on an expired network. A later sweep deletes it once that has ended. */
+const STILL_NEEDED: readonly ErrorCode[] = ['network_in_use', 'network_realized', 'renumbering_conflict'];
 
 export interface NetworksOptions {
   readonly pool: AddressSpace;
@@ -195,7 +200,7 @@ export class Networks {
     return rangesOf(network, coolingIn(network), limit);
   }
 
-  /** Ends expired reservations, and releases expired leases. @throws PoolError `conflict` after all networks were tried */
+  /** Ends expired leases, reservations, and reserved networks. @throws PoolError `conflict` after all networks were tried */
   async sweep(scope: Scope): Promise<void> {
     const conflicts: PoolError[] = [];
     const goOn = (error: unknown) => {
@@ -217,8 +222,21 @@ export class Networks {
         );
         await ended.catch(goOn);
       }
+      if (isExpired(network, now)) await this.#expire(scope, network).catch(goOn);
     }
     if (conflicts[0]) throw conflicts[0];
+  }
+
+  async #expire(scope: Scope, network: Network): Promise<void> {
+    const decide = (origin: Origin) => {
+      const exists = this.#pool.find(network.id) === network;
+      return { events: exists ? decideExpireNetwork(network, origin, this.#keepMs) : [], result: undefined };
+    };
+    try {
+      await this.#transactions.commitExclusive(scope, () => network.id, decide);
+    } catch (error) {
+      if (!(error instanceof PoolError && STILL_NEEDED.includes(error.code))) throw error;
+    }
   }
 
   #idOf(scope: Scope, text: string, vrf: string | undefined): () => string {

@@ -1,3 +1,4 @@
+import { isExpired } from '../../pool/decide/network.ts';
 import { PoolError } from '../../errors.ts';
 import { decideBeginJob } from '../../system/decide-job.ts';
 import type { JobFinished } from '../../system/events.ts';
@@ -138,7 +139,9 @@ export class Jobs {
     const { transactions, visibility } = this.#options;
     const now = transactions.now();
     let [expired_allocations, expired_reservations] = [0, 0];
-    for (const { leases, reservations } of visibility.expiring(scope, now)) {
+    for (const network of visibility.expiring(scope, now)) {
+      const { leases, reservations } = network;
+      if (isExpired(network, now)) expired_reservations++;
       expired_allocations += leases.expired(now, Infinity).length;
       for (const { expires_at = Infinity } of reservations.values()) if (expires_at <= now) expired_reservations++;
     }

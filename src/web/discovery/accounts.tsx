@@ -19,7 +19,7 @@ const TEXTS = [
   ['description', 'Description', ''],
 ] as const;
 
-function field(name: Exclude<keyof Account, 'regions'>, title: string, look = 'wide text'): Column<Account> {
+function field(name: Exclude<keyof Account, 'regions' | 'labels'>, title: string, look = 'wide text'): Column<Account> {
   return { name, title, look, canSort: true, value: (account) => account[name] };
 }
 
@@ -121,14 +121,19 @@ interface FormProps {
 }
 
 function AccountForm({ client, account, all, onClose }: FormProps) {
-  const { created_at: _, updated_at: __, ...facts } = account ?? {};
+  const { created_at: _, updated_at: __, labels, ...facts } = account ?? {};
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>(() =>
     Object.fromEntries(Object.entries(facts).map(([name, value]) => [name, [value].flat().join(', ')])),
   );
   const set = (name: string) => (value: string) => setTexts({ ...texts, [name]: value });
   const { key = '', regions = '', tier = '' } = texts;
   const filled = Object.entries(texts).filter(([, value]) => value.trim() !== '');
-  const body: AccountRequest = { ...Object.fromEntries(filled), key: key.trim(), regions: listOf(regions) };
+  const body: AccountRequest = {
+    ...Object.fromEntries(filled),
+    key: key.trim(),
+    regions: listOf(regions),
+    ...(labels && { labels }),
+  };
   const save = async () => {
     // The API would replace it.
     if (!account && all.some((each) => each.key === body.key))

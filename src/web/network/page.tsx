@@ -88,6 +88,7 @@ export function NetworkPage(props: PageProps & { readonly id: string }) {
         <p class="outcome">
           This {kind} is {status === 'deprecated' ? 'draining' : status}: it gives no new{' '}
           {stats ? 'addresses' : 'networks'}.
+          {network.expires_at !== undefined && ` It is deleted after ${new Date(network.expires_at).toLocaleString()}.`}
         </p>
       )}
       {reserved && (

@@ -104,12 +104,13 @@ export function Reservations({
       <h2>Reservations</h2>
       <Problem error={error ?? failure} />
       <ul class="reservations">
-        {reservations.map(({ id, range, reason, vm_id }) => (
+        {reservations.map(({ id, range, reason, owner, vm_id }) => (
           <li key={id}>
             <span>
               <span class="address">{range}</span>{' '}
               <span class="text">
                 {reason}
+                {owner !== undefined && `, ${owner}`}
                 {vm_id !== null && ` (for ${vm_id})`}
               </span>
             </span>

@@ -171,6 +171,7 @@ class World implements RandomState {
       sticky_seconds: dice.maybe(() => dice.pick([0, 60, 3600])),
       cooldown_policy: dice.maybe(() => dice.pick(['refuse', 'oldest'])),
       status: dice.chance(0.8) ? 'active' : dice.pick(NETWORK_STATUSES),
+      ...(dice.chance(0.05) && ({ status: 'reserved', expires_at: this.now + 1e12 } as const)),
       unique_mac: dice.chance(0.2),
       max_addresses: dice.maybe(() => 1),
       max_prefixes: dice.maybe(() => 1),
@@ -201,6 +202,7 @@ class World implements RandomState {
     const spec = {
       range: this.#range(network.cidr),
       reason: dice.pick(DESCRIPTIONS),
+      responsible: dice.maybe(() => 'Platform team'),
       owner: dice.maybe(() => ({ vm_id: dice.pick(VMS), nic: dice.pick(['', 'eth1']) })),
       expires_at: dice.maybe(() => this.now + dice.pick([500, 1_000_000])),
     };

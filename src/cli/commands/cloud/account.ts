@@ -1,6 +1,7 @@
-import type { Account } from '../../../client/client.ts';
+import type { Account, AccountRequest } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import { choicesOf, MAP_FLAG } from '../../exchange/read-flags.ts';
+import { METADATA_FLAGS, metadataIn } from '../../metadata.ts';
 import { defined } from '../../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../../remove.ts';
 import type { Listed } from '../../output/table.ts';
@@ -39,11 +40,18 @@ export const accountSet: Command = {
     { name: 'tier', kind: 'text', help: 'Tier: dev, stg, sbx, prd' },
     { name: 'environment', kind: 'text', help: 'Environment, such as production' },
     { name: 'regions', kind: 'list', help: 'Regions, separated by commas' },
+    ...METADATA_FLAGS.filter(({ name }) => name === 'labels'),
   ],
   examples: ['account set aws:123456789012 --name shop --regions eu-west-1,us-east-1'],
   run: async ({ input, out, client }) => {
     const texts = TEXTS.map((name) => [name, input.text(name.replace('_', '-'))] as const);
-    const request = defined({ key: input.operand ?? '', ...Object.fromEntries(texts), regions: input.list('regions') });
+    const { labels } = metadataIn(input) as Pick<AccountRequest, 'labels'>;
+    const request = defined({
+      key: input.operand ?? '',
+      ...Object.fromEntries(texts),
+      regions: input.list('regions'),
+      labels,
+    });
     const account = await (await client()).accounts.set(request);
     await out.value(account, `Account ${account.key} changed successfully`, [
       ['Name', account.name],
@@ -84,7 +92,11 @@ export const accountImport: Command = {
     await service.tokens.list();
     // One request sets all of them or none. An existing account keeps its own time.
     const created_at = new Date().toISOString();
-    await service.import({ accounts: rows.map((row) => ({ ...row, created_at })) });
+    // `account list -o csv` has no column for labels, so a row without labels keeps those of its account.
+    const labels = new Map((await service.accounts.list()).map((account) => [account.key, account.labels]));
+    await service.import({
+      accounts: rows.map((row) => ({ labels: labels.get(row.key) ?? null, ...row, created_at })),
+    });
     const text = `${rows.length} ${rows.length === 1 ? 'account' : 'accounts'} imported successfully`;
     await out.value({ accounts: rows.length }, text);
     return 0;

@@ -27,7 +27,7 @@ import { FastEncoder } from './fast-encode.ts';
  *              Allocations may have `allocated_by`, for the quotas of tokens: a program that ignores it refuses tokens too
  *           6  the same lines. Allocations may have `epoch`, and hosts the marks of their machine: a program for format 5 would
  *              drop both, and then accept late requests and clones. A hold may lie inside the reservation of a user, where that
- *              program would overlook it
+ *              program would overlook it. A reserved network may have `expires_at`, a reservation `owner`, and an account `labels`
  *   base  number of the last record before this file; the first record here is base + 1
  *   prev  crc of that record, which chains the files together
  *   seq   number of the record, without gaps

@@ -10,6 +10,7 @@ function settings(draw: Draw, cidr: string) {
     { max_addresses: draw.pick([4, null]) },
     { drain: draw.chance(0.5) },
     { status: 'active' },
+    { status: 'reserved', expires_at: draw.soon() },
     { gateway: draw.pick([null, draw.ip({ cidr }, 1), draw.ip({ cidr })]) },
     { excluded: draw.maybe(0.5, [draw.ip({ cidr })]) ?? [] },
     { pools: draw.maybe(0.6, [{ name: 'small', range: draw.range({ cidr }), ttl: draw.ttl() }]) ?? null },

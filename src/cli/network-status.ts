@@ -1,0 +1,26 @@
+import type { Flag } from './parse/flag.ts';
+import { defined, type Input } from './parse/input.ts';
+
+export const STATUSES = ['planned', 'active', 'reserved', 'blocked', 'deprecated'] as const;
+
+/** The status of a network that is added, carved, or changed, and the end of a reserved one. */
+export const STATUS_FLAGS: readonly Flag[] = [
+  {
+    name: 'status',
+    kind: 'text',
+    choices: STATUSES,
+    help: `${STATUSES.join(', ')}; only an active network allocates`,
+  },
+  {
+    name: 'until',
+    kind: 'text',
+    help: 'Delete a reserved network at this time: RFC 3339, a date, 7d from now, or none',
+  },
+];
+
+export function statusIn(input: Input) {
+  return defined({
+    status: input.oneOf('status', STATUSES),
+    expires_at: input.clearable('until') === null ? null : input.time('until', 'future'),
+  });
+}

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import type { Account } from '../../src/client/client.ts';
+import { served } from './served.ts';
+
+const { dir, json, output } = served();
+
+describe('the labels of an account', () => {
+  it('come from a flag or a column, and survive the import of a file without that column', async () => {
+    const importing = async (text: string) => {
+      writeFileSync(join(dir, 'accounts.csv'), text);
+      await output('account', 'import', 'accounts.csv');
+      return (await json<Account[]>('account', 'list')).map(({ labels }) => labels);
+    };
+    await output('account', 'set', 'aws:1', '--labels', 'team=web');
+    assert.deepEqual(await importing(await output('account', 'list', '-o', 'csv')), [{ team: 'web' }]);
+    assert.deepEqual(await importing('key,labels\naws:1,"team=db,cost=7"\n'), [{ team: 'db', cost: '7' }]);
+  });
+});

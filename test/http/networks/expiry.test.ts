@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Network } from '../../../src/api/schemas/networks.ts';
+import { NOW } from '../../support/app.ts';
+import { assertError } from '../../support/error-response.ts';
+import { SCOPE } from '../../support/service.ts';
+import { startSite } from '../../support/site.ts';
+
+const MINUTE = 60_000;
+const RESERVED = { status: 'reserved', expires_at: new Date(NOW + MINUTE).toISOString() };
+
+async function start() {
+  const site = await startSite({ keepDeletedMs: 60 * MINUTE });
+  return {
+    ...site,
+    /** The CIDRs of the reserved networks, after some time and a sweep. */
+    reservedAfter: async (ms: number) => {
+      site.pass(ms);
+      await site.networks.sweep(SCOPE);
+      return (await site.get<Network[]>('/networks?status=reserved')).body.map(({ cidr }) => cidr);
+    },
+  };
+}
+
+describe('a reserved network with expires_at', () => {
+  it('is deleted at that time, so that its prefix can be carved again', async () => {
+    const { add, post, reservedAfter } = await start();
+    const { id } = await add('10.1.0.0/23', { kind: 'container' });
+    const carve = (more = {}) => post<Network[]>(`/networks/${id}/children`, { prefix_length: 24, ...more });
+    assert.equal((await add('10.1.0.0/24', RESERVED)).expires_at, RESERVED.expires_at);
+    assert.equal((await carve(RESERVED)).body[0]?.expires_at, RESERVED.expires_at);
+    assert.deepEqual(await reservedAfter(MINUTE - 1), ['10.1.0.0/24', '10.1.1.0/24']);
+    assert.deepEqual(await reservedAfter(1), []);
+    assert.equal((await carve({ count: 2 })).status, 201);
+  });
+
+  it('stays if it becomes active, or if its end is removed or postponed', async () => {
+    const { add, patch, get, reservedAfter } = await start();
+    const later = new Date(NOW + 2 * MINUTE).toISOString();
+    const changes = [{ status: 'active' }, { expires_at: null }, { expires_at: later }, { description: 'other' }];
+    for (const [index, change] of changes.entries())
+      await patch(`/networks/${(await add(`10.1.${index}.0/24`, { name: `n${index}`, ...RESERVED })).id}`, change);
+    assert.deepEqual(await reservedAfter(MINUTE), ['10.1.1.0/24', '10.1.2.0/24']);
+    assert.deepEqual(await reservedAfter(MINUTE), ['10.1.1.0/24']);
+    const { body } = await get<Network>('/networks/n0');
+    assert.deepEqual([body.status, body.expires_at], ['active', undefined]);
+  });
+
+  it('stays until its last allocation is released', async () => {
+    const { add, give, patch, remove, reservedAfter } = await start();
+    const { id } = await add('10.1.0.0/24');
+    await give({ network: id, vm_id: 'web' });
+    await patch(`/networks/${id}`, RESERVED);
+    assert.deepEqual(await reservedAfter(MINUTE), ['10.1.0.0/24']);
+    assert.equal((await patch(`/networks/${id}`, { ...RESERVED, description: 'sent back' })).status, 200);
+    await remove('/vms/web');
+    assert.deepEqual(await reservedAfter(1), []);
+  });
+
+  it('has no end after it is restored', async () => {
+    const { add, post, reservedAfter } = await start();
+    const { id } = await add('10.1.0.0/24', RESERVED);
+    assert.deepEqual(await reservedAfter(MINUTE), []);
+    assert.equal((await post(`/networks/${id}/restore`)).status, 200);
+    assert.deepEqual(await reservedAfter(1), ['10.1.0.0/24']);
+  });
+
+  it('keeps its end through a split, an export, and an import', async () => {
+    const [one, other] = [await start(), await start()];
+    await one.post(`/networks/${(await one.add('10.1.0.0/23', RESERVED)).id}/split`, { prefix_length: 24 });
+    await other.post('/import', (await one.get<object>('/export')).body);
+    for (const { reservedAfter } of [one, other]) {
+      assert.deepEqual(await reservedAfter(MINUTE - 1), ['10.1.0.0/24', '10.1.1.0/24']);
+      assert.deepEqual(await reservedAfter(1), []);
+    }
+  });
+
+  it('is refused with another status, in the past, for a container, and with a subnet', async () => {
+    const { post } = await start();
+    const past = new Date(NOW).toISOString();
+    for (const more of [{ status: 'active' }, { expires_at: past }, { kind: 'container' }, { realize: true }])
+      assertError(
+        await post('/networks', { cidr: '10.1.0.0/24', ...RESERVED, ...more }),
+        400,
+        'invalid_request',
+        'expires_at',
+      );
+  });
+});
