@@ -32,8 +32,8 @@ import { type NetworkStats, statsOf } from './network-stats.ts';
 /** The sidecar's own network. */
 export const DEFAULT_NETWORK_ID = 'default';
 
-/** An agent, a subnet, or a renumbering depends on an expired network. A later sweep deletes it once that has ended. */
-const STILL_NEEDED: readonly ErrorCode[] = ['network_in_use', 'network_realized', 'renumbering_conflict'];
+/** An agent or a cloud subnet depends on an expired network. A later sweep deletes it once that has ended. */
+const STILL_NEEDED: readonly ErrorCode[] = ['network_in_use', 'network_realized'];
 
 export interface NetworksOptions {
   readonly pool: AddressSpace;

@@ -61,8 +61,8 @@ const THEMES: readonly Theme[] = [
     odds: { lease: 0.8, mac: 0.9, host: 0.7, nic: 0.3, ownerless: 0, token: 0 },
     favorites: /v1\/allocations(?:\/\{id\})?$|PUT .*(?:vms|hosts)|reservations/,
   },
-  // Imports meet changes of their networks.
-  { favorites: /import|split|merge|move|restore|DELETE .*\{network\}$/ },
+  // Imports meet changes of their networks, and reserved networks expire.
+  { favorites: /import|split|merge|move|restore|(?:DELETE|PATCH) .*\{network\}$|v1\/networks$/ },
 ];
 
 /** The theme of the seeds in which users sign in, because only they can approve a proposal. */

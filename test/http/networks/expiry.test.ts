@@ -57,6 +57,18 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual(await reservedAfter(1), []);
   });
 
+  it('stays while an agent serves it, without holding up the others', async () => {
+    const { add, api, patch, reservedAfter } = await start();
+    const { id } = await add('10.1.0.0/24', { unique_mac: true, gateway: 'first' });
+    const serve = (bindings: object[]) => api.put('/api/v1/hosts/hv1').send({ bindings });
+    assert.ok((await serve([{ networks: [id] }])).ok);
+    await patch(`/networks/${id}`, RESERVED);
+    await add('10.2.0.0/24', RESERVED);
+    assert.deepEqual(await reservedAfter(MINUTE), ['10.1.0.0/24']);
+    assert.ok((await serve([])).ok);
+    assert.deepEqual(await reservedAfter(1), []);
+  });
+
   it('has no end after it is restored', async () => {
     const { add, post, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24', RESERVED);

@@ -170,8 +170,7 @@ class World implements RandomState {
       cooldown_seconds: dice.maybe(() => dice.pick([0, 60, 3600])),
       sticky_seconds: dice.maybe(() => dice.pick([0, 60, 3600])),
       cooldown_policy: dice.maybe(() => dice.pick(['refuse', 'oldest'])),
-      status: dice.chance(0.8) ? 'active' : dice.pick(NETWORK_STATUSES),
-      ...(dice.chance(0.05) && ({ status: 'reserved', expires_at: this.now + 1e12 } as const)),
+      ...this.#lifecycle(),
       unique_mac: dice.chance(0.2),
       max_addresses: dice.maybe(() => 1),
       max_prefixes: dice.maybe(() => 1),
@@ -181,6 +180,11 @@ class World implements RandomState {
         { name: 'b', share: 1, purpose: 'é', max_addresses: dice.pick([null, 1000]), cooldown_seconds: 60 },
       ]),
     };
+  }
+
+  #lifecycle() {
+    const status = this.#dice.chance(0.8) ? 'active' : this.#dice.pick(NETWORK_STATUSES);
+    return { status, expires_at: status === 'reserved' ? this.now + 1e12 : undefined };
   }
 
   #metadata(): MetadataChange {
@@ -202,7 +206,7 @@ class World implements RandomState {
     const spec = {
       range: this.#range(network.cidr),
       reason: dice.pick(DESCRIPTIONS),
-      responsible: dice.maybe(() => 'Platform team'),
+      responsible: this.#count % 2 === 0 ? 'Platform team' : undefined,
       owner: dice.maybe(() => ({ vm_id: dice.pick(VMS), nic: dice.pick(['', 'eth1']) })),
       expires_at: dice.maybe(() => this.now + dice.pick([500, 1_000_000])),
     };

@@ -34,6 +34,8 @@ export class Ledger {
   readonly tenures: Tenure[] = [];
   readonly failures: Failure[] = [];
   readonly open = new Set<Tenure>();
+  /** The last event, or part of one, that has the settings of each network. */
+  readonly #networks = new Map<string, Json>();
 
   constructor(log: readonly Json[]) {
     for (const [index, event] of log.entries()) {
@@ -45,7 +47,17 @@ export class Ledger {
         this.#begin(event, vrf, index);
       }
       if (event.type === 'networks_reshaped' && event.to_vrf) this.#move(event, vrf, index);
+      if (event.type === 'network_removed' && event.request_id === 'expiry') this.#checkExpiry(event);
+      if (/^network(?:_added|_updated|s_reshaped)$/.test(event.type))
+        for (const part of event.parts ?? [event]) this.#networks.set(part.network, part);
     }
+  }
+
+  #checkExpiry({ network, cidr, at }: Json): void {
+    const { status, expires_at, request_id } = this.#networks.get(network) ?? {};
+    if (status === 'reserved' && expires_at <= at) return;
+    const problem = `${cidr} expired, although it was not a reserved network whose end had passed`;
+    this.failures.push({ kind: 'lost', problem, requests: [request_id] });
   }
 
   #begin(event: Json, vrf: string, from: number): void {

@@ -37,6 +37,10 @@ export const NETWORKS: readonly Operation[] = [
     1.5,
     change(() => ({ drain: true })),
   ),
+  // A reserved prefix expires while other requests activate, change, or replace it.
+  api('POST /networks', 1, (draw) => ({
+    body: { cidr: draw.pick(CIDRS), vrf: draw.vrf(), status: 'reserved', expires_at: draw.soon() },
+  })),
   api('DELETE /networks/{network}', 3, (draw) => ({
     path: [draw.chance(0.1) ? CONTAINER : draw.name(draw.anyNetwork())],
     query: { force: draw.maybe(0.9, true), purge: draw.maybe(0.15, true) },
