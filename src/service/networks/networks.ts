@@ -32,7 +32,7 @@ import { type NetworkStats, statsOf } from './network-stats.ts';
 /** The sidecar's own network. */
 export const DEFAULT_NETWORK_ID = 'default';
 
-/** An agent or a cloud subnet depends on an expired network. A later sweep deletes it once that has ended. */
+/** An expired network still has held addresses, or a subnet in a cloud. A later sweep deletes it once that has ended. */
 const STILL_NEEDED: readonly ErrorCode[] = ['network_in_use', 'network_realized'];
 
 export interface NetworksOptions {

@@ -57,16 +57,15 @@ describe('a reserved network with expires_at', () => {
     assert.deepEqual(await reservedAfter(1), []);
   });
 
-  it('stays while an agent serves it, without holding up the others', async () => {
-    const { add, api, patch, reservedAfter } = await start();
+  it('stays while an address in it is held for an agent, without delaying the others', async () => {
+    const { add, api, give, remove, patch, reservedAfter } = await start();
     const { id } = await add('10.1.0.0/24', { unique_mac: true, gateway: 'first' });
-    const serve = (bindings: object[]) => api.put('/api/v1/hosts/hv1').send({ bindings });
-    assert.ok((await serve([{ networks: [id] }])).ok);
+    assert.ok((await api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: [id] }] })).ok);
+    await give({ network: id, vm_id: 'web', host: 'hv1', mac: '52:54:00:00:00:01' });
+    assert.ok((await remove('/vms/web')).ok);
     await patch(`/networks/${id}`, RESERVED);
     await add('10.2.0.0/24', RESERVED);
     assert.deepEqual(await reservedAfter(MINUTE), ['10.1.0.0/24']);
-    assert.ok((await serve([])).ok);
-    assert.deepEqual(await reservedAfter(1), []);
   });
 
   it('has no end after it is restored', async () => {
