@@ -180,9 +180,9 @@ function reservedFor(
   for (const { first, last } of inPool) {
     for (let at = align(first); at + size - 1n <= last;) {
       const span = { first: at, last: at + size - 1n };
-      const unassignable = assignable.firstUnassignable(span, isPrefix);
-      if (unassignable === undefined && !isClaimed(network, span, owner)) return at;
-      const next = assignable.nextAssignable((unassignable ?? at) + 1n);
+      const obstacle = assignable.firstUnassignable(span, isPrefix) ?? endOfClaim(network, span, owner);
+      if (obstacle === undefined) return at;
+      const next = assignable.nextAssignable(obstacle + 1n);
       if (next === undefined) break;
       at = align(next);
     }
@@ -190,14 +190,22 @@ function reservedFor(
   return undefined;
 }
 
-/** Whether one of the offsets is allocated, earmarked for a pending decision, or cooling for another owner. */
 function isClaimed(network: Network, span: Span, owner?: Owner): boolean {
-  if (network.freeSpace.isEarmarked(span) || network.within(span)) return true;
+  return endOfClaim(network, span, owner) !== undefined;
+}
+
+/**
+ * The last offset of something that overlaps a span and is allocated, earmarked for a pending decision, or cooling for another owner.
+ * A search continues after it, because it may be a whole delegated prefix.
+ */
+function endOfClaim(network: Network, span: Span, owner?: Owner): bigint | undefined {
+  const taken = network.freeSpace.earmarkIn(span) ?? network.within(span);
+  if (taken) return taken.last;
   for (const cooling of network.cooldown.from(span.first)) {
     if (cooling.offset > span.last) break;
-    if (!owner || !sameOwner(cooling, owner)) return true;
+    if (!owner || !sameOwner(cooling, owner)) return cooling.last;
   }
-  return false;
+  return undefined;
 }
 
 /** The previous address of this owner, while it is cooling or sticky. */

@@ -68,8 +68,11 @@ function checkSpan(network: Network, first: bigint, end: bigint): Inconsistency 
     const isCooling = cooling !== undefined && cooling.offset <= last;
     return isCooling ? { kind: 'double', first, last: cooling.last, problem: 'is cooling and free' } : { last };
   }
-  const claim = network.byOffset(first) ?? released?.at(first);
+  const claim = network.byOffset(first) ?? released?.at(first) ?? freeSpace.earmarkIn({ first, last: first });
   if (claim) return claim;
-  if (freeSpace.isEarmarked({ first, last: first })) return { last: first };
-  return { kind: 'lost', first, last: first, problem: 'is not free, and nobody has it' };
+  const rest = { first, last: end };
+  const [cooling] = released?.from(first) ?? [];
+  const starts = [free.next(first), network.within(rest)?.offset, cooling?.offset, freeSpace.earmarkIn(rest)?.offset];
+  const next = starts.reduce<bigint>((lowest, at = lowest) => (at < lowest ? at : lowest), end + 1n);
+  return { kind: 'lost', first, last: next - 1n, problem: 'is not free, and nobody has it' };
 }

@@ -101,9 +101,14 @@ export class FreeSpace {
   }
 
   /** Whether one of the offsets belongs to a pending decision. */
-  isEarmarked({ first, last }: Span): boolean {
-    for (const earmark of this.#earmarks?.from(first) ?? []) return earmark.offset <= last;
-    return false;
+  isEarmarked(span: Span): boolean {
+    return this.earmarkIn(span) !== undefined;
+  }
+
+  /** The first earmark that overlaps a span. */
+  earmarkIn({ first, last }: Span): Claim | undefined {
+    for (const earmark of this.#earmarks?.from(first) ?? []) return earmark.offset <= last ? earmark : undefined;
+    return undefined;
   }
 
   /** Replaces the assignable offsets, and perhaps the space. @param spans those that may have changed; default: those that have */
