@@ -4,6 +4,7 @@ import type { Config } from '../config/config.ts';
 import { loadConfig, type Raw } from '../config/load.ts';
 import type { Context } from './command.ts';
 import { exitCodeOf } from './exit.ts';
+import { stopProcess } from './stop.ts';
 
 /**
  * Garbage that V8 accumulates before it collects, in percent of the live heap. Its default of up to 300 % costs a quarter
@@ -54,6 +55,6 @@ export async function runServer(
   await new Promise<void>((resolve) => {
     stop = resolve;
   });
-  await running.stop();
+  await stopProcess(() => running.stop(), printError);
   return 0;
 }

@@ -8,7 +8,7 @@ import { after, describe, it } from 'node:test';
 import { SETTINGS } from '../../src/config/load.ts';
 import { runCli } from '../support/cli.ts';
 import { post } from '../support/requests.ts';
-import { startServer } from '../support/server.ts';
+import { MAIN, startServer } from '../support/server.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ippool-cli-'));
 after(() => rmSync(dir, { recursive: true }));
@@ -190,6 +190,13 @@ describe('ippool serve', () => {
     assert.equal(stats.network, '10.8.0.0/30');
     await server.stop();
     assert.match(server.stdout(), /"path":"\/api\/v1\/ip\/stats"/); // -d logs every request
+  });
+
+  it('ends at SIGTERM even if some work never does', async (t) => {
+    const endless = 'data:text/javascript,setInterval(()=>{},100)';
+    const server = await startServer({ args: ['--memory'], command: [process.execPath, '--import', endless, MAIN] });
+    t.after(() => server.kill('SIGKILL'));
+    assert.deepEqual(await server.stop(), { code: 0, signal: null });
   });
 
   it('finishes what is under way at the first signal, and ends at once at the second, whichever it is', async (t) => {

@@ -4,6 +4,7 @@ import type { AgentSettings } from '../../../agent/settings.ts';
 import { setIn } from '../../../config/environment.ts';
 import { PoolError } from '../../../errors.ts';
 import type { Command, Context } from '../../command.ts';
+import { stopProcess } from '../../stop.ts';
 import { defined } from '../../parse/input.ts';
 
 export const agent: Command = {
@@ -59,7 +60,7 @@ export const agent: Command = {
       PATH: env.PATH,
     });
     await Promise.race(['SIGINT', 'SIGTERM'].map((signal) => once(process, signal)));
-    await running.stop();
+    await stopProcess(() => running.stop(), context.printError);
     return 0;
   },
 };
