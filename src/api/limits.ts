@@ -26,3 +26,6 @@ export const MAX_FREE_BLOCKS = 2500;
 
 /** The highest epoch of a VM. It has 15 digits, so it is exact in JSON. */
 export const MAX_EPOCH = 999_999_999_999_999;
+
+/** A list of more blocks than this needs a limit. It is the number of addresses of a /8, while an IPv6 /32 has 256 times as many /64s. */
+export const BLOCK_LIST_LIMIT = 2n ** 24n;

@@ -1,6 +1,7 @@
 import { CARVE_LIMIT } from '../../api/limits.ts';
 import type { ContainerBlock } from '../../client/client.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
+import { refuseEndless } from '../endless-blocks.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
 import { defined, missingInputError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
@@ -137,7 +138,10 @@ export const networkBlocks: Command = {
       status: input.oneOf('status', STATUSES),
       vrf: input.text('vrf'),
     };
-    await out.list((await client()).networks.blocks(input.operand ?? '', filter), BLOCKS);
+    const [{ networks }, container] = [await client(), input.operand ?? ''];
+    const asked = { length: filter.prefix_length, limit: input.whole('limit', 1, Number.MAX_SAFE_INTEGER) };
+    const containerOf = () => networks.get(container, { vrf: filter.vrf });
+    await out.list(refuseEndless(networks.blocks(container, filter), asked, containerOf), BLOCKS);
     return 0;
   },
 };

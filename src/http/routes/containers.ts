@@ -1,3 +1,4 @@
+import { BLOCK_LIST_LIMIT } from '../../api/limits.ts';
 import type { CarveRequest, ContainerBlock } from '../../api/schemas/carving.ts';
 import { cidrField } from '../../api/fields.ts';
 import type { CONTAINER_OPERATIONS } from '../../api/operations/containers.ts';
@@ -70,8 +71,9 @@ export function containerHandlers(
     'GET /api/v1/networks/{network}/blocks': async (ctx, { params, query }) => {
       const { prefix_length: prefixLength, limit, cursor, ...filter } = query;
       const from = parseCursor(cursor, (text) => (/^\d{1,39}$/.test(text) ? BigInt(text) : undefined));
-      const blocks = carving.blocks(scopeOf(ctx), params.network, { ...filter, prefixLength, from });
       const selection = pageRequestOf(ctx, limit, PAGE_SIZE);
+      const maxCount = selection.limit === undefined ? BLOCK_LIST_LIMIT : undefined;
+      const blocks = carving.blocks(scopeOf(ctx), params.network, { ...filter, prefixLength, from }, maxCount);
       await respondList(ctx, selection, blocks, viewBlock, ({ cidr }) => String(lastAddress(cidr) + 1n));
     },
   };

@@ -148,12 +148,14 @@ export class Carving {
    *
    * @param text id, name, or CIDR of the container
    * @param from the address at which they begin; undefined: at its first one
+   * @param maxCount a list that is known to have more blocks is refused
    * @throws PoolError `network_not_found`, `ambiguous_vrf`; `invalid_request` for a network, and for another prefix length
    */
   async *blocks(
     scope: Scope,
     text: string,
     filter: BlockFilter & Placement & { readonly vrf?: string | undefined; readonly from?: bigint | undefined },
+    maxCount?: bigint,
   ): AsyncGenerator<BlockState[]> {
     const { pool, transactions, visibility, occupancy } = this.#options;
     await transactions.latest();
@@ -163,7 +165,15 @@ export class Carving {
     const starts = startsIn(container.cidr, filter, filter.prefixLength);
     if (!starts) return;
     await findFree(pool.tree, container);
-    const { from = starts.first } = filter;
+    const { from = starts.first, prefixLength, status } = filter;
+    const isTooLarge = (size: bigint) =>
+      maxCount !== undefined &&
+      prefixLength !== undefined &&
+      size > maxCount * sizeOf({ ...container.cidr, prefixLength });
+    const isWide = isTooLarge(starts.last - starts.first);
+    const tooMany = () =>
+      invalid('limit', `this list has over ${String(maxCount)} blocks: set a limit, or a shorter prefix_length`);
+    if (isWide && (status ?? 'free') === 'free') throw tooMany();
     let slice: BlockState[] = [];
     let visited = 0;
     for (const block of blocksOf(
@@ -173,6 +183,7 @@ export class Carving {
       from > starts.first ? from : starts.first,
       starts.last,
     )) {
+      if (isWide && block?.holders.some(({ cidr }) => isTooLarge(sizeOf(cidr)))) throw tooMany();
       if (block && isPlaced(rangeOf(block.cidr), filter))
         slice.push({ ...block, holders: block.holders.filter((holder) => visibility.canSee(scope, holder)) });
       if (++visited % SLICE !== 0) continue;
