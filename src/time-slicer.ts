@@ -30,12 +30,23 @@ function continueNext(): void {
   if (waiting.length > 0) setImmediate(continueNext);
 }
 
-/** Serves other requests between the steps of a long search, and ends it when nobody waits for its result. */
+/** Whether nobody waits for the result of some work any more. */
+export type IsAbandoned = () => boolean;
+
+/** Ends work that only reads. @throws PoolError `invalid_request` if nobody waits for its result */
+export function stopIfAbandoned(isAbandoned: IsAbandoned | undefined): void {
+  if (isAbandoned?.()) throw new PoolError('invalid_request', 'The client has disconnected');
+}
+
+/**
+ * Serves other requests between the steps of long work. A read passes the `isAbandoned` of its scope, and ends at the first pause after
+ * its client has left. A commit, and work whose result several requests share, pass nothing and always finish.
+ */
 export class TimeSlicer {
-  readonly #isAbandoned: () => boolean;
+  readonly #isAbandoned: IsAbandoned | undefined;
   #steps = 0;
 
-  constructor(isAbandoned = () => false) {
+  constructor(isAbandoned?: IsAbandoned) {
     this.#isAbandoned = isAbandoned;
   }
 
@@ -49,7 +60,7 @@ export class TimeSlicer {
   async pause(): Promise<void> {
     this.#steps = 0;
     await nextSlice();
-    if (this.#isAbandoned()) throw new PoolError('invalid_request', 'The client has disconnected');
+    stopIfAbandoned(this.#isAbandoned);
   }
 
   /** Runs work that yields between its parts. @param steps of each unit that it yields; yielding anything but a number counts as one */

@@ -23,6 +23,11 @@ export function scopeOf(ctx: Context): Scope {
   return ctx.state.scope as Scope;
 }
 
+/** Lets the work of a request that only reads end when its connection closes. */
+export function untilAbandoned({ method, res }: Context, scope: Scope): Scope {
+  return method === 'GET' || method === 'HEAD' ? { ...scope, isAbandoned: () => res.destroyed } : scope;
+}
+
 /** Whether a caller may call another operation, too: for responses that include what that one shows. */
 export function canCall({ role, isApprover, host }: Scope, operation: OperationId): boolean {
   return role === undefined || isPermitted({ role, isApprover, host }, OPERATIONS_BY_ID[operation]);

@@ -8,7 +8,7 @@ import { PoolError } from '../errors.ts';
 import { stepwiseMemberRule, strayMemberRule, parameterRule } from '../api/names.ts';
 import { checker } from '../api/validate.ts';
 import { TimeSlicer } from '../time-slicer.ts';
-import { type Identify, scopeOf } from './access.ts';
+import { type Identify, scopeOf, untilAbandoned } from './access.ts';
 import type { Published } from './app-options.ts';
 import { bodyReader, hasBody, strayReader } from './requests/body.ts';
 import { acceptsVrfInBody, takeVrf } from './requests/body-vrf.ts';
@@ -64,7 +64,7 @@ export function routerOf<Table extends Operations>(
       if (needsCaller) {
         const set = (headers: Record<string, string>) => ctx.set(headers);
         const scope = await (limits ? limits.admit(ctx.req, operationId, scopeNow, set) : scopeNow());
-        ctx.state.scope = scope;
+        ctx.state.scope = untilAbandoned(ctx, scope);
         if (revisions) await awaitRevision(ctx, scope, revisions);
       }
       const { parsePath, parseQuery, readBody } = (parsers ??= parsersOf(method, operation));
@@ -72,7 +72,7 @@ export function routerOf<Table extends Operations>(
       const params = parsePath(texts);
       const input = { params, ...(await readBody(ctx, parseQuery(ctx.querystring, ignored), ignored)) };
       // While the body was on its way, a token may have been revoked, or the first one created.
-      if (hasBody(ctx) && needsCaller) ctx.state.scope = await scopeNow();
+      if (hasBody(ctx) && needsCaller) ctx.state.scope = untilAbandoned(ctx, await scopeNow());
       if (ignored.length > 0) ctx.set('Warning', ignoredNames.add(id, ignored));
       ctx.state.addNames = addNames?.(operationId, input, ctx);
       const recheck = () => endWhenRefused(ctx.res, scopeOf(ctx), scopeNow);

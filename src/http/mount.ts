@@ -3,7 +3,7 @@ import type { OperationId } from '../api/endpoints.ts';
 import { refuseDryRun } from '../api/intent.ts';
 import type { Checked } from '../api/validate.ts';
 import type { Scope } from '../service/core/scope.ts';
-import { anonymous } from './access.ts';
+import { anonymous, untilAbandoned } from './access.ts';
 import type { AppOptions, MountedApi } from './app-options.ts';
 import { bodyReader, hasBody, strayReader } from './requests/body.ts';
 import { errorHead, toPoolError } from './errors.ts';
@@ -37,7 +37,7 @@ export function serverOf({ health, identify = anonymous, limits }: AppOptions, b
       const set = (headers: Record<string, string>) => ctx.set(headers);
       const scope = await (limits ? limits.admit(ctx.req, operation, () => scopeNow(ctx), set) : scopeNow(ctx));
       refuseDryRuns(new URLSearchParams(ctx.querystring));
-      if (ctx.method !== 'DELETE' || !hasBody(ctx)) return scope;
+      if (ctx.method !== 'DELETE' || !hasBody(ctx)) return untilAbandoned(ctx, scope);
       refuseDryRuns(Object.entries(await readStray(ctx)));
       return scopeNow(ctx); // the token may have been revoked while the body was on its way
     },

@@ -1,7 +1,8 @@
 import type { Context } from 'koa';
 import { PoolError } from '../errors.ts';
 import { ownPathOf } from './prefix.ts';
-import { TimeSlicer } from '../time-slicer.ts';
+import { stopIfAbandoned, TimeSlicer } from '../time-slicer.ts';
+import { scopeOf } from './access.ts';
 import { respondJson, respondParts } from './respond.ts';
 import { respondStream, ARRAY, LINES, LINES_TYPE } from './ndjson.ts';
 
@@ -68,10 +69,12 @@ export async function respondList<T>(
   if (lines) return respondStream(ctx, LINES, limit === undefined ? slices : take(slices, limit), view);
   if (limit === undefined) return respondStream(ctx, ARRAY, slices, view);
   const page: Buffer[] = [];
-  const slicer = new TimeSlicer();
+  const { isAbandoned } = scopeOf(ctx);
+  const slicer = new TimeSlicer(isAbandoned);
   let [text, count] = ['[', 0];
   let last: T | undefined;
   for await (const slice of slices) {
+    stopIfAbandoned(isAbandoned);
     const fitting = slice.slice(0, limit - count);
     for (const entry of fitting) {
       text += (count++ > 0 ? ',' : '') + JSON.stringify(view(entry));

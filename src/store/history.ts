@@ -4,6 +4,7 @@ import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { StoredHours } from '../pool/use-by-hour.ts';
 import { isSameVm } from '../pool/normalize.ts';
 import { isMove, otherNetworksOf } from '../pool/reshape-event.ts';
+import type { IsAbandoned } from '../time-slicer.ts';
 import type { DomainEvent } from './reducers.ts';
 
 /** A recorded event. */
@@ -69,7 +70,8 @@ export interface PartOfUse {
 
 /** All committed events, newest first. An iteration that ends early closes its files. */
 export interface History {
-  search(query: HistoryQuery): AsyncIterable<Recorded>;
+  /** @param isAbandoned ends the search before it reads another file or archived chunk */
+  search(query: HistoryQuery, isAbandoned?: IsAbandoned): AsyncIterable<Recorded>;
   /**
    * Everything after a position and up to what has been delivered here, oldest first, commit by commit, with source
    * `replay`. The id of a record is not a position: on a journal, and in memory, a position is the id of the last record of

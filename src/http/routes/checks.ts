@@ -17,7 +17,7 @@ interface Services {
 export function checkHandlers({ checks, recommendations, verification }: Services): Handlers<typeof CHECK_OPERATIONS> {
   return {
     'GET /api/v1/check': async (ctx, { query }) => {
-      const { findings, ...counts } = await checks.run(scopeOf(ctx), query, () => ctx.res.destroyed);
+      const { findings, ...counts } = await checks.run(scopeOf(ctx), query);
       await respondLarge(ctx, 200, {
         findings: findings.map(({ facts: _, block: __, ...finding }) => finding),
         ...counts,
@@ -25,7 +25,7 @@ export function checkHandlers({ checks, recommendations, verification }: Service
     },
 
     'GET /api/v1/recommendations': async (ctx) => {
-      const found = slicesOf(recommendations.list(scopeOf(ctx), () => ctx.res.destroyed));
+      const found = slicesOf(recommendations.list(scopeOf(ctx)));
       await respondList(
         ctx,
         pageRequestOf(ctx, undefined),
@@ -40,7 +40,7 @@ export function checkHandlers({ checks, recommendations, verification }: Service
     },
 
     'GET /api/v1/verify': async (ctx) => {
-      const verified = await verification.run(scopeOf(ctx), () => ctx.res.destroyed);
+      const verified = await verification.run(scopeOf(ctx));
       const { conflicts, replicas = null, bySeverity: _, ...counts } = verified;
       const all = conflicts.map(({ object = null, ...conflict }) => ({ ...conflict, object }));
       respondJson(ctx, 200, { conflicts: all, ...counts, replicas });

@@ -59,7 +59,7 @@ export function eventHandlers(
       }
       const page = parseCursor(cursor, (text) => callerIds.read(scope, text));
       const selects = published(events.selects(scope, wanted));
-      const found = slicesOf(events.list(selects, { after: page ?? after, since, where }));
+      const found = slicesOf(events.list(selects, { after: page ?? after, since, where }, scope.isAbandoned));
       const show = ({ id, event }: Recorded) => view({ id: callerIds.show(scope, id), event });
       await respondList(ctx, pageRequestOf(ctx, limit, DEFAULT_LIMIT), found, show, (each) =>
         callerIds.show(scope, each.id),

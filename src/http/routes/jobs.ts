@@ -25,7 +25,7 @@ export function jobHandlers({ jobs, reports }: Services): Handlers<typeof JOB_OP
     },
 
     'GET /api/v1/report': async (ctx, { query }) => {
-      const rows = reports.utilization(scopeOf(ctx), () => ctx.res.destroyed, query);
+      const rows = reports.utilization(scopeOf(ctx), query);
       await respondList(ctx, pageRequestOf(ctx, undefined), slicesOf(rows), viewReport);
     },
   };

@@ -106,7 +106,7 @@ export function networkHandlers(
         return;
       }
       if (!tree) {
-        const found = await new TimeSlicer().filter(await networks.list(scope, vrf), isWanted);
+        const found = await new TimeSlicer(scope.isAbandoned).filter(await networks.list(scope, vrf), isWanted);
         const toBody = (block: Block) => Object.assign(shown(ctx, block), statsIn(block));
         await respondList(ctx, pageRequestOf(ctx, undefined), slicesOf(found), toBody);
         return;

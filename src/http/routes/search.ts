@@ -43,7 +43,7 @@ export function searchHandlers({ search, addressList, history }: Services): Hand
         throw new PoolError('invalid_request', 'q is missing: say what to search for, such as ?q=web-1', {
           field: 'q',
         });
-      const { blocks, allocations, hasMore } = await search.search(scopeOf(ctx), q, limit, () => ctx.res.destroyed);
+      const { blocks, allocations, hasMore } = await search.search(scopeOf(ctx), q, limit);
       respondJson(ctx, 200, {
         networks: blocks.map(view.block),
         allocations: allocations.map(view.allocation),
@@ -63,7 +63,7 @@ export function searchHandlers({ search, addressList, history }: Services): Hand
       await respondList(
         ctx,
         pageRequestOf(ctx, query.limit),
-        addressList.list(scopeOf(ctx), params.network, { ...query, text: q, after }, () => ctx.res.destroyed),
+        addressList.list(scopeOf(ctx), params.network, { ...query, text: q, after }),
         ({ entry }) => viewRun(view, entry),
         ({ key }) => formatSortKey(key),
       );

@@ -32,12 +32,7 @@ export function vmHandlers({ vmDirectory, vmChanges }: VmUseCases, log: Log): Ha
         pageRequestOf(ctx, limit),
         sort === undefined
           ? inOrderOfAddresses()
-          : vmDirectory.sorted(
-              scope,
-              filter,
-              { sort, limit, after: parseCursor(cursor, parseSortKey) },
-              () => ctx.res.destroyed,
-            ),
+          : vmDirectory.sorted(scope, filter, { sort, limit, after: parseCursor(cursor, parseSortKey) }),
         ({ vm }) => view.vm(vm),
         ({ position }) => position,
       );

@@ -119,7 +119,7 @@ export class Listing {
   ): AsyncGenerator<LocatedAllocation[]> {
     this.#transactions.local();
     let slice: LocatedAllocation[] = [];
-    const slicer = new TimeSlicer();
+    const slicer = new TimeSlicer(scope.isAbandoned);
     const isWanted = filter.networks ? matcherOf(filter.networks) : () => true;
     const now = this.now();
     const predicate = predicateOf(scope, filter, now);

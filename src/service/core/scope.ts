@@ -1,5 +1,6 @@
 import type { Role } from '../../access/roles.ts';
 import { PoolError } from '../../errors.ts';
+import type { IsAbandoned } from '../../time-slicer.ts';
 
 /** Who sends a request, its id, and what it may see; an argument of every use case. */
 export interface Scope {
@@ -22,6 +23,8 @@ export interface Scope {
   readonly tenant?: string | undefined;
   /** The host whose VMs the caller may see and change; undefined: all. It allocates for no other host. */
   readonly host?: string | undefined;
+  /** Only a request that changes nothing has it, so a change is never stopped halfway. */
+  readonly isAbandoned?: IsAbandoned | undefined;
 }
 
 /** The people who control the caller; undefined: none are known. */

@@ -5,7 +5,7 @@ import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Delivered } from '../../store/delivered.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import { type History, isBehind, isLocated, type Recorded, type Where } from '../../store/history.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { type IsAbandoned, TimeSlicer } from '../../time-slicer.ts';
 import type { Feed, Subscription } from '../core/feed.ts';
 import { isPlacedEvent } from './past-filter.ts';
 import type { Scope } from '../core/scope.ts';
@@ -110,10 +110,10 @@ export class Events {
   }
 
   /** The events up to now. @throws PoolError `position_gone` */
-  async *list(selects: Selects, start: EventStart): AsyncGenerator<Recorded> {
+  async *list(selects: Selects, start: EventStart, isAbandoned?: IsAbandoned): AsyncGenerator<Recorded> {
     const { after, position, where } = await this.begin(start);
     if (position !== undefined) await this.#options.feed.reached(position);
-    const slicer = new TimeSlicer();
+    const slicer = new TimeSlicer(isAbandoned);
     for await (const delivered of this.#options.history.after(position, where)) {
       for (let place = 0; place < delivered.events.length; place++) {
         const recorded = this.#recorded(delivered, place, selects, after);

@@ -1,6 +1,7 @@
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import type { IpReleased, Owner } from '../../pool/events.ts';
 import type { History, HistoryQuery, Recorded } from '../../store/history.ts';
+import { stopIfAbandoned } from '../../time-slicer.ts';
 import { isPoolEvent } from '../../pool/reducer.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { isSameVm } from '../../pool/normalize.ts';
@@ -139,7 +140,8 @@ export class HistoryService {
   /** Searches for what a scope may see, without what the service records for its own work. */
   async *#search(scope: Scope, query: HistoryQuery): AsyncGenerator<Recorded> {
     const within = this.#visibility.within(scope);
-    for await (const recorded of this.#history.search({ ...query, ...(within && { within }) }))
+    for await (const recorded of this.#history.search({ ...query, ...(within && { within }) }, scope.isAbandoned)) {
+      stopIfAbandoned(scope.isAbandoned);
       if (
         !isHousekeeping(recorded.event) &&
         !isSyncDetail(recorded.event) &&
@@ -147,6 +149,7 @@ export class HistoryService {
         this.#visibility.canSeeEvent(scope, recorded.event)
       )
         yield recorded;
+    }
   }
 
   /** Searches all VRFs, because an allocation may begin in one and end in another. */

@@ -12,7 +12,7 @@ import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { stateOf } from '../../pool/snapshot.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { nextSlice } from '../../time-slicer.ts';
+import { nextSlice, stopIfAbandoned } from '../../time-slicer.ts';
 import { newId } from '../core/id.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
@@ -183,6 +183,7 @@ export class Containers {
       yield slice;
       [slice, visited] = [[], 0];
       await nextSlice();
+      stopIfAbandoned(scope.isAbandoned);
     }
     yield slice;
   }

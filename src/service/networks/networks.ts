@@ -73,7 +73,7 @@ export class Networks {
   /** Networks in the order in which they were added. @param vrf undefined: those of all VRFs */
   list(scope: Scope, vrf?: string): Promise<Network[]> {
     this.#transactions.local();
-    return new TimeSlicer().run(this.#visibility.listNetworks(scope, vrf));
+    return new TimeSlicer(scope.isAbandoned).run(this.#visibility.listNetworks(scope, vrf));
   }
 
   /**

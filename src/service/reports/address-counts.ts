@@ -46,7 +46,7 @@ export class AddressCounts {
       ...statesOf(network),
     });
     const counts = new Map<string, AddressCount>();
-    const slicer = new TimeSlicer();
+    const slicer = new TimeSlicer(scope.isAbandoned);
     const add = (count: AddressCount) => {
       const key = count.network?.id ?? `${count.family} ${count.tenant ?? ''}`;
       const sum = counts.get(key);

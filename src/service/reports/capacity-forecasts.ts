@@ -60,7 +60,7 @@ export class CapacityForecasts {
     const isWanted = (network: Network) => isSelected(network, tenants.nameOf(network), filter);
     const first = Math.floor(now() / DAY_MS) - DAYS + 1;
     const days = Array.from({ length: DAYS }, (_, index) => ({ at: (first + index) * DAY_MS, added: 0 }));
-    const slicer = new TimeSlicer();
+    const slicer = new TimeSlicer(scope.isAbandoned);
     for (const [network, steps] of recent) {
       for (const { at, added } of isWanted(network) ? steps : []) {
         const day = days[at / DAY_MS - first];
@@ -77,7 +77,7 @@ export class CapacityForecasts {
     const began = now();
     if (this.#shared && began < this.#sharedUntil) return this.#shared;
     this.#sharedUntil = Infinity;
-    this.#shared = this.#rank(scope);
+    this.#shared = this.#rank({ ...scope, isAbandoned: undefined }); // other requests may be waiting for it
     this.#shared.then(
       () => (this.#sharedUntil = began + REUSE * (now() - began)),
       () => (this.#sharedUntil = 0),
@@ -95,7 +95,7 @@ export class CapacityForecasts {
       const days = forecast.reaches(Number(capacity)).expected;
       if (Number.isFinite(days)) found.push({ network, fullAt: now + days * DAY_MS, growth: forecast.growth });
     }
-    const filling = await new TimeSlicer().sort(
+    const filling = await new TimeSlicer(scope.isAbandoned).sort(
       found,
       (a, b) => a.fullAt - b.fullAt || a.network.sequence - b.network.sequence,
     );

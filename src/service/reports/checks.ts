@@ -75,17 +75,10 @@ export class Checks {
     this.#settings = options.settings ?? { switches: new RuleSwitches(), names: undefined };
   }
 
-  /**
-   * @param isAbandoned whether nobody waits for the result any more
-   * @throws PoolError `network_not_found`, `ambiguous_vrf`
-   */
-  async run(
-    scope: Scope,
-    { network, vrf, severity = 'info' }: CheckRequest,
-    isAbandoned = () => false,
-  ): Promise<CheckReport> {
+  /** @throws PoolError `network_not_found`, `ambiguous_vrf` */
+  async run(scope: Scope, { network, vrf, severity = 'info' }: CheckRequest): Promise<CheckReport> {
     const { transactions, visibility, tenants, realized } = this.#options;
-    const slicer = new TimeSlicer(isAbandoned);
+    const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     const networks: Network[] = [];
     const counts = transactions.local().view(networks, ({ count }) => count);

@@ -52,13 +52,13 @@ export class Recommendations {
     this.#options = options;
   }
 
-  /** What nobody has dismissed, the highest score first. @param isAbandoned whether nobody waits for the result any more */
-  async *list(scope: Scope, isAbandoned = () => false): AsyncGenerator<Recommendation & { plan: PlanStep[] }> {
+  /** What nobody has dismissed, the highest score first. */
+  async *list(scope: Scope): AsyncGenerator<Recommendation & { plan: PlanStep[] }> {
     const { tokens, renumberings, realized } = this.#options;
     const forwarded = [...renumberings.all.values()].flatMap(({ source, target }) => [source, target]);
     const pinned = new Set([...tokens.namedNetworks(), ...forwarded, ...realized.keys()]);
-    const slicer = new TimeSlicer(isAbandoned);
-    const found = (await this.#find(scope, isAbandoned)).filter((each) => !this.#isDismissed(each));
+    const slicer = new TimeSlicer(scope.isAbandoned);
+    const found = (await this.#find(scope)).filter((each) => !this.#isDismissed(each));
     const further = new Set(found.flatMap(({ kind, objects }) => (kind === 'allocate' ? objects[0]?.id : [])));
     for await (const each of this.#withConsolidations(scope, found, slicer)) {
       if (this.#isDismissed(each)) continue;
@@ -133,12 +133,12 @@ export class Recommendations {
   }
 
   /** The recommendations that follow from a check: at most a thousand for each of its rules. */
-  async #find(scope: Scope, isAbandoned = () => false): Promise<Recommendation[]> {
+  async #find(scope: Scope): Promise<Recommendation[]> {
     const { checks, visibility } = this.#options;
-    const { findings } = await checks.run(scope, {}, isAbandoned);
+    const { findings } = await checks.run(scope, {});
     const found = findings.flatMap((finding) => recommendationOf(finding) ?? []);
     const nearlyFull = new Set(findings.flatMap(({ rule, objects }) => (rule === 'undersized' ? objects[0]?.id : [])));
-    const slicer = new TimeSlicer(isAbandoned);
+    const slicer = new TimeSlicer(scope.isAbandoned);
     // What is free in a container depends on networks that a limited scope does not see.
     if (isLimited(scope)) return found;
     for (const network of await slicer.filter(visibility.ordered(scope), ({ id }) => nearlyFull.has(id))) {

@@ -35,14 +35,9 @@ export class Reports {
     this.#options = options;
   }
 
-  /** @param isAbandoned whether nobody waits for the result any more */
-  async *utilization(
-    scope: Scope,
-    isAbandoned = () => false,
-    placement: Placement = {},
-  ): AsyncGenerator<NetworkReport> {
+  async *utilization(scope: Scope, placement: Placement = {}): AsyncGenerator<NetworkReport> {
     const { transactions, visibility, tenants } = this.#options;
-    const slicer = new TimeSlicer(isAbandoned);
+    const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     transactions.local();
     const capture = (network: Network) =>

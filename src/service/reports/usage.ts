@@ -161,7 +161,7 @@ export class Usage {
    */
   async by(scope: Scope, grouping: Grouping, period: Period): Promise<GroupOfUse[]> {
     this.#options.transactions.local();
-    const slicer = new TimeSlicer();
+    const slicer = new TimeSlicer(scope.isAbandoned);
     const select = () => this.#options.visibility.ordered(scope);
     const [sourcesOf, nameOf] = [grouping === 'pool' ? poolsOf : wholeOf, this.#nameIn(grouping)];
     const span = this.#spanOf(period);
@@ -205,7 +205,7 @@ export class Usage {
    */
   async *#read(scope: Scope, select: () => readonly Network[], sourcesOf: SourcesOf, span: Span) {
     const { transactions, visibility } = this.#options;
-    const slicer = new TimeSlicer();
+    const slicer = new TimeSlicer(scope.isAbandoned);
     const [keys, ids] = [new Set<string>(), new Map<string, number>()];
     const own = visibility.within(scope);
     // With the VRFs, because the first addresses of a network that was split off come with an event of another one.

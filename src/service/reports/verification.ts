@@ -75,10 +75,9 @@ export class Verification {
     this.#options = options;
   }
 
-  /** @param isAbandoned whether nobody waits for the result any more */
-  async run(scope: Scope, isAbandoned = () => false): Promise<Verified> {
+  async run(scope: Scope): Promise<Verified> {
     const { transactions, visibility } = this.#options;
-    const slicer = new TimeSlicer(isAbandoned);
+    const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     transactions.local();
     const view = await slicer.run(visibility.view(scope, (network) => ({ network, count: network.count })));

@@ -64,20 +64,14 @@ export class AddressList {
    * A page in the order of addresses reads only its own entries; any other order reads the whole network.
    *
    * @param text the ID, name, or CIDR of the network
-   * @param isAbandoned whether nobody waits for the result any more
    * @throws PoolError `network_not_found`, `ambiguous_vrf`; `conflict` if the network is replaced meanwhile
    */
-  async *list(
-    scope: Scope,
-    text: string,
-    query: AddressQuery,
-    isAbandoned = () => false,
-  ): AsyncGenerator<Keyed<ListedRun>[]> {
+  async *list(scope: Scope, text: string, query: AddressQuery): AsyncGenerator<Keyed<ListedRun>[]> {
     const network = await this.#transactions.resolveNetwork(scope, text, query.vrf);
     await this.#transactions.settle(network);
     const { sort = 'ip', state, after } = query;
     const valueOf = VALUES[sort.replace('-', '') as Field];
-    const slicer = new TimeSlicer(isAbandoned);
+    const slicer = new TimeSlicer(scope.isAbandoned);
     const runsFrom = (first: bigint) => this.#find(scope, network, first, query.text);
     const pool = this.#transactions.local();
     async function* slicesFrom(first: bigint): AsyncGenerator<Keyed<ListedRun>[]> {

@@ -70,13 +70,10 @@ export class SearchService {
     this.#visibility = visibility;
   }
 
-  /**
-   * @param limit of the networks, and of the allocations
-   * @param isAbandoned whether nobody waits for the result any more
-   */
-  async search(scope: Scope, typed: string, limit: number, isAbandoned = () => false): Promise<Found> {
+  /** @param limit of the networks, and of the allocations */
+  async search(scope: Scope, typed: string, limit: number): Promise<Found> {
     const text = typed.trim().length > 1 ? typed.trim() : typed;
-    const slicer = new TimeSlicer(isAbandoned);
+    const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     this.#transactions.local();
     const blocks: Block[] = [];

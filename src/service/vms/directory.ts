@@ -90,19 +90,12 @@ export class VmDirectory {
   /**
    * VMs by name or by host. Each page reads all VMs that match.
    *
-   * @param isAbandoned whether nobody waits for the result any more
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
-  async *sorted(
-    scope: Scope,
-    filter: Omit<VmFilter, 'after'>,
-    { sort, ...page }: VmOrder,
-    isAbandoned = () => false,
-  ): AsyncGenerator<ListedVm[]> {
+  async *sorted(scope: Scope, filter: Omit<VmFilter, 'after'>, { sort, ...page }: VmOrder): AsyncGenerator<ListedVm[]> {
     const matching = () => this.#matching(scope, filter);
     async function* keyed(): AsyncGenerator<Keyed<Match>[]> {
       for await (const slice of matching()) {
-        if (isAbandoned()) return;
         yield slice.map((entry) => ({ key: keyOf(entry, sort), entry }));
       }
     }

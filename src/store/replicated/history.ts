@@ -6,6 +6,7 @@ import { BlockIndexCache } from '../history-index/block-index-cache.ts';
 import { BlockIndex, type StoredPlaces } from '../history-index/block-index.ts';
 import { formatPosition, parsePosition, positionGoneError } from '../position.ts';
 import { type StoredUse, UseByHour } from '../../pool/use-by-hour.ts';
+import { type IsAbandoned, stopIfAbandoned } from '../../time-slicer.ts';
 import type { Engine, View } from './engine.ts';
 import { admittedIn, type ArchiveHead, archiveHeadOf } from './load.ts';
 import { ARCHIVE, FILTER, INDEX, numbered, numberIn } from './names.ts';
@@ -36,7 +37,7 @@ export class LogHistory implements History {
     this.#replica = replica;
   }
 
-  async *search(query: HistoryQuery): AsyncIterable<Recorded> {
+  async *search(query: HistoryQuery, isAbandoned?: IsAbandoned): AsyncIterable<Recorded> {
     const [, position = '', place] = ID.exec(query.after ?? '') ?? [];
     if (query.after !== undefined && place === undefined) return;
     const before = place === undefined ? Number.POSITIVE_INFINITY : Number(position);
@@ -58,8 +59,10 @@ export class LogHistory implements History {
     const view = await this.#engine.view();
     for (const { number, head } of (await archives(view)).reverse()) {
       if (number >= (segments.at(-1)?.number ?? Number.POSITIVE_INFINITY) || head.since > before) continue;
-      for (const chunk of (await this.#chunks(view, number, head, query)).reverse())
+      for (const chunk of (await this.#chunks(view, number, head, query)).reverse()) {
+        stopIfAbandoned(isAbandoned);
         yield* found((await chunkOf(view, number, chunk)).reverse());
+      }
     }
   }
 

@@ -30,7 +30,7 @@ export class Links {
   async *list(scope: Scope): AsyncGenerator<LocatedLink[]> {
     const { transactions, visibility, records } = this.#options;
     await transactions.latest();
-    for await (const blocks of slicesOf(await new TimeSlicer().run(visibility.listBlocks(scope))))
+    for await (const blocks of slicesOf(await new TimeSlicer(scope.isAbandoned).run(visibility.listBlocks(scope))))
       yield blocks.flatMap((block) => (records.links.get(block.id) ?? []).map((link) => ({ block, link })));
   }
 

@@ -13,6 +13,7 @@ import {
   type Where,
 } from '../../history.ts';
 import { spellingsOf } from '../../../pool/normalize.ts';
+import { type IsAbandoned, stopIfAbandoned } from '../../../time-slicer.ts';
 import { ioError, journalName, listFolder, segmentName } from '../folder.ts';
 import { offsetOf, recordsBackwards } from './file.ts';
 import { commitsAfter, commitsIn } from './forwards.ts';
@@ -52,12 +53,13 @@ export class JournalHistory implements History {
     this.#indexes = new Indexes(dir);
   }
 
-  async *search(query: HistoryQuery): AsyncGenerator<Recorded> {
+  async *search(query: HistoryQuery, isAbandoned?: IsAbandoned): AsyncGenerator<Recorded> {
     const committed = await this.#committed();
     if (!committed) return;
     const before = query.after === undefined ? Number.POSITIVE_INFINITY : Number(query.after);
     let newer = Number.POSITIVE_INFINITY; // base of the file behind
     for await (const base of this.#basesFrom(committed.base)) {
+      stopIfAbandoned(isAbandoned);
       const begins = newer;
       newer = base;
       if (!(base + 1 < before)) continue;
