@@ -15,6 +15,7 @@ export interface IpAddress {
   /** Milliseconds since 1970. */
   readonly since: number;
   readonly description: string;
+  /** In lower case, as NetBox stores it. */
   readonly dnsName: string;
   readonly status: string;
   readonly role: string;
@@ -23,7 +24,7 @@ export interface IpAddress {
 }
 
 export function allocatedAddress({ network, allocation }: LocatedAllocation): IpAddress {
-  const { description = '', hostname: dnsName = '', meta } = allocation.attributes;
+  const { description = '', hostname = '', meta } = allocation.attributes;
   const [status, role] = [meta?.labels?.[STATUS_LABEL] ?? 'active', meta?.role ?? ''];
   return {
     network,
@@ -31,7 +32,7 @@ export function allocatedAddress({ network, allocation }: LocatedAllocation): Ip
     offset: allocation.offset,
     since: allocation.allocated_at,
     description,
-    dnsName,
+    dnsName: hostname.toLowerCase(),
     status,
     role,
   };

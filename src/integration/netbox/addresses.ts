@@ -11,9 +11,9 @@ import type { UseCases } from '../../service/use-cases.ts';
 import { allocatedAddress, gatewayAddresses, idOf, type IpAddress, STATUS_LABEL } from './address.ts';
 import { only } from './errors.ts';
 import type { AddressQuery } from './filters.ts';
-import { nextOffsetFor, vrfId } from './ids.ts';
+import { nextOffsetFor } from './ids.ts';
 import type { Page } from './page.ts';
-import { impliedOf, type IpRange, isPosted, type Prefixes } from './prefixes.ts';
+import { impliedOf, type IpRange, isPosted, type Prefixes, refuseOtherVrf } from './prefixes.ts';
 import { type AddressBody, type Host, hostField, vrfIdOf } from './requests.ts';
 
 /** The start of the VM IDs that this API makes. */
@@ -48,7 +48,7 @@ export class Addresses {
   async get(scope: Scope, id: number): Promise<IpAddress> {
     const firstIn = (network: Network) => nextOffsetFor(id, network, network.assignable.space.first);
     const found: IpAddress[] = [];
-    const slicer = new TimeSlicer();
+    const slicer = new TimeSlicer(scope.isAbandoned);
     for (const network of await this.#prefixes.where(scope, (each) => firstIn(each) <= each.assignable.space.last)) {
       const { last } = network.assignable.space;
       found.push(...gatewayAddresses(network).filter((gateway) => idOf(gateway) === id));
@@ -67,18 +67,18 @@ export class Addresses {
   /** Fills a page. A network that matches as a whole is read only as far as the page needs, and counted otherwise. */
   async list(scope: Scope, { matchIn, hints, isExact }: AddressQuery, page: Page<IpAddress>): Promise<void> {
     const networks = await this.#prefixes.where(scope, (network) => matchIn(network) !== false);
-    const slicer = new TimeSlicer();
+    const slicer = new TimeSlicer(scope.isAbandoned);
     for (const network of isExact && networks.some(isPosted) ? [impliedOf(networks)] : networks) {
       const match = matchIn(network);
       const matching = (all: IpAddress[]) => (match === true ? all : all.filter((each) => match && match(each)));
-      page.add(matching(gatewayAddresses(network)));
+      await page.add(matching(gatewayAddresses(network)));
       const end = page.count + network.count;
       const isRead = network.count > 0 && (match !== true || page.wantsAnyBefore(end));
       // A list pauses only within a large network, so the work of small ones adds up.
       if (slicer.isDue(VISIT + (isRead ? READ * network.count : 0))) await slicer.pause();
       if (isRead) {
         for await (const slice of this.#cases.listing.list(scope, { ...hints, network: network.id })) {
-          page.add(matching(slice.map(allocatedAddress)));
+          await page.add(matching(slice.map(allocatedAddress)));
           if (match === true && page.isFull) break;
         }
       }
@@ -89,7 +89,7 @@ export class Addresses {
   /** Finds the network of each address. */
   async place(scope: Scope, bodies: readonly AddressBody[]): Promise<(Placed & { readonly host: Host })[]> {
     const placed = [];
-    const slicer = new TimeSlicer();
+    const slicer = new TimeSlicer(scope.isAbandoned);
     for (const body of bodies) {
       if (placed.length > 0) await slicer.pause();
       const host = hostField('address', body.address);
@@ -196,11 +196,6 @@ function attributesOf(
     hostname: cleared(dns_name),
     meta: status || role !== undefined ? meta : undefined,
   };
-}
-
-function refuseOtherVrf(network: Network, body: AddressBody): void {
-  const id = vrfIdOf(body);
-  if (id !== undefined && id !== vrfId(network.vrf)) throw invalid('vrf', `it must be the VRF of ${network.cidrText}`);
 }
 
 /**

@@ -5,19 +5,40 @@ import type { OperationId } from '../../api/endpoints.ts';
 import { invalid } from '../../api/fields.ts';
 import { PoolError } from '../../errors.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import type { Network } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
 import { GATEWAY, gatewayAddress, type IpAddress } from './address.ts';
 import { Addresses, freeIn, macOf, type Source } from './addresses.ts';
+import { carveFrom, freeBlocksIn } from './available-prefixes.ts';
 import { errors, only } from './errors.ts';
-import { addressQuery, prefixTest, rangeTest, refuseFilters, vrfTest } from './filters.ts';
+import { type Select, selectionOf } from './fields.ts';
+import { addressQuery, asksForContainers, prefixTest, rangeTest, refuseFilters, vrfTest } from './filters.ts';
 import { vrfId } from './ids.ts';
-import { Page, showAll, wholeField } from './page.ts';
-import { type IpRange, isPosted, Prefixes, rangesOf } from './prefixes.ts';
-import { checkAddress, checkAddresses, checkPrefix, checkRange } from './requests.ts';
-import { addressView, availableView, optionsView, prefixView, rangeView, vrfView } from './views.ts';
+import { ADDRESS_KEYS, PREFIX_KEYS, RANGE_KEYS, VRF_KEYS } from './ordering.ts';
+import { limitOf, Page, showAll, wholeField } from './page.ts';
+import { isPosted, Prefixes, rangesOf, refuseMove } from './prefixes.ts';
+import {
+  checkAddress,
+  checkAddresses,
+  checkChild,
+  checkPrefix,
+  checkPrefixChange,
+  checkRange,
+  PREFIX_STATUSES,
+  ROLES,
+  STATUSES,
+} from './requests.ts';
+import {
+  addressView,
+  availablePrefixView,
+  availableView,
+  optionsView,
+  prefixView,
+  rangeView,
+  vrfView,
+} from './views.ts';
 
 const PREFIX = '/netbox/api';
 /** The release whose shapes we imitate. The Terraform provider warns about those that it has not been tested with. */
@@ -29,6 +50,8 @@ const AS = {
   addNetwork: 'POST /api/v1/networks',
   changeNetwork: 'PATCH /api/v1/networks/{network}',
   deleteNetwork: 'DELETE /api/v1/networks/{network}',
+  readBlocks: 'GET /api/v1/networks/{network}/blocks',
+  carve: 'POST /api/v1/networks/{network}/children',
   readAddresses: 'GET /api/v1/allocations',
   allocate: 'POST /api/v1/allocations',
   allocateMany: 'POST /api/v1/allocations/bulk',
@@ -51,6 +74,8 @@ interface Call {
   readonly root: string;
   /** The ID in the path; 0 without one. */
   readonly id: number;
+  readonly select: Select;
+  readonly slicer: TimeSlicer;
 }
 
 /** The part of NetBox's REST API that Proxmox SDN, pynetbox, Ansible, and Terraform use to get addresses. */
@@ -68,11 +93,12 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
       const isList = method === 'GET' && !path.endsWith(':id');
       if (!isList) refuseFilters(url.searchParams);
       const id = wholeField('id', ctx.params.id ?? '0');
+      const select = selectionOf(method, url.searchParams);
       await store.barrier(); // a client forgets an address that is not found, even if another node has only just added it
-      const body = await run({ ctx, scope, url, id, root });
+      const body = await run({ ctx, scope, url, id, root, select, slicer: new TimeSlicer(scope.isAbandoned) });
       ctx.status = body === undefined ? 204 : method === 'POST' ? 201 : 200;
       ctx.type = 'json';
-      ctx.body = typeof body === 'object' ? JSON.stringify(body) : body;
+      ctx.body = typeof body === 'object' && body ? JSON.stringify('id' in body ? select(body) : body) : body;
     });
 
   const readAddresses = async ({ ctx }: Call) => {
@@ -87,22 +113,27 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
     setJson(ctx, { ipam: `${root}/ipam/`, status: `${root}/status/` });
   });
   route('GET', '/status', AS.readNetworks, () => ({ 'netbox-version': VERSION.full, plugins: {} }));
-  route('GET', '/ipam/aggregates', AS.readNetworks, ({ url }) => {
-    refuseFilters(url.searchParams);
-    return new Page<object>(url).view((row) => row);
+  route('GET', '/ipam/aggregates', AS.readNetworks, (call) => {
+    refuseFilters(call.url.searchParams);
+    return new Page<object>(call).view((row) => row);
   });
 
-  route('GET', '/ipam/vrfs', AS.readNetworks, async ({ scope, url, root }) => {
-    const names = (await prefixes.vrfs(scope)).filter(vrfTest(url.searchParams));
-    return new Page<string>(url).add(names).view((name) => vrfView(root, name));
+  route('GET', '/ipam/vrfs', AS.readNetworks, async (call) => {
+    const names = (await prefixes.vrfs(call.scope)).filter(vrfTest(call.url.searchParams));
+    return (await new Page(call, VRF_KEYS).add(names)).view((name) => vrfView(call.root, name));
   });
   route('GET', '/ipam/vrfs/:id', AS.readNetworks, async ({ scope, root, id }) =>
     vrfView(root, only((await prefixes.vrfs(scope)).filter((name) => vrfId(name) === id))),
   );
 
-  route('GET', '/ipam/prefixes', AS.readNetworks, async ({ scope, url, root }) => {
-    const networks = await prefixes.where(scope, prefixTest(url.searchParams));
-    return new Page<Network>(url).add(networks).view((network) => prefixView(root, network));
+  route('OPTIONS', '/ipam/prefixes', AS.readNetworks, () => optionsView({ status: PREFIX_STATUSES }));
+  route('GET', '/ipam/prefixes', AS.readNetworks, async (call) => {
+    const { scope, url, root } = call;
+    const test = prefixTest(url.searchParams);
+    const found = asksForContainers(url.searchParams)
+      ? await prefixes.withContainers(scope, test)
+      : await prefixes.where(scope, test);
+    return (await new Page(call, PREFIX_KEYS).add(found)).view((prefix) => prefixView(root, prefix));
   });
   route('POST', '/ipam/prefixes', AS.addNetwork, async ({ ctx, scope, root }) =>
     prefixView(root, await prefixes.add(scope, await server.readBody(ctx, checkPrefix))),
@@ -110,13 +141,32 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   route('GET', '/ipam/prefixes/:id', AS.readNetworks, async ({ scope, root, id }) =>
     prefixView(root, await prefixes.get(scope, id)),
   );
-  route('DELETE', '/ipam/prefixes/:id', AS.deleteNetwork, async ({ scope, id }) =>
-    prefixes.remove(scope, await prefixes.get(scope, id)),
-  );
+  for (const method of ['PATCH', 'PUT']) {
+    route(method, '/ipam/prefixes/:id', AS.changeNetwork, async ({ ctx, scope, root, id }) => {
+      const [body, prefix] = [await server.readBody(ctx, checkPrefixChange), await prefixes.get(scope, id)];
+      refuseMove(method, prefix, body);
+      return prefixView(root, await prefixes.change(scope, prefix, body));
+    });
+  }
+  route('DELETE', '/ipam/prefixes/:id', AS.deleteNetwork, async ({ scope, id }) => {
+    const prefix = await prefixes.get(scope, id);
+    await (prefix.kind === 'network' ? prefixes.remove(scope, prefix) : prefixes.removeContainer(scope, prefix));
+  });
+  route('GET', '/ipam/prefixes/:id/available-prefixes', AS.readBlocks, async ({ scope, url, root, id }) => {
+    refusePages(url.searchParams);
+    const parent = await prefixes.get(scope, id);
+    const free = await freeBlocksIn(cases.carving, scope, parent, limitOf(url.searchParams, 0));
+    return showAll(free, (cidr) => availablePrefixView(root, parent, cidr));
+  });
+  route('POST', '/ipam/prefixes/:id/available-prefixes', AS.carve, async ({ ctx, scope, root, id }) => {
+    const body = await server.readBody(ctx, checkChild);
+    return prefixView(root, await carveFrom(cases.carving, scope, await prefixes.get(scope, id), body));
+  });
 
-  route('GET', '/ipam/ip-ranges', AS.readNetworks, async ({ scope, url, root }) => {
-    const ranges = await prefixes.ranges(scope, rangeTest(url.searchParams));
-    return new Page<IpRange>(url).add(ranges).view((range) => rangeView(root, range));
+  route('OPTIONS', '/ipam/ip-ranges', AS.readNetworks, () => optionsView({ status: { active: STATUSES.active } }));
+  route('GET', '/ipam/ip-ranges', AS.readNetworks, async (call) => {
+    const ranges = await prefixes.ranges(call.scope, rangeTest(call.url.searchParams));
+    return (await new Page(call, RANGE_KEYS).add(ranges)).view((range) => rangeView(call.root, range));
   });
   route('POST', '/ipam/ip-ranges', AS.changeNetwork, async ({ ctx, scope, root }) =>
     rangeView(root, await prefixes.addRange(scope, await server.readBody(ctx, checkRange))),
@@ -129,16 +179,17 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   );
 
   const sources = {
-    prefixes: async ({ scope, id }: Call): Promise<Source> => ({ network: await prefixes.get(scope, id) }),
+    prefixes: async ({ scope, id }: Call): Promise<Source> => ({ network: await prefixes.network(scope, id) }),
     'ip-ranges': ({ scope, id }: Call): Promise<Source> => prefixes.range(scope, id),
   };
   for (const [kind, sourceOf] of Object.entries(sources)) {
     route('GET', `/ipam/${kind}/:id/available-ips`, AS.readAddresses, async (call) => {
       const { url, root } = call;
-      refuseFilters(url.searchParams);
-      if (url.searchParams.has('offset')) throw invalid('offset', 'this list has no pages: use limit');
+      refusePages(url.searchParams);
       const source = await sourceOf(call);
-      return showAll(freeIn(source, new Page(url).limit), (offset) => availableView(root, source.network, offset));
+      return showAll(freeIn(source, limitOf(url.searchParams)), (offset) =>
+        availableView(root, source.network, offset),
+      );
     });
     route('POST', `/ipam/${kind}/:id/available-ips`, AS.allocate, async (call) => {
       const { items, isList } = await readAddresses(call);
@@ -157,9 +208,10 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
     });
   }
 
-  route('OPTIONS', '/ipam/ip-addresses', AS.readAddresses, optionsView);
-  route('GET', '/ipam/ip-addresses', AS.readAddresses, async ({ scope, url, root }) => {
-    const page = new Page<IpAddress>(url);
+  route('OPTIONS', '/ipam/ip-addresses', AS.readAddresses, () => optionsView({ status: STATUSES, role: ROLES }));
+  route('GET', '/ipam/ip-addresses', AS.readAddresses, async (call) => {
+    const { scope, url, root } = call;
+    const page = new Page(call, ADDRESS_KEYS);
     await addresses.list(scope, addressQuery(url.searchParams), page);
     return page.view((address) => addressView(root, address));
   });
@@ -179,8 +231,9 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   for (const method of ['PATCH', 'PUT']) {
     // Terraform allocates with a POST and a PUT, so both need the same permission. NetBox's PUT also keeps what it omits.
     route(method, '/ipam/ip-addresses/:id', AS.allocate, async ({ ctx, scope, root, id }) => {
-      const body = await server.readBody(ctx, checkAddress);
-      return addressView(root, await addresses.update(scope, await addresses.get(scope, id), body));
+      const [body, address] = [await server.readBody(ctx, checkAddress), await addresses.get(scope, id)];
+      refuseMove(method, address.network, body);
+      return addressView(root, await addresses.update(scope, address, body));
     });
   }
   route('DELETE', '/ipam/ip-addresses/:id', AS.release, async ({ ctx, scope, id }) => {
@@ -202,9 +255,15 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   return { prefix: PREFIX, errorHandler: errors(server), routes: withVersion };
 }
 
-async function addedView({ root }: Call, added: readonly IpAddress[], isList: boolean): Promise<unknown> {
+/** A list of what is available has neither filters nor pages. @throws PoolError `invalid_request` */
+function refusePages(query: URLSearchParams): void {
+  refuseFilters(query);
+  if (query.has('offset')) throw invalid('offset', 'this list has no pages: use limit');
+}
+
+async function addedView({ root, select }: Call, added: readonly IpAddress[], isList: boolean): Promise<unknown> {
   const show = (address: IpAddress) => addressView(root, address);
-  return isList ? await showAll(added, show) : added.map(show)[0];
+  return isList ? await showAll(added, (address) => select(show(address))) : added.map(show)[0];
 }
 
 /** The URLs as the client knows them. It follows our links with its token, so behind a proxy these must keep HTTPS. */

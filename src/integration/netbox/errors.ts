@@ -48,7 +48,7 @@ export function errors(server: Server): Middleware {
 function textOf({ code, message, details }: PoolError): string {
   if (code === 'unauthorized')
     return details.reason === 'missing' ? 'Authentication credentials were not provided.' : 'Invalid token';
-  if (code === 'pool_exhausted')
+  if (code === 'pool_exhausted' && details.free === undefined)
     return `An insufficient number of IP addresses are available within the prefix ${String(details.cidr)} (${message})`;
   return code === 'address_taken' ? `Duplicate IP address found: ${message}` : message;
 }

@@ -1,16 +1,16 @@
 import { cidrField, invalid } from '../../api/fields.ts';
 import { PoolError } from '../../errors.ts';
-import { formatAddress, parseAddress } from '../../net/address.ts';
-import { contains, formatCidr, overlaps } from '../../net/cidr.ts';
+import { BITS, formatAddress, parseAddress } from '../../net/address.ts';
+import { type Cidr, contains, enclosingNetwork, formatCidr, overlaps } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { ListFilter } from '../../service/allocations/listing.ts';
 import type { Network } from '../../service/networks/networks.ts';
-import type { IpAddress } from './address.ts';
-import { prefixId, vrfId } from './ids.ts';
+import { idOf, type IpAddress } from './address.ts';
+import { PRESENTATION } from './fields.ts';
+import { prefixId, rangeId, vrfId } from './ids.ts';
 import { wholeField } from './page.ts';
-import { type IpRange, isPosted } from './prefixes.ts';
-import { type Host, hostField, ROLES, STATUSES } from './requests.ts';
-import { prefixStatusOf } from './views.ts';
+import { type IpRange, isPosted, type Prefix, prefixStatusOf } from './prefixes.ts';
+import { type Host, hostField, PREFIX_STATUSES, ROLES, STATUSES } from './requests.ts';
 
 // The filters of lists. As in NetBox, a row must match every filter, and one of the values of a filter that is repeated.
 
@@ -21,9 +21,15 @@ type Match = boolean | Test<IpAddress>;
 type Filters<T> = Readonly<Record<string, (text: string) => T>>;
 
 const MAX_VALUES = 100;
-const PREFIX_STATUSES = ['active', 'reserved', 'deprecated'] as const;
 
 const has = (text: string | undefined, part: string) => (text ?? '').toLowerCase().includes(part.toLowerCase());
+
+/** NetBox clears the host bits of a prefix in a filter, and reads an address as a prefix of its own. */
+function maskedField(field: string, text: string): Cidr {
+  const address = parseAddress(text);
+  if (address) return { family: address.family, base: address.value, prefixLength: BITS[address.family] };
+  return enclosingNetwork(text) ?? cidrField(field, text);
+}
 
 /** Refuses a value that no row can have: a client would conclude from the empty list that nothing exists. */
 const oneOf =
@@ -38,7 +44,7 @@ const BY_NETWORK = {
     'family',
     ['4', '6'],
     (text) =>
-      ({ cidr }: Network) =>
+      ({ cidr }: Prefix) =>
         cidr.family === Number(text),
   ),
   vrf_id: (text) => {
@@ -49,28 +55,42 @@ const BY_NETWORK = {
       return last.isMatch;
     };
   },
-} as const satisfies Filters<Test<Network>>;
+} as const satisfies Filters<Test<Prefix>>;
 
-const PREFIX_FILTERS: Filters<Test<Network>> = {
-  ...BY_NETWORK,
-  id: (text) => {
+const byLength = (text: string) => {
+  const length = wholeField('mask_length', text);
+  return ({ cidr }: Prefix) => cidr.prefixLength === length;
+};
+
+const byId =
+  <T>(idOf: (row: T) => number) =>
+  (text: string) => {
     const id = wholeField('id', text);
-    return (network) => prefixId(network) === id;
-  },
+    return (row: T) => idOf(row) === id;
+  };
+
+const PREFIX_FILTERS: Filters<Test<Prefix>> = {
+  ...BY_NETWORK,
+  id: byId<Prefix>(prefixId),
+  mask_length: byLength,
   prefix: (text) => {
-    const cidr = formatCidr(cidrField('prefix', text));
+    const cidr = formatCidr(maskedField('prefix', text));
     return ({ cidrText }) => cidrText === cidr;
   },
   contains: (text) => {
-    const inner = parseAddress(text) ?? cidrField('contains', text);
+    const inner = maskedField('contains', text);
     return ({ cidr }) => contains(cidr, inner);
   },
+  within: (text) => {
+    const outer = maskedField('within', text);
+    return ({ cidr }) => contains(outer, cidr) && cidr.prefixLength > outer.prefixLength;
+  },
   within_include: (text) => {
-    const outer = cidrField('within_include', text);
+    const outer = maskedField('within_include', text);
     return ({ cidr }) => contains(outer, cidr);
   },
   description: (text) => (network) => network.settings.description === text,
-  status: oneOf('status', PREFIX_STATUSES, (text) => (network: Network) => prefixStatusOf(network) === text),
+  status: oneOf('status', Object.keys(PREFIX_STATUSES), (text) => (prefix: Prefix) => prefixStatusOf(prefix) === text),
   q: (text) => {
     const address = parseAddress(text);
     // Proxmox refuses to add a subnet that it finds this way, so it must not find a network before it has posted it.
@@ -92,6 +112,7 @@ const ofRange = (filter: (text: string) => Test<Network>) => (text: string) => {
 };
 
 const RANGE_FILTERS: Filters<Test<IpRange>> = {
+  id: byId(({ network, pool }) => rangeId(network, pool.settings.range)),
   start_address: byEnd('start_address', 'first'),
   end_address: byEnd('end_address', 'last'),
   family: ofRange(BY_NETWORK.family),
@@ -103,16 +124,24 @@ const byHost =
   (network: Network): Match =>
     contains(network.cidr, host) && (({ offset }) => isAt(network, offset, host));
 
+const byName = (text: string) => () => (row: IpAddress) => row.dnsName === text.toLowerCase();
+
 const ADDRESS_FILTERS: Filters<(network: Network) => Match> = {
   ...BY_NETWORK,
+  id: (text) => {
+    const test = byId(idOf)(text);
+    return () => test;
+  },
+  mask_length: byLength,
   address: (text) => byHost(hostField('address', text)),
   parent: (text) => {
-    const parent = cidrField('parent', text);
+    const parent = maskedField('parent', text);
     return ({ cidr, origin }) =>
       contains(parent, cidr) ||
       (overlaps(parent, cidr) && (({ offset }) => contains(parent, { family: cidr.family, value: origin + offset })));
   },
-  dns_name: (text) => () => (row) => row.dnsName === text,
+  dns_name: byName,
+  dns_name__ie: byName,
   dns_name__ic: (text) => () => (row) => has(row.dnsName, text),
   description: (text) => () => (row) => row.description === text,
   description__ic: (text) => () => (row) => has(row.description, text),
@@ -129,7 +158,7 @@ const ADDRESS_FILTERS: Filters<(network: Network) => Match> = {
 /** For each filter of a query, the tests of its values. @throws PoolError `invalid_request` for an unsupported filter */
 function testsOf<T>(query: URLSearchParams, filters: Filters<T>): T[][] {
   if (query.size > MAX_VALUES) throw new PoolError('invalid_request', `A query can have at most ${MAX_VALUES} values`);
-  const names = [...new Set(query.keys())].filter((name) => name !== 'limit' && name !== 'offset');
+  const names = [...new Set(query.keys())].filter((name) => !PRESENTATION.includes(name));
   return names.map((name) => {
     const filter = Object.hasOwn(filters, name) ? filters[name] : undefined;
     const field = name.slice(0, 64);
@@ -137,9 +166,10 @@ function testsOf<T>(query: URLSearchParams, filters: Filters<T>): T[][] {
       const text = `The filter ${field} is not supported: use ${[...Object.keys(filters), 'limit', 'offset'].join(', ')}`;
       throw new PoolError('invalid_request', text, { field });
     }
+    const values = query.getAll(name).map((text) => text.trim());
     // An empty variable in a script must not select everything.
-    if (query.getAll(name).includes('')) throw invalid(field, 'it is empty: set a value, or omit the filter');
-    return query.getAll(name).map(filter);
+    if (values.includes('')) throw invalid(field, 'it is empty: set a value, or omit the filter');
+    return values.map(filter);
   });
 }
 
@@ -151,7 +181,13 @@ function testOf<T>(query: URLSearchParams, filters: Filters<Test<T>>): Test<T> {
 export const refuseFilters = (query: URLSearchParams): void => void testsOf(query, {});
 export const prefixTest = (query: URLSearchParams) => testOf(query, PREFIX_FILTERS);
 export const rangeTest = (query: URLSearchParams) => testOf(query, RANGE_FILTERS);
-export const vrfTest = (query: URLSearchParams) => testOf<string>(query, { name: (text) => (name) => name === text });
+export const vrfTest = (query: URLSearchParams) =>
+  testOf<string>(query, { id: byId(vrfId), name: (text) => (name) => name === text });
+
+/** Other lists leave containers out, because clients allocate from the first prefix that they find around an address. */
+export function asksForContainers(query: URLSearchParams): boolean {
+  return query.has('id') || query.has('prefix') || query.getAll('status').includes('container');
+}
 
 export interface AddressQuery {
   readonly matchIn: (network: Network) => Match;
@@ -171,13 +207,13 @@ export function addressQuery(query: URLSearchParams): AddressQuery {
     if (tests.some((values) => values.length === 0)) return false;
     return tests.length === 0 || ((row) => tests.every((values) => values.some((test) => test(row))));
   };
-  const single = (name: string) => (query.getAll(name).length === 1 ? (query.get(name) ?? undefined) : undefined);
+  const single = (name: string) => (query.getAll(name).length === 1 ? query.get(name)?.trim() : undefined);
   const [searched, named] = ['q', 'address'].map((name) => parseAddress(single(name)?.split('/')[0] ?? ''));
   const [address, parent] = [searched ?? named, single('parent')];
   const text = single('description__ic') ?? single('description') ?? single('dns_name__ic') ?? single('dns_name');
   const hints = {
     ip: address && formatAddress(address.family, address.value),
-    cidr: parent === undefined ? undefined : cidrField('parent', parent),
+    cidr: parent === undefined ? undefined : maskedField('parent', parent),
     text: text?.toLowerCase(),
   };
   return { matchIn, hints, isExact: searched !== undefined && !query.has('vrf_id') };

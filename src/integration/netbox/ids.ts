@@ -29,7 +29,7 @@ export function nextOffsetFor(id: number, { origin }: Network, from: bigint): bi
 }
 
 /** A generated ID of a network is a number already, which spares a search a hash for each network. */
-export function prefixId({ id }: Network): number {
+export function prefixId({ id }: Pick<Network, 'id'>): number {
   return /^net-[0-9a-z]{8}$/.test(id) ? Number.parseInt(id.slice(4), 36) + 1 : hashedId(id);
 }
 

@@ -1,52 +1,83 @@
 import { invalid } from '../../api/fields.ts';
 import { mapStepwise } from '../../collections/steps.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
+import { namesIn, type Select } from './fields.ts';
 
 /** NetBox's defaults. */
 const PAGE_SIZE = 50;
 const MAX_PAGE_SIZE = 1000;
 /** The cost of showing a row, whose IDs are hashes; see {@link TimeSlicer.isDue}. */
 const SHOW = 200;
+/** The cost of reading a field to sort by, which may be such an ID. */
+const KEY = 40;
+/** A page of an ordered list keeps all rows before it in memory. */
+const MAX_ORDERED = 100_000;
 
-/** The part of a list that a request asks for with `limit` and `offset`, and the length of the whole list. */
+type Key = string | number | bigint;
+/** By the name of a field, what a row is sorted by. */
+export type Keys<T> = Readonly<Record<string, (row: T) => Key>>;
+
+/** What a page needs to know of its request. */
+interface Request {
+  readonly url: URL;
+  readonly select: Select;
+  readonly slicer: TimeSlicer;
+}
+
+/** The part of a list that a request asks for with `limit`, `offset`, and `ordering`, and the length of the whole list. */
 export class Page<T> {
-  readonly limit: number;
   /** How many rows the list has had so far. */
   count = 0;
+  readonly #limit: number;
   readonly #offset: number;
-  readonly #rows: T[] = [];
-  readonly #url: URL;
+  readonly #order: readonly { readonly keyOf: Keys<T>[string]; readonly sign: number }[];
+  readonly #request: Request;
+  /** The rows of the page. With an order, all rows that may still be on it or before it. */
+  #rows: { readonly row: T; readonly keys: readonly Key[] }[] = [];
 
-  /** @throws PoolError `invalid_request` */
-  constructor(url: URL) {
-    const read = (name: string, fallback: number) => wholeField(name, url.searchParams.get(name) ?? String(fallback));
-    this.limit = Math.min(read('limit', PAGE_SIZE) || MAX_PAGE_SIZE, MAX_PAGE_SIZE);
-    this.#offset = read('offset', 0);
-    this.#url = url;
+  /** As in NetBox, `ordering` ignores unknown fields. @throws PoolError `invalid_request` */
+  constructor(request: Request, keys: Keys<T> = {}) {
+    const query = request.url.searchParams;
+    this.#limit = limitOf(query);
+    this.#offset = wholeField('offset', query.get('offset') ?? '0');
+    this.#request = request;
+    this.#order = [...namesIn(query, 'ordering')].flatMap((term) => {
+      const name = term.replace(/^-/, '');
+      const keyOf = Object.hasOwn(keys, name) ? keys[name] : undefined;
+      return keyOf ? [{ keyOf, sign: name === term ? 1 : -1 }] : [];
+    });
+    if (this.#isOrdered && this.#offset >= MAX_ORDERED)
+      throw invalid('offset', `with ordering, it must be less than ${MAX_ORDERED}: add a filter, or omit ordering`);
   }
 
+  /** Whether no further row can be on the page. */
   get isFull(): boolean {
-    return this.count >= this.#offset + this.limit;
+    return !this.#isOrdered && this.count >= this.#end;
   }
 
   /** Whether the page needs one of the next rows, up to a position in the list. */
   wantsAnyBefore(end: number): boolean {
-    return !this.isFull && end > this.#offset;
+    return this.#isOrdered || (!this.isFull && end > this.#offset);
   }
 
   /** Takes the next rows of the list. */
-  add(rows: readonly T[]): this {
+  async add(rows: readonly T[]): Promise<this> {
     const start = this.#offset - this.count;
-    if (!this.isFull) this.#rows.push(...rows.slice(Math.max(0, start), start + this.limit));
     this.count += rows.length;
+    const wanted = this.#isOrdered ? rows : rows.slice(Math.max(0, start), Math.max(0, start + this.#limit));
+    const keep = (row: T) => this.#rows.push({ row, keys: this.#order.map(({ keyOf }) => keyOf(row)) });
+    await this.#request.slicer.each(wanted, keep, KEY * this.#order.length);
+    if (this.#rows.length > 2 * this.#end + MAX_PAGE_SIZE) await this.#sort();
     return this;
   }
 
   /** The response, as JSON. */
   async view(show: (row: T) => object): Promise<string> {
-    const { count, limit } = this;
+    if (this.#isOrdered) await this.#sort();
+    const [{ count }, limit, { select }] = [this, this.#limit, this.#request];
+    const rows = this.#rows.slice(this.#isOrdered ? this.#offset : 0);
     const link = (offset: number) => {
-      const url = new URL(this.#url);
+      const url = new URL(this.#request.url);
       url.searchParams.set('limit', String(limit));
       url.searchParams.set('offset', String(offset));
       return url.href;
@@ -54,8 +85,30 @@ export class Page<T> {
     const next = this.#offset + limit < count ? link(this.#offset + limit) : null;
     const previous = this.#offset > 0 ? link(Math.max(0, this.#offset - limit)) : null;
     const head = JSON.stringify({ count, next, previous }).slice(0, -1);
-    return `${head},"results":${await showAll(this.#rows, show)}}`;
+    return `${head},"results":${await showAll(rows, ({ row }) => select(show(row)))}}`;
   }
+
+  get #isOrdered(): boolean {
+    return this.#order.length > 0;
+  }
+
+  get #end(): number {
+    return this.#offset + this.#limit;
+  }
+
+  /** Sorts the rows, and drops those after the page. Equal rows keep their usual order, so that pages do not overlap. */
+  async #sort(): Promise<void> {
+    const sorted = await this.#request.slicer.sort(this.#rows, (a, b) => {
+      const at = a.keys.findIndex((key, index) => key !== b.keys[index]);
+      return at < 0 ? 0 : (this.#order[at]?.sign ?? 1) * ((a.keys[at] as Key) < (b.keys[at] as Key) ? -1 : 1);
+    });
+    this.#rows = sorted.slice(0, this.#end);
+  }
+}
+
+/** @param fallback without the parameter; 0 means as many as possible @throws PoolError `invalid_request` */
+export function limitOf(query: URLSearchParams, fallback = PAGE_SIZE): number {
+  return Math.min(wholeField('limit', query.get('limit') ?? String(fallback)) || MAX_PAGE_SIZE, MAX_PAGE_SIZE);
 }
 
 /** A list as JSON. Other requests are served meanwhile. */

@@ -5,12 +5,13 @@ import { type Address, formatAddress, parseAddress } from '../../net/address.ts'
 import { contains, formatCidr } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { Block } from '../../pool/tree/tree.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import type { Network, Networks } from '../../service/networks/networks.ts';
+import { type Network, type Networks, statusOf } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { only } from './errors.ts';
 import { prefixId, rangeId, vrfId } from './ids.ts';
-import { type Host, hostField, type PrefixBody, type RangeBody, vrfIdOf } from './requests.ts';
+import { type Host, hostField, type PrefixBody, type PrefixChange, type RangeBody, vrfIdOf } from './requests.ts';
 
 /** The label of a network that a client has posted: `created`, or `adopted` if ippool had it before. */
 const POSTED = 'ippool/netbox';
@@ -25,13 +26,16 @@ const MAX_POOLS = 64;
 
 type NetworkSpec = Parameters<Networks['update']>[2];
 
+/** A prefix is a network, or a container if its status is `container`. */
+export type Prefix = Block;
+
 /** An IP range is a pool of a network. */
 export interface IpRange {
   readonly network: Network;
   readonly pool: NonNullable<Network['pools']>['all'][number];
 }
 
-/** NetBox's prefixes and IP ranges, as networks and their pools. Containers are not shown. */
+/** NetBox's prefixes and IP ranges, as networks, containers, and pools. */
 export class Prefixes {
   readonly #cases: Pick<UseCases, 'containers' | 'networks' | 'deletions' | 'reservations'>;
   readonly #tenants: TenantTable;
@@ -41,16 +45,37 @@ export class Prefixes {
     this.#tenants = tenants;
   }
 
-  /** The visible networks that pass a test, by VRF and address. Other requests are served meanwhile. */
-  async where(scope: Scope, test: (network: Network) => boolean): Promise<Network[]> {
-    const found: Network[] = [];
-    const slices = this.#cases.containers.tree(scope, { isNeeded: (block) => block.kind === 'network' && test(block) });
-    for await (const slice of slices) for (const { block } of slice) if (block.kind === 'network') found.push(block);
+  /** The visible networks and containers that pass a test, by VRF and address. Other requests are served meanwhile. */
+  async #all(scope: Scope, test: (prefix: Prefix) => boolean): Promise<Prefix[]> {
+    const found: Prefix[] = [];
+    // The tree includes every container, whether it is needed or not.
+    for await (const slice of this.#cases.containers.tree(scope, { isNeeded: test }))
+      for (const { block } of slice) if (block.kind === 'network' || test(block)) found.push(block);
     return found;
   }
 
-  async get(scope: Scope, id: number): Promise<Network> {
-    return only(await this.where(scope, (network) => prefixId(network) === id));
+  /** The visible networks that pass a test. */
+  async where(scope: Scope, test: (network: Network) => boolean): Promise<Network[]> {
+    return (await this.#all(scope, (each) => each.kind === 'network' && test(each))) as Network[];
+  }
+
+  /** As {@link where}, followed by containers. A network hides those with its CIDR, because clients expect one result for a CIDR. */
+  async withContainers(scope: Scope, test: (prefix: Prefix) => boolean): Promise<Prefix[]> {
+    const all = await this.#all(scope, test);
+    const networks = all.filter(({ kind }) => kind === 'network');
+    const cidrs = new Set(networks.map(({ cidrText }) => cidrText));
+    return [...networks, ...all.filter(({ kind, cidrText }) => kind === 'container' && !cidrs.has(cidrText))];
+  }
+
+  async get(scope: Scope, id: number): Promise<Prefix> {
+    return only(await this.#all(scope, (prefix) => prefixId(prefix) === id));
+  }
+
+  /** As {@link get}, for a prefix that must provide addresses. */
+  async network(scope: Scope, id: number): Promise<Network> {
+    const prefix = await this.get(scope, id);
+    if (prefix.kind === 'network') return prefix;
+    throw invalid('prefix', `${prefix.cidrText} is a container: allocate from one of the prefixes in it`);
   }
 
   /** The network of an address that a client writes. @throws PoolError `invalid_request`, `ambiguous_vrf` */
@@ -82,31 +107,43 @@ export class Prefixes {
     return tenant === undefined ? [] : (this.#tenants.find(tenant)?.vrfs.map(([name]) => name) ?? []);
   }
 
-  /** Adds a network, or adopts the one that has this CIDR. */
-  async add(scope: Scope, body: PrefixBody): Promise<Network> {
+  /** Adds a container or a network, or adopts the network that has this CIDR. */
+  async add(scope: Scope, body: PrefixBody): Promise<Prefix> {
     const cidr = cidrField('prefix', body.prefix);
-    const [text, id] = [formatCidr(cidr), vrfIdOf(body)];
-    const description = body.description || undefined;
-    const found = await this.#inVrf(scope, id, ({ cidrText }) => cidrText === text);
+    const [text, id, isContainer] = [formatCidr(cidr), vrfIdOf(body), body.status === 'container'];
+    const found = isContainer ? [] : await this.#inVrf(scope, id, ({ cidrText }) => cidrText === text);
     if (found.length > 0) {
       const existing = found.find(isGlobal) ?? impliedOf(found);
       return this.#update(scope, existing, () => {
         if (isPosted(existing))
           throw new PoolError('network_exists', `Duplicate prefix found: ${text}`, { field: 'prefix' });
-        return { description, meta: { labels: { ...existing.settings.meta?.labels, [POSTED]: 'adopted' } } };
+        const labels = { ...existing.settings.meta?.labels, [POSTED]: 'adopted' };
+        return { description: body.description || undefined, status: newStatusOf(existing, body), meta: { labels } };
       });
     }
     const own = this.#ownVrfs(scope);
     const usual = own.length === 1 ? own[0] : DEFAULT_VRF;
     const vrf = id === undefined ? usual : (await this.vrfs(scope)).find((name) => vrfId(name) === id);
     if (vrf === undefined) throw invalid('vrf', 'there is no such VRF');
-    return this.#cases.networks.add(scope, {
-      cidr,
-      vrf,
-      description,
-      gateway: null,
-      meta: { labels: { [POSTED]: 'created' } },
-    });
+    const spec = { ...createdSettings(body), cidr, vrf };
+    const { containers, networks } = this.#cases;
+    return isContainer ? containers.add(scope, spec) : networks.add(scope, { ...spec, gateway: null });
+  }
+
+  /** Changes the description and the status, if they are present. */
+  async change(scope: Scope, prefix: Prefix, body: PrefixChange): Promise<Prefix> {
+    refuseOtherVrf(prefix, body);
+    if (body.prefix !== undefined && formatCidr(cidrField('prefix', body.prefix)) !== prefix.cidrText)
+      throw invalid('prefix', 'it cannot be changed here: use ippool network resize');
+    const spec = { description: body.description === '' ? null : body.description, status: newStatusOf(prefix, body) };
+    const { containers, networks } = this.#cases;
+    return (prefix.kind === 'container' ? containers : networks).update(scope, prefix.id, spec);
+  }
+
+  /** Deletes a container that a client has created. The prefixes in it stay, as in NetBox. */
+  async removeContainer(scope: Scope, container: Prefix): Promise<void> {
+    requirePosted(container, 'delete it with ippool network delete');
+    await this.#cases.deletions.delete(scope, { network: container.id });
   }
 
   /**
@@ -219,7 +256,45 @@ export class Prefixes {
   }
 }
 
-export function isPosted({ settings }: Network): boolean {
+/** NetBox has no prefixes that are planned or blocked. */
+export function prefixStatusOf({ kind, settings }: Prefix): string {
+  if (kind === 'container') return kind;
+  const status = statusOf(settings);
+  return status === 'planned' || status === 'blocked' ? 'reserved' : status;
+}
+
+/** Undefined if the client sends the status that it sees, so that a planned network stays planned. @throws PoolError `invalid_request` */
+function newStatusOf(prefix: Prefix, { status }: PrefixChange): NetworkSpec['status'] {
+  if (!status || status === prefixStatusOf(prefix)) return undefined;
+  if (prefix.kind === 'network' && status !== 'container') return status as NetworkSpec['status'];
+  throw invalid('status', 'it cannot be changed to or from container: delete the prefix, and add it again');
+}
+
+/** The settings of a network or container that a client creates. */
+export function createdSettings({ description, status }: PrefixChange) {
+  return {
+    description: description || undefined,
+    status: status === 'reserved' || status === 'deprecated' ? status : undefined,
+    meta: { labels: { [POSTED]: 'created' } },
+  } as const;
+}
+
+/** @throws PoolError `invalid_request` */
+export function refuseOtherVrf({ vrf, cidrText }: Prefix, body: Pick<PrefixChange, 'vrf'>): void {
+  const id = vrfIdOf(body);
+  if (id !== undefined && id !== vrfId(vrf)) throw invalid('vrf', `it must be the VRF of ${cidrText}`);
+}
+
+/**
+ * A PATCH with `"vrf":null` asks for a move to the global table. In a PUT, that is only what Terraform sends if no VRF is configured.
+ *
+ * @throws PoolError `invalid_request`
+ */
+export function refuseMove(method: string, prefix: Prefix, { vrf }: Pick<PrefixChange, 'vrf'>): void {
+  if (method === 'PATCH' && vrf === null) refuseOtherVrf(prefix, { vrf: { name: DEFAULT_VRF } });
+}
+
+export function isPosted({ settings }: Prefix): boolean {
   return settings.meta?.labels?.[POSTED] !== undefined;
 }
 
@@ -232,7 +307,7 @@ function isGlobal({ vrf }: Network): boolean {
 }
 
 /** @throws PoolError `network_in_use` */
-function requirePosted(network: Network, remedy: string): void {
+function requirePosted(network: Prefix, remedy: string): void {
   if (isPosted(network)) return;
   throw new PoolError('network_in_use', `${network.cidrText} was not added through the NetBox API: ${remedy}`);
 }

@@ -15,6 +15,12 @@ export const STATUSES = {
   dhcp: 'DHCP',
   slaac: 'SLAAC',
 } as const;
+export const PREFIX_STATUSES = {
+  container: 'Container',
+  active: 'Active',
+  reserved: 'Reserved',
+  deprecated: 'Deprecated',
+} as const;
 export const ROLES = {
   loopback: 'Loopback',
   secondary: 'Secondary',
@@ -56,15 +62,31 @@ const AddressBody = Type.Object(
 );
 export type AddressBody = Type.Static<typeof AddressBody>;
 
+const PREFIX_SETTINGS = { ...COMMON, status: optional(oneOf(Object.keys(PREFIX_STATUSES))) } as const;
+const Cidr = Type.String({ description: 'a network such as 10.1.0.0/24' });
+
 const PrefixBody = Type.Object(
-  {
-    ...COMMON,
-    prefix: Type.String({ description: 'a network such as 10.1.0.0/24' }),
-    status: optional(oneOf(['active'])),
-  },
+  { ...PREFIX_SETTINGS, prefix: Cidr },
   { description: 'an object such as {"prefix":"10.1.0.0/24"}' },
 );
 export type PrefixBody = Type.Static<typeof PrefixBody>;
+
+const PrefixChange = Type.Object(
+  { ...PREFIX_SETTINGS, prefix: Type.Optional(Cidr) },
+  { description: 'an object such as {"description":"lab"}' },
+);
+export type PrefixChange = Type.Static<typeof PrefixChange>;
+
+/** A prefix to carve. Ansible adds the `parent` that it carves from. */
+const ChildBody = Type.Object(
+  {
+    ...PREFIX_SETTINGS,
+    prefix_length: Type.Integer({ minimum: 0, maximum: 128, description: 'a prefix length such as 24' }),
+    parent: optional(Type.String()),
+  },
+  { description: 'one object such as {"prefix_length":24}' },
+);
+export type ChildBody = Type.Static<typeof ChildBody>;
 
 const RangeBody = Type.Object(
   { vrf: COMMON.vrf, start_address: Ip, end_address: Ip, status: optional(oneOf(['active'])) },
@@ -74,6 +96,8 @@ export type RangeBody = Type.Static<typeof RangeBody>;
 
 export const checkAddress = strictChecker(AddressBody);
 export const checkPrefix = strictChecker(PrefixBody);
+export const checkPrefixChange = strictChecker(PrefixChange);
+export const checkChild = strictChecker(ChildBody);
 export const checkRange = strictChecker(RangeBody);
 
 /** NetBox takes one address or a list, and responds in the same form. */
@@ -94,7 +118,8 @@ export function checkAddresses(value: unknown): Checked<{ items: AddressBody[]; 
 function strictChecker<S extends Type.TObject>(schema: S): (value: unknown) => Checked<Type.Static<S>> {
   const check = checker(schema);
   const known = Object.keys(schema.properties);
-  return (value) => {
+  return (sent) => {
+    const value = normalized(sent);
     const checked = check(value);
     if ('problem' in checked) return checked;
     const members = Object.entries(value as object);
@@ -104,6 +129,14 @@ function strictChecker<S extends Type.TObject>(schema: S): (value: unknown) => C
     const field = name.slice(0, 64);
     return { problem: { field, message: `${field} is not supported: ippool stores only ${known.join(', ')}` } };
   };
+}
+
+/** NetBox trims every text, and stores DNS names in lower case. Terraform relies on that: it clears a field by sending a space. */
+function normalized(body: unknown): unknown {
+  if (typeof body !== 'object' || body === null || Array.isArray(body)) return body;
+  const clean = (name: string, text: string) => (name === 'dns_name' ? text.toLowerCase() : text).trim();
+  const members = Object.entries<unknown>({ ...body });
+  return Object.fromEntries(members.map(([name, each]) => [name, typeof each === 'string' ? clean(name, each) : each]));
 }
 
 function isEmpty(value: unknown): boolean {

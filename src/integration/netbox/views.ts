@@ -1,9 +1,10 @@
+import { type Cidr, formatCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { type Network, statusOf } from '../../service/networks/networks.ts';
+import type { Network } from '../../service/networks/networks.ts';
 import { idOf, type IpAddress } from './address.ts';
 import { prefixId, rangeId, vrfId } from './ids.ts';
-import type { IpRange } from './prefixes.ts';
-import { ROLES, STATUSES } from './requests.ts';
+import { type IpRange, type Prefix, prefixStatusOf } from './prefixes.ts';
+import { PREFIX_STATUSES, ROLES, STATUSES } from './requests.ts';
 
 // Objects in the shapes of NetBox 4. `root` is the URL of the API, without a slash at its end.
 
@@ -12,12 +13,12 @@ export function vrfView(root: string, name: string) {
   return { id, url: `${root}/ipam/vrfs/${id}/`, display: name, name, rd: null, description: '' };
 }
 
-export function prefixView(root: string, network: Network): object {
-  const { cidrText, settings, created_at, updated_at } = network;
+export function prefixView(root: string, prefix: Prefix): object {
+  const { cidrText, settings, created_at, updated_at } = prefix;
   return {
-    ...headOf(root, 'prefixes', prefixId(network), cidrText, network),
+    ...headOf(root, 'prefixes', prefixId(prefix), cidrText, prefix),
     prefix: cidrText,
-    status: choiceOf(STATUSES, prefixStatusOf(network)),
+    status: choiceOf(PREFIX_STATUSES, prefixStatusOf(prefix)),
     description: settings.description ?? '',
     role: null,
     vlan: null,
@@ -70,21 +71,20 @@ export function availableView(root: string, network: Network, offset: bigint): o
   return { family: network.cidr.family, address: withLength(network, offset), vrf: vrfOf(root, network) };
 }
 
-/** The response to OPTIONS, in which Ansible looks up the values of choices. */
-export function optionsView(): object {
-  const field = (labels: Readonly<Record<string, string>>) => ({
-    choices: Object.entries(labels).map(([value, label]) => ({ value, display_name: label })),
-  });
-  return { actions: { POST: { status: field(STATUSES), role: field(ROLES) } } };
+export function availablePrefixView(root: string, parent: Prefix, cidr: Cidr): object {
+  return { family: cidr.family, prefix: formatCidr(cidr), vrf: vrfOf(root, parent) };
 }
 
-/** NetBox has no prefixes that are planned or blocked. */
-export function prefixStatusOf({ settings }: Network): string {
-  const status = statusOf(settings);
-  return status === 'planned' || status === 'blocked' ? 'reserved' : status;
+/** The response to OPTIONS, in which Ansible looks up the values of choices. @param fields the labels of each field's choices */
+export function optionsView(fields: Readonly<Record<string, Readonly<Record<string, string>>>>): object {
+  const described = Object.entries(fields).map(([name, labels]): [string, object] => [
+    name,
+    { choices: Object.entries(labels).map(([value, label]) => ({ value, display_name: label })) },
+  ]);
+  return { actions: { POST: Object.fromEntries(described) } };
 }
 
-function headOf(root: string, kind: string, id: number, display: string, network: Network): object {
+function headOf(root: string, kind: string, id: number, display: string, network: Prefix): object {
   const family = { value: network.cidr.family, label: `IPv${network.cidr.family}` };
   return { id, url: `${root}/ipam/${kind}/${id}/`, display, family, vrf: vrfOf(root, network), tenant: null };
 }
@@ -94,7 +94,7 @@ function tailOf(created: number, updated: number): object {
   return { comments: '', tags: [], custom_fields: {}, ...times };
 }
 
-function vrfOf(root: string, { vrf }: Network): object | null {
+function vrfOf(root: string, { vrf }: Prefix): object | null {
   return vrf === DEFAULT_VRF ? null : vrfView(root, vrf);
 }
 

@@ -5,6 +5,7 @@ import { localCounter } from '../../../src/http/limits/counter.ts';
 import { RateLimits } from '../../../src/http/limits/rate-limits.ts';
 import { addressId, prefixId, rangeId, vrfId } from '../../../src/integration/netbox/ids.ts';
 import { Page } from '../../../src/integration/netbox/page.ts';
+import { TimeSlicer } from '../../../src/time-slicer.ts';
 import { startNetbox } from './site.ts';
 
 const SCOPE = { actor: 'test', requestId: 'test' };
@@ -236,7 +237,8 @@ describe('the NetBox API', () => {
 
   it('lets other requests run while it renders a large page', async () => {
     const meter = turnMeter();
-    const page = new Page(new URL('http://localhost/?limit=0')).add(Array.from({ length: 1000 }, () => 1));
+    const request = { url: new URL('http://localhost/?limit=0'), select: (view) => view, slicer: new TimeSlicer() };
+    const page = await new Page(request).add(Array.from({ length: 1000 }, () => 1));
     await page.view((work) => meter.add(work));
     assert.ok(meter.most > 0 && meter.most <= 100, `${meter.most} rows in one turn`);
   });
@@ -303,7 +305,7 @@ describe('the NetBox API', () => {
       [400, 'constructor', 'GET', '/prefixes/?constructor=1'],
       [400, 'a\r\nb', 'GET', '/ip-ranges/?a%0D%0Ab=1'],
       [400, 'address', 'GET', '/ip-addresses/?address='],
-      [400, 'parent', 'GET', '/ip-addresses/?parent=10.1.0.1/24'],
+      [400, 'parent', 'GET', '/ip-addresses/?parent=10.1.0.1/33'],
       [400, 'status', 'GET', '/ip-addresses/?status=Active'],
       [400, 'role', 'GET', '/ip-addresses/?role=web'],
       [400, 'status', 'GET', '/prefixes/?status=dhcp'],

@@ -5,10 +5,21 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { scriptOf } from '../../docs/guide-script.ts';
 import { followOn } from '../../docs/terminal.ts';
-import { automationExports, missingAutomation } from '../../support/programs/automation.ts';
+import {
+  automationExports,
+  automationVariables,
+  currentNetboxVariables,
+  missingAutomation,
+} from '../../support/programs/automation.ts';
 import { Machine, missingMachine } from '../../support/programs/machine.ts';
 
-describe('clients of NetBox', { skip: missingMachine() || missingAutomation() }, () => {
+const CONNECTION = { netbox_url: 'http://127.0.0.1:8080/netbox', netbox_token: "{{ lookup('env', 'IPPOOL_TOKEN') }}" };
+
+const skip = missingMachine() || missingAutomation();
+describe("Debian's clients of NetBox", { skip }, () => testClients(automationVariables));
+describe('the current clients of NetBox', { skip }, () => testClients(currentNetboxVariables));
+
+function testClients(variablesOf: typeof automationVariables): void {
   let machine: Machine;
   before(async () => {
     machine = await Machine.make();
@@ -25,7 +36,7 @@ describe('clients of NetBox', { skip: missingMachine() || missingAutomation() },
   }
 
   it('work as written in the guide', async () => {
-    await followOn(machine, scriptOf('docs/guides/netbox-api.md'), automationExports(machine.folder));
+    await followOn(machine, scriptOf('docs/guides/netbox-api.md'), automationExports(machine.folder, variablesOf));
   });
 
   it('pynetbox creates, pages, changes, and deletes', async () => {
@@ -45,6 +56,7 @@ for _ in range(9):
     large.available_ips.create([{}] * 250)
 seen["paged"] = len({ip.id for ip in ips.filter(parent="fd00:8::/64")})
 seen["count"] = ips.count(family=6)
+seen["last"] = next(ips.filter(family=6, ordering="-address", brief=1, exclude="config_context")).address
 
 small = nb.ipam.prefixes.create(prefix="10.9.0.0/30", description="link")
 seen["available"] = [ip.address for ip in small.available_ips.list()]
@@ -62,6 +74,7 @@ print(json.dumps(seen))`;
       version: '4.4',
       paged: 2250,
       count: 2250,
+      last: 'fd00:8::8ca/64',
       available: ['10.9.0.1/30', '10.9.0.2/30'],
       full: 'AllocationError',
       duplicate: 'RequestError',
@@ -94,4 +107,28 @@ print(json.dumps(seen))`;
     assert.deepEqual(output.match(/^(?:ok|changed)(?=:)/gm), ['changed', 'ok', 'changed', 'changed', 'ok']);
     assert.match((await machine.run('source .variables; ippool list --network lab')).stdout, /10\.8\.0\.3 .* db/);
   });
-});
+
+  it('Ansible adds, changes, carves, and deletes prefixes, or fails with the reason', async () => {
+    const steps = [
+      { data: { prefix: '10.20.0.0/16', status: 'Container' } },
+      { data: { prefix: '10.20.0.0/16', status: 'Container' } },
+      { data: { parent: '10.20.0.0/16', prefix_length: 24, status: 'Reserved' }, first_available: true },
+      { data: { prefix: '10.20.0.0/24', status: 'Active', description: 'web' } },
+      { data: { parent: '10.20.0.0/24', prefix_length: 26 }, first_available: true },
+      { data: { prefix: '10.20.0.0/16' }, state: 'absent' },
+    ];
+    const tasks = steps.map((step) => ({
+      'netbox.netbox.netbox_prefix': { ...CONNECTION, ...step },
+      ignore_errors: true,
+    }));
+    const playbook = JSON.stringify([{ hosts: 'localhost', gather_facts: false, tasks }]);
+    const output = await run('ansible-playbook', 'prefixes.json', playbook);
+    const outcomes = output.match(/^(?:ok|changed|fatal)(?=:)/gm);
+    assert.deepEqual(outcomes, ['changed', 'ok', 'changed', 'changed', 'fatal', 'changed'], output);
+    assert.match(output, /provides addresses, not prefixes/);
+    assert.doesNotMatch(output, /Traceback/);
+    const shown = await machine.run('source .variables; ippool network show 10.20.0.0/24 --json');
+    const { status, description } = JSON.parse(shown.stdout);
+    assert.deepEqual([status, description], ['active', 'web']);
+  });
+}

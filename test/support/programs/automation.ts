@@ -38,8 +38,20 @@ export function automationVariables(home: string): Record<string, string> {
   };
 }
 
-/** A line of shell that sets {@link automationVariables}. */
-export function automationExports(home: string): string {
-  const pairs = Object.entries(automationVariables(home));
+/**
+ * As {@link automationVariables}, for the current Ansible and its collections. They use the pynetbox of the checkout that
+ * IPPOOL_PYNETBOX names, or else Debian's, because conda-forge has none.
+ */
+export function currentNetboxVariables(home: string): Record<string, string> {
+  const [debian, modules] = [join(cached('netbox-clients'), PACKAGES), join(home, 'modules')];
+  mkdirSync(modules);
+  symlinkSync(join(process.env.IPPOOL_PYNETBOX ?? debian, 'pynetbox'), join(modules, 'pynetbox'));
+  symlinkSync(join(debian, 'six.py'), join(modules, 'six.py'));
+  return { PATH: `${cached('ansible-current')}/bin`, HOME: home, LC_ALL: 'C.UTF-8', PYTHONPATH: modules };
+}
+
+/** A line of shell that sets such variables. */
+export function automationExports(home: string, variablesOf = automationVariables): string {
+  const pairs = Object.entries(variablesOf(home));
   return `export ${pairs.map(([name, value]) => `${name}=${quoted(value)}${name === 'PATH' ? ':"$PATH"' : ''}`).join(' ')}`;
 }

@@ -58,6 +58,10 @@ const update = async (draw: Draw) => ({
   path: await anyOf(draw, 'ip-addresses'),
   body: { ...described(draw), status: draw.pick(['active', 'reserved']) },
 });
+const changePrefix = async (draw: Draw) => ({
+  path: await anyOf(draw, 'prefixes'),
+  body: { status: draw.chance(0.2) ? 'deprecated' : 'active' },
+});
 
 export const NETBOX: readonly Operation[] = [
   other(`POST ${IPAM}/prefixes`, 2, (draw) => ({ body: { prefix: draw.pick(CIDRS), description: 'netbox' } })),
@@ -66,6 +70,12 @@ export const NETBOX: readonly Operation[] = [
     const isWanted = ({ description }: Json) => description === 'netbox' || draw.chance(0.1);
     return { path: [(await draw.listed(`${IPAM}/prefixes/`, isWanted))?.id] };
   }),
+  other(`PATCH ${IPAM}/prefixes/{id}`, 0.5, changePrefix),
+  other(`PUT ${IPAM}/prefixes/{id}`, 0.5, changePrefix),
+  other(`POST ${IPAM}/prefixes/{id}/available-prefixes`, 1, async (draw) => ({
+    path: [(await draw.listed(`${IPAM}/prefixes/?status=container`, () => true))?.id],
+    body: { prefix_length: draw.pick([28, 29]), description: 'netbox' },
+  })),
   other(`POST ${IPAM}/prefixes/{id}/available-ips`, 3, available('prefixes')),
   other(`POST ${IPAM}/ip-ranges`, 1, (draw) => {
     const network = draw.anyNetwork();

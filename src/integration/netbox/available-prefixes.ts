@@ -1,0 +1,33 @@
+import { invalid } from '../../api/fields.ts';
+import type { Cidr } from '../../net/cidr.ts';
+import type { Scope } from '../../service/core/scope.ts';
+import type { UseCases } from '../../service/use-cases.ts';
+import { createdSettings, type Prefix, refuseOtherVrf } from './prefixes.ts';
+import type { ChildBody } from './requests.ts';
+
+type Carving = UseCases['carving'];
+
+/**
+ * The first free blocks of a container. A network has no children, so NetBox would list all of it. An empty list would make Ansible
+ * report success, while this one makes it post, and get the reason.
+ */
+export async function freeBlocksIn(carving: Carving, scope: Scope, parent: Prefix, limit: number): Promise<Cidr[]> {
+  if (parent.kind === 'network') return [parent.cidr];
+  const free: Cidr[] = [];
+  for await (const slice of carving.blocks(scope, parent.id, { status: 'free' }))
+    if (free.push(...slice.map(({ cidr }) => cidr)) >= limit) break;
+  return free.slice(0, limit);
+}
+
+/** Carves the first free block of a length, as NetBox does. @throws PoolError `invalid_request`, `pool_exhausted` */
+export async function carveFrom(carving: Carving, scope: Scope, parent: Prefix, body: ChildBody): Promise<Prefix> {
+  if (parent.kind === 'network') {
+    const remedy = 'use a parent with the status container (ippool network add CIDR --container)';
+    throw invalid('parent', `${parent.cidrText} provides addresses, not prefixes: ${remedy}`);
+  }
+  refuseOtherVrf(parent, body);
+  const kind = body.status === 'container' ? 'container' : 'network';
+  const settings = { ...createdSettings(body), ...(kind === 'network' && { gateway: null }) };
+  const request = { kind, prefixLength: body.prefix_length, strategy: 'first', settings } as const;
+  return (await carving.carve(scope, parent.id, request)).blocks[0] as Prefix;
+}

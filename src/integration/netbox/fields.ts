@@ -1,0 +1,41 @@
+import { invalid } from '../../api/fields.ts';
+
+/** The parameters that say how to show a result. `exclude` names only `config_context`, which none of our objects has. */
+export const PRESENTATION: readonly string[] = [
+  'limit',
+  'offset',
+  'ordering',
+  'brief',
+  'fields',
+  'omit',
+  'exclude',
+  'format',
+];
+
+/** What NetBox shows with `brief`, of all kinds of objects together. */
+const BRIEF: readonly string[] = [
+  ...['id', 'url', 'display', 'family', 'description'],
+  ...['address', 'prefix', '_depth', 'start_address', 'end_address', 'name', 'rd'],
+];
+
+/** Removes the fields of an object that the client does not want. */
+export type Select = (view: object) => object;
+
+/** As in NetBox, only the first of `fields`, `omit`, and `brief` counts, and unknown names are ignored. @throws PoolError `invalid_request` */
+export function selectionOf(method: string, query: URLSearchParams): Select {
+  if (!['', 'json', 'api'].includes(query.get('format') ?? '')) throw invalid('format', 'it must be json');
+  const [fields, omitted] = [namesIn(query, 'fields'), namesIn(query, 'omit')];
+  const keeping =
+    (isKept: (name: string) => boolean): Select =>
+    (view) =>
+      Object.fromEntries(Object.entries(view).filter(([name]) => isKept(name)));
+  if (fields.size > 0) return keeping((name) => fields.has(name));
+  if (omitted.size > 0) return keeping((name) => !omitted.has(name));
+  return method === 'GET' && query.get('brief') ? keeping((name) => BRIEF.includes(name)) : (view) => view;
+}
+
+/** The names in a parameter such as `fields=id,address`. */
+export function namesIn(query: URLSearchParams, parameter: string): ReadonlySet<string> {
+  const names = query.getAll(parameter).flatMap((text) => text.split(','));
+  return new Set(names.map((name) => name.trim()).filter((name) => name !== ''));
+}
