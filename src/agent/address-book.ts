@@ -137,9 +137,11 @@ export class AddressBook {
 
   #contentAt(place: Place): Content | undefined {
     const key = keyOf(place);
-    const entry = this.userOf(place)?.dhcp.find((each) => keyOf(each) === key);
+    const { id: vm, dhcp = [] } = this.userOf(place) ?? {};
+    const rank = dhcp.findIndex((each) => keyOf(each) === key);
+    const entry = dhcp[rank];
     // The record of a VM that has just started is ahead of the feed.
-    if (entry) return { mac: entry.mac, name: entry.name ?? undefined, isTemporary: entry.temporary };
+    if (entry) return { mac: entry.mac, name: entry.name ?? undefined, isTemporary: entry.temporary, rank, vm };
     const name = this.#names.get(key);
     return name === undefined ? undefined : { name };
   }

@@ -33,12 +33,15 @@ export function withEntries(
   const isTaken = (entry: DhcpEntry) =>
     (isGuarded(entry) || includes(view.held, entry)) && !isAllocated(view, entry) && !lost.includes(entry);
   const taken = isLive(record) ? record.dhcp.filter(isTaken) : [];
+  // An address in another network of the same NIC may be the one that the guest has.
+  const givesWay = (entry: DhcpEntry, other: DhcpEntry) =>
+    competes(entry, other) && (entry.network === other.network || !includes(record.dhcp, entry));
   const dhcp = [
     ...lost,
     ...taken
       .filter((entry) => !offered.some((other) => competes(entry, other)))
       .map((entry): ServedEntry => ({ ...entry, name: null, isTaken: true })),
-    ...offered.filter((entry) => !lost.some((other) => competes(entry, other))),
+    ...offered.filter((entry) => !lost.some((other) => givesWay(entry, other))),
   ];
   const isWanted = (entry: DhcpEntry) =>
     state !== 'deleted' && !news.removedMacs?.includes(entry.mac) && !isOver(entry, now);

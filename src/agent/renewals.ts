@@ -24,7 +24,9 @@ export class Renewals {
       const successors = dhcp.filter(
         (entry) => entry.vrf === vrf && entry.ip.includes(':') === ip.includes(':') && (mac ?? entry.mac) === entry.mac,
       );
-      return successors.length > 0 && successors.every((entry) => renewed.includes(entry));
+      // A NIC with several addresses has a lease for only one of them.
+      const renewedMacs = successors.filter((entry) => renewed.includes(entry)).map((entry) => entry.mac);
+      return successors.length > 0 && successors.every((entry) => renewedMacs.includes(entry.mac));
     });
   }
 }

@@ -1,4 +1,4 @@
-import type { RegisteredHost, ServedNetwork } from '../api/schemas/hosts.ts';
+import type { DhcpEntry, RegisteredHost, ServedNetwork } from '../api/schemas/hosts.ts';
 import { isIn } from '../dnsmasq/datagrams.ts';
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { Entry, Subnet } from '../dnsmasq/entry.ts';
@@ -39,7 +39,13 @@ export class Segment {
     this.binding = binding;
     this.vrf = binding.vrf ?? DEFAULT_VRF;
     this.#dnsmasq = dnsmasq;
-    this.keeper = new Keeper(dnsmasq, { log, waitMs: WAIT_MS, slowText: SLOW });
+    let logged = new Set<string>();
+    const logConflicts = () => {
+      const texts = new Set(dnsmasq.conflicts.map(({ text }) => text));
+      for (const text of texts) if (!logged.has(text)) log.warn(text);
+      logged = texts;
+    };
+    this.keeper = new Keeper(dnsmasq, { log, waitMs: WAIT_MS, slowText: SLOW, after: logConflicts });
   }
 
   get networks(): readonly ServedNetwork[] {
@@ -54,22 +60,26 @@ export class Segment {
   /** What keeps dnsmasq from serving the networks, each with its remedy. */
   get dnsmasqProblems(): string[] {
     const { problem } = this.keeper;
-    return [...(problem === undefined ? [] : [problem]), ...this.#dnsmasq.unreached.map(unreachedText)];
+    const { unreached, conflicts } = this.#dnsmasq;
+    return [...(problem === undefined ? [] : [problem]), ...unreached.map(unreachedText), ...conflicts.map(({ text }) => text)];
   }
 
   get problems(): string[] {
     return [...this.#unresolved, ...this.dnsmasqProblems];
   }
 
-  /** Waits until dnsmasq serves the entries. @param cidrs the networks of a NIC @returns why DHCP will not answer it */
-  async confirm(cidrs: readonly string[]): Promise<string | undefined> {
+  /** Waits until dnsmasq serves the entries. @param entries those of a NIC @returns why DHCP will not give it its address */
+  async confirm(entries: readonly DhcpEntry[]): Promise<string | undefined> {
     const problem = await within(
       START_WAIT_MS,
       (isLate) => this.#answered(isLate),
       () => SLOW,
     );
     if (problem === SLOW || !this.#dnsmasq.isServing) return problem ?? this.keeper.problem;
-    const { unreached } = this.#dnsmasq;
+    const { unreached, conflicts } = this.#dnsmasq;
+    const conflict = conflicts.find(({ displaced }) => entries.some(({ ip }) => displaced.includes(ip)));
+    if (conflict) return conflict.text;
+    const cidrs = entries.map(({ network }) => network);
     return cidrs.every((cidr) => unreached.includes(cidr)) ? cidrs.map(unreachedText)[0] : undefined;
   }
 

@@ -136,10 +136,8 @@ export class Starts {
   /** Waits for dnsmasq. @returns why it will not answer a NIC */
   async #confirm({ dhcp }: VmRecord, nic: LocalNic): Promise<string | undefined> {
     const segment = this.#segmentOf(nic);
-    const cidrs = dhcp
-      .filter((entry) => entry.mac === nic.mac && segment.includes(entry))
-      .map(({ network }) => network);
-    if (cidrs.length > 0) return segment.confirm(cidrs);
+    const entries = dhcp.filter((entry) => entry.mac === nic.mac && segment.includes(entry));
+    if (entries.length > 0) return segment.confirm(entries);
     return `DHCP does not serve ${nic.mac}: check with ippool search ${nic.mac} that only one VM has this MAC`;
   }
 

@@ -121,7 +121,7 @@ export class DnsmasqEntries {
     const { mac } = allocation.attributes;
     if (address && mac !== undefined && isSharedMac(network, mac))
       this.#sharedMacs.set(network, (this.#sharedMacs.get(network) ?? new Set<string>()).add(mac));
-    return subnet && address && { ...address, subnet };
+    return subnet && address && { ...address, subnet, vm: allocation.vm_id };
   }
 
   #serveResolvedMacs(): void {

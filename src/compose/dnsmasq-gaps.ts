@@ -1,3 +1,4 @@
+import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import { unreachedText } from '../dnsmasq/keeper.ts';
 import type { Network } from '../pool/network.ts';
 import type { DnsmasqEntries, DnsmasqEntriesOptions } from './dnsmasq-entries.ts';
@@ -13,13 +14,16 @@ export interface Gap {
   readonly text: string;
 }
 
-/** @param unreached the CIDRs in which dnsmasq has no address */
 export function findGaps(
   { served, sharedMacs }: DnsmasqEntries,
-  unreached: readonly string[],
+  { unreached, conflicts }: Pick<Dnsmasq, 'unreached' | 'conflicts'>,
   { pool, renumberings }: DnsmasqEntriesOptions,
 ): Gap[] {
-  return served.flatMap((network) => {
+  const ofMacs = conflicts.map(({ cidrs, text }) => ({
+    networks: served.filter(({ cidrText }) => cidrs.includes(cidrText)).map(({ id }) => id),
+    text,
+  }));
+  const ofNetworks = served.flatMap((network) => {
     const gaps: Gap[] = [];
     const renumbering = renumberings.all.get(network.id);
     const target = renumbering && !renumbering.status.startsWith('abort') ? pool.find(renumbering.target) : undefined;
@@ -36,6 +40,7 @@ export function findGaps(
     if (macs.length > 0) gaps.push({ networks: [network.id], text: sharedMacsText(network, macs) });
     return gaps;
   });
+  return [...ofNetworks, ...ofMacs];
 }
 
 function unservedTargetText(source: Network, { id, cidrText }: Network): string {

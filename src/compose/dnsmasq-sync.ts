@@ -15,7 +15,7 @@ const GENERIC = 'Ask the operator of ippool, whose log has the cause';
 /** The size of a header is limited. The log has all warnings. */
 const MAX_WARNINGS = 4;
 
-type Target = Pick<Dnsmasq, 'files' | 'unreached' | 'sync' | 'repair' | 'close'>;
+type Target = Pick<Dnsmasq, 'files' | 'unreached' | 'conflicts' | 'sync' | 'repair' | 'close'>;
 
 /** @throws PoolError as {@link Dnsmasq.open} */
 export async function openDnsmasqSync(
@@ -100,7 +100,7 @@ export class DnsmasqSync {
 
   #updateGaps(): void {
     const logged = new Set(this.#gaps.map(({ text }) => text));
-    this.#gaps = findGaps(this.#entries, this.#dnsmasq.unreached, this.#options);
+    this.#gaps = findGaps(this.#entries, this.#dnsmasq, this.#options);
     for (const { text } of this.#gaps) if (!logged.has(text)) this.#log.warn(text);
   }
 

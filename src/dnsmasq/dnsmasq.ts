@@ -5,10 +5,12 @@ import { lockFolder } from '../host/folder.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { type Configuration, configurationOf, isDynamicIn } from './configuration.ts';
 import { drainDhcp, hasTentativeAddress, isIn, localAddressIn, NoAnswer, release, roundTrip } from './datagrams.ts';
-import type { OwnFiles } from './entry.ts';
+import type { Entry, OwnFiles } from './entry.ts';
 import { type Change, Files, unwritable } from './files.ts';
 import { createFolder, readIfExists } from './folder.ts';
+import { readOwnAddresses } from './interfaces.ts';
 import { type Lease, parseExpiries, parseLeases } from './leases.ts';
+import type { MacConflict } from './mac-claims.ts';
 import { findDnsmasq, reload } from './process.ts';
 
 /** An address on which dnsmasq has just answered a query, and its subnet. */
@@ -48,7 +50,7 @@ export class Dnsmasq {
     this.#pidFile = own.pidFile ?? join(dir, 'pid');
     this.#leasesFile = own.leasesFile ?? join(dir, 'leases');
     this.#lock = lock;
-    this.files = this.#files = new Files(dir, own);
+    this.files = this.#files = new Files(dir, own, { ownAddresses: readOwnAddresses, leaseEnds: () => this.#leaseEnds() });
   }
 
   /** Creates the folder and locks it, but changes none of its files. @throws PoolError `usage`, `data_locked` */
@@ -94,6 +96,11 @@ export class Dnsmasq {
   /** The CIDRs of the subnets in which the running dnsmasq has no address. {@link sync} confirms nothing about them. */
   get unreached(): string[] {
     return this.#unreached.filter((cidr) => !this.#idle.includes(cidr)).map(formatCidr);
+  }
+
+  /** The MACs that dnsmasq cannot serve properly. */
+  get conflicts(): readonly MacConflict[] {
+    return this.#files.conflicts;
   }
 
   /** Whether the last {@link sync} has failed in a way that may leave dnsmasq serving a removed entry. */
@@ -217,6 +224,21 @@ export class Dnsmasq {
       if (isStale) stale.set(lease.ip, lease);
     }
     return [...stale.values()];
+  }
+
+  /** dnsmasq rewrites its file in place, so this reads the file both before and after an answer of dnsmasq. */
+  async #leaseEnds(): Promise<(entry: Entry) => number> {
+    const first = this.#readLeases();
+    // A later step of the pass reports a dnsmasq that does not answer.
+    if (findDnsmasq(this.#pidFile) !== undefined)
+      await findServers(this.#files.subnets.map(({ cidr }) => cidr)).catch(() => []);
+    const texts = [first, this.#readLeases()];
+    const leases = new Map(texts.flatMap(parseLeases).map((lease) => [lease.ip, lease]));
+    const expiries = new Map(texts.flatMap((text) => [...parseExpiries(text)]));
+    return ({ ip, mac }) => {
+      const lease = leases.get(ip);
+      return lease && (!('mac' in lease) || lease.mac === mac) ? Number(expiries.get(ip) ?? 0) : 0;
+    };
   }
 
   #readLeases(): string {

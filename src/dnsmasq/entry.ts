@@ -17,13 +17,17 @@ export interface Subnet extends NameSpace {
   readonly routes?: readonly { readonly to: string; readonly via: string }[] | undefined;
 }
 
-/** An address that dnsmasq serves. No two entries of a subnet may have the same MAC. */
+/** An address that dnsmasq serves. If several have the same MAC, {@link ./mac-claims.ts} decides which of them DHCP offers. */
 export interface Entry {
   /** In the form of `formatAddress`. */
   readonly ip: string;
   readonly subnet: Subnet;
   /** Undefined: the address is not served by DHCP. */
   readonly mac?: string | undefined;
+  /** Of the addresses of a new MAC, DHCP offers the one with the lowest rank. */
+  readonly rank?: number | undefined;
+  /** The ID of the VM that has the MAC. */
+  readonly vm?: string | undefined;
   /** Any text. Only a valid host name is served by DNS. */
   readonly name?: string | undefined;
   /** The address may go to another guest at any time, so it gets the shortest lease that dnsmasq allows. */

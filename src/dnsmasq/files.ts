@@ -8,6 +8,7 @@ import { isReloadCheaper } from './cost.ts';
 import type { Entry, OwnFiles, Subnet } from './entry.ts';
 import { createFolder, FILES_PER_TURN, Folder, readIfExists, writeNoticed, writeUnnoticed } from './folder.ts';
 import { configText, dhcpLine, hostsLine, macIn, optionLines } from './format.ts';
+import { MacClaims, type MacConflict, type Surroundings } from './mac-claims.ts';
 import { type NameClaim, NameClaims } from './name-claims.ts';
 
 /** A change of the files that dnsmasq must follow. */
@@ -32,7 +33,7 @@ interface Edit {
  *
  *     DIR/ippool.conf    the subnets, and the paths below
  *     DIR/options/       a file for each subnet
- *     DIR/dhcp/          a file for each address with a MAC
+ *     DIR/dhcp/          a file for each address that DHCP offers
  *     DIR/hosts/         files of names, each for a few addresses
  */
 export class Files {
@@ -46,6 +47,8 @@ export class Files {
   #domains = new Domains();
   #hasSeveralRealms = false;
   readonly #claims = new NameClaims();
+  readonly #macs = new MacClaims();
+  readonly #surroundings: Surroundings;
   #entries = new Map<string, Entry>();
   /** The addresses whose files may be out of date. */
   readonly #dirty = new Set<string>();
@@ -53,7 +56,8 @@ export class Files {
   #needsScan = true;
 
   /** @param dir absolute */
-  constructor(dir: string, own: OwnFiles) {
+  constructor(dir: string, own: OwnFiles, surroundings: Surroundings) {
+    this.#surroundings = surroundings;
     this.#dir = dir;
     this.#own = own;
     this.configPath = join(dir, 'ippool.conf');
@@ -64,6 +68,11 @@ export class Files {
 
   get subnets(): readonly Subnet[] {
     return this.#subnets;
+  }
+
+  /** As of the last {@link write}. */
+  get conflicts(): MacConflict[] {
+    return this.#macs.conflicts;
   }
 
   get(ip: string): Entry | undefined {
@@ -133,11 +142,17 @@ export class Files {
       if (blocks.has(block)) blocks.get(block)?.push(ip);
       else blocks.set(block, [ip]);
     };
-    for (const [index, ip] of [...this.#dirty].entries()) {
+    const dirty = [...this.#dirty];
+    for (const [index, ip] of dirty.entries()) {
       this.#dirty.delete(ip);
-      edits.push(...this.#dhcpEdit(ip, onChange));
+      this.#macs.set(ip, this.#entries.get(ip));
       this.#claims.set(ip, this.#claimOf(ip));
       addToBlock(ip);
+      if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
+    }
+    const rivals = await this.#macs.settle(({ ip, mac }) => macIn(this.#dhcp.get(ip)) === mac, this.#surroundings);
+    for (const [index, ip] of [...new Set([...dirty, ...rivals])].entries()) {
+      edits.push(...this.#dhcpEdit(ip, onChange));
       if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
     }
     this.#claims.settle((ip, name) => this.#hostsLines(blockOf(ip)).includes(`${ip} ${name}\n`)).forEach(addToBlock);
@@ -166,12 +181,13 @@ export class Files {
     for (const key of new Set([...this.#options.keys, ...options.keys()])) {
       if (this.#options.set(key, options.get(key))) onChange({ needsReload: true });
     }
-    for (const ip of [...this.#dhcp.keys, ...this.#claims.addresses, ...this.#entries.keys()]) this.#dirty.add(ip);
+    for (const ips of [this.#dhcp.keys, this.#claims.addresses, this.#macs.addresses, this.#entries.keys()])
+      for (const ip of ips) this.#dirty.add(ip);
     this.#isAllDirty = false;
   }
 
   #dhcpEdit(ip: string, onChange: (change: Change) => void): Edit[] {
-    const entry = this.#entries.get(ip);
+    const entry = this.#macs.servedAt(ip);
     const [former, text] = [this.#dhcp.get(ip), entry && dhcpLine(entry)];
     if (text === former) return [];
     onChange({ ip, formerMac: macIn(former) });

@@ -33,6 +33,14 @@ describe('a retired address', () => {
     assert.deepEqual(counts, [0, 0, 1]);
   });
 
+  it('needs the renewal of only one address of its NIC, because dnsmasq offers no other', () => {
+    const renewals = new Renewals();
+    const record = recordOf(OLD);
+    const twice = { ...record, dhcp: record.dhcp.map((entry) => ({ ...entry, mac: 'a' })) };
+    assert.deepEqual(renewals.givenUp(twice, leases('1')), []);
+    assert.deepEqual(renewals.givenUp(twice, leases('2')), [OLD]);
+  });
+
   it('is judged by the lease files of dnsmasq and of libvirt', () => {
     const json = '[{"ip-address":"10.0.1.0","mac-address":"52:54:00:00:00:01","expiry-time":17}]';
     for (const text of [json, '17 52:54:00:00:00:01 10.0.1.0 * *\nduid 00:01\n18 52:54:00:00:00:02 10.0.1.1'])

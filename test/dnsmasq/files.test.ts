@@ -16,7 +16,7 @@ function setUp(t: TestContext) {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-files-'));
   t.after(() => rmSync(dir, { recursive: true }));
   const open = (entries: readonly Entry[]) => {
-    const files = new Files(dir, {});
+    const files = new Files(dir, {}, { ownAddresses: assert.fail, leaseEnds: assert.fail });
     files.replace([A, B], entries);
     return files;
   };

@@ -28,6 +28,7 @@ type Awaited = 'this_host' | 'other_hosts';
 /** A VM as one host sees it. It has no NICs if the pool does not place it on that host. */
 export interface LocalVm {
   readonly vm: Vm;
+  /** In the order in which DHCP prefers them. */
   readonly dhcp: readonly LocalAddress[];
   /** Addresses of the VM that the pool has taken from this host. */
   readonly held: readonly HeldAddress[];
@@ -111,7 +112,7 @@ export class LocalVms {
     const { host = this.#rivalOf(vmId, allocations) ?? vm.host, migrating_to } = moving?.allocation.attributes ?? {};
     return {
       vm: { ...vm, host, migratingTo: migrating_to },
-      dhcp,
+      dhcp: dhcp.sort(byPrecedence),
       held: this.#heldOf(vmId),
       epoch: this.epochOf(vmId),
       awaited: this.awaited,
@@ -154,6 +155,11 @@ export class LocalVms {
     );
     return belongsTo(this.name, all) ? [...local, ...beside] : local;
   }
+}
+
+function byPrecedence(a: LocalAddress, b: LocalAddress): number {
+  const valueOf = ({ network, allocation }: LocalAddress) => network.origin + allocation.offset;
+  return a.rank - b.rank || Number(valueOf(a) - valueOf(b));
 }
 
 /**

@@ -12,6 +12,8 @@ export interface ServedAddress {
   readonly name: string | undefined;
   /** It floats or expires. */
   readonly isTemporary: boolean;
+  /** See {@link rankOf}. */
+  readonly rank: number;
 }
 
 /** Decides what DHCP and DNS serve of some networks, for an agent and for `serve --dnsmasq`. */
@@ -42,6 +44,7 @@ export class ServedNetworks {
       mac: mac !== undefined && offsetFor(network, mac) === allocation.offset ? mac : undefined,
       name: hostname,
       isTemporary: floating ?? expires_at !== undefined,
+      rank: rankOf(allocation),
     };
   }
 
@@ -63,11 +66,11 @@ export function isSharedMac(network: Network, mac: string): boolean {
 function offsetFor(network: Network, mac: string): bigint | undefined {
   if (isSharedMac(network, mac)) return undefined;
   const singles = network.byMac(mac).filter(({ size }) => size === 1n);
-  return singles.sort(byPrecedence)[0]?.offset;
+  return singles.sort((a, b) => rankOf(a) - rankOf(b) || Number(a.offset - b.offset))[0]?.offset;
 }
 
-/** A MAC gets one address in a network: a fixed one before a floating one, and then the oldest, which its guest may be using. */
-function byPrecedence(a: Allocation, b: Allocation): number {
-  const floats = ({ attributes }: Allocation) => (attributes.floating ? 1 : 0);
-  return floats(a) - floats(b) || a.allocated_at - b.allocated_at || Number(a.offset - b.offset);
+/** Of the addresses of a MAC, DHCP prefers the lowest rank: a fixed one before a floating one, and then the oldest, which its guest may be using. */
+function rankOf({ attributes, allocated_at }: Allocation): number {
+  const AFTER_ALL_TIMES = 2 ** 50;
+  return allocated_at + (attributes.floating ? AFTER_ALL_TIMES : 0);
 }

@@ -52,6 +52,7 @@ export class Dnsmasq {
       },
       sync,
       unreached: [],
+      conflicts: [],
       isBehind: false,
       isServing: true,
       isSilent: false,

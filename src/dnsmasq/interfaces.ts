@@ -1,0 +1,97 @@
+import { closeSync, openSync, readSync } from 'node:fs';
+import { endianness, networkInterfaces } from 'node:os';
+import { type Address, formatAddress, parseAddress } from '../net/address.ts';
+import { type Cidr, contains } from '../net/cidr.ts';
+
+// Reads /proc/net, because os.networkInterfaces() omits a bridge that has no running guest.
+
+/** About 4,000 routes. The time in which the kernel lists them grows with the square of their number. */
+const MAX_BYTES = 512 * 1024;
+
+/** An address of this machine. */
+export interface OwnAddress extends Address {
+  readonly ip: string;
+  /** The interfaces that are attached to its subnet. There are none for an IPv4 address whose interface is switched off. */
+  readonly devices: readonly string[];
+}
+
+/** The addresses of all interfaces, in ascending order, except those that are valid only on this machine or on one link. */
+export function readOwnAddresses(): OwnAddress[] {
+  const trie = readUnlessLong('/proc/net/fib_trie');
+  const ipv4 = trie === undefined ? activeIpv4Addresses() : ipv4Addresses(trie, readUnlessLong('/proc/net/route'));
+  const all = [...ipv4.filter(({ ip }) => !ip.startsWith('127.')), ...ipv6Addresses(readUnlessLong('/proc/net/if_inet6'))];
+  return all.sort((a, b) => a.family - b.family || Number(a.value - b.value));
+}
+
+/** The interfaces on which this machine has an address in a subnet. */
+export function devicesIn(cidr: Cidr, addresses: readonly OwnAddress[]): string[] {
+  return [...new Set(addresses.filter((address) => contains(cidr, address)).flatMap(({ devices }) => devices))].sort();
+}
+
+/** The trie of routes has a local route for each address, but only the routing table names interfaces. */
+function ipv4Addresses(trie: string, table = ''): OwnAddress[] {
+  // INTERFACE DESTINATION GATEWAY FLAGS REFERENCES USES METRIC MASK, with hexadecimal numbers.
+  const rows = [...table.matchAll(/^(\S+)\t(\w{8})\t0{8}(?:\t\w+){4}\t(\w{8})/gm)];
+  const routes = rows.map(([, device = '', base = '', mask = '']) => ({
+    device,
+    base: fromHostOrder(base),
+    mask: fromHostOrder(mask),
+  }));
+  const local = [...trie.matchAll(/\|-- ([\d.]+)\n(?: +\/.*\n)*? +\/32 host LOCAL/g)].map(([, ip = '']) => ip);
+  return [...new Set(local)]
+    .map((ip) => {
+      const value = parseAddress(ip)?.value ?? 0n;
+      const matching = routes.filter(({ base, mask }) => mask > 0n && (value & mask) === base);
+      const longest = matching.filter(({ mask }) => matching.every((other) => other.mask <= mask));
+      return { family: 4, value, ip, devices: longest.map(({ device }) => device) };
+    });
+}
+
+/** For a router. A name such as `br0:1` is the label of an address on `br0`. */
+function activeIpv4Addresses(): OwnAddress[] {
+  try {
+    return Object.entries(networkInterfaces()).flatMap(([name, all = []]) =>
+      all.flatMap(({ address: ip }) => {
+        const address = parseAddress(ip);
+        return address?.family === 4 ? [{ ...address, ip, devices: name.split(':', 1) }] : [];
+      }),
+    );
+  } catch {
+    return []; // a sandbox may forbid netlink sockets
+  }
+}
+
+function ipv6Addresses(table = ''): OwnAddress[] {
+  const [HOST, LINK] = ['10', '20'];
+  // ADDRESS INDEX PREFIX-LENGTH SCOPE FLAGS INTERFACE, with hexadecimal numbers.
+  return [...table.matchAll(/^(\w{32}) \w+ \w+ (\w+) \w+ +(\S+)/gm)].flatMap(([, hex = '', scope, device = '']) => {
+    const value = BigInt(`0x${hex}`);
+    return scope === HOST || scope === LINK
+      ? []
+      : [{ family: 6, value, ip: formatAddress(6, value), devices: [device] }];
+  });
+}
+
+function fromHostOrder(hex: string): bigint {
+  const bytes = Buffer.from(hex, 'hex');
+  return BigInt(endianness() === 'LE' ? bytes.readUInt32LE() : bytes.readUInt32BE());
+}
+
+/** Also returns undefined for a missing file, such as that of IPv6 in a kernel without it. */
+function readUnlessLong(path: string): string | undefined {
+  const page = Buffer.allocUnsafe(4096);
+  let file: number | undefined;
+  try {
+    file = openSync(path, 'r');
+    for (let text = ''; text.length < MAX_BYTES; ) {
+      const length = readSync(file, page);
+      if (length === 0) return text;
+      text += page.toString('latin1', 0, length);
+    }
+    return undefined;
+  } catch {
+    return undefined;
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}

@@ -1,0 +1,161 @@
+import { parseAddress } from '../net/address.ts';
+import { formatCidr } from '../net/cidr.ts';
+import type { Entry } from './entry.ts';
+import { devicesIn, type OwnAddress } from './interfaces.ts';
+
+/** How many addresses a message names. The size of a header is limited. */
+const MAX_LISTED = 3;
+
+/** What decides between the addresses of one MAC. It is read only while a MAC has several of one family. */
+export interface Surroundings {
+  ownAddresses(): readonly OwnAddress[];
+  /** Resolves with a function that tells when the lease of an entry ends, in seconds since 1970, or 0 if it has none. */
+  leaseEnds(): Promise<(entry: Entry) => number>;
+}
+
+/** A MAC that dnsmasq cannot serve properly. */
+export interface MacConflict {
+  /** The CIDRs of its subnets. */
+  readonly cidrs: readonly string[];
+  /** The addresses whose guests would get the address of another VM instead. */
+  readonly displaced: readonly string[];
+  /** The cause and the remedy. */
+  readonly text: string;
+}
+
+interface Claim extends Entry {
+  /** The interfaces on which dnsmasq can offer the address. */
+  readonly devices: readonly string[];
+}
+
+/** The outcome for a MAC with several addresses of one family. */
+interface Contest {
+  /** The interfaces of its claims when it was decided. Undefined: the claims have changed since. */
+  readonly devices?: string;
+  readonly conflicts: readonly MacConflict[];
+}
+
+/**
+ * Gives a MAC one DHCP line of each family on each bridge.
+ *
+ * dnsmasq answers with the first line that has the client's MAC and an address in a subnet of the bridge (`find_config` in its source),
+ * and each reload may change the order of the lines. So the address that is being served keeps its line for as long as it exists, and
+ * the others get none. Only the files record which address that is, so the choice survives a restart.
+ */
+export class MacClaims {
+  readonly #byAddress = new Map<string, Entry>();
+  /** By MAC and family, as is the next map. */
+  readonly #byMac = new Map<string, readonly Entry[]>();
+  readonly #contests = new Map<string, Contest>();
+  readonly #refused = new Set<string>();
+
+  /** The addresses that have a claim. */
+  get addresses(): Iterable<string> {
+    return this.#byAddress.keys();
+  }
+
+  get conflicts(): MacConflict[] {
+    return [...this.#contests.values()].flatMap(({ conflicts }) => conflicts);
+  }
+
+  /** The entry of an address, if it gets a line. */
+  servedAt(ip: string): Entry | undefined {
+    return this.#refused.has(ip) ? undefined : this.#byAddress.get(ip);
+  }
+
+  set(ip: string, entry: Entry | undefined): void {
+    const former = this.#byAddress.get(ip);
+    this.#byAddress.delete(ip);
+    this.#refused.delete(ip);
+    if (former) this.#regroup(keyOf(former), (all) => all.filter((each) => each !== former));
+    if (entry?.mac === undefined) return;
+    this.#byAddress.set(ip, entry);
+    this.#regroup(keyOf(entry), (all) => all.concat(entry));
+  }
+
+  /**
+   * Decides for each MAC whose addresses or bridges have changed.
+   *
+   * @param hasLine whether the files give an address to the MAC of its entry now
+   * @returns the addresses whose lines may have to change
+   */
+  async settle(hasLine: (entry: Entry) => boolean, surroundings: Surroundings): Promise<string[]> {
+    if (this.#contests.size === 0) return [];
+    const own = surroundings.ownAddresses();
+    const affected: string[] = [];
+    let leaseEndOf: ((entry: Entry) => number) | undefined;
+    for (const [key, contest] of this.#contests) {
+      const entries = this.#byMac.get(key) ?? [];
+      const claims = entries.map((entry) => ({ ...entry, devices: devicesIn(entry.subnet.cidr, own) }));
+      const devices = JSON.stringify(claims.map((claim) => claim.devices));
+      if (devices === contest.devices) continue;
+      // If the files have several lines or none, only a lease shows which address a running guest has.
+      if (claims.length > 1 && claims.filter(hasLine).length !== 1) leaseEndOf ??= await surroundings.leaseEnds();
+      const byLease = (a: Entry, b: Entry) => (leaseEndOf ? leaseEndOf(b) - leaseEndOf(a) : 0);
+      claims.sort((a, b) => Number(hasLine(b)) - Number(hasLine(a)) || byLease(a, b) || byRank(a, b));
+      const served: Claim[] = [];
+      for (const claim of claims) {
+        // dnsmasq cannot offer an address of a subnet that is on no bridge, so that line can wait until there is one.
+        const isRefused = served.some((other) => claim.devices.length === 0 || sharesBridge(claim, other));
+        if (isRefused) this.#refused.add(claim.ip);
+        else this.#refused.delete(claim.ip);
+        if (!isRefused) served.push(claim);
+        affected.push(claim.ip);
+      }
+      if (claims.length > 1) this.#contests.set(key, { devices, conflicts: conflictsOf(claims, served) });
+      else this.#contests.delete(key);
+    }
+    return affected;
+  }
+
+  #regroup(key: string, change: (all: readonly Entry[]) => readonly Entry[]): void {
+    const all = change(this.#byMac.get(key) ?? []);
+    if (all.length === 0) this.#byMac.delete(key);
+    else this.#byMac.set(key, all);
+    const contest = this.#contests.get(key);
+    if (contest || all.length > 1) this.#contests.set(key, { conflicts: contest?.conflicts ?? [] });
+  }
+}
+
+/** Orders the addresses of a MAC that no guest is known to have. Every host must come to the same result. */
+function byRank(a: Entry, b: Entry): number {
+  const valueOf = (ip: string) => parseAddress(ip)?.value ?? 0n;
+  return (a.rank ?? 0) - (b.rank ?? 0) || Number(valueOf(a.ip) - valueOf(b.ip));
+}
+
+function conflictsOf(claims: readonly Claim[], served: readonly Claim[]): MacConflict[] {
+  const conflicts = served.flatMap((winner) => {
+    const others = claims.filter((claim) => claim.vm !== winner.vm && sharesBridge(claim, winner));
+    if (others.length === 0) return [];
+    const text =
+      `VMs on one bridge share the MAC ${winner.mac ?? ''}: ${listOf([winner, ...others])}. ` +
+      `DHCP gives ${winner.ip} to all of them. Give each VM its own MAC`;
+    return [conflictOf([winner, ...others], others, text)];
+  });
+  // dnsmasq finds an IPv4 lease by the MAC alone (`lease_find_by_client`), and an IPv6 lease by its address too.
+  const rivals = served.filter(({ devices, subnet }) => devices.length > 0 && subnet.cidr.family === 4);
+  if (rivals.length < 2) return conflicts;
+  const text =
+    `The MAC ${rivals[0]?.mac ?? ''} is on several bridges of one dnsmasq: ${listOf(rivals)}. ` +
+    'dnsmasq keeps one lease for a MAC, so it refuses their renewals. Give each NIC its own MAC, or each bridge its own dnsmasq';
+  return [...conflicts, conflictOf(rivals, [], text)];
+}
+
+function conflictOf(claims: readonly Claim[], displaced: readonly Claim[], text: string): MacConflict {
+  return { cidrs: claims.map(({ subnet }) => formatCidr(subnet.cidr)), displaced: displaced.map(({ ip }) => ip), text };
+}
+
+function sharesBridge(a: Claim, b: Claim): boolean {
+  return a.subnet.cidr.base === b.subnet.cidr.base || a.devices.some((device) => b.devices.includes(device));
+}
+
+/** The order does not depend on the leases, so that the text of a conflict stays the same. */
+function listOf(claims: readonly Claim[]): string {
+  const texts = claims.map(({ ip, vm, devices: [device] }) => `${ip}${vm ? ` of ${vm}` : ''}${device ? ` on ${device}` : ''}`);
+  const rest = texts.length - MAX_LISTED;
+  return [...texts.sort().slice(0, MAX_LISTED), ...(rest > 0 ? [`and ${rest} more`] : [])].join(', ');
+}
+
+function keyOf({ mac = '', subnet }: Entry): string {
+  return `${mac} ${subnet.cidr.family}`;
+}

@@ -1,0 +1,118 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import type { Entry } from '../../src/dnsmasq/entry.ts';
+import { Files } from '../../src/dnsmasq/files.ts';
+import { dhcpLine } from '../../src/dnsmasq/format.ts';
+import { parseCidr } from '../../src/net/cidr.ts';
+
+const entryOf = (ip: string, cidr: string, rank: number): Entry => ({
+  ip,
+  subnet: { cidr: parseCidr(cidr) ?? assert.fail(cidr) },
+  mac: '52:54:00:00:00:01',
+  vm: 'web',
+  rank,
+});
+const PAIRS = {
+  IPv4: [entryOf('10.2.0.2', '10.2.0.0/24', 1), entryOf('10.1.0.2', '10.1.0.0/24', 2)],
+  IPv6: [entryOf('fd02::2', 'fd02::/64', 1), entryOf('fd01::2', 'fd01::/64', 2)],
+} as const;
+
+function setUp(t: TestContext, pair: readonly Entry[]) {
+  const dir = mkdtempSync(join(tmpdir(), 'ippool-macs-'));
+  t.after(() => rmSync(dir, { recursive: true }));
+  /** The bridge of each subnet, and the end of the lease of each address. */
+  const host = { bridges: ['br0', 'br0'] as (string | undefined)[], leases: {} as Record<string, number> };
+  const ownAddresses = () =>
+    pair.flatMap(({ subnet: { cidr } }, index) => {
+      const device = host.bridges[index];
+      return device === undefined ? [] : [{ family: cidr.family, value: cidr.base + 1n, ip: '', devices: [device] }];
+    });
+  const leaseEnds = () => Promise.resolve(({ ip }: Entry) => host.leases[ip] ?? 0);
+  const open = (...entries: Entry[]) => {
+    const files = new Files(dir, {}, { ownAddresses, leaseEnds });
+    files.replace([], entries);
+    return files;
+  };
+  /** Writes the files, and returns the addresses that have a line. */
+  const write = async (files: Files) => {
+    await files.write(
+      () => undefined,
+      () => 0,
+    );
+    return readdirSync(join(dir, 'dhcp')).map((name) => name.replace('ippool-', ''));
+  };
+  const addLine = (entry: Entry) => writeFileSync(join(dir, 'dhcp', `ippool-${entry.ip}`), dhcpLine(entry) ?? '');
+  return { host, open, write, addLine };
+}
+
+for (const [family, pair] of Object.entries(PAIRS)) {
+  const [first, second] = pair;
+  describe(`a MAC with two ${family} addresses`, () => {
+    it('gets the one with the lower rank, and the other one when that is removed', async (t) => {
+      const { open, write } = setUp(t, pair);
+      const files = open(second, first);
+      assert.deepEqual(await write(files), [first.ip]);
+      assert.deepEqual(files.conflicts, []);
+      files.set(first.ip, undefined);
+      assert.deepEqual(await write(files), [second.ip]);
+    });
+
+    it('keeps the one that it had first, through a repair and a restart', async (t) => {
+      const { open, write } = setUp(t, pair);
+      const files = open(second);
+      await write(files);
+      files.set(first.ip, first);
+      assert.deepEqual(await write(files), [second.ip]);
+      files.distrust();
+      assert.deepEqual(await write(files), [second.ip]);
+      assert.deepEqual(await write(open(first, second)), [second.ip]);
+    });
+
+    it('keeps the one with the newest lease if the files have both lines, or none', async (t) => {
+      for (const lines of [pair, []]) {
+        const { host, open, write, addLine } = setUp(t, pair);
+        await write(open());
+        lines.forEach(addLine);
+        host.leases = { [first.ip]: 100, [second.ip]: 200 };
+        assert.deepEqual(await write(open(first, second)), [second.ip]);
+      }
+    });
+
+    it('gets both once their subnets are on two bridges, which is a conflict only in IPv4', async (t) => {
+      const { host, open, write } = setUp(t, pair);
+      const files = open(first, second);
+      host.bridges = ['br0', undefined];
+      assert.deepEqual(await write(files), [first.ip]);
+      host.bridges = ['br0', 'br1'];
+      assert.deepEqual(await write(files), [second.ip, first.ip]);
+      assert.equal(files.conflicts.length, family === 'IPv4' ? 1 : 0);
+      files.set(second.ip, undefined);
+      await write(files);
+      assert.deepEqual(files.conflicts, []);
+    });
+
+    it('is not left with only an address that dnsmasq cannot offer', async (t) => {
+      const { host, open, write } = setUp(t, pair);
+      host.bridges = [undefined, 'br0'];
+      const files = open(first, second);
+      assert.ok((await write(files)).includes(second.ip));
+      Object.assign(host, { bridges: ['br0', 'br0'], leases: { [second.ip]: 100 } });
+      assert.deepEqual(await write(files), [second.ip]);
+    });
+
+    it('is a conflict if they belong to two VMs on one bridge', async (t) => {
+      const { open, write } = setUp(t, pair);
+      const files = open(second);
+      await write(files);
+      files.set(first.ip, { ...first, vm: 'db' });
+      assert.deepEqual(await write(files), [second.ip]);
+      assert.deepEqual(
+        files.conflicts.map(({ displaced }) => displaced),
+        [[first.ip]],
+      );
+    });
+  });
+}
