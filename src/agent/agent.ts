@@ -1,6 +1,7 @@
-import type { MissingVm } from '../api/schemas/hosts.ts';
+import { MAX_ADDRESSES, type MissingVm } from '../api/schemas/hosts.ts';
 import type { Client, Vm } from '../client/client.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
+import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { packageVersion } from '../host/version.ts';
 import { nearestHostName } from '../net/host-name.ts';
@@ -81,9 +82,10 @@ interface AgentOptions {
   readonly hasHypervisor: boolean;
   /** See {@link ./machine.ts}. */
   readonly machine?: readonly string[];
-  /** For a simulation: instead of the real folder and dnsmasq. */
+  /** For a simulation: instead of the real folder, dnsmasq, and network interfaces. */
   readonly folder?: Folder;
   readonly dnsmasqOf?: (binding: Binding) => DhcpServer;
+  readonly ownAddresses?: () => readonly string[];
 }
 
 /** What is opened before the agent is made. */
@@ -112,6 +114,7 @@ export class Agent {
   readonly #follower: Follower;
   readonly #starts: Starts;
   readonly #now: () => number;
+  readonly #readAddresses: () => readonly string[];
   readonly #stopped = new AbortController();
   readonly #upkeep: Upkeep;
   #keepingUp: Promise<void> | undefined;
@@ -124,6 +127,7 @@ export class Agent {
     const shared = { ...options, ...parts, hosts, host: settings.host, records, state: () => this.#state() };
     const reporter = new Reporter({
       ...shared,
+      ownAddresses: () => this.#ownAddresses(),
       recoveredFrom: () => (this.#reconciler.isSettled ? this.#follower.checkedAfter : undefined),
       onChange: () => this.#follower.restart(),
     });
@@ -131,6 +135,7 @@ export class Agent {
     const follower = new Follower({ ...shared, reporter, reconciler });
     this.settings = settings;
     this.#now = options.now;
+    this.#readAddresses = options.ownAddresses ?? (() => readOwnAddresses().map(({ ip }) => ip));
     this.#folder = folder;
     this.#book = book;
     this.#records = records;
@@ -332,6 +337,13 @@ export class Agent {
     if (record && this.#follower.isConnected && this.#reconciler.hasWork(record)) await this.#reconciler.reconcile(id);
   }
 
+  /** It includes those outside the known networks, so that the report which finds a new network also protects them there. */
+  #ownAddresses(): string[] {
+    const all = this.#readAddresses();
+    const served = all.filter((ip) => this.#book.segments.some((segment) => segment.includes({ vrf: segment.vrf, ip })));
+    return [...new Set([...served, ...all])].slice(0, MAX_ADDRESSES);
+  }
+
   #state(): HostState {
     const { all, areChecked } = this.#records;
     const unchecked = ({ view }: VmRecord): HostState['kept'] =>
@@ -341,6 +353,7 @@ export class Agent {
         ...this.#book.segments.flatMap(({ dnsmasqProblems }) => dnsmasqProblems),
         ...this.#reconciler.problems,
       ],
+      addresses: this.#ownAddresses(),
       kept: all.flatMap(areChecked ? keptHolds : unchecked),
       missing: this.#missing.filter(({ vm_id }) => this.#records.find(vm_id)),
     };

@@ -8,7 +8,7 @@ import type { Ownership } from './ownership.ts';
 const [MAX_CONFIRMED, MAX_PROBLEMS, MAX_PROBLEM_LENGTH] = [100, 20, 1000] as const;
 
 /** What a report says about the state of the host. */
-export type HostState = Required<Pick<HostReport, 'problems' | 'kept' | 'missing'>>;
+export type HostState = Required<Pick<HostReport, 'problems' | 'addresses' | 'kept' | 'missing'>>;
 
 interface ReporterOptions {
   readonly hosts: HostsClient;
@@ -16,6 +16,7 @@ interface ReporterOptions {
   readonly book: AddressBook;
   readonly ownership: Ownership;
   readonly state: () => HostState;
+  readonly ownAddresses: () => string[];
   /** The restore after which all VMs are registered again, if there is one. */
   readonly recoveredFrom: () => string | undefined;
   /** Called when a report has shown that the networks have changed, or that a backup was restored. */
@@ -29,6 +30,8 @@ export class Reporter {
   #last: Promise<unknown> = Promise.resolve();
   #next: Promise<RegisteredHost> | undefined;
   #restoredAt: string | undefined;
+  /** The host's own addresses in the last report that has arrived. */
+  #addresses: readonly string[] = [];
 
   constructor(options: ReporterOptions) {
     this.#options = options;
@@ -47,6 +50,11 @@ export class Reporter {
     });
     this.#last = this.#next.catch(() => undefined);
     return this.#next;
+  }
+
+  /** Sends a report if this host has a new address, which the service might otherwise give to a VM. @throws as {@link report} */
+  async reportNewAddresses(): Promise<void> {
+    if (this.#options.ownAddresses().some((ip) => !this.#addresses.includes(ip))) await this.report();
   }
 
   /** Tells the service that this host does not need some holds. @throws as {@link report} */
@@ -74,7 +82,7 @@ export class Reporter {
 
   async #send(): Promise<RegisteredHost> {
     const { book, ownership, state, recoveredFrom, onChange } = this.#options;
-    const { problems, kept, missing } = state();
+    const { problems, addresses, kept, missing } = state();
     const confirmed = [...this.#confirmed].slice(0, MAX_CONFIRMED);
     const recovered_from = recoveredFrom();
     const report = {
@@ -87,11 +95,13 @@ export class Reporter {
       ...(kept.length > 0 && { kept: kept.slice(0, MAX_KEPT) }),
       ...(missing.length > 0 && { missing: missing.slice(0, MAX_KEPT) }),
     };
-    const response = await this.#put(report, details).catch(async (error: unknown) => {
+    const versions = [{ ...report, ...details, addresses }, { ...report, ...details }, report] as const;
+    const response = await this.#put(versions).catch(async (error: unknown) => {
       await this.#noteRefusal(error);
       throw error;
     });
     await ownership.decide({ isRefused: false });
+    this.#addresses = addresses;
     for (const id of confirmed) this.#confirmed.delete(id);
     const isRestored = response.restored_at !== null && response.restored_at !== this.#restoredAt;
     this.#restoredAt = response.restored_at ?? undefined;
@@ -99,15 +109,16 @@ export class Reporter {
     return response;
   }
 
-  /** An older service, or an older node of a cluster, refuses the details as unknown fields, or because of their size. */
-  async #put(report: HostReport, details: Pick<HostReport, 'kept' | 'missing'>): Promise<RegisteredHost> {
+  /** An older service, or an older node of a cluster, refuses newer fields as unknown or as too large, so the next version omits them. */
+  async #put([report, ...older]: readonly [HostReport, ...HostReport[]]): Promise<RegisteredHost> {
     const { hosts, host } = this.#options;
     try {
-      return await hosts.report(host, { ...report, ...details });
+      return await hosts.report(host, report);
     } catch (error) {
       const isRefused = error instanceof ApiError && (error.status === 400 || error.status === 413);
-      if (!isRefused || Object.keys(details).length === 0) throw error;
-      return hosts.report(host, report);
+      const [next, ...rest] = older.filter((each) => Object.keys(each).length < Object.keys(report).length);
+      if (!isRefused || !next) throw error;
+      return this.#put([next, ...rest]);
     }
   }
 

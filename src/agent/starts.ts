@@ -197,6 +197,7 @@ export class Starts {
       [epoch, seen] = [current, current];
       return 0;
     };
+    await reporter.reportNewAddresses();
     const view = await retry(() => reporter.registered(declare), catchUp);
     const isServed = ({ mac }: { readonly mac: string }) =>
       view.dhcp.some((entry) => entry.mac === mac && book.includes(entry));

@@ -303,7 +303,7 @@ async function build(
         () => applier.isEmpty,
       );
     if (!origin) return;
-    await dnsmasq?.start();
+    await dnsmasq?.start(config.readsOnly ? undefined : cases.hosts);
     const levels = new FillLevels(pool, log);
     levels.start();
     feed.subscribe(levels);

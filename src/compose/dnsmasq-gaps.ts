@@ -6,7 +6,7 @@ import type { DnsmasqEntries, DnsmasqEntriesOptions } from './dnsmasq-entries.ts
 /** How many shared MACs of a network, and how many VMs of a MAC, are named. The size of a header is limited. */
 const MAX_LISTED = 3;
 
-/** A reason why some guests get no DHCP although dnsmasq runs. */
+/** A reason why some guests do not get a working address although dnsmasq runs. */
 export interface Gap {
   /** The ids of the networks that it concerns. */
   readonly networks: readonly string[];

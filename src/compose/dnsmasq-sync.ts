@@ -1,7 +1,11 @@
+import { hostname } from 'node:os';
 import type { DnsmasqSettings } from '../config/dnsmasq-settings.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
+import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
 import { Keeper, type Log } from '../dnsmasq/keeper.ts';
+import { hostAddressProblems } from '../service/core/host-addresses.ts';
 import { isLimited, type Scope } from '../service/core/scope.ts';
+import type { Hosts } from '../service/hosts/hosts.ts';
 import type { Delivered } from '../store/delivered.ts';
 import { DnsmasqEntries, type DnsmasqEntriesOptions } from './dnsmasq-entries.ts';
 import { findGaps, type Gap } from './dnsmasq-gaps.ts';
@@ -14,6 +18,10 @@ const SLOW = `dnsmasq has not confirmed the change within ${WAIT_MS / 1000} s. R
 const GENERIC = 'Ask the operator of ippool, whose log has the cause';
 /** The size of a header is limited. The log has all warnings. */
 const MAX_WARNINGS = 4;
+
+/** Names this machine in the reservations of its addresses. Unlike a host name, it never changes, and no agent can have it. */
+const SERVER = 'the server of ippool';
+const SCOPE: Scope = { actor: 'ippool', requestId: 'dnsmasq' };
 
 type Target = Pick<Dnsmasq, 'files' | 'unreached' | 'conflicts' | 'sync' | 'repair' | 'close'>;
 
@@ -37,6 +45,10 @@ export class DnsmasqSync {
   readonly #affected = new WeakMap<Scope, { readonly networks: Set<string>; isServed: boolean }>();
   #gaps: readonly Gap[] = [];
   #loggedNetworks: string | undefined;
+  #hosts: Pick<Hosts, 'reserveAddresses'> | undefined;
+  /** What was wrong with the addresses of this machine after the last attempt to reserve them. */
+  #addressGaps: readonly Gap[] = [];
+  #reserving = Promise.resolve();
 
   constructor(dnsmasq: Target, options: DnsmasqEntriesOptions, log: Log) {
     this.#dnsmasq = dnsmasq;
@@ -46,6 +58,7 @@ export class DnsmasqSync {
     const before = () => {
       this.#entries.update();
       this.#logNetworks();
+      this.#reserving = this.#reserving.then(() => this.#reserve());
       this.#updateGaps(); // a request that gives up waiting needs them, too
     };
     this.#keeper = new Keeper(dnsmasq, {
@@ -57,9 +70,11 @@ export class DnsmasqSync {
     });
   }
 
-  /** Repairs the files. Call it once the pool is loaded. */
-  async start(): Promise<void> {
+  /** Repairs the files. Call it once the pool is loaded. @param hosts reserves the addresses of this machine, unless it is undefined */
+  async start(hosts?: Pick<Hosts, 'reserveAddresses'>): Promise<void> {
+    this.#hosts = hosts;
     await this.#keeper.start();
+    await this.#reserving;
   }
 
   /**
@@ -87,6 +102,7 @@ export class DnsmasqSync {
     const affected = this.#affected.get(scope);
     if (!affected) return undefined;
     const problem = affected.isServed ? await this.#keeper.wait() : undefined;
+    if (affected.isServed) await this.#reserving;
     const gaps = this.#gaps.filter((gap) => gap.networks.some((id) => affected.networks.has(id)));
     const texts = [...(problem === undefined ? [] : [problem]), ...gaps.map(({ text }) => text)];
     if (texts.length === 0) return undefined;
@@ -98,9 +114,22 @@ export class DnsmasqSync {
     await this.#keeper.close();
   }
 
+  async #reserve(): Promise<void> {
+    if (!this.#hosts) return;
+    const addresses = readOwnAddresses().map(({ ip }) => ip);
+    const { served } = this.#entries;
+    const ids = served.map(({ id }) => id);
+    // An address that stays unreserved is reported as a gap, and the next sync tries again.
+    await this.#hosts.reserveAddresses(SCOPE, { name: SERVER, addresses }, ids).catch(() => undefined);
+    this.#addressGaps = served.flatMap((network) =>
+      hostAddressProblems(network, { name: hostname(), addresses }, true).map((text) => ({ networks: [network.id], text })),
+    );
+    this.#updateGaps();
+  }
+
   #updateGaps(): void {
     const logged = new Set(this.#gaps.map(({ text }) => text));
-    this.#gaps = findGaps(this.#entries, this.#dnsmasq, this.#options);
+    this.#gaps = [...this.#addressGaps, ...findGaps(this.#entries, this.#dnsmasq, this.#options)];
     for (const { text } of this.#gaps) if (!logged.has(text)) this.#log.warn(text);
   }
 

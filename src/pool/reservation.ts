@@ -22,14 +22,29 @@ export interface ReservedSpan extends Span {
   readonly reservation: Reservation;
 }
 
-/** What each reservation decides about, in the order of the addresses. A hold takes its address out of the reservation of a user. */
+/** The name of a host follows this text. Stored reservations are recognized by it, so its wording must not change. */
+export const HOST_ADDRESS_REASON = 'In use by the host itself: ';
+
+/** The host whose own address a reservation keeps from VMs. Such a reservation may overlap any other one. */
+export function hostOf({ first, last, owner, reason }: Pick<Reservation, 'first' | 'last' | 'owner' | 'reason'>): string | undefined {
+  const isOfHost = owner === undefined && first === last && reason.startsWith(HOST_ADDRESS_REASON);
+  return isOfHost ? reason.slice(HOST_ADDRESS_REASON.length) : undefined;
+}
+
+/**
+ * What each reservation decides about, in the order of the addresses. A hold takes its address out of the reservation of a user, and
+ * the address of a host takes precedence over both.
+ */
 export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSpan[] {
   const all = [...reservations].sort(byFirst);
-  const holds = all.filter(({ held_for }) => held_for !== undefined);
-  const spans: ReservedSpan[] = [];
+  // Several hosts may have one address.
+  const ofHosts = new Map(all.filter((each) => hostOf(each) !== undefined).map((each) => [each.first, each]));
+  const holds = all.filter(({ held_for, first }) => held_for !== undefined && !ofHosts.has(first));
+  const singles = [...ofHosts.values(), ...holds].sort(byFirst);
+  const spans = singles.map((reservation) => ({ first: reservation.first, last: reservation.last, reservation }));
   for (const reservation of all) {
-    const isWhole = holds.length === 0 || reservation.held_for !== undefined;
-    for (const { first, last } of isWhole ? [reservation] : subtractSpans([reservation], holds))
+    if (reservation.held_for !== undefined || hostOf(reservation) !== undefined) continue;
+    for (const { first, last } of singles.length === 0 ? [reservation] : subtractSpans([reservation], singles))
       spans.push({ first, last, reservation });
   }
   return spans.sort(byFirst);

@@ -66,6 +66,7 @@ export class Hypervisor {
       log,
       now: () => Date.now(),
       hasHypervisor: false,
+      ownAddresses: () => [],
       ...this.#options,
     });
     return this;
@@ -130,5 +131,6 @@ interface Access {
   readonly machine?: string[];
   /** Whether the agent waits for {@link Hypervisor.inspect}. */
   readonly hasHypervisor?: boolean;
+  readonly ownAddresses?: () => string[];
   readonly dnsmasqOf?: (binding: Binding) => Promise<DhcpServer>;
 }

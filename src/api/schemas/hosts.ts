@@ -19,6 +19,9 @@ const RequestedPlace = Type.Object(
 /** The limit of each list in a report that describes what the host keeps. */
 export const MAX_KEPT = 1000;
 
+/** The limit of a host's own addresses in a report. */
+export const MAX_ADDRESSES = 1024;
+
 const KeptBy = Type.Enum(['running', 'migration', 'saved', 'snapshot', 'unchecked'], {
   description: 'one of running, migration, saved, snapshot, unchecked',
 });
@@ -58,7 +61,7 @@ export const Host = Type.Object({
   status: Type.Union([Type.Literal('online'), Type.Literal('offline'), Type.Literal('dead')]),
   last_seen: Type.String({ format: 'date-time', description: 'in a cluster, up to 5 minutes before the last report' }),
   in_step: Type.Boolean({ description: 'whether the agent is online, and its DHCP and DNS match the pool' }),
-  problems: Type.Array(Type.String(), { description: 'from the last report, each with its remedy' }),
+  problems: Type.Array(Type.String(), { description: 'each with its remedy' }),
   networks: Type.Array(Type.Object({ id: Type.String(), cidr: Type.String(), vrf: Type.String() })),
   held_addresses: Type.Integer({
     description: 'addresses that no other VM can get until the agent confirms their removal',
@@ -90,6 +93,12 @@ export const HostReport = Type.Object(
       Type.Array(Type.String({ maxLength: 1000 }), {
         maxItems: 20,
         description: 'a list of at most 20 texts, each of at most 1000 characters',
+      }),
+    ),
+    addresses: Type.Optional(
+      Type.Array(Type.String({ maxLength: 64 }), {
+        maxItems: MAX_ADDRESSES,
+        description: `a list of at most ${MAX_ADDRESSES} IP addresses of the host itself; those in its networks are reserved`,
       }),
     ),
     confirmed: Type.Optional(

@@ -2,6 +2,7 @@ import { Readable } from 'node:stream';
 import { addressField, macField, timeField } from '../../api/fields.ts';
 import type { HOST_OPERATIONS } from '../../api/operations/hosts.ts';
 import type { RegisteredHost } from '../../api/schemas/hosts.ts';
+import { formatAddress } from '../../net/address.ts';
 import type { HostUseCases } from '../../service/hosts/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -31,6 +32,10 @@ export function hostHandlers({ hosts, hostVms, hostFeeds }: HostUseCases): Handl
       const report = {
         bindings: body.bindings,
         problems,
+        addresses: body.addresses?.map((ip, index) => {
+ const { family, value } = addressField(`addresses[${index}]`, ip);
+ return formatAddress(family, value);
+}),
         confirmed,
         kept,
         missing,

@@ -5,7 +5,7 @@ import { sameOwner } from '../allocation.ts';
 import { PoolError } from '../../errors.ts';
 import type { Origin, Owner, PoolEvent, ReservationAdded } from '../events.ts';
 import type { Network } from '../network.ts';
-import type { Reservation } from '../reservation.ts';
+import { hostOf, type Reservation } from '../reservation.ts';
 import { isSameVm, storedOwner } from '../normalize.ts';
 
 export interface ReservationSpec {
@@ -19,7 +19,7 @@ export interface ReservationSpec {
 }
 
 /**
- * Reserves addresses for one owner, or for nobody. They may include addresses that are held for the owner's VM.
+ * Reserves addresses for one owner, or for nobody. They may include addresses that are held for the owner's VM, and those of hosts.
  *
  * @throws PoolError `invalid_address` outside the network, `reservation_overlap`, `address_taken` when another owner has one
  */
@@ -34,7 +34,7 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
   const first = range.first - network.origin;
   const last = range.last - network.origin;
   for (const other of network.reservations.values()) {
-    if (other.first > last || other.last < first) continue;
+    if (other.first > last || other.last < first || hostOf(other) !== undefined) continue;
     if (other.held_for && other.owner && owner && isSameVm(other.owner.vm_id, owner.vm_id)) continue;
     throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {
       field: 'range',

@@ -15,6 +15,7 @@ import type {
   ReservationAdded,
 } from '../events.ts';
 import { heldForOf } from '../hold.ts';
+import { hostOf } from '../reservation.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import type { Network } from '../network.ts';
 import { settingsOf } from '../network-settings.ts';
@@ -113,10 +114,11 @@ export function restoreReservation(
     ...origin,
   };
   const isHold = heldForOf(event) !== undefined;
+  const isOfHost = hostOf({ first, last, owner, reason }) !== undefined;
   for (const other of network.reservations.values()) {
     if (other.id === id && other.first === first && other.last === last) return undefined;
-    // A hold may lie inside the reservation of a user.
-    const mayOverlap = isHold !== (other.held_for !== undefined);
+    // A hold may lie inside the reservation of a user, and the address of a host inside any reservation.
+    const mayOverlap = isHold !== (other.held_for !== undefined) || isOfHost || hostOf(other) !== undefined;
     if (other.id !== id && (mayOverlap || other.first > last || other.last < first)) continue;
     throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {
       field: 'range',

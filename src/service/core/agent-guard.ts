@@ -1,14 +1,16 @@
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Allocation } from '../../pool/allocation.ts';
-import type { Origin, PoolEvent, ReservationAdded } from '../../pool/events.ts';
+import type { NetworkUpdated, Origin, PoolEvent, ReservationAdded } from '../../pool/events.ts';
 import { heldForOf } from '../../pool/hold.ts';
 import type { Network } from '../../pool/network.ts';
+import { hostOf, type Reservation } from '../../pool/reservation.ts';
 import type { Store } from '../../store/store.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { CommitHolds } from './commit-holds.ts';
 import type { Assurances } from './decision.ts';
 import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
+import { decideExposed } from './host-addresses.ts';
 import { isHostless, ServingHosts, type ServingHostsOptions } from './serving-hosts.ts';
 
 /** From this format of a cluster's log on, all nodes keep epochs and make the same holds. */
@@ -51,7 +53,8 @@ export class AgentGuard {
   }
 
   /**
-   * The events, followed by a hold on each address that they take from an agent.
+   * The events, followed by a hold on each address that they take from an agent, and a reservation of each address of a host that
+   * they make assignable.
    *
    * @throws PoolError `agents_pending`, `address_taken`, `address_reserved`, `network_in_use`
    */
@@ -62,17 +65,39 @@ export class AgentGuard {
     if (emptying?.type === 'ip_released') this.#refuseServed(this.#pool.network(emptying.network), 'cannot be deleted');
     const { withdrawnOn, isRecovery } = assurances;
     const holds = new CommitHolds({ serving: this.#serving, withdrawnOn, hasEpochs: this.hasEpochs });
+    const updates = new Map<Network, NetworkUpdated>();
     for (const event of events) {
       const network = 'network' in event ? this.#pool.find(event.network) : undefined;
       if (!network) continue;
       if (event.type === 'ip_allocated' && !isRecovery) this.#refuseAwaited(network);
-      if (event.type === 'reservation_removed' && withdrawnOn === undefined)
-        this.#refuseRemoval(holdOf(network, network.reservations.get(event.reservation)));
+      if (event.type === 'reservation_removed' && withdrawnOn === undefined) {
+        const reservation = network.reservations.get(event.reservation);
+        this.#refuseRemoval(holdOf(network, reservation));
+        this.#refuseExposure(network, reservation);
+      }
+      if (event.type === 'network_updated') updates.set(network, event);
+      if (event.type === 'network_removed' || event.type === 'networks_reshaped') updates.delete(network);
       if (event.type === 'reservation_added' && withdrawnOn === undefined) this.#refuseImportedHold(network, event);
       this.#checkNetwork(network, event);
       holds.add(network, event);
     }
-    return holds.complete(events, origin);
+    const held = holds.complete(events, origin);
+    return updates.size === 0 ? held : [...held, ...[...updates].flatMap((each) => this.#exposedBy(...each, origin))];
+  }
+
+  #exposedBy(network: Network, update: NetworkUpdated, origin: Origin): PoolEvent[] {
+    const hosts = [...this.#hosts.all.values()].filter(({ report }) => report.networks.includes(network.id));
+    return hosts.flatMap(({ report }) => decideExposed(network, update, report, origin));
+  }
+
+  /** A user may remove the reservation of a host's address only if the host has lost that address, or is dead. */
+  #refuseExposure(network: Network, reservation: Reservation | undefined): void {
+    const host = reservation && hostOf(reservation);
+    if (!reservation || host === undefined || reservation.expires_at !== undefined) return;
+    const ip = network.ipAt(reservation.first);
+    if (!this.#hosts.serves(host, network.id) || !this.#hosts.all.get(host)?.report.addresses?.includes(ip)) return;
+    const text = `${ip} is reserved because the host ${host} has that address. Remove it from the host, or declare ${host} dead if it is off`;
+    throw new PoolError('address_reserved', text, { ip, network: network.id, host });
   }
 
   /** A user may remove only a hold that no agent would ever confirm, such as an imported one. */

@@ -5,6 +5,7 @@ import type { Network } from '../../pool/network.ts';
 import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts';
 import type { HostEvent } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
+import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '../core/host-addresses.ts';
 import { ALL } from '../core/inflight.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
 import { requireAccess, requireHost } from './access.ts';
@@ -46,19 +47,26 @@ export class Hosts {
     return this.#statusOf(scope, requireHost(this.#options.hosts, scope, name));
   }
 
-  /** Registers a host or notes that it is alive, and takes it off the holds that its agent confirms. @throws PoolError `host_conflict`, `stale_request` */
+  /**
+   * Registers a host or notes that it is alive, reserves its own addresses, and takes it off the holds that its agent confirms.
+   *
+   * @throws PoolError `host_conflict`, `stale_request`
+   */
   report(scope: Scope, agent: Agent, report: AgentReport) {
     const { hosts, changes, transactions } = this.#options;
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
       let bindings: ResolvedBinding[] = [];
+      let former: readonly string[] = [];
       await changes.run(scope, (origin) => {
         refuseOtherMachine(hosts.all.get(agent.host), agent);
         refuseLateReport(hosts.all.get(agent.host), agent, report);
+        former = hosts.all.get(agent.host)?.report.networks ?? [];
         bindings = report.bindings.map((binding) => resolveBinding(this.#options, scope, binding));
         return decideReport(this.#options, agent, report, bindings, origin);
       });
       this.#seen.set(agent.host, transactions.now());
+      await this.#followAddresses(scope, agent.host, former);
       await this.#confirm(scope, agent, report.confirmed);
       return { host: this.#statusOf(scope, requireHost(hosts, scope, agent.host)), bindings };
     });
@@ -112,16 +120,56 @@ export class Hosts {
     return this.get(scope, name);
   }
 
-  /** Takes a dead host off the list. @throws PoolError `host_not_found`, `host_alive` */
+  /** Takes a dead host off the list, and frees its own addresses. @throws PoolError `host_not_found`, `host_alive` */
   async remove(scope: Scope, name: string): Promise<void> {
     const { hosts, changes } = this.#options;
     requireWholeSite(scope, 'hosts');
+    let former: readonly string[] = [];
     await changes.run(scope, (origin): HostEvent[] => {
-      if (requireHost(hosts, scope, name).death) return [{ type: 'host_removed', name, ...origin }];
+      const { report, death } = requireHost(hosts, scope, name);
+      former = report.networks;
+      if (death) return [{ type: 'host_removed', name, ...origin }];
       const text = `Host ${name} may still serve addresses: shut it down, and declare it dead first (ippool host declare-dead)`;
       throw new PoolError('host_alive', text, { host: name });
     });
     this.#seen.delete(name);
+    await this.#followAddresses(scope, name, former);
+  }
+
+  /** Reserves the addresses of the server's own machine in the networks that its dnsmasq serves. */
+  async reserveAddresses(scope: Scope, host: HostAddresses, ids: readonly string[]): Promise<void> {
+    await this.#changeReservations(scope, host.name, ids, (network, origin) => decideHostAddresses(network, host, origin));
+  }
+
+  /** Makes the reservations of a host match its last report. @param former the IDs of the networks in the report before */
+  async #followAddresses(scope: Scope, name: string, former: readonly string[]): Promise<void> {
+    const { hosts } = this.#options;
+    const ids = new Set([...former, ...(hosts.all.get(name)?.report.networks ?? [])]);
+    await this.#changeReservations(scope, name, [...ids], (network, origin) => {
+      const report = hosts.all.get(name)?.report;
+      if (!report?.networks.includes(network.id)) return decideLostAddresses(network, { name }, origin);
+      // After a restore, no reservation may keep a VM from registering the address that it has.
+      const decide = hosts.awaitedIn(network.id).length > 0 ? decideLostAddresses : decideHostAddresses;
+      return decide(network, report, origin);
+    });
+  }
+
+  /** Closes only the networks in which there is something to do. */
+  async #changeReservations(
+    scope: Scope,
+    name: string,
+    ids: readonly string[],
+    decide: (network: Network, origin: Origin) => PoolEvent[],
+  ): Promise<void> {
+    const { transactions, visibility } = this.#options;
+    for (const id of ids) {
+      const decision = (origin: Origin) => {
+        const network = visibility.find(scope, id);
+        return { events: network ? decide(network, origin) : [], assurances: { withdrawnOn: name }, result: undefined };
+      };
+      const { events } = decision({ at: transactions.now(), actor: scope.actor, request_id: scope.requestId });
+      if (events.length > 0) await transactions.commitExclusive(scope, () => id, decision);
+    }
   }
 
   async #confirm(scope: Scope, agent: Agent, ids: readonly string[]): Promise<void> {

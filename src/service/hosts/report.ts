@@ -11,6 +11,8 @@ import { STORE_MS } from './status.ts';
 export interface AgentReport {
   readonly bindings: readonly BindingRequest[];
   readonly problems: readonly string[];
+  /** The host's own addresses, in the form of `formatAddress`. Undefined: unchanged. */
+  readonly addresses?: readonly string[] | undefined;
   /** The IDs of the holds that the host does not need. */
   readonly confirmed: readonly string[];
   readonly kept: readonly KeptHold[];
@@ -37,7 +39,7 @@ export function refuseLateReport(host: Host | undefined, agent: Agent, { epoch }
 export function decideReport(
   { hosts, pool }: { readonly hosts: HostTable; readonly pool: AddressSpace },
   { host: name, version, machine: marks }: Agent,
-  { problems, kept, missing, recoveredFrom }: AgentReport,
+  { problems, addresses: sent, kept, missing, recoveredFrom }: AgentReport,
   bindings: readonly ResolvedBinding[],
   origin: Origin,
 ): HostReported[] {
@@ -51,11 +53,15 @@ export function decideReport(
   const restored_at = before?.restored_at === recoveredFrom ? undefined : before?.restored_at;
   const machine = before?.machine ?? marks;
   const refused = known && refusedMachineOf(known, origin.at);
+  const networks = [...new Set([...current, ...former])].sort();
+  const isServed = (ip: string) => networks.some((id) => pool.find(id)?.offsetOf(ip) !== undefined);
+  const addresses = [...new Set(sent ?? before?.addresses)].filter(isServed);
   const event: HostReported = {
     type: 'host_reported',
     name,
-    networks: [...new Set([...current, ...former])].sort(),
+    networks,
     ...(named_by_cidr.length > 0 && { named_by_cidr }),
+    ...(addresses.length > 0 && { addresses }),
     problems: [...new Set([...unresolved, ...problems])],
     ...(restored_at !== undefined && { restored_at }),
     ...(version !== undefined && { version }),
@@ -70,6 +76,6 @@ export function decideReport(
 }
 
 function contentOf(report: HostReported): string {
-  const { networks, named_by_cidr, problems, restored_at, version, machine, kept, missing } = report;
-  return JSON.stringify([networks, named_by_cidr, problems, restored_at, version, machine, kept, missing]);
+  const { networks, named_by_cidr, addresses, problems, restored_at, version, machine, kept, missing } = report;
+  return JSON.stringify([networks, named_by_cidr, addresses, problems, restored_at, version, machine, kept, missing]);
 }

@@ -1,7 +1,8 @@
 import type { Network } from '../../pool/network.ts';
 import type { KeptHold, MissingVm } from '../../system/hosts/events.ts';
-import type { Host } from '../../system/hosts/table.ts';
+import type { Host, HostTable } from '../../system/hosts/table.ts';
 import type { HeldAddress } from '../core/held-addresses.ts';
+import { hostAddressProblems } from '../core/host-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -33,6 +34,7 @@ export interface HostStatus {
 }
 
 export interface StatusOptions {
+  readonly hosts: HostTable;
   readonly visibility: Visibility;
   readonly transactions: Transactions;
   /** Whether other nodes share the store. */
@@ -41,7 +43,7 @@ export interface StatusOptions {
 
 /** @param heardAt when this node last received a report of the host, stored or not; milliseconds since 1970 */
 export function statusOf(
-  { visibility, transactions, isShared }: StatusOptions,
+  { hosts, visibility, transactions, isShared }: StatusOptions,
   scope: Scope,
   host: Host,
   heardAt = 0,
@@ -52,7 +54,13 @@ export function statusOf(
   const lastSeen = Math.max(seen_at, heardAt);
   const isOnline = now - lastSeen <= SILENCE_MS + (isShared ? STORE_MS : 0);
   const networks = networksOf(visibility, scope, host);
-  const problems = refusedMachineOf(host, now) ? [conflictProblem(name), ...report.problems] : report.problems;
+  // After a restore, a network allocates nothing and reserves nothing until its hosts have registered their VMs.
+  const active = death || !report.addresses ? [] : networks.filter(({ id }) => hosts.awaitedIn(id).length === 0);
+  const problems = [
+    ...(refusedMachineOf(host, now) ? [conflictProblem(name)] : []),
+    ...active.flatMap((network) => hostAddressProblems(network, report, scope.host === undefined)),
+    ...report.problems,
+  ];
   const reasons = new Map(kept.map((each) => [each.id, each]));
   const held = networks.flatMap((network) => heldFor(name, network).sort((a, b) => Number(a.offset - b.offset)));
   return {

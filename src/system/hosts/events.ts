@@ -29,6 +29,8 @@ export interface HostReported extends Origin {
   readonly networks: readonly string[];
   /** Those of them that the agent's settings name by CIDR, so that it would lose them in a resize. Absent: none. */
   readonly named_by_cidr?: readonly string[];
+  /** The host's own addresses in those networks. Absent: none, or the agent does not report them. */
+  readonly addresses?: readonly string[];
   /** Why DHCP and DNS are not in step with the pool. */
   readonly problems: readonly string[];
   /** When a backup was restored, until the agent has registered its VMs again; milliseconds since 1970. */

@@ -87,6 +87,10 @@ function flawOf(site: Site): Flaw | undefined {
     if (link.isBusy) return ['not in step', `${name} is waiting for the service`];
   }
   if (awaited.length > 0) return ['not in step', `The restore still waits for ${awaited.join(' and ')}`];
+  for (const { host, addresses } of living(site)) {
+    const ip = addresses.find((each) => !service.ledger.hostsAt(each).includes(host));
+    if (ip !== undefined) return ['address of a host', `${ip} of ${host} is not reserved`, ip];
+  }
   for (const { ip, vmId, hosts } of holds) {
     const isNeeded = ({ machine, domain }: Spot) =>
       !machine.isGone &&

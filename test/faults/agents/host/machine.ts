@@ -28,6 +28,8 @@ export class Machine {
   readonly libvirt: Libvirt;
   readonly dnsmasqs: ReadonlyMap<Network, Dnsmasq>;
   marks: readonly string[] = [];
+  /** Its own addresses besides those of the gateways. */
+  addresses: readonly string[] = [];
   cache = new Cache();
   /** Everything that runs on the machine waits as this process, or as one that is killed with it. */
   power: Process = { ...newProcess(), isKilled: true };

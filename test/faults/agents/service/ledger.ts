@@ -1,5 +1,6 @@
 import { reducersWithStates } from '../../../../src/compose/reducers.ts';
 import { AddressSpace } from '../../../../src/pool/address-space.ts';
+import { hostOf } from '../../../../src/pool/reservation.ts';
 import { heldIn } from '../../../../src/service/core/held-addresses.ts';
 import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
 import type { Stage } from '../stage.ts';
@@ -28,7 +29,7 @@ export class Ledger {
 
   constructor(stage: Stage, events: readonly DomainEvent[] = []) {
     this.#stage = stage;
-    this.add(events);
+    this.#replay(events);
   }
 
   /** The allocations, by address. */
@@ -56,18 +57,23 @@ export class Ledger {
     return hosts.flatMap(({ report, death }) => (report.restored_at === undefined || death ? [] : [report.name]));
   }
 
+  /** The hosts for which an address is reserved as their own. */
+  hostsAt(ip: string): string[] {
+    return [...this.#pool.networks].flatMap((network) =>
+      [...network.reservations.values()].flatMap((each) => (network.ipAt(each.first) === ip ? (hostOf(each) ?? []) : [])),
+    );
+  }
+
   grantsOf(vmId: string): Grant[] {
     return [...this.grants.values()].filter((grant) => grant.vmId === vmId);
   }
 
   add(events: readonly DomainEvent[]): void {
-    this.#grants = undefined;
-    for (const event of JSON.parse(JSON.stringify(events)) as DomainEvent[]) {
-      this.log.push(event);
-      const violation = this.#states.reducers.admit(event);
-      if (violation !== undefined)
-        this.#stage.fail('unreadable log', `${event.type} is refused: ${violation}`, event.ip ?? event.type);
+    for (const { type, ip = '' } of events) {
+      const [host] = type === 'ip_allocated' ? this.hostsAt(ip) : [];
+      if (host !== undefined) this.#stage.fail('address of a host', `${ip} of ${host} is allocated`, ip);
     }
+    this.#replay(events);
   }
 
   /** Adds what a restore adds to a backup. @param at milliseconds since 1970 */
@@ -80,6 +86,16 @@ export class Ledger {
     const [replayed, found] = [linesOf(this.#states.reducers), linesOf(live)];
     const odd = replayed.find((line) => !found.includes(line)) ?? found.find((line) => !replayed.includes(line));
     if (odd !== undefined) this.#stage.fail('state differs', `Only the log or only the live state has ${odd}`);
+  }
+
+  #replay(events: readonly DomainEvent[]): void {
+    this.#grants = undefined;
+    for (const event of JSON.parse(JSON.stringify(events)) as DomainEvent[]) {
+      this.log.push(event);
+      const violation = this.#states.reducers.admit(event);
+      if (violation !== undefined)
+        this.#stage.fail('unreadable log', `${event.type} is refused: ${violation}`, event.ip ?? event.type);
+    }
   }
 }
 

@@ -24,6 +24,12 @@ function outage({ stage }: Site, text: string, begin: () => unknown, repair: str
   return { text, run };
 }
 
+/** Gives a host a secondary address, which a VM may have already, or takes it away. */
+function readdress(machine: Machine, { stage, profile }: Site): Action {
+  const addresses = stage.chance(0.25) ? [] : [`${stage.random.pick(profile.networks).prefix}${stage.between(2, 5)}`];
+  return { text: `${machine.name} has ${addresses[0] ?? 'none'}`, run: () => void (machine.addresses = addresses) };
+}
+
 function weather(name: string, weight: number, kind: Weather): Step {
   return step(
     name,
@@ -174,5 +180,6 @@ export const FAULTS: readonly Step[] = [
   step('declare dead', 0.3, originals, declareDead),
   step('back up', 1.5, service, (chosen, site) => ({ text: '', run: () => void (site.backup = chosen.backUp()) })),
   step('restore a backup', 1, service, (_, site) => restore(site)),
+  step('change an address of a host', 2, originals, readdress),
   step('move the clock', 1.5, (site) => [...on(site), site.service], moveClock),
 ];

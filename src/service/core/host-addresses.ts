@@ -1,0 +1,153 @@
+// Keeps the addresses that a host itself uses from VMs. Each gets a reservation for nobody, which every way of allocating respects.
+import { formatAddress, parseAddress } from '../../net/address.ts';
+import { contains, parseCidr } from '../../net/cidr.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import { isOnHost } from '../../pool/decide/host.ts';
+import { decideUnreserve } from '../../pool/decide/reservation.ts';
+import type { NetworkUpdated, Origin, PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import { HOST_ADDRESS_REASON, hostOf, type Reservation } from '../../pool/reservation.ts';
+import { Assignable } from '../../pool/space/assignable.ts';
+import { heldIn } from './held-addresses.ts';
+import { newId, numbersFrom } from './id.ts';
+
+/** A faulty host must not exhaust a network, so it gets at most this many reservations in one, and at most a quarter of it. */
+const MAX_RESERVED = 32n;
+/** How long an address stays reserved after its host has lost it, as it does while it boots or in a failover; milliseconds. */
+const GRACE_MS = 300_000;
+/** How many addresses a problem names. */
+const MAX_LISTED = 5;
+
+/** The addresses that a host has, in any network. */
+export interface HostAddresses {
+  readonly name: string;
+  readonly addresses?: readonly string[] | undefined;
+}
+
+/** Makes the reservations of a host in a network match its addresses. */
+export function decideHostAddresses(network: Network, host: HostAddresses, origin: Origin): PoolEvent[] {
+  const present = offsetsIn(network, host);
+  // The bridge is probably being set up, and will get the same address again.
+  if (present.length === 0) return [];
+  const own = reservationsOf(network, host.name);
+  const wanted = wantedOf(present, own, network.assignable);
+  const isKept = ({ first, expires_at }: Reservation) => expires_at === undefined && wanted.includes(first);
+  const gone = own.filter(({ first }) => !present.includes(first)).sort((a, b) => b.created_at - a.created_at);
+  const fading = gone.slice(0, limitIn(network.assignable) - wanted.length);
+  const kept = [...own.filter(isKept), ...fading.filter(({ expires_at }) => expires_at !== undefined)];
+  const reserve = (offset: bigint, expires_at?: number) => reservationAt(network, offset, host.name, origin, expires_at);
+  return [
+    ...own.filter((each) => !kept.includes(each)).flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin)),
+    ...wanted.filter((offset) => !kept.some(({ first }) => first === offset)).map((offset) => reserve(offset)),
+    ...fading.filter((each) => !kept.includes(each)).map(({ first }) => reserve(first, origin.at + GRACE_MS)),
+  ];
+}
+
+/** Reserves the addresses of a host that an update makes assignable, for example by removing an exclusion. */
+export function decideExposed(network: Network, update: NetworkUpdated, host: HostAddresses, origin: Origin): PoolEvent[] {
+  const cidr = parseCidr(update.cidr ?? '') ?? network.cidr;
+  const gateway = update.gateway === undefined ? network.gateway : parseAddress(update.gateway ?? '')?.value;
+  const own = reservationsOf(network, host.name);
+  const present = offsetsIn({ cidr, origin: network.origin }, host);
+  return wantedOf(present, own, new Assignable(cidr, gateway, update, [], network.origin))
+    .filter((offset) => !own.some(({ first }) => first === offset))
+    .map((offset) => reservationAt(network, offset, host.name, origin));
+}
+
+/** Ends at once the reservations of the addresses that a host no longer has, and adds none. */
+export function decideLostAddresses(network: Network, host: HostAddresses, origin: Origin): PoolEvent[] {
+  const present = offsetsIn(network, host);
+  const lost = reservationsOf(network, host.name).filter(({ first }) => !present.includes(first));
+  return lost.flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
+}
+
+/**
+ * Describes the addresses of a host that a VM has or can get, with the remedies. Such a VM keeps its address, because only an operator
+ * can tell which of the two should change.
+ *
+ * @param showsVms whether the reader may know the IDs of all VMs
+ */
+export function hostAddressProblems(network: Network, host: HostAddresses, showsVms: boolean): string[] {
+  const { assignable, cidrText, id } = network;
+  const present = offsetsIn(network, host);
+  const holds = present.length === 0 ? [] : heldIn(network);
+  const taken = present.flatMap((offset) => {
+    const allocation = network.within({ first: offset, last: offset });
+    const owner = allocation ?? holds.find((held) => held.offset === offset)?.owner;
+    if (!owner || (allocation && standsFor(host.name, allocation))) return [];
+    return [`${network.ipAt(offset)}${showsVms && owner.vm_id !== '' ? ` (${owner.vm_id})` : ''}`];
+  });
+  const open = present.filter((offset) => {
+    const reserved = assignable.reservedAt(offset);
+    return isExposed(assignable, offset) && (!reserved || reserved.reservation.owner !== undefined);
+  });
+  const problems: string[] = [];
+  if (taken.length > 0)
+    problems.push(
+      `This host and a VM have the same address: ${listOf(taken)}. ` +
+        'Give the VM another address and restart it, or remove the address from the host',
+    );
+  if (open.length > 0)
+    problems.push(
+      `A VM can get an address of this host: ${listOf(open.map((offset) => network.ipAt(offset)))}. ` +
+        `ippool reserves at most ${limitIn(assignable)} addresses of a host in ${cidrText}; ` +
+        `reserve the others with ippool reservation add RANGE -n ${id}`,
+    );
+  return problems;
+}
+
+/** Whether an allocation is the record of the host itself, which may be an entry of an inventory or a VM of another host. */
+function standsFor(name: string, { vm_id, attributes }: Allocation): boolean {
+  const labelOf = (text = '') => text.split('.', 1).join().toLowerCase();
+  return !isOnHost(attributes, name) && [vm_id, attributes.hostname].map(labelOf).includes(labelOf(name));
+}
+
+/** The offsets to reserve. If there are too many, those that are reserved already come first. */
+function wantedOf(present: readonly bigint[], own: readonly Reservation[], assignable: Assignable): bigint[] {
+  const isNew = (offset: bigint) => Number(!own.some(({ first }) => first === offset));
+  const exposed = present.filter((offset) => isExposed(assignable, offset));
+  return exposed.sort((a, b) => isNew(a) - isNew(b)).slice(0, limitIn(assignable));
+}
+
+/** Whether the settings of a network let a VM have an address. Those of the gateway and of an exclusion need no reservation. */
+function isExposed(assignable: Assignable, offset: bigint): boolean {
+  const reason = assignable.unassignableAt(offset);
+  return typeof reason !== 'string' || reason === 'announced';
+}
+
+function limitIn({ space: { first, last } }: Assignable): number {
+  const quarter = (last - first + 4n) / 4n;
+  return Number(quarter < MAX_RESERVED ? quarter : MAX_RESERVED);
+}
+
+function offsetsIn({ cidr, origin }: Pick<Network, 'cidr' | 'origin'>, { addresses = [] }: HostAddresses): bigint[] {
+  return addresses.flatMap((ip) => {
+    const address = parseAddress(ip);
+    return address && contains(cidr, address) ? [address.value - origin] : [];
+  });
+}
+
+function reservationsOf(network: Network, name: string): Reservation[] {
+  return [...network.reservations.values()].filter((reservation) => hostOf(reservation) === name);
+}
+
+/** It may cover an allocation, so that no other VM gets the address after its release. */
+function reservationAt(network: Network, offset: bigint, name: string, origin: Origin, expires_at?: number): PoolEvent {
+  const range = formatAddress(network.cidr.family, network.origin + offset);
+  const seed = [network.id, range, name, expires_at, origin.at, origin.request_id].join(' ');
+  return {
+    type: 'reservation_added',
+    network: network.id,
+    ...network.vrfField,
+    reservation: newId('res', numbersFrom(seed)),
+    range,
+    reason: HOST_ADDRESS_REASON + name,
+    ...(expires_at !== undefined && { expires_at }),
+    ...origin,
+  };
+}
+
+function listOf(texts: readonly string[]): string {
+  const rest = texts.length - MAX_LISTED;
+  return [...texts.slice(0, MAX_LISTED), ...(rest > 0 ? [`and ${rest} more`] : [])].join(', ');
+}

@@ -1,0 +1,178 @@
+// The addresses that hosts themselves have in `lan`, which has 10.9.0.2 to 10.9.0.6 for VMs.
+import assert from 'node:assert/strict';
+import { text } from 'node:stream/consumers';
+import { describe, it, type TestContext } from 'node:test';
+import { eventually, Hypervisor } from '../../agent/site.ts';
+import { machineOf, nicOf, startSite } from './site.ts';
+
+const RESERVED = { code: 'address_reserved' };
+
+async function setUp(t: TestContext) {
+  const site = await startSite(t);
+  const { admin } = site;
+  const hv1 = await site.register(1);
+  const allocate = async (vm_id: string, more: object = {}) =>
+    (await admin.allocations.create({ network: 'lan', vm_id, ...more })).ip;
+  const reserved = async (network = 'lan') =>
+    (await admin.networks.reservations(network))
+      .map(({ range, expires_at }) => (expires_at === null ? range : `${range} expires`))
+      .sort();
+  return { ...site, hv1, allocate, reserved };
+}
+
+describe("a host's own address", () => {
+  it('goes to no VM, whichever way it asks', async (t) => {
+    const { admin, hv1, allocate, reserved } = await setUp(t);
+    const { in_step } = await hv1.report({ addresses: ['10.9.0.1', '10.9.0.2', '10.9.0.4', '192.0.2.7'] });
+    assert.equal(in_step, true);
+    assert.deepEqual(await reserved(), ['10.9.0.2', '10.9.0.4']);
+    await assert.rejects(allocate('named', { ip: '10.9.0.2' }), RESERVED);
+    await assert.rejects(hv1.declare(2, { nics: [{ ...nicOf(2), ips: ['10.9.0.4'] }] }), RESERVED);
+    assert.equal(await allocate('first'), '10.9.0.3');
+    assert.equal((await hv1.declare(1)).dhcp[0]?.ip, '10.9.0.5');
+    const { nics } = await admin.vms.set('declared', { nics: [{ name: 'eth0', networks: ['lan'] }] });
+    assert.equal(nics[0]?.addresses[0]?.ip, '10.9.0.6');
+    await assert.rejects(allocate('last'), { code: 'pool_exhausted' });
+  });
+
+  it('is recognized in IPv6, however it is written', async (t) => {
+    const { admin, agentOf, allocate } = await setUp(t);
+    await admin.networks.add({ name: 'v6', cidr: 'fd09::/64', gateway: 'fd09::1', strategy: 'lowest', unique_mac: true });
+    const hv2 = await agentOf('hv2', { networks: ['v6'] });
+    await hv2.report({ addresses: ['FD09:0::0002', 'fd09::2'] });
+    assert.equal(await allocate('web', { network: 'v6' }), 'fd09::3');
+    await assert.rejects(hv2.report({ addresses: ['br0'] }), { code: 'invalid_request', message: /addresses\[0\]/ });
+  });
+
+  it('stays with a VM that has it, as a problem of the host, and goes to no other VM afterwards', async (t) => {
+    const { admin, hv1, register, allocate } = await setUp(t);
+    const hv2 = await register(2);
+    await hv2.declare(1);
+    const { in_step, problems } = await hv1.report({ addresses: ['10.9.0.2'] });
+    assert.equal(in_step, false);
+    assert.match(String(problems), /same address: 10\.9\.0\.2\. /, "a host's token does not learn the ID of the VM");
+    assert.match(String((await admin.hosts.get('hv1')).problems), /10\.9\.0\.2 \(vm1\)/);
+    assert.equal((await hv2.declare(1)).dhcp[0]?.ip, '10.9.0.2');
+    await admin.vms.delete('vm1');
+    assert.equal((await admin.hosts.get('hv1')).in_step, false, 'the guest may still have it');
+    assert.equal(await allocate('vm1', { nic: 'eth0' }), '10.9.0.3');
+    await hv2.confirm(1);
+    assert.equal((await admin.hosts.get('hv1')).in_step, true);
+    assert.equal(await allocate('web'), '10.9.0.4');
+  });
+
+  it('is no problem if it is allocated to the host itself', async (t) => {
+    const { hv1, allocate } = await setUp(t);
+    const addresses = [await allocate('hv1'), await allocate('4711', { hostname: 'HV1.example.org' })];
+    assert.deepEqual((await hv1.report({ addresses })).problems, []);
+  });
+
+  it('is reserved by the very change of the network that would expose it', async (t) => {
+    const { admin, hv1, allocate, reserved } = await setUp(t);
+    await admin.networks.update('lan', { excluded: ['10.9.0.2'] });
+    await hv1.report({ addresses: ['10.9.0.1', '10.9.0.2'] });
+    assert.deepEqual(await reserved(), []);
+    await admin.networks.update('lan', { excluded: [], gateway: '10.9.0.6' });
+    assert.equal(await allocate('web'), '10.9.0.3');
+  });
+
+  it("may lie in a user's reservation, even in one for a VM, and in an export of it", async (t) => {
+    const { admin, hv1, register, allocate, reserved } = await setUp(t);
+    await hv1.report({ addresses: ['10.9.0.2'] });
+    await (await register(2)).report({ addresses: ['10.9.0.2'] });
+    await admin.networks.reserve('lan', { range: '10.9.0.2-10.9.0.3', reason: 'for web', vm_id: 'web' });
+    assert.equal(await allocate('web'), '10.9.0.3');
+    const other = await startSite(t);
+    await other.admin.networks.remove('lan');
+    await other.admin.import(JSON.parse(await text(admin.export())));
+    assert.equal((await other.admin.networks.reservations('lan')).length, (await reserved()).length);
+  });
+
+  it('stays reserved for a while after the host has lost it, and for as long as the host has no other', async (t) => {
+    const { hv1, reserved } = await setUp(t);
+    await hv1.report({ addresses: ['10.9.0.2', '10.9.0.3'] });
+    await hv1.report();
+    await hv1.report({ addresses: [] });
+    assert.deepEqual(await reserved(), ['10.9.0.2', '10.9.0.3']);
+    await hv1.report({ addresses: ['10.9.0.2'] });
+    assert.deepEqual(await reserved(), ['10.9.0.2', '10.9.0.3 expires']);
+    await hv1.report({ addresses: ['10.9.0.2', '10.9.0.3'] });
+    assert.deepEqual(await reserved(), ['10.9.0.2', '10.9.0.3']);
+  });
+
+  it('is freed when the host leaves the network or is deleted, but not by a user while the host has it', async (t) => {
+    const { admin, hv1, reserved } = await setUp(t);
+    await hv1.report({ addresses: ['10.9.0.2'] });
+    const [reservation] = await admin.networks.reservations('lan');
+    await assert.rejects(admin.networks.unreserve('lan', reservation?.id ?? ''), RESERVED);
+    await hv1.report({ bindings: [], addresses: ['10.9.0.2'] });
+    assert.deepEqual(await reserved(), []);
+    await hv1.report({ addresses: ['10.9.0.2'] });
+    await admin.hosts.declareDead('hv1', { force: true });
+    assert.deepEqual(await reserved(), ['10.9.0.2']);
+    await admin.hosts.remove('hv1');
+    assert.deepEqual(await reserved(), []);
+  });
+
+  it('does not keep an empty network from being deleted', async (t) => {
+    const { admin, hv1 } = await setUp(t);
+    await hv1.report({ addresses: ['10.9.0.2'] });
+    await admin.networks.remove('lan');
+    assert.match(String((await hv1.report({ addresses: ['10.9.0.2'] })).problems), /^Network lan not found/);
+  });
+
+  it('lets a faulty host take only a quarter of a network, however often it changes its addresses', async (t) => {
+    const { admin, hv1, reserved } = await setUp(t);
+    const addresses = [2, 3, 4, 5, 6].map((last) => `10.9.0.${last}`);
+    const { problems } = await hv1.report({ addresses });
+    assert.match(String(problems), /A VM can get an address of this host: 10\.9\.0\.4, 10\.9\.0\.5, 10\.9\.0\.6\./);
+    assert.deepEqual(await reserved(), ['10.9.0.2', '10.9.0.3']);
+    for (const ip of addresses) await hv1.report({ addresses: [ip] });
+    assert.equal((await reserved()).length, 2);
+    await admin.networks.reserve('lan', { range: '10.9.0.2-10.9.0.6', reason: 'hv1' });
+    assert.deepEqual((await hv1.report({ addresses })).problems, []);
+  });
+
+  it("cannot be claimed with a tenant's token, or with one for another network", async (t) => {
+    const { admin, clientWith, reserved } = await setUp(t);
+    await admin.networks.add({ name: 'own', cidr: '10.8.0.0/24', unique_mac: true });
+    await admin.tokens.setTenant({ name: 'blue', networks: ['own'] });
+    const report = async (name: string, limits: object) => {
+      const { secret } = await admin.tokens.create({ name, role: 'allocator', ...limits });
+      return clientWith(secret).hosts.report(name, { bindings: [{ networks: ['lan'] }], addresses: ['10.9.0.2'] });
+    };
+    await assert.rejects(report('a', { tenant: 'blue' }), { code: 'forbidden' });
+    await report('b', { tenant: 'blue', own: true });
+    await report('c', { networks: ['own'], own: true });
+    assert.deepEqual(await reserved(), []);
+  });
+
+  it('does not keep a VM from registering its address after a restore', async (t) => {
+    const { hv1, restore, reserved } = await setUp(t);
+    await hv1.report({ addresses: ['10.9.0.2'] });
+    const done = restore();
+    await hv1.report({ addresses: ['10.9.0.3'] });
+    for (const vm of [2, 3]) await hv1.declare(vm, { reason: 'recover', nics: [{ ...nicOf(vm), ips: [`10.9.0.${vm}`] }] });
+    const { problems } = await hv1.report({ ...done, addresses: ['10.9.0.3'] });
+    assert.match(String(problems), /same address: 10\.9\.0\.3\./);
+    assert.deepEqual(await reserved(), ['10.9.0.3']);
+  });
+
+  it('is not taken from a clone of the host', async (t) => {
+    const { agentOf, reserved } = await setUp(t);
+    const clone = await agentOf('hv1', { identity: machineOf(2) });
+    await assert.rejects(clone.report({ addresses: ['10.9.0.2'] }), { code: 'host_conflict' });
+    assert.deepEqual(await reserved(), []);
+  });
+
+  it('is reported by the agent when it starts, before it asks for a VM, and when it appears', async (t) => {
+    const { url, tokenOf, reserved } = await setUp(t);
+    // Many other addresses must not crowd out those that matter.
+    const own = [...Array.from({ length: 1100 }, (_, index) => `fd00::${index + 1}`), '10.9.0.1'];
+    const hv2 = await new Hypervisor(t, 'hv2', url, { token: await tokenOf('hv2'), ownAddresses: () => own }).start();
+    own.push('10.9.0.2');
+    assert.equal(await hv2.boot(1), '10.9.0.3');
+    own.push('10.9.0.5');
+    await eventually(async () => assert.deepEqual(await reserved(), ['10.9.0.2', '10.9.0.5']));
+  });
+});
