@@ -340,7 +340,9 @@ export class Agent {
   /** It includes those outside the known networks, so that the report which finds a new network also protects them there. */
   #ownAddresses(): string[] {
     const all = this.#readAddresses();
-    const served = all.filter((ip) => this.#book.segments.some((segment) => segment.includes({ vrf: segment.vrf, ip })));
+    const served = all.filter((ip) =>
+      this.#book.segments.some((segment) => segment.includes({ vrf: segment.vrf, ip })),
+    );
     return [...new Set([...served, ...all])].slice(0, MAX_ADDRESSES);
   }
 

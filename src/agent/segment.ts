@@ -61,7 +61,11 @@ export class Segment {
   get dnsmasqProblems(): string[] {
     const { problem } = this.keeper;
     const { unreached, conflicts } = this.#dnsmasq;
-    return [...(problem === undefined ? [] : [problem]), ...unreached.map(unreachedText), ...conflicts.map(({ text }) => text)];
+    return [
+      ...(problem === undefined ? [] : [problem]),
+      ...unreached.map(unreachedText),
+      ...conflicts.map(({ text }) => text),
+    ];
   }
 
   get problems(): string[] {

@@ -122,7 +122,10 @@ export class DnsmasqSync {
     // An address that stays unreserved is reported as a gap, and the next sync tries again.
     await this.#hosts.reserveAddresses(SCOPE, { name: SERVER, addresses }, ids).catch(() => undefined);
     this.#addressGaps = served.flatMap((network) =>
-      hostAddressProblems(network, { name: hostname(), addresses }, true).map((text) => ({ networks: [network.id], text })),
+      hostAddressProblems(network, { name: hostname(), addresses }, true).map((text) => ({
+        networks: [network.id],
+        text,
+      })),
     );
     this.#updateGaps();
   }

@@ -50,7 +50,10 @@ export class Dnsmasq {
     this.#pidFile = own.pidFile ?? join(dir, 'pid');
     this.#leasesFile = own.leasesFile ?? join(dir, 'leases');
     this.#lock = lock;
-    this.files = this.#files = new Files(dir, own, { ownAddresses: readOwnAddresses, leaseEnds: () => this.#leaseEnds() });
+    this.files = this.#files = new Files(dir, own, {
+      ownAddresses: readOwnAddresses,
+      leaseEnds: () => this.#leaseEnds(),
+    });
   }
 
   /** Creates the folder and locks it, but changes none of its files. @throws PoolError `usage`, `data_locked` */

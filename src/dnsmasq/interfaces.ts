@@ -19,7 +19,10 @@ export interface OwnAddress extends Address {
 export function readOwnAddresses(): OwnAddress[] {
   const trie = readUnlessLong('/proc/net/fib_trie');
   const ipv4 = trie === undefined ? activeIpv4Addresses() : ipv4Addresses(trie, readUnlessLong('/proc/net/route'));
-  const all = [...ipv4.filter(({ ip }) => !ip.startsWith('127.')), ...ipv6Addresses(readUnlessLong('/proc/net/if_inet6'))];
+  const all = [
+    ...ipv4.filter(({ ip }) => !ip.startsWith('127.')),
+    ...ipv6Addresses(readUnlessLong('/proc/net/if_inet6')),
+  ];
   return all.sort((a, b) => a.family - b.family || Number(a.value - b.value));
 }
 
@@ -38,13 +41,12 @@ function ipv4Addresses(trie: string, table = ''): OwnAddress[] {
     mask: fromHostOrder(mask),
   }));
   const local = [...trie.matchAll(/\|-- ([\d.]+)\n(?: +\/.*\n)*? +\/32 host LOCAL/g)].map(([, ip = '']) => ip);
-  return [...new Set(local)]
-    .map((ip) => {
-      const value = parseAddress(ip)?.value ?? 0n;
-      const matching = routes.filter(({ base, mask }) => mask > 0n && (value & mask) === base);
-      const longest = matching.filter(({ mask }) => matching.every((other) => other.mask <= mask));
-      return { family: 4, value, ip, devices: longest.map(({ device }) => device) };
-    });
+  return [...new Set(local)].map((ip) => {
+    const value = parseAddress(ip)?.value ?? 0n;
+    const matching = routes.filter(({ base, mask }) => mask > 0n && (value & mask) === base);
+    const longest = matching.filter(({ mask }) => matching.every((other) => other.mask <= mask));
+    return { family: 4, value, ip, devices: longest.map(({ device }) => device) };
+  });
 }
 
 /** For a router. A name such as `br0:1` is the label of an address on `br0`. */
@@ -83,7 +85,7 @@ function readUnlessLong(path: string): string | undefined {
   let file: number | undefined;
   try {
     file = openSync(path, 'r');
-    for (let text = ''; text.length < MAX_BYTES; ) {
+    for (let text = ''; text.length < MAX_BYTES;) {
       const length = readSync(file, page);
       if (length === 0) return text;
       text += page.toString('latin1', 0, length);

@@ -151,7 +151,9 @@ function sharesBridge(a: Claim, b: Claim): boolean {
 
 /** The order does not depend on the leases, so that the text of a conflict stays the same. */
 function listOf(claims: readonly Claim[]): string {
-  const texts = claims.map(({ ip, vm, devices: [device] }) => `${ip}${vm ? ` of ${vm}` : ''}${device ? ` on ${device}` : ''}`);
+  const texts = claims.map(
+    ({ ip, vm, devices: [device] }) => `${ip}${vm ? ` of ${vm}` : ''}${device ? ` on ${device}` : ''}`,
+  );
   const rest = texts.length - MAX_LISTED;
   return [...texts.sort().slice(0, MAX_LISTED), ...(rest > 0 ? [`and ${rest} more`] : [])].join(', ');
 }

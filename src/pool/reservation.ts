@@ -26,7 +26,12 @@ export interface ReservedSpan extends Span {
 export const HOST_ADDRESS_REASON = 'In use by the host itself: ';
 
 /** The host whose own address a reservation keeps from VMs. Such a reservation may overlap any other one. */
-export function hostOf({ first, last, owner, reason }: Pick<Reservation, 'first' | 'last' | 'owner' | 'reason'>): string | undefined {
+export function hostOf({
+  first,
+  last,
+  owner,
+  reason,
+}: Pick<Reservation, 'first' | 'last' | 'owner' | 'reason'>): string | undefined {
   const isOfHost = owner === undefined && first === last && reason.startsWith(HOST_ADDRESS_REASON);
   return isOfHost ? reason.slice(HOST_ADDRESS_REASON.length) : undefined;
 }

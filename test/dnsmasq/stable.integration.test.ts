@@ -33,7 +33,9 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
         --log-facility=$PWD/dnsmasq.log`);
     /** Waits until a problem shows where an operator looks for it. */
     const reported = async (text: string) => {
-      const request = isAgent ? curl('GET', 'hosts/hv1') : curl('POST', 'allocations', { network: 'default', vm_id: 'probe' });
+      const request = isAgent
+        ? curl('GET', 'hosts/hv1')
+        : curl('POST', 'allocations', { network: 'default', vm_id: 'probe' });
       await host.machine.until(`${request} | grep -E ${quoted(`(^Warning: |"in_step":false,).*${text}`)}`);
     };
 
@@ -171,7 +173,10 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       await host.machine.until(`${curl('GET', 'networks/c6/reservations')} | grep -x '\\[\\]'`);
       await host.run(`ip link add idle type bridge
         ip address add 10.93.0.2/24 dev br1; ip address add 10.93.0.3/32 dev idle; ip address add fd93::2/128 dev idle`);
-      for (const [network, ip] of [['c', '10.93.0.3'], ['c6', 'fd93::2']])
+      for (const [network, ip] of [
+        ['c', '10.93.0.3'],
+        ['c6', 'fd93::2'],
+      ])
         await host.machine.until(`${curl('GET', `networks/${network}/reservations`)} | grep '"${ip}".*host itself'`);
       if (isAgent) await stop('agent.pid');
       await host.crash();

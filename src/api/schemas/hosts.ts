@@ -210,7 +210,9 @@ export type DhcpEntry = Static<typeof DhcpEntry>;
 
 export const HostVm = Type.Object({
   vm: Vm,
-  dhcp: Type.Array(DhcpEntry, { description: 'of several addresses of one MAC and family, a new guest gets the first' }),
+  dhcp: Type.Array(DhcpEntry, {
+    description: 'of several addresses of one MAC and family, a new guest gets the first',
+  }),
   held: Type.Array(Type.Object({ id: Type.String(), ...PLACE }), {
     description: 'addresses that were taken from this host; its agent confirms each ID in a report',
   }),

@@ -33,9 +33,9 @@ export function hostHandlers({ hosts, hostVms, hostFeeds }: HostUseCases): Handl
         bindings: body.bindings,
         problems,
         addresses: body.addresses?.map((ip, index) => {
- const { family, value } = addressField(`addresses[${index}]`, ip);
- return formatAddress(family, value);
-}),
+          const { family, value } = addressField(`addresses[${index}]`, ip);
+          return formatAddress(family, value);
+        }),
         confirmed,
         kept,
         missing,

@@ -35,7 +35,8 @@ export function decideHostAddresses(network: Network, host: HostAddresses, origi
   const gone = own.filter(({ first }) => !present.includes(first)).sort((a, b) => b.created_at - a.created_at);
   const fading = gone.slice(0, limitIn(network.assignable) - wanted.length);
   const kept = [...own.filter(isKept), ...fading.filter(({ expires_at }) => expires_at !== undefined)];
-  const reserve = (offset: bigint, expires_at?: number) => reservationAt(network, offset, host.name, origin, expires_at);
+  const reserve = (offset: bigint, expires_at?: number) =>
+    reservationAt(network, offset, host.name, origin, expires_at);
   return [
     ...own.filter((each) => !kept.includes(each)).flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin)),
     ...wanted.filter((offset) => !kept.some(({ first }) => first === offset)).map((offset) => reserve(offset)),
@@ -44,7 +45,12 @@ export function decideHostAddresses(network: Network, host: HostAddresses, origi
 }
 
 /** Reserves the addresses of a host that an update makes assignable, for example by removing an exclusion. */
-export function decideExposed(network: Network, update: NetworkUpdated, host: HostAddresses, origin: Origin): PoolEvent[] {
+export function decideExposed(
+  network: Network,
+  update: NetworkUpdated,
+  host: HostAddresses,
+  origin: Origin,
+): PoolEvent[] {
   const cidr = parseCidr(update.cidr ?? '') ?? network.cidr;
   const gateway = update.gateway === undefined ? network.gateway : parseAddress(update.gateway ?? '')?.value;
   const own = reservationsOf(network, host.name);

@@ -138,7 +138,9 @@ export class Hosts {
 
   /** Reserves the addresses of the server's own machine in the networks that its dnsmasq serves. */
   async reserveAddresses(scope: Scope, host: HostAddresses, ids: readonly string[]): Promise<void> {
-    await this.#changeReservations(scope, host.name, ids, (network, origin) => decideHostAddresses(network, host, origin));
+    await this.#changeReservations(scope, host.name, ids, (network, origin) =>
+      decideHostAddresses(network, host, origin),
+    );
   }
 
   /** Makes the reservations of a host match its last report. @param former the IDs of the networks in the report before */

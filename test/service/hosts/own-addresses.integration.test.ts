@@ -37,7 +37,13 @@ describe("a host's own address", () => {
 
   it('is recognized in IPv6, however it is written', async (t) => {
     const { admin, agentOf, allocate } = await setUp(t);
-    await admin.networks.add({ name: 'v6', cidr: 'fd09::/64', gateway: 'fd09::1', strategy: 'lowest', unique_mac: true });
+    await admin.networks.add({
+      name: 'v6',
+      cidr: 'fd09::/64',
+      gateway: 'fd09::1',
+      strategy: 'lowest',
+      unique_mac: true,
+    });
     const hv2 = await agentOf('hv2', { networks: ['v6'] });
     await hv2.report({ addresses: ['FD09:0::0002', 'fd09::2'] });
     assert.equal(await allocate('web', { network: 'v6' }), 'fd09::3');
@@ -152,7 +158,8 @@ describe("a host's own address", () => {
     await hv1.report({ addresses: ['10.9.0.2'] });
     const done = restore();
     await hv1.report({ addresses: ['10.9.0.3'] });
-    for (const vm of [2, 3]) await hv1.declare(vm, { reason: 'recover', nics: [{ ...nicOf(vm), ips: [`10.9.0.${vm}`] }] });
+    for (const vm of [2, 3])
+      await hv1.declare(vm, { reason: 'recover', nics: [{ ...nicOf(vm), ips: [`10.9.0.${vm}`] }] });
     const { problems } = await hv1.report({ ...done, addresses: ['10.9.0.3'] });
     assert.match(String(problems), /same address: 10\.9\.0\.3\./);
     assert.deepEqual(await reserved(), ['10.9.0.3']);

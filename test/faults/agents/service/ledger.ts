@@ -60,7 +60,9 @@ export class Ledger {
   /** The hosts for which an address is reserved as their own. */
   hostsAt(ip: string): string[] {
     return [...this.#pool.networks].flatMap((network) =>
-      [...network.reservations.values()].flatMap((each) => (network.ipAt(each.first) === ip ? (hostOf(each) ?? []) : [])),
+      [...network.reservations.values()].flatMap((each) =>
+        network.ipAt(each.first) === ip ? (hostOf(each) ?? []) : [],
+      ),
     );
   }
 
