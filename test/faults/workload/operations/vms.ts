@@ -67,7 +67,8 @@ export const HOSTS: readonly Operation[] = [
     const ids: string[] = vm?.held.map(({ id }: Json) => id) ?? [];
     const kept = ids.map((id) => ({ id, by: draw.pick(['running', 'saved', 'snapshot']) }));
     const missing = draw.maybe(0.1, [{ vm_id: draw.vm(), remedy: 'Delete it' }]);
-    const body = { bindings, missing, ...(draw.chance(0.8) ? { confirmed: ids } : { kept }) };
+    const addresses = draw.maybe(0.3, [draw.ip(), draw.ip()]);
+    const body = { bindings, addresses, missing, ...(draw.chance(0.8) ? { confirmed: ids } : { kept }) };
     return { path: [host], token: host, headers: identity(draw), body };
   }),
   api('PUT /hosts/{host}/vms/{vm_id}', 8, async (draw) => {
