@@ -21,6 +21,8 @@ interface VmOptions {
 }
 
 interface ChangeOptions extends VmOptions {
+  /** An ID for one instance of the VM. `delete` releases nothing if `set` has since named another instance. */
+  readonly instance?: string | undefined;
   readonly dry_run?: boolean | undefined;
 }
 

@@ -1,8 +1,30 @@
 import { CONFIG_FORMATS } from '../config-formats.ts';
+import { invalid } from '../fields.ts';
 import { ordersOf, VM_SORT_FIELDS } from '../list-orders.ts';
 import { DeclaredVm, DeletedVm, Vm, VmList, VmRequest } from '../schemas/vms.ts';
 import { ACTOR, CHANGE, HOST_QUERY, type Operations, PAGE } from './operation.ts';
-import { FLAG, ID_TEXT, NAME, oneOf, path, query, SEARCH_TEXT, TEXT, VM_ID, VRF } from './parameter.ts';
+import {
+  FLAG,
+  ID_TEXT,
+  NAME,
+  oneOf,
+  type ParameterType,
+  path,
+  query,
+  SEARCH_TEXT,
+  TEXT,
+  VM_ID,
+  VRF,
+} from './parameter.ts';
+
+const INSTANCE_PATTERN = '^[A-Za-z0-9._-]{1,64}$';
+const INSTANCE: ParameterType<string> = {
+  schema: { type: 'string', pattern: INSTANCE_PATTERN },
+  parse(name, text) {
+    if (new RegExp(INSTANCE_PATTERN).test(text)) return text;
+    throw invalid(name, 'it must be 1 to 64 letters, digits, and . _ -, such as a UUID');
+  },
+};
 
 const vmId = path('vm_id', 'the ID of the VM', VM_ID);
 const vrf = query('vrf', "only the VM's addresses in this VRF; default: in all VRFs", VRF);
@@ -49,7 +71,13 @@ export const VM_OPERATIONS = {
       permission: 'allocate',
       allowsHostTokens: true,
       rateClass: 'allocate',
-      parameters: [vmId, vrf, dryRun, ACTOR],
+      parameters: [
+        vmId,
+        vrf,
+        query('instance', 'an ID for this instance of the VM, which replaces any earlier one; see DELETE', INSTANCE),
+        dryRun,
+        ACTOR,
+      ],
       body: VmRequest,
       responses: { 200: DeclaredVm, 201: DeclaredVm },
       errors: [400, 404, 409, 413, 415, ...CHANGE],
@@ -64,6 +92,7 @@ export const VM_OPERATIONS = {
         vrf,
         query('all_vrfs', 'required to release addresses in several VRFs, or of several tenants, at once', FLAG),
         HOST_QUERY,
+        query('instance', 'release nothing if a PUT with another instance has taken over the VM', INSTANCE),
         dryRun,
         ACTOR,
       ],

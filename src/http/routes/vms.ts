@@ -50,9 +50,9 @@ export function vmHandlers({ vmDirectory, vmChanges }: VmUseCases, log: Log): Ha
       ctx.body = text;
     },
 
-    'PUT /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, dry_run = false }, body }) => {
+    'PUT /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, instance, dry_run = false }, body }) => {
       const scope = scopeOf(ctx);
-      const declaration = declarationOf({ vmId: params.vm_id, vrf }, body);
+      const declaration = { ...declarationOf({ vmId: params.vm_id, vrf }, body), instance };
       const { vm, created, declared, released } = await vmChanges.declare(scope, declaration, { dryRun: dry_run });
       // The warning names the other VM, which a host's token may not see.
       if (!dry_run && scope.host === undefined) new SameMacs(log).add(declared).report(ctx);
@@ -60,8 +60,11 @@ export function vmHandlers({ vmDirectory, vmChanges }: VmUseCases, log: Log): Ha
       respondJson(ctx, created && !dry_run ? 201 : 200, response);
     },
 
-    'DELETE /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, all_vrfs, host, dry_run = false } }) => {
-      const removal = { vmId: params.vm_id, vrf, allVrfs: all_vrfs, host };
+    'DELETE /api/v1/vms/{vm_id}': async (
+      ctx,
+      { params, query: { vrf, all_vrfs, host, instance, dry_run = false } },
+    ) => {
+      const removal = { vmId: params.vm_id, vrf, allVrfs: all_vrfs, host, instance };
       const vm = await vmChanges.remove(scopeOf(ctx), removal, { dryRun: dry_run });
       respondJson(ctx, 200, { ...view.vm(vm), dry_run } satisfies DeletedVm);
     },

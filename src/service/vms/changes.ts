@@ -1,7 +1,7 @@
 import { invalid, PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideHostRelease } from '../../pool/decide/host.ts';
-import { declaredPosition } from '../../pool/declaration.ts';
+import { declaredPosition, instanceOf } from '../../pool/declaration.ts';
 import type { Origin } from '../../pool/events.ts';
 import { storedOwner } from '../../pool/normalize.ts';
 import { foldVm } from '../../pool/uuid.ts';
@@ -32,6 +32,8 @@ export interface Declared {
 interface Removal extends VmReference {
   /** Release nothing if the VM runs on another host. */
   readonly host?: string | undefined;
+  /** Release nothing in the realms where another instance has declared the VM last. */
+  readonly instance?: string | undefined;
   /** Confirms that the allocations in several realms belong to one VM. */
   readonly allVrfs?: boolean | undefined;
 }
@@ -128,7 +130,7 @@ export class VmChanges {
   }
 
   /**
-   * Releases all allocations of a VM, or none. Returns the VM as it was.
+   * Releases all allocations of a VM, or none. Returns the VM as it was, without what another instance keeps.
    *
    * @throws PoolError `allocation_not_found`, `host_mismatch`, `ambiguous_vrf`
    */
@@ -136,11 +138,13 @@ export class VmChanges {
     const { finder, realms } = this.#options;
     const { vmId } = removal;
     const affected = () => {
-      const existing = finder.visible(scope, removal);
-      return { ...affectedOf(vmId, existing, []), existing };
+      const all = finder.visible(scope, removal);
+      return { ...affectedOf(vmId, all, []), all };
     };
-    const decide = (origin: Origin, _earmark: Earmark, { existing }: Pick<Subject, 'existing'>) => {
-      if (existing.length === 0) throw vmNotFoundError(vmId);
+    const decide = (origin: Origin, _earmark: Earmark, { all }: ReturnType<typeof affected>) => {
+      if (all.length === 0) throw vmNotFoundError(vmId);
+      const kept = realms.of(all.filter((located) => isOfOtherInstance(located, removal.instance)));
+      const existing = all.filter(({ network }) => !kept.includes(realms.keyOf(network)));
       if (!removal.allVrfs && realms.of(existing).length > 1)
         throw severalRealmsError(vmId, existing, 'set all_vrfs to release all of them');
       const host = scope.host ?? removal.host;
@@ -253,6 +257,10 @@ export function affectedOf(vm_id: string, existing: readonly LocatedAllocation[]
     networks: [...new Set([...existing, ...slots].map(({ network }) => network))],
     owners: [...new Set(owners)],
   };
+}
+
+function isOfOtherInstance({ allocation }: LocatedAllocation, instance: string | undefined): boolean {
+  return instance !== undefined && (instanceOf(allocation.attributes) ?? instance) !== instance;
 }
 
 function isDeclared({ allocation }: LocatedAllocation): boolean {

@@ -8,6 +8,8 @@ export interface Declaration extends VmReference {
   readonly nics: readonly DeclaredNic[];
   /** Undefined: unchanged; null: removed. */
   readonly hostname?: string | null | undefined;
+  /** Takes the VM over from the instance that declared it before, whose removal then releases nothing. Undefined: unchanged. */
+  readonly instance?: string | undefined;
   /** Where the VM runs; undefined: unchanged. */
   readonly report?: HostReport | undefined;
   /** The host from which the VM migrates, if its addresses do not name that host. Only the requests of agents set it. */

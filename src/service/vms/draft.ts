@@ -6,7 +6,7 @@ import { decideAllocate, leaseOf, macFor } from '../../pool/decide/allocate.ts';
 import { leaseWithin } from '../../pool/decide/lease.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
-import { markDeclared } from '../../pool/declaration.ts';
+import { instanceOf, markDeclared, withInstance } from '../../pool/declaration.ts';
 import { allocationOf } from '../../pool/event-records.ts';
 import type { Attributes, Origin, PoolEvent } from '../../pool/events.ts';
 import type { MetadataChange } from '../../pool/metadata.ts';
@@ -70,9 +70,16 @@ export class Draft {
     this.released.push(located);
   }
 
-  /** Keeps an allocation that is not listed. If it has a host, it moves with the VM, or the old host could release it. */
+  /**
+   * Keeps an allocation that is not listed. If it has a host, it moves with the VM, or the old host could release it. If it has an
+   * instance, it goes to the new one, which could otherwise not remove the VM.
+   */
   leave({ network, allocation }: LocatedAllocation): void {
-    const change = allocation.attributes.host === undefined ? {} : this.#hostChange();
+    const { attributes } = allocation;
+    const change = {
+      ...(attributes.host !== undefined && this.#hostChange()),
+      ...(instanceOf(attributes) !== undefined && this.#instanceChange(attributes)),
+    };
     const [event] = this.#add(decideUpdate(network, allocation, change, this.#options.origin));
     this.others.push({ network, allocation: allocationAfter(allocation, event) });
   }
@@ -99,7 +106,9 @@ export class Draft {
     const { origin } = this.#options;
     refuseOtherAddress(slot, current);
     // A floating address belongs to a service, so it keeps its own name, MAC, and lease.
-    const change = allocation.attributes.floating ? this.#hostChange() : this.#changeOf(slot, current, mac);
+    const change = allocation.attributes.floating
+      ? { ...this.#hostChange(), ...this.#instanceChange(allocation.attributes) }
+      : this.#changeOf(slot, current, mac);
     const [event] = this.#add(
       allocation.nic === slot.nic.name
         ? decideUpdate(network, allocation, change, origin)
@@ -126,8 +135,14 @@ export class Draft {
   }
 
   #metaOf(current: Attributes | undefined, position: number): MetadataChange {
-    const { labelsOf = labelsDeclared } = this.#options.declaration;
-    return markDeclared({ meta: { labels: labelsOf(current) } }, position);
+    const { labelsOf = labelsDeclared, instance } = this.#options.declaration;
+    const labels = instance === undefined ? labelsOf(current) : withInstance(labelsOf(current), instance);
+    return markDeclared({ meta: { labels } }, position);
+  }
+
+  #instanceChange({ meta }: Attributes): AttributesSpec {
+    const { instance } = this.#options.declaration;
+    return instance === undefined ? {} : { meta: { labels: withInstance(meta?.labels, instance) } };
   }
 
   #hostChange(): AttributesSpec {

@@ -446,6 +446,55 @@ describe('DELETE /vms/{vm_id}', () => {
     assert.deepEqual(await ips(''), []);
     assertError(await remove('/vms/a'), 404, 'allocation_not_found');
   });
+
+  it('releases nothing for an instance that another one has replaced', async () => {
+    const { declare, give, remove, ips, feed } = await startVmSite();
+    await declare('a?instance=old', [nic('eth0')]);
+    await give({ network: 'wan', vm_id: 'a', nic: 'extra' });
+    await declare('a?instance=new', [nic('eth0')]);
+    await declare('a', [nic('eth0')], { hostname: 'keeps-the-instance' });
+    const { position } = feed;
+    const { status, body } = await remove('/vms/a?instance=old');
+    assert.deepEqual([status, body.nics, feed.position], [200, [], position]);
+    assertError(await remove('/vms/a?instance='), 400, 'invalid_request', 'instance');
+    assert.deepEqual(ipsOf((await remove('/vms/a?instance=new')).body), { eth0: ['10.1.0.2'], extra: ['10.2.0.2'] });
+    assert.deepEqual(await ips(''), []);
+  });
+
+  it('releases everything unless both requests name an instance', async () => {
+    const { declare, remove, ips } = await startVmSite();
+    await declare('a?instance=one', [nic('eth0')]);
+    await declare('b', [nic('eth0')]);
+    await remove('/vms/a');
+    await remove('/vms/b?instance=one');
+    assert.deepEqual(await ips(''), []);
+  });
+
+  it('releases what a replaced instance has in another VRF than its successor', async () => {
+    const { add, declare, remove, vm } = await startVmSite();
+    await add('10.3.0.0/24', { name: 'far', vrf: 'blue', gateway: 'first' });
+    await declare('a?instance=old', [nic('eth0')]);
+    await declare('a?instance=new&vrf=blue', [nic('eth0', { networks: ['far'] })]);
+    await remove('/vms/a?instance=old');
+    assert.deepEqual(ipsOf(await vm('a')), { eth0: ['10.3.0.2'] });
+  });
+
+  it('follows the instance of floating and unlisted addresses, but not to another VM', async () => {
+    const { declare, give, post, remove, ips } = await startVmSite();
+    const floating = { network: 'wan', nic: 'ha', ip: '10.2.0.9', floating: true };
+    await give({ ...floating, vm_id: 'a' });
+    await declare('a?instance=1', [nic('ha', WAN)]);
+    await remove('/vms/a?instance=0');
+    assert.deepEqual(await ips(''), ['10.2.0.9']);
+    await declare('a?instance=2', [nic('eth0')]);
+    await remove('/vms/a?instance=2');
+    assert.deepEqual(await ips(''), []);
+
+    await give({ ...floating, vm_id: 'a' });
+    await declare('a?instance=3', [nic('ha', WAN)]);
+    await post('/allocations', { ...floating, vm_id: 'b' });
+    assert.deepEqual(ipsOf((await remove('/vms/b?instance=4')).body), { ha: ['10.2.0.9'] });
+  });
 });
 
 describe('GET /vms/{vm_id}/config', () => {

@@ -34,6 +34,16 @@ describe('changes of one VM on one node', () => {
     assert.deepEqual(pool.ofVm('a'), []);
   });
 
+  it('keep the address of a new instance whose commit is in flight when the old one is removed', async () => {
+    const { vmChanges, durable, pool } = await startService();
+    const declare = (instance: string) => vmChanges.declare(SCOPE, declarationOf('eth0', 'default', { instance }));
+    await durable(declare('old'));
+    const replaced = declare('new');
+    await settled();
+    await durable(Promise.all([replaced, vmChanges.remove(SCOPE, { vmId: 'a', instance: 'old' })]));
+    assert.equal(pool.ofVm('a').length, 1);
+  });
+
   it("wait for a hook's allocation, and keep it", async () => {
     const { vmChanges, allocate, durable, pool } = await startService();
     await durable(Promise.all([allocate('a'), vmChanges.declare(SCOPE, declarationOf('eth0', 'default'))]));
@@ -54,17 +64,38 @@ describe('changes of one VM on one node', () => {
   });
 });
 
+async function startTwoNodes(t: TestContext) {
+  const shelf = new Shelf();
+  const start = (node: string) => {
+    const pool = new AddressSpace();
+    const store = logStore(t, new MemoryEngine(shelf), { node, reducers: reducersOf(pool) });
+    return createTestApp({ store, pool, timeoutMs: 60_000 });
+  };
+  const [first, second] = [await start('n1'), await start('n2')];
+  for (const [id, cidr] of Object.entries({ lan: '10.1.0.0/24', wan: '10.2.0.0/24' }))
+    await first.networks.add(SCOPE, { cidr: parseCidr(cidr)! }, id);
+  return [first, second] as const;
+}
+
+describe('a replacement on one node, and the removal of the old instance on another', () => {
+  it('leave the new instance its address, in either order', async (t) => {
+    const [first, second] = await startTwoNodes(t);
+    const declare = (instance: string) => first.vmChanges.declare(SCOPE, declarationOf('eth0', 'lan', { instance }));
+    const remove = () => second.vmChanges.remove(SCOPE, { vmId: 'a', instance: 'old' });
+    for (const steps of [
+      [() => declare('new'), remove],
+      [remove, () => declare('new')],
+    ]) {
+      await declare('old');
+      await Promise.all(steps.map((step) => step()));
+      assert.equal((await second.vmDirectory.get(SCOPE, { vmId: 'a' })).nics.length, 1);
+    }
+  });
+});
+
 describe('two nodes that declare one VM at once, in different networks', () => {
   async function race(t: TestContext, one: Partial<Declaration>, other: Partial<Declaration>) {
-    const shelf = new Shelf();
-    const start = (node: string) => {
-      const pool = new AddressSpace();
-      const store = logStore(t, new MemoryEngine(shelf), { node, reducers: reducersOf(pool) });
-      return createTestApp({ store, pool, timeoutMs: 60_000 });
-    };
-    const [first, second] = [await start('n1'), await start('n2')];
-    for (const [id, cidr] of Object.entries({ lan: '10.1.0.0/24', wan: '10.2.0.0/24' }))
-      await first.networks.add(SCOPE, { cidr: parseCidr(cidr)! }, id);
+    const [first, second] = await startTwoNodes(t);
     const outcomes = await Promise.allSettled([
       first.vmChanges.declare(SCOPE, declarationOf('eth0', 'lan', one)),
       second.vmChanges.declare(SCOPE, declarationOf('eth1', 'wan', other)),

@@ -11,6 +11,8 @@ function addressesOf({ vm_id, nics }: Json): Told[] {
 
 const releasedOf = (vm_id: string) => (body: Json) => body.released.map(({ ip }: Json) => ({ ip, vm_id }));
 
+const instance = (draw: Draw) => draw.maybe(0.4, draw.pick(['old', 'new']));
+
 function nics(draw: Draw, vm: string) {
   return (draw.chance('nic') ? [0, 1] : [0]).map((index) => {
     const network = draw.network();
@@ -28,6 +30,7 @@ export const VMS: readonly Operation[] = [
     const vm = draw.vm();
     return {
       path: [vm],
+      query: { instance: instance(draw) },
       body: {
         nics: nics(draw, vm).map((nic) => ({ ...nic, mac: draw.maybe('mac', nic.mac) })),
         ttl: draw.ttl(),
@@ -41,7 +44,8 @@ export const VMS: readonly Operation[] = [
   }),
   api('DELETE /vms/{vm_id}', 2, (draw) => {
     const vm = draw.vm();
-    return { path: [vm], query: { all_vrfs: draw.maybe(0.5, true) }, onlyOf: vm, released: addressesOf };
+    const query = { all_vrfs: draw.maybe(0.5, true), instance: instance(draw) };
+    return { path: [vm], query, onlyOf: vm, released: addressesOf };
   }),
 ];
 
