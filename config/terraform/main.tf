@@ -15,13 +15,25 @@ resource "terraform_data" "identity" {
   triggers_replace = [var.vm_id, var.vrf]
 }
 
+locals {
+  vrf_query = var.vrf == null ? null : "vrf=${urlencode(var.vrf)}"
+
+  # A replacement may be created before the old instance is destroyed, and both have the same vm_id. So each instance has an ID of its
+  # own, and the server ignores the DELETE of one that has been replaced. ignore_changes keeps the ID until the next replacement.
+  instance_path = join("&", compact(["/api/v1/vms/{id}?instance=${uuid()}", local.vrf_query]))
+}
+
 resource "restapi_object" "vm" {
-  path          = "/api/v1/vms"
+  # The default for update_path and destroy_path, which a resource lacks if an earlier version of this module created it.
+  path = join("&", compact(["/api/v1/vms?instance=${terraform_data.identity.id}", local.vrf_query]))
+
   object_id     = var.vm_id
-  query_string  = var.vrf == null ? null : "vrf=${urlencode(var.vrf)}"
+  read_path     = join("?", compact(["/api/v1/vms/{id}", local.vrf_query]))
   create_method = "PUT"
-  create_path   = "/api/v1/vms/{id}"
+  create_path   = local.instance_path
   update_method = "PUT"
+  update_path   = local.instance_path
+  destroy_path  = local.instance_path
   data          = jsonencode({ hostname = var.hostname, nics = var.nics })
 
   # The response has another shape than the request, so the provider cannot compare them. The postcondition does.
@@ -29,6 +41,7 @@ resource "restapi_object" "vm" {
 
   lifecycle {
     replace_triggered_by = [terraform_data.identity]
+    ignore_changes       = [create_path, update_path, destroy_path]
 
     # After a 404, the provider keeps the object in the state, with an empty ID and an empty response.
     postcondition {
@@ -54,7 +67,7 @@ resource "restapi_object" "nic" {
 
   path           = "/api/v1/vms"
   object_id      = var.vm_id
-  query_string   = restapi_object.vm.query_string
+  query_string   = local.vrf_query
   create_method  = "GET"
   create_path    = "/api/v1/vms/{id}"
   update_method  = "GET"
@@ -63,6 +76,8 @@ resource "restapi_object" "nic" {
   data           = jsonencode(each.value)
 
   ignore_server_additions = true
+
+  depends_on = [restapi_object.vm]
 
   lifecycle {
     replace_triggered_by = [restapi_object.vm.create_response]

@@ -7,6 +7,8 @@ import { Client } from '../../src/client/client.ts';
 import { scriptOf } from '../docs/guide-script.ts';
 import { openTerminal } from '../docs/terminal.ts';
 import { automationVariables, missingAutomation } from '../support/programs/automation.ts';
+import { cached } from '../support/programs/cache.ts';
+import { missingProgram } from '../support/programs/tools.ts';
 
 function terminalWithTools(t: TestContext) {
   const home = mkdtempSync(join(tmpdir(), 'ippool-tofu-'));
@@ -14,18 +16,42 @@ function terminalWithTools(t: TestContext) {
   return openTerminal(t, { variables: automationVariables(home) });
 }
 
-const configuration = (inputs: string) => `
+async function startProject(t: TestContext) {
+  const terminal = await terminalWithTools(t);
+  // The commands block this process, which then misses that the server has closed an idle connection.
+  const send = (url, init) => fetch(url, { ...init, headers: { ...init.headers, Connection: 'close' } });
+  const client = new Client({ server: terminal.url, fetch: send });
+  const tofu = (words: string, expected = 0) => {
+    const { status, output } = terminal.run(`tofu ${words}`);
+    assert.equal(status, expected, output);
+    return output.replaceAll(/\s+/g, ' ');
+  };
+  const addressesOf = async (id: string) => (await client.vms.get(id)).nics.flatMap(({ addresses }) => addresses);
+  return { terminal, client, tofu, addressesOf };
+}
+
+const earlierModule = () => join(cached('release-568267cc'), 'config/terraform');
+
+const configuration = (inputs: string, { name = 'vm', source = './config/terraform' } = {}) => `
   terraform {
     required_providers {
       restapi = { source = "Mastercard/restapi" }
     }
   }
   provider "restapi" { uri = "http://127.0.0.1:8080" }
-  module "vm" {
-    source = "./config/terraform"
+  module "${name}" {
+    source = "${source}"
     ${inputs}
   }
-  output "nics" { value = module.vm.nics }`;
+  output "nics" { value = module.${name}.nics }`;
+
+/** Terraform passes the guest's `create_before_destroy` on to the resources of the module. */
+const withGuest = (inputs: string, { name = 'vm', source = './config/terraform' } = {}) => `
+  ${configuration(`vm_id = "a"\n${inputs}`, { name, source })}
+  resource "terraform_data" "guest" {
+    triggers_replace = [module.${name}.ip]
+    lifecycle { create_before_destroy = true }
+  }`;
 
 describe('config/terraform', { skip: missingAutomation() }, () => {
   it('works as written in its guide', async (t) => {
@@ -33,19 +59,10 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
   });
 
   it('survives a refused change, a release from outside, and a new ID', async (t) => {
-    const terminal = await terminalWithTools(t);
-    // The commands block this process, which then misses that the server has closed an idle connection.
-    const send = (url, init) => fetch(url, { ...init, headers: { ...init.headers, Connection: 'close' } });
-    const client = new Client({ server: terminal.url, fetch: send });
+    const { terminal, client, tofu, addressesOf } = await startProject(t);
     await client.networks.add({ cidr: 'fd00:1::/64', name: 'v6' });
-    const tofu = (words: string, expected = 0) => {
-      const { status, output } = terminal.run(`tofu ${words}`);
-      assert.equal(status, expected, output);
-      return output.replaceAll(/\s+/g, ' ');
-    };
     const declare = (id: string, nic: string) =>
       terminal.write('main.tf', configuration(`vm_id = "${id}"\nnics = [{ name = "eth0", ${nic} }]`));
-    const addressesOf = async (id: string) => (await client.vms.get(id)).nics[0].addresses;
 
     declare('a', 'networks = ["default", "v6"]');
     tofu('init');
@@ -71,4 +88,70 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
     await client.vms.delete('b');
     assert.match(tofu('destroy -auto-approve'), /Destroy complete/);
   });
+
+  it('keeps the address when the replacement is created before the old instance is destroyed', async (t) => {
+    const { terminal, client, tofu, addressesOf } = await startProject(t);
+    terminal.write('main.tf', withGuest(''));
+    tofu('init');
+    tofu('apply -auto-approve');
+    const addresses = await addressesOf('a');
+
+    const replacements = [
+      ['-replace', withGuest(''), '-replace=module.vm.restapi_object.vm'],
+      ['a second -replace', withGuest(''), '-replace=module.vm.restapi_object.vm'],
+      ['a renamed module', withGuest('', { name: 'web' }), ''],
+      ['a VRF', withGuest('vrf = "default"', { name: 'web' }), ''],
+      ['no VRF', withGuest('', { name: 'web' }), ''],
+    ];
+    for (const [what, text, flags] of replacements) {
+      terminal.write('main.tf', text);
+      tofu('get');
+      assert.match(tofu(`apply -auto-approve ${flags}`), /restapi_object\.vm[^:]*: Destruction complete/, what);
+      assert.deepEqual(await addressesOf('a'), addresses, what);
+    }
+    tofu('plan -detailed-exitcode');
+
+    await client.networks.add({ cidr: '10.3.0.0/24', name: 'far', vrf: 'blue', gateway: 'first' });
+    terminal.write(
+      'main.tf',
+      withGuest('vrf = "blue"\nnics = [{ name = "eth0", networks = ["far"] }]', { name: 'web' }),
+    );
+    tofu('plan -out=saved');
+    tofu('apply saved');
+    assert.deepEqual(
+      (await addressesOf('a')).map(({ ip }) => ip),
+      ['10.3.0.2'],
+    );
+
+    tofu('destroy -auto-approve');
+    await assert.rejects(client.vms.get('a'), { status: 404 });
+  });
+
+  for (const [what, inputs] of Object.entries({ 'without a VRF': '', 'with a VRF': 'vrf = "default"' })) {
+    it(`takes over the state of release 568267cc ${what}`, { skip: missingProgram(earlierModule) }, async (t) => {
+      const { terminal, client, tofu, addressesOf } = await startProject(t);
+      terminal.write('main.tf', withGuest(inputs, { source: earlierModule() }));
+      tofu('init');
+      tofu('apply -auto-approve');
+      const addresses = await addressesOf('a');
+
+      terminal.write('main.tf', withGuest(inputs));
+      tofu('get');
+      assert.match(tofu('apply -auto-approve'), /Plan: 0 to add, 1 to change, 0 to destroy/);
+      tofu('plan -detailed-exitcode');
+      assert.deepEqual(await addressesOf('a'), addresses);
+      assert.equal(terminal.run('cp terraform.tfstate upgraded').status, 0);
+
+      tofu('apply -auto-approve -replace=module.vm.restapi_object.vm');
+      assert.deepEqual(await addressesOf('a'), addresses);
+      tofu('destroy -auto-approve');
+      await assert.rejects(client.vms.get('a'), { status: 404 });
+
+      // The upgraded resource also releases the addresses if it is destroyed without a replacement.
+      await client.vms.set('a', { nics: [{ name: 'eth0', networks: ['default'] }] });
+      assert.equal(terminal.run('cp upgraded terraform.tfstate').status, 0);
+      tofu('destroy -auto-approve');
+      await assert.rejects(client.vms.get('a'), { status: 404 });
+    });
+  }
 });
