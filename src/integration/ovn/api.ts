@@ -6,7 +6,14 @@ import { type ErrorCode, PoolError } from '../../errors.ts';
 import type { OvnUseCases } from '../../service/ovn/use-cases.ts';
 import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
-import { checkAllocation, checkRegistration, toMembership, toSubnets, toWorkload } from './requests.ts';
+import {
+  checkAllocation,
+  checkRegistration,
+  requireValidCluster,
+  toMembership,
+  toSubnets,
+  toWorkload,
+} from './requests.ts';
 import { allocationView, pageView, statusView } from './responses.ts';
 
 const PREFIX = '/ovn/v1';
@@ -37,6 +44,7 @@ export function ovnApi({ registrations, workloads }: OvnUseCases, server: Server
   const router = new Router({ sensitive: true });
   router.put(MEMBERSHIP, async (ctx) => {
     const { scope, membership } = await admit(ctx, 'POST /api/v1/networks');
+    requireValidCluster(membership);
     await registrations.register(scope, membership, toSubnets(await server.readBody(ctx, checkRegistration)));
     ctx.status = 204;
   });
@@ -50,7 +58,7 @@ export function ovnApi({ registrations, workloads }: OvnUseCases, server: Server
     const request = toWorkload(membership, await server.readBody(ctx, checkAllocation));
     const results = await workloads.allocate(scope, request);
     ctx.status = results.some(({ created }) => created) ? 201 : 200;
-    setJson(ctx, allocationView(request.name, request.workload, results));
+    setJson(ctx, allocationView(request.fullName, request.workload, results));
   });
   router.get(`${MEMBERSHIP}/allocations`, async (ctx) => {
     const { scope, membership } = await admit(ctx, 'GET /api/v1/allocations');

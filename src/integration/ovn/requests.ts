@@ -10,12 +10,14 @@ import type { WorkloadRequest } from '../../service/ovn/workloads.ts';
 
 // What OVN-Kubernetes sends. Unknown members are ignored, because its contract may add some within a version.
 
-/** RFC 1123, and short enough for the names of the VRF and the networks that follow from it. */
-const NETWORK = /^[a-z0-9](?:[-a-z0-9]{0,57}[a-z0-9])?$/;
+/** The pattern of the contract, and the length that Kubernetes allows for a name. */
+const NETWORK = /^[a-z0-9](?:[-a-z0-9]{0,251}[a-z0-9])?$/;
+/** The longest name that fits into the names of the VRF and the networks that follow from it. */
+const LONGEST_NAME = 59;
 /** As the name of a token, and short enough for a tag. */
 const CLUSTER = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,58}[A-Za-z0-9])?$/;
-/** Of the value of a label, in which they are kept. */
-const LONGEST = 255;
+/** Of a workload ID or an owner. Kubernetes makes them of a namespace, a name, and a UID, with up to 354 characters. */
+const LONGEST = 512;
 
 const texts = (what: string, maxItems: number) =>
   Type.Union([Type.Array(Type.String({ maxLength: 64 }), { maxItems }), Type.Null()], {
@@ -48,9 +50,23 @@ export const checkAllocation = checker(Allocation);
 
 /** @throws PoolError `invalid_request` */
 export function toMembership({ network = '', cluster = '' }: Readonly<Record<string, string>>): Membership {
-  if (!NETWORK.test(network)) throw invalid('network', 'it must be a DNS label of at most 59 characters');
+  if (!NETWORK.test(network))
+    throw invalid(
+      'network',
+      'it must be 1 to 253 lowercase letters, digits, and hyphens, with no hyphen first or last',
+    );
+  return { name: shortened(network), fullName: network, cluster };
+}
+
+/** A shortened name contains a dot, which no name of the contract does. */
+function shortened(name: string): string {
+  if (name.length <= LONGEST_NAME) return name;
+  return `${name.slice(0, LONGEST_NAME - 17)}.${createHash('sha256').update(name).digest('hex').slice(0, 16)}`;
+}
+
+/** Only a registration checks the name, so that a cluster that was refused can still clean up. @throws PoolError `invalid_request` */
+export function requireValidCluster({ cluster }: Membership): void {
   if (!CLUSTER.test(cluster)) throw invalid('cluster', 'it must be 1 to 60 letters, digits, and . _ -');
-  return { name: network, cluster };
 }
 
 /** IPv4 first. @throws PoolError `invalid_request` */
@@ -81,9 +97,6 @@ export function toSubnets(body: Type.Static<typeof Registration>): Subnet[] {
 export function toWorkload(membership: Membership, body: Type.Static<typeof Allocation>): WorkloadRequest {
   const { workload_id: workload } = body;
   const reference = `${membership.cluster}/${workload}`;
-  if (reference.length > LONGEST) {
-    throw invalid('workload_id', `together with the cluster name, it must be shorter than ${LONGEST} characters`);
-  }
   const owner = body.owner === '' ? undefined : body.owner;
   const vm_id = owner === undefined ? vmIdOf('workload', reference) : vmIdOf('owner', owner);
   // The prefix length that may follow an address is that of its subnet.

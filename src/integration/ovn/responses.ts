@@ -25,7 +25,7 @@ export function allocationView(name: string, workload: string, located: readonly
  * @throws PoolError `invalid_request`
  */
 export function pageView(
-  { name, cluster }: Membership,
+  { fullName, cluster }: Membership,
   workloads: ReadonlyMap<string, readonly LocatedAllocation[]>,
   query: URLSearchParams,
 ) {
@@ -36,7 +36,7 @@ export function pageView(
   const page = rest.slice(0, Math.min(Number(limit), PAGE));
   return {
     references: page.map((workload) => {
-      const view = allocationView(name, workload, workloads.get(workload) ?? []);
+      const view = allocationView(fullName, workload, workloads.get(workload) ?? []);
       return { ...view, references: view.references.filter((each) => each.cluster === cluster) };
     }),
     continue: rest.length > page.length ? Buffer.from(page.at(-1) ?? '').toString('base64url') : '',

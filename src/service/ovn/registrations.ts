@@ -14,7 +14,10 @@ import { referencesIn } from './reference.ts';
 
 /** A network of OVN-Kubernetes, as one of the clusters that share it names it. */
 export interface Membership {
+  /** Short enough for the names of the VRF and the networks. */
   readonly name: string;
+  /** As the cluster has sent it. */
+  readonly fullName: string;
   readonly cluster: string;
 }
 
@@ -35,6 +38,9 @@ const VRF_PREFIX = 'ovn-';
 const CLUSTER_TAG = 'ovn:';
 /** As many tags as the API accepts, so that an export can be imported. */
 const MAX_TAGS = 32;
+
+/** Has the full name of a network whose name is shortened. */
+const NAME_LABEL = 'ovn/network';
 
 const nameOf = (name: string, family: Family) => `${name}-ipv${family}`;
 
@@ -61,7 +67,10 @@ export class Registrations {
     transactions.local();
     const vrfs = visibility.vrfs(scope).map(({ vrf }) => vrf);
     const names = vrfs.filter((vrf) => vrf.startsWith(VRF_PREFIX)).map((vrf) => vrf.slice(VRF_PREFIX.length));
-    const all = names.map((name) => [name, networksOf(visibility, scope, name)] as const);
+    const all = names.map((name) => {
+      const networks = networksOf(visibility, scope, name);
+      return [networks[0]?.settings.meta?.labels?.[NAME_LABEL] ?? name, networks] as const;
+    });
     return new Map(all.filter(([, networks]) => networks.length > 0));
   }
 
@@ -71,14 +80,22 @@ export class Registrations {
    * @param subnets at most one of each family, IPv4 first
    * @throws PoolError `network_exists` if others have registered other subnets or exclusions; as {@link decideAddNetwork}
    */
-  register(scope: Scope, { name, cluster }: Membership, subnets: readonly Subnet[]): Promise<void> {
+  register(scope: Scope, { name, fullName, cluster }: Membership, subnets: readonly Subnet[]): Promise<void> {
     const { pool, visibility, random } = this.#options;
     return this.#commit(scope, name, (networks, origin) => {
       if (networks.length === 0) {
         const vrf = VRF_PREFIX + name;
+        const label = fullName !== name && { meta: { labels: { [NAME_LABEL]: fullName } } };
         visibility.requireVrf(scope, vrf);
         return subnets.flatMap(({ cidr, excluded }) => {
-          const spec = { vrf, cidr, excluded, name: nameOf(name, cidr.family), tags: [CLUSTER_TAG + cluster] };
+          const spec = {
+            vrf,
+            cidr,
+            excluded,
+            name: nameOf(name, cidr.family),
+            tags: [CLUSTER_TAG + cluster],
+            ...label,
+          };
           return decideAddNetwork(pool, newId('net', random), spec, origin);
         });
       }

@@ -57,12 +57,12 @@ export class Workloads {
     });
   }
 
-  /** Removes the reference of a workload, if it has one. The last one takes the addresses with it. @throws PoolError `network_not_found` */
+  /** Removes the reference of a workload, and releases the addresses if it was the last. An unknown workload or network is no error. */
   async release(scope: Scope, request: Membership & Reference): Promise<void> {
-    const { transactions } = this.#options;
+    const { transactions, visibility } = this.#options;
     await transactions.latest();
     const affected = () => {
-      const networks = this.#resolve(scope, request);
+      const networks = networksOf(visibility, scope, request.name);
       const found = allocationsOf(networks, request);
       return { networks, owners: found.flatMap((each) => ownerLockKey(each.network, each.allocation) ?? []), found };
     };

@@ -44,6 +44,37 @@ describe('a workload of OVN-Kubernetes', () => {
     assert.equal(countOf(pool), 0);
   });
 
+  it('may have the longest names of Kubernetes', async () => {
+    const { cluster, pool, api, get, post } = await startOvn();
+    const networks = ['a', 'b'].map((last) => 'n'.repeat(252) + last);
+    const [east, other] = networks.map((network) => cluster('east', { network }));
+    for (const each of [east, other]) assert.equal((await each.register()).status, 204);
+    assert.deepEqual(Object.keys((await api.get('/ovn/v1/status')).body.pools).sort(), networks);
+
+    const name = `${'s'.repeat(63)}/${'p'.repeat(253)}`;
+    const [first, second, owner] = [`${name}/${'1'.repeat(36)}`, `${name}/${'2'.repeat(36)}`, `vm/${name}`];
+    const listed = async () => (await east.list()).references.map((each) => [each.workload_id, each.owner]);
+    assert.equal((await east.allocate(first, { owner })).body.network, networks[0]);
+    assert.equal((await east.allocate(second, { owner })).status, 200);
+    assert.deepEqual((await other.list()).references, []);
+    const imported = await post('/import', (await get<object>('/export')).body);
+    assert.equal(imported.status, 200, imported.text);
+    await east.release(first);
+    await east.allocate('short', { owner });
+    await east.release(second);
+    assert.deepEqual(await listed(), [['short', owner]]);
+    await east.release('short');
+    assert.equal(countOf(pool), 0);
+  });
+
+  it('is released without an error if its network or cluster is not registered', async () => {
+    const { cluster } = await startBlue();
+    for (const each of [cluster('north'), cluster('east', { network: 'red' }), cluster('admin@east')]) {
+      assert.equal((await each.release('a')).status, 204);
+      assert.equal((await each.deregister()).status, 204);
+    }
+  });
+
   it('gets exactly what it requests, or nothing', async () => {
     const { east, ips } = await startBlue();
     assert.deepEqual((await east.allocate('a', { requested_ips: ['10.50.0.5/29'] })).body.ips, ['10.50.0.5/29']);
@@ -51,7 +82,7 @@ describe('a workload of OVN-Kubernetes', () => {
     for (const ip of ['10.50.0.5/29', '10.50.0.1/29', '10.50.0.7/29', '10.60.0.1/29']) {
       assert.equal((await east.allocate('b', { requested_ips: ['fd50::9/64', ip] })).status, 409, ip);
     }
-    for (const more of [{ requested_ips: ['x'] }, { workload_id: '' }, { workload_id: 'x'.repeat(251) }]) {
+    for (const more of [{ requested_ips: ['x'] }, { workload_id: '' }, { workload_id: 'x'.repeat(513) }]) {
       assert.equal((await east.allocate('b', more)).status, 400);
     }
     assert.deepEqual(await ips('?vrf=ovn-blue'), ['10.50.0.5']);
