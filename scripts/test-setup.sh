@@ -57,6 +57,7 @@ install_all() {
     cached "postgresql-${version%.*}" from_conda_forge "postgresql=$version"
   done
   has /usr/lib/cni/host-local || cached cni unpack containernetworking-plugins
+  cached cnitool from_conda_forge cni=1.0.1 cni-plugins=1.3.0
   # For `npm run bench -- peers`.
   has kea-dhcp4 perfdhcp ||
     cached kea unpack kea-dhcp4-server kea-admin kea-common liblog4cplus-2.0.5 libmariadb3 mariadb-common "${libpq[@]}"

@@ -38,8 +38,12 @@ export function rangesField(field: string, texts: readonly string[]): Range[] {
   return texts.map((text) => rangeField(field, text));
 }
 
+export function isVmId(text: string): boolean {
+  return 'value' in checkVmId(text);
+}
+
 export function vmIdField(field: string, text: string): string {
-  if ('value' in checkVmId(text)) return text;
+  if (isVmId(text)) return text;
   throw invalid(field, `it must be ${VM_ID_RULE}`);
 }
 

@@ -5,15 +5,20 @@ import type { Attributes } from './events.ts';
 // An allocation has one label for each attachment that uses it, so that both change in one commit.
 
 /** One interface of a container, on a host, through one network configuration of CNI. */
-export interface Attachment {
-  readonly vmId: string;
+export interface Attachment extends AttachmentReference {
   readonly host: string;
+  /** The name of a guest whose attachments may use the address at the same time, as during a live migration. */
+  readonly guest: string | undefined;
+}
+
+/** What every call about an attachment can tell. */
+export interface AttachmentReference {
+  /** Where to look first. The attachment may belong to another VM, which only the call that made it has named. */
+  readonly vmId: string;
   /** Identifies it among all attachments. Those of one host and configuration have a common prefix. */
   readonly key: string;
   /** For people; at most 255 characters. */
   readonly description: string;
-  /** The name of a guest whose attachments may use the address at the same time, as during a live migration. */
-  readonly guest: string | undefined;
 }
 
 type Labels = Readonly<Record<string, string>>;
@@ -23,6 +28,11 @@ const ALLOCATED = 'ippool/cni';
 /** The guest whose attachments share the address. */
 const GUEST = `${ALLOCATED}-guest`;
 const PREFIX = `${ALLOCATED}.`;
+
+/** The name of the label that an attachment puts on its allocations. */
+export function attachmentLabelOf(key: string): string {
+  return PREFIX + key;
+}
 
 export function attachmentKeysOf({ meta }: Attributes): string[] {
   return Object.keys(meta?.labels ?? {}).flatMap((name) => (name.startsWith(PREFIX) ? name.slice(PREFIX.length) : []));

@@ -9,12 +9,30 @@ import { promisify } from 'node:util';
 import { Client } from '../../src/client/client.ts';
 import { scriptOf } from '../docs/guide-script.ts';
 import { LIMIT_MS } from '../support/limit.ts';
-import { debianPlugins } from '../support/programs/cni.ts';
+import { cached } from '../support/programs/cache.ts';
+import { cnitool, condaPlugins, debianPlugins } from '../support/programs/cni.ts';
 import { missingProgram, missingTools } from '../support/programs/tools.ts';
 import { type Server, startServer } from '../support/server.ts';
 
 const PLUGINS = fileURLToPath(new URL('../../config/cni', import.meta.url));
 const GUIDE = JSON.parse(scriptOf('docs/guides/cni.md').find(({ name }) => name === 'vms.conf').content);
+
+const POD = 'IgnoreUnknown=1;K8S_POD_NAMESPACE=shop;K8S_POD_NAME=virt-launcher-web-abcde';
+/** Multus adds the MAC only for ADD. */
+const POD_WITH_MAC = `${POD};MAC=52:54:00:00:00:01`;
+
+function callPlugin(plugin: string, command: string, config: object | string, variables = {}) {
+  const { status, stdout, stderr } = spawnSync(plugin, {
+    input: typeof config === 'string' ? config : JSON.stringify(config, undefined, 2),
+    env: { CNI_COMMAND: command, CNI_CONTAINERID: 'c1', CNI_IFNAME: 'eth0', ...variables },
+    encoding: 'utf8',
+    timeout: LIMIT_MS,
+  });
+  assert.equal(stderr, '');
+  const result = stdout === '' ? undefined : JSON.parse(stdout);
+  assert.equal(status, result?.code === undefined ? 0 : 1);
+  return result;
+}
 
 describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', awk: 'mawk' }) }, () => {
   let folder: string;
@@ -43,18 +61,8 @@ describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', awk: 'mawk' }
   const allocated = async () =>
     (await client.allocations.page({ network: 'vms' }, { limit: 100 })).rows.map(({ ip }) => ip);
 
-  function call(command: string, config: object | string = configWith(), variables = {}) {
-    const { status, stdout, stderr } = spawnSync(join(PLUGINS, 'ippool'), {
-      input: typeof config === 'string' ? config : JSON.stringify(config, undefined, 2),
-      env: { CNI_COMMAND: command, CNI_CONTAINERID: 'c1', CNI_IFNAME: 'eth0', ...variables },
-      encoding: 'utf8',
-      timeout: LIMIT_MS,
-    });
-    assert.equal(stderr, '');
-    const result = stdout === '' ? undefined : JSON.parse(stdout);
-    assert.equal(status, result?.code === undefined ? 0 : 1);
-    return result;
-  }
+  const call = (command: string, config: object | string = configWith(), variables = {}) =>
+    callPlugin(join(PLUGINS, 'ippool'), command, config, variables);
 
   it('has all commands', async () => {
     assert.deepEqual(call('VERSION', { cniVersion: '0.4.0' }), {
@@ -71,6 +79,15 @@ describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', awk: 'mawk' }
     assert.equal(call('GC', { ...configWith(), 'cni.dev/valid-attachments': valid }), undefined);
     assert.deepEqual(await allocated(), []);
     assert.equal(call('DEL'), undefined);
+  });
+
+  it('passes any name of an interface on, so that GC recognizes it', async () => {
+    const valid = ['nätā', '$a`b\\"'].map((ifname) => ({ containerID: 'c1', ifname }));
+    for (const { ifname } of valid) assert.ok(call('ADD', configWith(), { CNI_IFNAME: ifname }).ips);
+    call('GC', { ...configWith(), 'cni.dev/valid-attachments': valid });
+    assert.equal((await allocated()).length, 2);
+    call('GC', { ...configWith(), 'cni.dev/valid-attachments': null });
+    assert.deepEqual(await allocated(), []);
   });
 
   it('reads its settings from ipam only', () => {
@@ -122,8 +139,8 @@ describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', awk: 'mawk' }
     (process.getuid?.() !== 0 && 'namespaces need root');
 
   /** Runs lines of shell on a host that has namespaces of its own. `cni COMMAND ID` calls a plugin for the namespace with that name. */
-  async function onHost(type: string, lines: string): Promise<string[]> {
-    writeFileSync(join(folder, 'config'), JSON.stringify({ ...configWith(), type }));
+  async function onHost(type: string, lines: string, config = configWith()): Promise<string[]> {
+    writeFileSync(join(folder, 'config'), JSON.stringify({ ...config, type }));
     const script = `
       mount -t tmpfs none /run
       cni() { CNI_COMMAND=$1 CNI_CONTAINERID=$2 CNI_NETNS=/run/netns/$2 CNI_IFNAME=eth0 ${debianPlugins()}/${type} <"\${3:-config}"; }
@@ -150,6 +167,42 @@ describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', awk: 'mawk' }
     });
   }
 
+  for (const [source, plugins] of Object.entries({ Debian: debianPlugins, 'conda-forge': condaPlugins })) {
+    for (const type of ['bridge', 'ptp']) {
+      const options = { skip: skip || missingProgram(cnitool) };
+
+      it(
+        `serves a KubeVirt pod with repeated routes through libcni and the ${type} of ${source}`,
+        options,
+        async () => {
+          const network = `${source}-${type}`;
+          const routes = [
+            { to: '10.9.0.0/16', via: '10.8.0.1' },
+            { to: 'fd00:9::/64', via: 'fd00:8::1' },
+          ];
+          await client.networks.add({ cidr: '10.8.0.0/24', name: network, vrf: network, gateway: 'first', routes });
+          const config = configWith({
+            network,
+            routes: ['10.9.0.0/16', '10.8.0.0/24', '::/0'].map((dst) => ({ dst })),
+          });
+          const lines = await onHost(
+            type,
+            `mount -t tmpfs none /var/lib
+          cp config vms.conf
+          export NETCONFPATH="$PWD" CNI_PATH="$CNI_PATH:${plugins()}" CNI_IFNAME=net_
+          ip netns add pod
+          CNI_ARGS='${POD_WITH_MAC}' ${cnitool()} add vms /run/netns/pod >result
+          ip -n pod route show 10.9.0.0/16
+          for command in check del del; do CNI_ARGS='${POD}' ${cnitool()} $command vms /run/netns/pod; done`,
+            config,
+          );
+          assert.match(lines.join('\n'), /^10\.9\.0\.0\/16 via 10\.8\.0\.1 dev net_$/);
+          assert.deepEqual((await client.allocations.page({ network }, { limit: 1 })).rows, []);
+        },
+      );
+    }
+  }
+
   it('gives 20 parallel ADDs 20 addresses', { skip }, async () => {
     const addresses = await onHost(
       'bridge',
@@ -162,3 +215,45 @@ describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', awk: 'mawk' }
     assert.deepEqual(addresses.toSorted(), (await allocated()).map((ip) => `${ip}/24`).toSorted());
   });
 });
+
+const earlier = (path = '') => join(cached('release-568267cc'), path);
+
+describe(
+  'the CNI plugin of release 568267cc',
+  { skip: missingTools({ curl: 'curl', awk: 'mawk' }) || missingProgram(earlier) },
+  () => {
+    it('works with the current server, which finds the attachments that its own server made', async (t) => {
+      const folder = mkdtempSync(join(tmpdir(), 'ippool-cni-'));
+      const args = ['--data', join(folder, 'data')];
+      let server = await startServer({ args, command: [process.execPath, earlier('dist/main.js')] });
+      t.after(async () => {
+        await server.kill('SIGKILL');
+        rmSync(folder, { recursive: true });
+      });
+      const call = (command: string, id: string, args = '', more = {}) => {
+        const config = { ...GUIDE, ipam: { ...GUIDE.ipam, server: server.url, network: 'default' }, ...more };
+        return callPlugin(earlier('config/cni/ippool'), command, config, { CNI_CONTAINERID: id, CNI_ARGS: args });
+      };
+      const made = Object.entries({
+        plain: '',
+        guest: POD_WITH_MAC,
+        'stale-plain': '',
+        'stale-guest': `${POD};MAC=52:54:00:00:00:02`,
+      }).map(([id, args]) => ({ id, prevResult: call('ADD', id, args) }));
+      await server.kill('SIGTERM');
+
+      server = await startServer({ args });
+      const count = async () =>
+        (await new Client({ server: server.url }).allocations.page({}, { limit: 10 })).rows.length;
+      for (const { id, prevResult } of made) assert.equal(call('CHECK', id, POD, { prevResult }), undefined);
+      const valid = ['plain', 'guest'].map((containerID) => ({ containerID, ifname: 'eth0' }));
+      assert.equal(call('GC', '', '', { 'cni.dev/valid-attachments': valid }), undefined);
+      assert.equal(call('CHECK', 'stale-guest').details, 'allocation_not_found');
+      assert.deepEqual(call('ADD', 'guest', POD_WITH_MAC), made[1].prevResult);
+      assert.equal(call('STATUS', ''), undefined);
+      assert.equal(await count(), 2);
+      assert.equal(call('DEL', 'plain') ?? call('DEL', 'guest', POD), undefined);
+      assert.equal(await count(), 0);
+    });
+  },
+);

@@ -7,7 +7,14 @@ import type { Attachments } from '../../service/vms/attachments.ts';
 import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
 import { Call } from './call.ts';
-import { checkConfig, networksOf, requireValidRoutes, requireVersion } from './config.ts';
+import {
+  checkConfig,
+  checkConfigOfDel,
+  type Config,
+  networksOf,
+  requireValidRoutes,
+  requireVersion,
+} from './config.ts';
 import { errorView, requireSameResult, resultView } from './responses.ts';
 
 const PREFIX = '/cni/v1';
@@ -31,7 +38,8 @@ export function cniApi(attachments: Attachments, server: Server) {
       const scope = await server.admit(ctx, operation);
       if (scope.host !== undefined)
         throw new PoolError('forbidden', 'CNI needs a token that was created without --own');
-      const result = await run(scope, await callOf(ctx, server), ctx);
+      const config = await server.readBody<Config>(ctx, name === 'DEL' ? checkConfigOfDel : checkConfig);
+      const result = await run(scope, callOf(ctx, config), ctx);
       if (result === undefined) ctx.status = 204;
       else setJson(ctx, result);
     });
@@ -40,9 +48,9 @@ export function cniApi(attachments: Attachments, server: Server) {
     requireValidRoutes(call.config);
     return resultView(call.config, await attachments.attach(scope, call.attachment(), call.nic()));
   });
-  command('DEL', 'DELETE /api/v1/vms/{vm_id}', (scope, call) => attachments.detach(scope, call.attachment()));
+  command('DEL', 'DELETE /api/v1/vms/{vm_id}', (scope, call) => attachments.detach(scope, call.reference()));
   command('CHECK', 'GET /api/v1/vms/{vm_id}', async (scope, call) => {
-    requireSameResult(call.config, await attachments.addresses(scope, call.attachment()));
+    requireSameResult(call.config, await attachments.addresses(scope, call.reference()));
   });
   command('STATUS', 'GET /api/v1/vms', async (scope, { config }) => {
     await attachments.requireRoom(scope, networksOf(config));
@@ -58,13 +66,13 @@ export function cniApi(attachments: Attachments, server: Server) {
   return { prefix: PREFIX, errorHandler: errors(server), routes: router.routes() as Middleware };
 }
 
-async function callOf(ctx: Context, server: Server): Promise<Call> {
-  const config = await server.readBody(ctx, checkConfig);
+function callOf(ctx: Context, config: Config): Call {
   requireVersion(config);
   return new Call(config, {
     host: ctx.get('CNI-Host'),
     containerId: ctx.get('CNI-ContainerID'),
-    ifname: ctx.get('CNI-Ifname'),
+    // Node reads a header as Latin-1, and the list of a GC has the same name in UTF-8.
+    ifname: Buffer.from(ctx.get('CNI-Ifname'), 'latin1').toString(),
     args: ctx.get('CNI-Args'),
   });
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { invalid, vmIdField } from '../../api/fields.ts';
+import { invalid, isVmId, vmIdField } from '../../api/fields.ts';
 import { parseMac } from '../../net/mac.ts';
-import type { Attachment } from '../../pool/attachment.ts';
+import type { Attachment, AttachmentReference } from '../../pool/attachment.ts';
 import type { DeclaredNic } from '../../service/vms/declaration.ts';
 import { type Config, networksOf } from './config.ts';
 
@@ -14,34 +14,56 @@ export interface Environment {
 }
 
 const HOST = /^(?!localhost(?:\.|$))[A-Za-z0-9][\w.-]{0,63}$/;
-/** Those names of Linux interfaces that are also names of NICs. */
-const IFNAME = /^[A-Za-z0-9](?:[\w.@-]{0,13}[A-Za-z0-9])?$/;
+/** As the specification defines it. */
+const CONTAINER_ID = /^[A-Za-z0-9][\w.-]*$/;
+/** What libcni allows, except for control characters and bytes that are not UTF-8, which the list of a GC could not repeat. */
+const IFNAME = /^(?!\.\.?$)[^/:\p{White_Space}\p{Cc}\uFFFD]+$/u;
+/** Those names of interfaces that are also names of NICs. */
+const NIC_NAME = /^[A-Za-z0-9](?:[\w.@-]{0,13}[A-Za-z0-9])?$/;
 
 /** One call of the plugin. Its methods throw PoolError `invalid_request`. */
 export class Call {
   readonly config: Config;
   readonly #environment: Environment;
+  readonly #host: string;
   readonly #args: ReadonlyMap<string, string>;
 
   constructor(config: Config, environment: Environment) {
     this.config = config;
     this.#environment = environment;
+    this.#host = config.ipam.host ?? environment.host;
     const pairs = environment.args.split(';').map((pair) => pair.split('='));
     this.#args = new Map(pairs.map(([name = '', value = '']) => [name, value]));
   }
 
+  /**
+   * For DEL and CHECK. It does not depend on the arguments, of which Multus passes some only to ADD. It accepts names that ADD refuses,
+   * because a runtime repeats the DEL after a failed ADD until it succeeds.
+   */
+  reference(): AttachmentReference {
+    const { containerId, ifname } = this.#environment;
+    if (containerId === '') throw invalid('CNI_CONTAINERID', 'it must be set to the ID of the container');
+    if (ifname === '') throw invalid('CNI_IFNAME', 'it must be set to the name of an interface, such as eth0');
+    return {
+      vmId: vmIdOf(containerId),
+      key: this.#keyOf(containerId, ifname),
+      description: `${this.#host} (${ifname} of ${containerId})`.slice(0, 255),
+    };
+  }
+
   attachment(): Attachment {
     const { containerId, ifname } = this.#environment;
-    vmIdField('CNI_CONTAINERID', containerId);
-    if (!IFNAME.test(ifname)) throw invalid('CNI_IFNAME', 'it must be the name of an interface, such as eth0');
-    const [host, guest] = [this.#host(), this.#kubeVirtGuest()];
-    return {
-      vmId: guest?.vmId ?? containerId,
-      host,
-      key: this.#keyOf(containerId, ifname),
-      description: `${host} (${ifname} of ${containerId})`,
-      guest: guest?.name,
-    };
+    const reference = this.reference();
+    if (!CONTAINER_ID.test(containerId) && !isVmId(containerId))
+      throw invalid('CNI_CONTAINERID', 'it must be letters, digits, and . _ -, and start with a letter or digit');
+    if (!IFNAME.test(ifname) || Buffer.byteLength(ifname) > 15)
+      throw invalid(
+        'CNI_IFNAME',
+        'it must be the name of an interface, such as eth0: up to 15 bytes of UTF-8, without / : or spaces',
+      );
+    this.#requireHost();
+    const guest = this.#kubeVirtGuest();
+    return { ...reference, vmId: guest?.vmId ?? reference.vmId, host: this.#host, guest: guest?.name };
   }
 
   nic(): DeclaredNic {
@@ -51,7 +73,7 @@ export class Call {
     return {
       ...networksOf(this.config),
       // The pods of one guest may name its interface differently.
-      name: guest ? 'eth0' : this.#environment.ifname,
+      name: guest ? 'eth0' : nicNameOf(this.#environment.ifname),
       mac: guest?.mac,
       ips: requests.find((ips) => ips?.length)?.map((ip) => ip.replace(/\/\d+$/, '')),
     };
@@ -59,8 +81,10 @@ export class Call {
 
   /** Tells whether a key is that of an attachment of this host and configuration which GC does not list. Undefined: it has no list. */
   staleness(): ((key: string) => boolean) | undefined {
-    const valid = this.config['cni.dev/valid-attachments'] ?? this.config['cni.dev/attachments'];
-    if (!valid) return undefined;
+    const lists = [this.config['cni.dev/valid-attachments'], this.config['cni.dev/attachments']];
+    if (lists.every((list) => list === undefined)) return undefined;
+    this.#requireHost();
+    const valid = lists.find((list) => Array.isArray(list)) ?? [];
     const prefix = this.#prefix();
     const keys = new Set(valid.map(({ containerID, ifname }) => this.#keyOf(containerID, ifname)));
     return (key) => key.startsWith(prefix) && !keys.has(key);
@@ -77,20 +101,31 @@ export class Call {
     return { vmId: vmIdField('CNI_ARGS', `${namespace}.${mac}`), mac, name: pod.slice(0, -5).slice(0, 255) };
   }
 
-  #host(): string {
-    const host = this.config.ipam.host ?? this.#environment.host;
-    if (HOST.test(host)) return host;
+  #requireHost(): void {
+    const host = this.#host;
+    if (HOST.test(host)) return;
     const rule = 'set it to a name of up to 64 letters, digits, and . _ - that no other host has';
     throw invalid('ipam.host', `${JSON.stringify(host.slice(0, 64))} does not identify this host: ${rule}`);
   }
 
   #prefix(): string {
-    return `${digestOf(this.#host(), this.config.name)}.`;
+    return `${digestOf(this.#host, this.config.name)}.`;
   }
 
   #keyOf(containerId: string, ifname: string): string {
     return this.#prefix() + digestOf(containerId, ifname);
   }
+}
+
+/** A container ID such as `web-` is not a valid ID of a VM. No container ID of the specification contains `~`. */
+function vmIdOf(containerId: string): string {
+  return isVmId(containerId) ? containerId : `${containerId.slice(0, 100)}~${digestOf(containerId)}`;
+}
+
+/** An interface such as `net_` is not a valid name of a NIC. No name of an interface contains `:`. */
+function nicNameOf(ifname: string): string {
+  if (NIC_NAME.test(ifname)) return ifname;
+  return `${ifname.replaceAll(/[^A-Za-z0-9]/g, '') || 'if'}:${digestOf(ifname).slice(0, 8)}`;
 }
 
 /** Short enough that the name of a label has room for two. */

@@ -10,13 +10,31 @@ import type { AttachedNetworks } from '../../service/vms/attachments.ts';
 const VERSIONS: readonly string[] = ['0.3.0', '0.3.1', '0.4.0', '1.0.0', '1.1.0'];
 
 const text = (description: string) => Type.String({ minLength: 1, maxLength: 255, description });
-const Ips = Type.Optional(Type.Array(Type.String(), { maxItems: 4, description: 'a list of at most 4 addresses' }));
-/** Go writes an empty list as null. */
-const ValidAttachments = Type.Optional(
-  Type.Union([Type.Array(Type.Object({ containerID: text('an ID'), ifname: text('a name') })), Type.Null()], {
-    description: 'a list of objects with containerID and ifname',
+const Version = text(`one of ${VERSIONS.join(', ')}`);
+const Name = Type.String({ minLength: 1, description: 'the name of the network configuration' });
+
+// Go writes an empty list as null.
+const Ips = Type.Optional(
+  Type.Union([Type.Array(Type.String(), { maxItems: 4 }), Type.Null()], {
+    description: 'a list of at most 4 addresses',
   }),
 );
+const ValidAttachments = Type.Optional(
+  Type.Union(
+    [Type.Array(Type.Object({ containerID: Type.String({ minLength: 1 }), ifname: text('a name') })), Type.Null()],
+    {
+      description: 'a list of objects with containerID and ifname',
+    },
+  ),
+);
+
+const Route = Type.Object({
+  dst: text('a CIDR'),
+  gw: Type.Optional(text('an address')),
+  table: Type.Optional(Type.Unknown()),
+  priority: Type.Optional(Type.Unknown()),
+});
+export type Route = Type.Static<typeof Route>;
 
 const Ipam = Type.Object(
   {
@@ -35,7 +53,7 @@ const Ipam = Type.Object(
     pool: Type.Optional(text('the name of a pool')),
     host: Type.Optional(text('a name that no other host has')),
     routes: Type.Optional(
-      Type.Array(Type.Object({ dst: text('a CIDR'), gw: Type.Optional(text('an address')) }), {
+      Type.Array(Route, {
         description: 'a list such as [{"dst":"0.0.0.0/0"}]',
       }),
     ),
@@ -45,8 +63,8 @@ const Ipam = Type.Object(
 
 const Config = Type.Object(
   {
-    cniVersion: text(`one of ${VERSIONS.join(', ')}`),
-    name: text('the name of the network configuration'),
+    cniVersion: Version,
+    name: Name,
     ipam: Ipam,
     runtimeConfig: Type.Optional(Type.Object({ ips: Ips, mac: Type.Optional(Type.String()) })),
     args: Type.Optional(Type.Object({ cni: Type.Optional(Type.Object({ ips: Ips })) })),
@@ -67,6 +85,14 @@ export type Config = Type.Static<typeof Config>;
 
 export const checkConfig = checker(Config);
 
+/** Checks only what identifies an attachment, so that the mistake that made ADD fail does not make DEL fail too. */
+export const checkConfigOfDel = checker(
+  Type.Object(
+    { cniVersion: Version, name: Name, ipam: Type.Object({ host: Type.Optional(Type.String()) }) },
+    { description: 'a CNI network configuration' },
+  ),
+);
+
 /** @throws PoolError `invalid_request` */
 export function requireVersion({ cniVersion }: Config): void {
   if (!VERSIONS.includes(cniVersion)) throw invalid('cniVersion', `it must be one of ${VERSIONS.join(', ')}`);
@@ -75,8 +101,10 @@ export function requireVersion({ cniVersion }: Config): void {
 /** The plugin that calls ours would refuse such a route only after the allocation. @throws PoolError `invalid_request` */
 export function requireValidRoutes({ ipam: { routes = [] } }: Config): void {
   for (const [index, { dst, gw }] of routes.entries()) {
-    cidrField(`ipam.routes[${index}].dst`, dst);
-    if (gw !== undefined) addressField(`ipam.routes[${index}].gw`, gw);
+    const field = `ipam.routes[${index}]`;
+    const { family } = cidrField(`${field}.dst`, dst);
+    if (gw !== undefined && addressField(`${field}.gw`, gw).family !== family)
+      throw invalid(`${field}.gw`, `it must be an IPv${family} address, like its destination ${dst}`);
   }
 }
 

@@ -1,5 +1,12 @@
 import { invalid, PoolError } from '../../errors.ts';
-import { type Attachment, attachmentKeysOf, labelsWith, labelsWithout } from '../../pool/attachment.ts';
+import {
+  type Attachment,
+  attachmentKeysOf,
+  attachmentLabelOf,
+  type AttachmentReference,
+  labelsWith,
+  labelsWithout,
+} from '../../pool/attachment.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
@@ -31,6 +38,8 @@ interface AttachmentsOptions {
 /** The use cases of container runtimes, which attach a VM's NIC to a network and detach it again. */
 export class Attachments {
   readonly #options: AttachmentsOptions;
+  /** The calls of {@link attach} that have not ended. No read shows their allocations yet. */
+  readonly #attaching = new Set<Attachment>();
 
   constructor(options: AttachmentsOptions) {
     this.#options = options;
@@ -45,13 +54,20 @@ export class Attachments {
       labelsOf: (current) => labelsWith(attachment, current),
       check: refuseFleeting,
     });
-    const { vm } = await this.#options.vmChanges.add(scope, declaration, {});
+    this.#attaching.add(attachment);
+    const { vm } = await this.#options.vmChanges
+      .add(scope, declaration, {})
+      .finally(() => this.#attaching.delete(attachment));
     return addressesOf(vm, key).filter(({ replacedBy }) => replacedBy === undefined);
   }
 
   /** Releases the addresses of an attachment, unless another one uses them. An unknown attachment is no error. */
-  detach(scope: Scope, { vmId, key }: Attachment): Promise<void> {
-    return this.#detach(scope, vmId, (each) => each === key);
+  async detach(scope: Scope, reference: AttachmentReference): Promise<void> {
+    const { key } = reference;
+    // A runtime that gives up on a slow attachment detaches it at once.
+    const pending = [...this.#attaching].filter((each) => each.key === key).map(({ vmId }) => vmId);
+    for (const vmId of new Set([...pending, ...(await this.#vmIdsOf(scope, reference))]))
+      await this.#detach(scope, vmId, (each) => each === key);
   }
 
   /** Detaches every stale attachment in some networks and their successors. @throws PoolError `network_not_found` */
@@ -68,10 +84,9 @@ export class Attachments {
   }
 
   /** @throws PoolError `allocation_not_found` */
-  async addresses(scope: Scope, { vmId, key, description }: Attachment): Promise<VmAddress[]> {
-    const { finder, transactions } = this.#options;
-    await transactions.latest();
-    const addresses = addressesOf(finder.assemble(vmId, finder.visible(scope, { vmId })), key);
+  async addresses(scope: Scope, reference: AttachmentReference): Promise<VmAddress[]> {
+    const { key, description } = reference;
+    const addresses = (await this.#vmIdsOf(scope, reference)).flatMap((vmId) => this.#addressesOf(scope, vmId, key));
     if (addresses.length > 0) return addresses;
     throw new PoolError('allocation_not_found', `No address is allocated on ${description}: restart the container`);
   }
@@ -89,6 +104,23 @@ export class Attachments {
       if (available === 0n || isRegionFull)
         throw new PoolError('pool_exhausted', `${cidrText} or its pool is full: release addresses, or resize it`);
     }
+  }
+
+  /** The VMs that have an attachment. If the expected one does not, it searches all networks, because the configuration may have changed. */
+  async #vmIdsOf(scope: Scope, { vmId, key }: AttachmentReference): Promise<string[]> {
+    const { listing, transactions } = this.#options;
+    await transactions.latest();
+    if (this.#addressesOf(scope, vmId, key).length > 0) return [vmId];
+    const vmIds = new Set<string>();
+    for await (const slice of listing.list(scope, { label: attachmentLabelOf(key) })) {
+      for (const { allocation } of slice) vmIds.add(allocation.vm_id);
+    }
+    return [...vmIds];
+  }
+
+  #addressesOf(scope: Scope, vmId: string, key: string): VmAddress[] {
+    const { finder } = this.#options;
+    return addressesOf(finder.assemble(vmId, finder.visible(scope, { vmId })), key);
   }
 
   #resolve(scope: Scope, { networks, vrf }: AttachedNetworks): Promise<Network[]> {

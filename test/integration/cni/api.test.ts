@@ -100,6 +100,64 @@ describe('the CNI routes', () => {
     assert.equal(await site.add(launcher('p4', 'a')), address);
   });
 
+  it('find the attachment of a KubeVirt guest without the arguments that Multus passes only to ADD', async () => {
+    const site = await start();
+    const address = await site.add(launcher('p1', 'a'));
+    await site.add(launcher('p2', 'b'));
+    assert.equal(await site.call('CHECK', { id: 'p1', config: { prevResult: { ips: [{ address }] } } }), 'ok');
+    for (const other of [{ host: 'c' }, { ifname: 'eth1' }, { config: { name: 'x' } }])
+      assert.equal((await site.call('CHECK', { id: 'p1', ...other })).details, 'allocation_not_found');
+    assert.equal(await site.call('DEL', launcher('p1', 'a', '')), 'ok');
+    assert.deepEqual(await site.allocated(), ['10.1.0.2']);
+    assert.equal(await site.call('DEL', { id: 'p2', host: 'b', ipam: { network: 'changed' } }), 'ok');
+    assert.deepEqual(await site.allocated(), []);
+  });
+
+  it('accept every container ID and interface that the specification allows', async () => {
+    const site = await start();
+    const ids = ['web-', 'web.', 'stats', 'x'.repeat(300), `${'x'.repeat(299)}y`];
+    const valid = [
+      ...ids.map((containerID) => ({ containerID, ifname: 'eth0' })),
+      ...['net', 'net_', '_net', '-', 'a+b#1'].map((ifname) => ({ containerID: 'web', ifname })),
+    ];
+    const callers = valid.map(({ containerID: id, ifname }) => ({ id, ifname }));
+    for (const caller of callers) await site.add(caller);
+    assert.equal(await site.call('GC', { config: { 'cni.dev/valid-attachments': valid } }), 'ok');
+    assert.equal((await site.allocated()).length, valid.length);
+    const imported = await site.post('/import', (await site.get('/export')).body);
+    assert.equal(imported.status, 200, imported.text);
+    for (const caller of callers) {
+      assert.equal(await site.call('CHECK', caller), 'ok');
+      assert.equal(await site.call('DEL', caller), 'ok');
+    }
+    assert.deepEqual(await site.allocated(), []);
+  });
+
+  it('return each route once, and only those that the interface can have', async () => {
+    const site = await start();
+    const routes = [
+      { to: '10.9.0.0/16', via: '10.1.0.9' },
+      { to: '10.8.0.0/16', via: '10.1.0.8' },
+      { to: 'fd00:9::/64', via: 'fd00:1::9' },
+    ];
+    assert.equal((await site.patch('/networks/lan', { routes })).status, 200);
+    const configured = [
+      { dst: '10.9.0.0/16' },
+      { dst: '10.8.0.0/16', gw: '10.1.0.7' },
+      { dst: '0.0.0.0/0' },
+      { dst: '0.0.0.0/0', gw: '10.1.0.1' },
+      { dst: '0.0.0.0/0', table: 7 },
+      { dst: '10.1.0.0/24' },
+      { dst: 'FD00:9:0::/64' },
+    ];
+    const ipv4 = [{ dst: '10.9.0.0/16', gw: '10.1.0.9' }, configured[1], configured[2], configured[4]];
+    assert.deepEqual((await site.call('ADD', { ipam: { routes: configured } })).routes, ipv4);
+    assert.deepEqual((await site.call('ADD', { ipam: { routes: configured, network: ['lan', 'lan6'] } })).routes, [
+      ...ipv4,
+      { dst: 'fd00:9::/64', gw: 'fd00:1::9' },
+    ]);
+  });
+
   it('refuse a second KubeVirt guest with the MAC of a running one', async () => {
     const site = await start();
     await site.add(launcher('p1', 'a'));
@@ -180,7 +238,10 @@ describe('the CNI routes', () => {
     const [args, cni] = ['IP=10.1.0.30', { cni: { ips: ['10.1.0.20'] } }];
     const runtimeConfig = { ips: ['10.1.0.10/24'] };
     assert.equal(await site.add({ id: 'x', args, config: { args: cni, runtimeConfig } }), '10.1.0.10/24');
-    assert.equal(await site.add({ id: 'y', args, config: { args: cni } }), '10.1.0.20/24');
+    assert.equal(
+      await site.add({ id: 'y', args, config: { args: cni, runtimeConfig: { ips: null } } }),
+      '10.1.0.20/24',
+    );
     assert.equal(await site.add({ id: 'z', args }), '10.1.0.30/24');
   });
 
@@ -197,11 +258,10 @@ describe('the CNI routes', () => {
     const all = await site.allocated();
     const collect = (list?: object[] | null) => site.call('GC', { config: { 'cni.dev/valid-attachments': list } });
     await collect();
-    await collect(null);
     assert.deepEqual(await site.allocated(), all);
     await collect([{ containerID: 'valid', ifname: 'eth0' }]);
     assert.deepEqual(await site.allocated(), all.slice(1));
-    await collect([]);
+    await collect(null);
     assert.deepEqual(await site.allocated(), all.slice(2));
   });
 
@@ -251,26 +311,33 @@ describe('the CNI routes', () => {
     assert.equal((await site.call('ADD', { id: 'c2', ipam })).code, 100);
   });
 
-  it('refuse bad input with the codes of CNI, and allocate nothing', async () => {
+  it('refuse bad input with the codes of CNI, allocate nothing, and accept the DEL that follows', async () => {
     const site = await start();
     const pool = await site.patch('/networks/wan', { pools: [{ name: 'ci', range: '10.2.0.10-10.2.0.20', ttl: 60 }] });
     assert.equal(pool.status, 200, pool.text);
     const cases: [Caller, number][] = [
-      [{ config: { cniVersion: '0.2.0' } }, 1],
       [{ ipam: { netwrok: 'wan' } }, 2],
-      [{ id: '' }, 4],
+      [{ id: '-a' }, 4],
+      [{ ifname: 'x'.repeat(16) }, 4],
       [{ ifname: 'a b' }, 4],
       [{ ipam: { network: ['lan', 'typo'] } }, 7],
       [{ ipam: { network: 5 } }, 7],
       [{ ipam: { network: 'wan', pool: 'ci' } }, 7],
       [{ ipam: { routes: [{ dst: 'default' }] } }, 7],
       [{ ipam: { routes: [{ dst: '0.0.0.0/0', gw: 'router' }] } }, 7],
+      [{ ipam: { routes: [{ dst: '0.0.0.0/0', gw: 'fd00:1::1' }] } }, 7],
       [{ host: 'localhost' }, 7],
       [{ args: 'IP=10.8.0.1' }, 101],
     ];
     const before = site.feed.position;
-    for (const [caller, code] of cases)
+    for (const [caller, code] of cases) {
       assert.equal((await site.call('ADD', caller)).code, code, JSON.stringify(caller));
+      assert.equal(await site.call('DEL', caller), 'ok', JSON.stringify(caller));
+    }
+    for (const command of ['ADD', 'DEL']) {
+      assert.equal((await site.call(command, { config: { cniVersion: '0.2.0' } })).code, 1);
+      assert.equal((await site.call(command, { id: '' })).code, 4);
+    }
     assert.equal(site.feed.position, before);
   });
 

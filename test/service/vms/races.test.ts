@@ -44,6 +44,18 @@ describe('changes of one VM on one node', () => {
     assert.equal(pool.ofVm('a').length, 1);
   });
 
+  it('detach a guest whose attachment is still in flight', async () => {
+    const { attachments, durable, pool } = await startService();
+    const reference = { vmId: 'container', key: 'host.key', description: 'eth0' };
+    const guest = { ...reference, vmId: 'guest', host: 'hv1', guest: 'web' };
+    const attached = attachments.attach(SCOPE, guest, { name: 'eth0', networks: ['default'] });
+    await settled();
+    const detached = attachments.detach(SCOPE, reference);
+    await settled();
+    await durable(Promise.all([attached, detached]));
+    assert.deepEqual(pool.ofVm('guest'), []);
+  });
+
   it("wait for a hook's allocation, and keep it", async () => {
     const { vmChanges, allocate, durable, pool } = await startService();
     await durable(Promise.all([allocate('a'), vmChanges.declare(SCOPE, declarationOf('eth0', 'default'))]));

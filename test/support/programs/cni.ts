@@ -6,3 +6,13 @@ import { cached } from './cache.ts';
 export function debianPlugins(): string {
   return existsSync('/usr/lib/cni/bridge') ? '/usr/lib/cni' : join(cached('cni'), 'usr/lib/cni');
 }
+
+/** The folder of conda-forge's CNI plugins, which are newer. @throws Error when they are not installed */
+export function condaPlugins(): string {
+  return join(cached('cnitool'), 'lib/cni');
+}
+
+/** Calls plugins through libcni, as a runtime does. @throws Error when it is not installed */
+export function cnitool(): string {
+  return join(cached('cnitool'), 'bin/cnitool');
+}

@@ -17,7 +17,23 @@ function cni(draw: Draw, container: string, config: object = {}): Request {
   };
 }
 
+/** Multus passes the MAC of a KubeVirt guest only to ADD. */
+function launcher(draw: Draw, args = ''): Request {
+  const pod = draw.pick(['aaaaa', 'bbbbb']);
+  const request = cni(draw, pod);
+  const all = `K8S_POD_NAMESPACE=shop;K8S_POD_NAME=virt-launcher-web-${pod}${args}`;
+  return { ...request, headers: { ...request.headers, 'cni-args': all } };
+}
+
+const GUEST_MAC = '52:54:00:00:ff:01';
+const GUEST = `shop.${GUEST_MAC}`;
+
 export const CNI: readonly Operation[] = [
+  other('POST /cni/v1/ADD', 1.5, (draw) => ({
+    ...launcher(draw, `;MAC=${GUEST_MAC}`),
+    granted: ({ ips }) => ips.map(({ address }: Json) => ({ ip: withoutLength(address), vm_id: GUEST })),
+  })),
+  other('POST /cni/v1/DEL', 1.5, (draw) => ({ ...launcher(draw), onlyOf: GUEST })),
   other('POST /cni/v1/ADD', 6, (draw) => {
     const [vm_id, network] = [draw.vm(), draw.network()];
     return {
@@ -32,9 +48,10 @@ export const CNI: readonly Operation[] = [
     const vm = draw.vm();
     return { ...cni(draw, vm), onlyOf: vm };
   }),
-  other('POST /cni/v1/GC', 1, (draw) =>
-    cni(draw, '', { 'cni.dev/valid-attachments': [{ containerID: draw.vm(), ifname: 'eth0' }] }),
-  ),
+  other('POST /cni/v1/GC', 1, (draw) => {
+    const valid = draw.maybe(0.8, [{ containerID: draw.vm(), ifname: 'eth0' }]);
+    return cni(draw, '', { 'cni.dev/valid-attachments': valid ?? null });
+  }),
   other('POST /cni/v1/CHECK', 1, (draw) => cni(draw, draw.vm())),
   other('POST /cni/v1/STATUS', 0.3, (draw) => cni(draw, '')),
 ];
