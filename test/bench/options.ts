@@ -85,7 +85,7 @@ Without a name: ${USUAL.join(', ')}.
   --metrics               http also measures a server that counts nothing
   --events                http also measures a server with ten event streams and a webhook
   --callers 1,8,64,256    of cluster and postgres, at each node
-  --allocations 100000    that restart and churn find
+  --allocations 100000    that restart and churn find, and that memory adds
   --networks 100000       of tree and isolation, whose requests shrink in proportion
   --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'
   --minutes 60            of churn

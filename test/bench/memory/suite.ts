@@ -20,7 +20,7 @@ interface Figures {
 
 const MAIN = fileURLToPath(new URL('../../../dist/main.js', import.meta.url));
 const NETWORK = ['--network', '10.0.0.0/8'];
-const BATCH = 100;
+const BATCH = 500;
 /** The first VMs run on the host of the agent, and the others on hosts of the same size. */
 const VMS_PER_HOST = 100;
 /** Time for a process to return the memory that only its last task needed. */
@@ -28,12 +28,12 @@ const SETTLE_MS = 1000;
 
 /** The resident memory of a real server and a real agent, as Linux reports it. */
 export const memory: Suite<readonly Figures[]> = {
-  async measure({ quick, folder }, progress) {
+  async measure({ quick, folder, allocations }, progress) {
     const servers = new Servers(folder);
     try {
       return [
         ...(await measureAgent(servers, quick ? [100] : [100, 1000, 20_000], progress)),
-        ...(await measureServer(servers, quick ? [100] : [0, 10_000, 100_000, 1_000_000], progress)),
+        ...(await measureServer(servers, quick ? [100] : [0, Math.ceil(allocations / 10), allocations], progress)),
       ];
     } finally {
       servers.close();
@@ -91,9 +91,9 @@ async function* grow(server: OwnServer, sizes: readonly number[], progress: Prog
   await networks.update('default', { unique_mac: true, domain: 'vm.test' });
   let count = 0;
   for (const size of sizes) {
-    progress(`adding VMs up to ${formatNumber(size, 0)}`);
-    for (; count < size; count += BATCH) {
-      const requests = Array.from({ length: BATCH }, (_, index) => requestOf(count + index));
+    while (count < size) {
+      progress(`adding VMs: ${formatNumber(count, 0)} of ${formatNumber(size, 0)}`);
+      const requests = Array.from({ length: Math.min(BATCH, size - count) }, () => requestOf(count++));
       await allocations.bulk({ atomic: true, requests });
     }
     yield size;
