@@ -125,6 +125,15 @@ describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', awk: 'mawk' }
     assert.deepEqual(await allocated(), []);
   });
 
+  it('reads a token file that a Windows editor has saved', async () => {
+    const token_file = join(folder, 'windows');
+    const { secret } = await client.tokens.create({ name: 'windows', role: 'viewer' });
+    for (const encoding of ['utf8', 'utf16le'] as const) {
+      writeFileSync(token_file, `\uFEFF${secret}\r\n`, encoding);
+      assert.equal(call('STATUS', configWith({ token_file })), undefined, encoding);
+    }
+  });
+
   it('lets a viewer check, but not change', async () => {
     const token_file = join(folder, 'viewer');
     writeFileSync(token_file, `${(await client.tokens.create({ name: 'noc', role: 'viewer' })).secret}\n`);
