@@ -46,9 +46,6 @@ export class KnownNames {
     if (name.length > MAX_LENGTH) return undefined;
     const known = (this.#prepared ??= this.all.map((one) => ({ name: one, plain: plainOf(one), stem: stemOf(one) })));
     const plain = plainOf(name);
-    // `host_name` is `hostname`, although it has the stem of `host`.
-    const respelled = known.find((one) => one.plain === plain);
-    if (respelled) return isPresent(respelled.name) ? undefined : respelled.name;
     const stem = stemOf(name);
     const words = name.replaceAll(/(?<=[a-z\d])(?=[A-Z])/g, '_').toLowerCase();
     const isOwner = OWNER.test(words.replace(ENDING, ''));
@@ -56,7 +53,9 @@ export class KnownNames {
     if (related.length > 0) {
       const hasCounterpart = related.some((one) => isPresent(one.name)) || (isOwner && isPresent(DOTMAC_OWNER));
       if (hasCounterpart) return undefined;
-      return isOwner && this.all.includes('vm_id') ? 'vm_id' : closestTo(plain, related);
+      // `host_name` is `hostname`, although it has the stem of `host`.
+      const respelled = known.find((one) => one.plain === plain)?.name;
+      return respelled ?? (isOwner && this.all.includes('vm_id') ? 'vm_id' : closestTo(plain, related));
     }
     const typos = known.filter((one) => isTypo(plain, one.plain) && !isPresent(one.name));
     return closestTo(plain, typos);

@@ -17,17 +17,13 @@ function spellingsOf(name: string): string[] {
 }
 
 describe('the suggestion for a name in another case or with other separators', () => {
-  for (const [title, hasOthers] of Object.entries({ alone: false, 'beside all other names': true })) {
-    it(`is that name, ${title}`, () => {
-      const wrong = LISTS.flatMap((names) => {
-        const known = new KnownNames(names);
-        return names.flatMap((name) =>
-          spellingsOf(name).filter(
-            (each) => known.suggestionFor(each, (other) => hasOthers && other !== name) !== name,
-          ),
-        );
-      });
-      assert.deepEqual([...new Set(wrong)], []);
+  it('is that name', () => {
+    const wrong = LISTS.flatMap((names) => {
+      const known = new KnownNames(names);
+      return names.flatMap((name) =>
+        spellingsOf(name).filter((each) => known.suggestionFor(each, () => false) !== name),
+      );
     });
-  }
+    assert.deepEqual([...new Set(wrong)], []);
+  });
 });

@@ -18,7 +18,7 @@ describe('an unknown name', () => {
     [ALLOCATE, { vmid: 'a' }, 'vmid', 'vm_id'],
     [ALLOCATE, { vm_id: 'a', hostnmae: 'b' }, 'hostnmae', 'hostname'],
     [ALLOCATE, { vm_id: 'a', host_name: 'b' }, 'host_name', 'hostname'],
-    [ALLOCATE, { vm_id: 'a', host: 'kvm1', hostName: 'b' }, 'hostName', 'hostname'],
+    [ALLOCATE, { vm_id: 'a', hostName: 'b' }, 'hostName', 'hostname'],
     [ALLOCATE, { vm_id: 'a', host_id: 'kvm1' }, 'host_id', 'host'],
     [ALLOCATE, { vm_id: 'a', network_id: 'blue' }, 'network_id', 'network'],
     [ALLOCATIONS, { network: 'default', vmid: 'a' }, 'vmid', 'vm_id'],
@@ -86,6 +86,15 @@ describe('an unknown name', () => {
       .send(body)
       .expect(201)
       .expect('Warning', /dns_server/);
+  });
+
+  it('is ignored by a frozen API beside a name with the same stem', async () => {
+    const { api } = await start();
+    for (const name of ['hostName', 'host_name']) {
+      const response = await api.post(ALLOCATE).send({ vm_id: name, host: 'kvm1', [name]: 'web' });
+      assert.ok(response.ok, response.text);
+      assert.match(String(response.get('Warning')), new RegExp(name));
+    }
   });
 
   it('is refused by APIs that are only ours', async () => {
