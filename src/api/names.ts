@@ -1,7 +1,7 @@
 import type { Static, TSchema } from 'typebox';
 import { PoolError } from '../errors.ts';
 import { isHarmless, isOverride, isSetting, refuseDryRun } from './intent.ts';
-import type { Operation } from './operations/operation.ts';
+import type { AddedMembers, Operation } from './operations/operation.ts';
 import type { Parameter } from './operations/parameter.ts';
 import { KnownNames } from './suggestion.ts';
 import { type Checked, checker } from './validate.ts';
@@ -56,16 +56,16 @@ export function stepwiseMemberRule({
   responses,
   isFrozen = false,
   isTolerant = false,
-  addedMembers: added,
+  addedMembers = [],
   refusedMembers = [],
 }: Declared): (value: unknown) => Steps<readonly string[]> {
   const all = body ? membersOf(body) : undefined;
-  const original = all && membersFrom([...all.byName].filter(([name]) => !added?.names.includes(name)));
+  const membersFor = all && memberChooser(all, addedMembers);
   // What the API returns may be sent back, for example after a change of one member.
   const returned = new Set(Object.values(responses).flatMap((schema) => (schema ? [...resourceNames(schema)] : [])));
   const declared = { parameters, ...(body && { body }) };
   return function* (value) {
-    const members = added && Reflect.get(Object(value) as object, added.onlyWith) === true ? all : original;
+    const members = membersFor?.(Object(value) as object);
     if (!members) return NONE;
     const unknown: UnknownMember[] = [];
     yield* findUnknown(value, members, '', unknown);
@@ -88,6 +88,17 @@ export function stepwiseMemberRule({
   };
 }
 
+/** Makes a function that returns the members that are known in a body: all, except the added ones whose condition it does not meet. */
+function memberChooser(all: Members, added: readonly AddedMembers[]): (body: object) => Members {
+  const [first, ...rest] = added;
+  if (!first) return () => all;
+  const { names, onlyWith } = first;
+  const [name, value] = onlyWith;
+  const original = membersFrom([...all.byName].filter(([each]) => !names.includes(each)));
+  const [ifMet, otherwise] = [memberChooser(all, rest), memberChooser(original, rest)];
+  return (body) => (Reflect.get(body, name) === value ? ifMet : otherwise)(body);
+}
+
 /**
  * Makes a check of a row of an import. Rows come from other products, so unknown names are ignored, unless they resemble a known one.
  *
@@ -97,9 +108,10 @@ export function stepwiseMemberRule({
 export function rowChecker<S extends TSchema>(
   row: S,
   resource: TSchema,
+  addedMembers: readonly AddedMembers[] = [],
 ): (value: unknown, ignored: Set<string>) => Steps<Checked<Static<S>>> {
   const check = checker(row);
-  const ignoredIn = stepwiseMemberRule({ body: row, responses: { 200: resource }, isFrozen: true });
+  const ignoredIn = stepwiseMemberRule({ body: row, responses: { 200: resource }, isFrozen: true, addedMembers });
   return function* (value, ignored) {
     for (const name of yield* ignoredIn(value)) ignored.add(name);
     return check(value);

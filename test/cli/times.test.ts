@@ -46,6 +46,12 @@ describe('the flag --until', () => {
     assert.equal((await json<Network>('network', 'update', carved.id, '--until', 'none')).expires_at, undefined);
   });
 
+  it('is refused for a new network that is not reserved', async () => {
+    const { stderr } = await run('network', 'add', '10.61.0.0/24', '--until', '7d');
+    assert.match(stderr, /--until .*--status reserved/);
+    assert.doesNotMatch(await output('network', 'list'), /10\.61\./);
+  });
+
   it('counts a duration from now on', async () => {
     const before = Date.now();
     const { expires_at } = await json<Reservation>('reservation', 'add', '10.50.0.200', '--until', '1d12h');

@@ -10,6 +10,7 @@ import {
 import { DecommissionRequest } from '../schemas/realization.ts';
 import {
   ACTOR,
+  type AddedMembers,
   CHANGE,
   IF_MATCH,
   METADATA_QUERY,
@@ -23,6 +24,9 @@ import {
 import { FLAG, integer, NAME, oneOf, path, query, TEXT, VRF } from './parameter.ts';
 
 export const NETWORK_PATH = path('network', 'the id, name, or CIDR (with %2F) of the network', TEXT);
+
+/** Only a reserved network can expire. In any other new network, `expires_at` is ignored with a warning. */
+export const NETWORK_END: AddedMembers = { names: ['expires_at'], onlyWith: ['status', 'reserved'] };
 
 /** Networks. */
 export const NETWORK_OPERATIONS = {
@@ -76,7 +80,10 @@ export const NETWORK_OPERATIONS = {
       rateClass: 'network',
       parameters: [ACTOR],
       body: NetworkRequest,
-      addedMembers: { names: ['provider', 'provider_network', 'zone', 'range_of', 'reason'], onlyWith: 'realize' },
+      addedMembers: [
+        { names: ['provider', 'provider_network', 'zone', 'range_of', 'reason'], onlyWith: ['realize', true] },
+        NETWORK_END,
+      ],
       responses: { 200: Network, 201: Network },
       hasETag: true,
       errors: [400, 404, 409, 413, 415, ...CHANGE],

@@ -38,12 +38,17 @@ export interface Operation extends AccessRule {
   readonly isTolerant?: boolean;
   /** Fields of its response that a request cannot set. They are refused, because ignoring them would give another result. */
   readonly refusedMembers?: readonly string[];
-  /** Members that were added to a frozen body, where clients may have sent their names before: unknown, unless `onlyWith` is true. */
-  readonly addedMembers?: { readonly names: readonly string[]; readonly onlyWith: string };
+  readonly addedMembers?: readonly AddedMembers[];
   /** Whether its successful responses have an ETag, for the header If-Match of a change. */
   readonly hasETag?: boolean;
   /** Error statuses, in addition to 405 and 500. */
   readonly errors: readonly number[];
+}
+
+/** Members that were added to a frozen body. Clients may have sent their names before, so they are known only beside another member. */
+export interface AddedMembers {
+  readonly names: readonly string[];
+  readonly onlyWith: readonly [name: string, value: unknown];
 }
 
 /** Path, method in lower case, operation. */

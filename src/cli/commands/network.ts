@@ -4,7 +4,7 @@ import { firstHost, parseCidr, sizeOf } from '../../net/cidr.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { IF_MATCH_FLAG, ifMatch, shownEtag } from '../etag.ts';
-import { defined, type Input, missingInputError } from '../parse/input.ts';
+import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
 import { METADATA_FLAGS, metadataFacts, metadataIn } from '../metadata.ts';
 import { STATUS_FLAGS, STATUSES, statusIn } from '../network-status.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn } from '../new-network.ts';
@@ -88,6 +88,8 @@ export const networkAdd: Command = {
       ...newNetworkIn(input),
       ...settingsOf(input),
     };
+    // The service would only warn.
+    if (request.expires_at && request.status !== 'reserved') throw flagError('until', 'needs --status reserved');
     const network = await (await client()).networks.add(request);
     await printChanged(out, network, `${kind ? 'Container' : 'Network'} added successfully`);
     if (!kind && !network.realization && !out.isJson && input.text('gateway') === undefined) {

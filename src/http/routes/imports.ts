@@ -3,6 +3,7 @@ import type { Handlers } from '../endpoints.ts';
 import { AllocationRow, type ImportBody, type ImportResponse, NetworkRow } from '../../api/schemas/imports.ts';
 import { NetworkAllocation } from '../../api/schemas/allocations.ts';
 import { rowChecker } from '../../api/names.ts';
+import { NETWORK_END } from '../../api/operations/networks.ts';
 import { Network } from '../../api/schemas/networks.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
@@ -30,7 +31,7 @@ interface Services {
   readonly accounts: Accounts;
 }
 
-const checkNetwork = rowChecker(NetworkRow, Network);
+const checkNetwork = rowChecker(NetworkRow, Network, [NETWORK_END]);
 const checkAllocation = rowChecker(AllocationRow, NetworkAllocation);
 
 /** The handlers of exports and imports. */
