@@ -163,14 +163,13 @@ export function decideRemoveNetwork(
   return [...released, { type: 'network_removed', network: id, ...vrfField, cidr, ...restorable, ...origin }];
 }
 
-/** Removes a reserved network whose time has passed. One that has allocations stays until they are released. */
-export function decideExpireNetwork(network: Network, origin: Origin, keepMs: number): PoolEvent[] {
-  return isExpired(network, origin.at) ? decideRemoveNetwork(network, false, origin, Infinity, keepMs) : [];
-}
-
-/** Whether {@link decideExpireNetwork} would remove a network. @param now milliseconds since 1970 */
-export function isExpired({ settings: { expires_at = Infinity }, count }: Network, now: number): boolean {
-  return expires_at <= now && count === 0;
+/**
+ * Whether a reserved network is due for deletion: its end has passed, and no address in it is allocated or cooling down.
+ *
+ * @param now milliseconds since 1970
+ */
+export function isExpired({ settings: { expires_at = Infinity }, count, released }: Network, now: number): boolean {
+  return expires_at <= now && count === 0 && !released?.cooling;
 }
 
 /** @param current the end that the network has, which a client may send back even if it has passed */

@@ -1,7 +1,6 @@
 import type { Range } from '../../net/range.ts';
 import {
   decideAddNetwork,
-  decideExpireNetwork,
   decideRemoveNetwork,
   decideUpdateNetwork,
   isExpired,
@@ -209,6 +208,7 @@ export class Networks {
     };
     const now = this.#transactions.now();
     for (const network of this.#visibility.expiring(scope, now)) {
+      network.advance(now);
       if (network.leases.hasExpired(now)) await this.#transactions.sweep(network).catch(goOn);
       for (const { id, expires_at } of network.reservations.values()) {
         if (expires_at === undefined || expires_at > now) continue;
@@ -229,8 +229,10 @@ export class Networks {
 
   async #expire(scope: Scope, network: Network): Promise<void> {
     const decide = (origin: Origin) => {
-      const exists = this.#pool.find(network.id) === network;
-      return { events: exists ? decideExpireNetwork(network, origin, this.#keepMs) : [], result: undefined };
+      // The time of the origin may come from another node, whose clock is ahead.
+      const isDue = this.#pool.find(network.id) === network && isExpired(network, this.#transactions.now());
+      const events = isDue ? decideRemoveNetwork(network, false, origin, Infinity, this.#keepMs) : [];
+      return { events, result: undefined };
     };
     try {
       await this.#transactions.commitExclusive(scope, () => network.id, decide);

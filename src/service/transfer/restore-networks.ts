@@ -99,7 +99,7 @@ export class RestoreNetworks {
   /** @throws PoolError `invalid_request`, `forbidden`, `network_exists`, `network_overlap` */
   add(row: NetworkToRestore): RestoredNetwork {
     const { scope, origin, pool, visibility, ids } = this.#options;
-    const given = canonical(row);
+    const given = withValidEnd(canonical(row), origin.at);
     if (given.kept_until !== undefined)
       return this.#addDeleted({ ...given, kept_until: given.kept_until, id: this.#idOf(row.id) });
     if (given.kind === 'container') return this.#addContainer({ ...given, id: this.#idOf(row.id) });
@@ -216,6 +216,15 @@ function canonical(row: NetworkToRestore): NetworkToRestore {
     cidr: formatCidr(cidr),
     gateway: gateway && formatAddress(gateway.family, gateway.value),
   };
+}
+
+/**
+ * Only a reserved network keeps its end. An end that has passed is dropped too, unless the network is already deleted: otherwise the
+ * sweep could delete the network before a later commit of the import adds its allocations.
+ */
+function withValidEnd(row: NetworkToRestore, now: number): NetworkToRestore {
+  const { expires_at = Infinity, ...rest } = row;
+  return row.status === 'reserved' && (expires_at > now || row.kept_until !== undefined) ? row : rest;
 }
 
 function isEqual(network: Network, spec: NetworkToRestore): boolean {

@@ -86,10 +86,78 @@ describe('a reserved network with expires_at', () => {
     }
   });
 
-  it('is refused with another status, in the past, for a container, and with a subnet', async () => {
+  it('stays until its released addresses have cooled down', async () => {
+    const { add, give, patch, remove, reservedAfter } = await start();
+    const { id } = await add('10.1.0.0/24', { cooldown_seconds: 300 });
+    await give({ network: id, vm_id: 'web' });
+    await patch(`/networks/${id}`, RESERVED);
+    assert.deepEqual(await reservedAfter(MINUTE), ['10.1.0.0/24']);
+    await remove('/vms/web');
+    assert.deepEqual(await reservedAfter(5 * MINUTE - 1), ['10.1.0.0/24']);
+    assert.deepEqual(await reservedAfter(1), []);
+  });
+
+  for (const [title, change] of Object.entries({
+    'that has passed': { expires_at: new Date(NOW).toISOString() },
+    'beside another status': { status: 'planned' },
+  })) {
+    it(`is imported from an export without an end ${title}`, async () => {
+      const [one, other] = [await start(), await start()];
+      const { id } = await one.add('10.1.0.0/24', RESERVED);
+      const { body } = await one.get<{ networks: Network[] }>('/export');
+      const networks = body.networks.filter((each) => each.id === id).map((each) => ({ ...each, ...change }));
+      assert.equal((await other.post('/import', { ...body, networks })).status, 200);
+      await other.reservedAfter(MINUTE);
+      const found = await other.get<Network>(`/networks/${id}`);
+      assert.deepEqual([found.status, found.body.expires_at], [200, undefined]);
+    });
+  }
+
+  it('is added without that end, and with a warning, unless the request makes it reserved', async () => {
+    const { post, get, reservedAfter } = await start();
+    const { expires_at } = RESERVED;
+    const bodies = [
+      { expires_at },
+      { expires_at, status: 'planned' },
+      { expires_at, kind: 'container' },
+      { expires_at: 1_900_000_000 },
+      { expires_at: 'never' },
+      { expiresAt: expires_at },
+      { expires: expires_at },
+    ];
+    for (const [index, body] of bodies.entries()) {
+      const added = await post('/networks', { cidr: `10.1.${index}.0/24`, ...body });
+      const imported = await post('/import', { networks: [{ cidr: `10.2.${index}.0/24`, ...body }] });
+      assert.deepEqual([added.status, imported.status], [201, 200], JSON.stringify(body));
+      for (const response of [added, imported]) assert.match(String(response.get('Warning')), /expires/);
+    }
+    const before = (await get('/networks')).body;
+    await reservedAfter(MINUTE);
+    assert.deepEqual((await get('/networks')).body, before);
+  });
+
+  it('keeps its end as a row of an import', async () => {
+    const { post, reservedAfter } = await start();
+    await post('/import', { networks: [{ cidr: '10.1.0.0/24', ...RESERVED }] });
+    assert.deepEqual(await reservedAfter(MINUTE - 1), ['10.1.0.0/24']);
+    assert.deepEqual(await reservedAfter(1), []);
+  });
+
+  it('is refused in a change to another status', async () => {
+    const { add, patch } = await start();
+    const { id } = await add('10.1.0.0/24');
+    assertError(
+      await patch(`/networks/${id}`, { ...RESERVED, status: 'planned' }),
+      400,
+      'invalid_request',
+      'expires_at',
+    );
+  });
+
+  it('is refused in the past, for a container, and with a subnet', async () => {
     const { post } = await start();
     const past = new Date(NOW).toISOString();
-    for (const more of [{ status: 'active' }, { expires_at: past }, { kind: 'container' }, { realize: true }])
+    for (const more of [{ expires_at: past }, { kind: 'container' }, { realize: true }])
       assertError(
         await post('/networks', { cidr: '10.1.0.0/24', ...RESERVED, ...more }),
         400,
