@@ -20,11 +20,16 @@ export interface ClockSet {
 
 /**
  * Lets leases, reservations, and cool-downs of a network begin again that began at a wrong time. Each lasts as long as it was
- * granted for: how much of that has passed is unknown.
+ * granted for: how much of that has passed is unknown. The same goes for the network itself, if it is reserved until a wrong time.
  *
  * @returns groups of events; all of a group belong into one commit
  */
 export function* decideClockSet(network: Network, set: ClockSet, origin: Origin): Generator<PoolEvent[]> {
+  const { id, vrfField, cidrText: cidr, gatewayText: gateway = null, settings, updated_at } = network;
+  if (settings.expires_at !== undefined && set.isWrong(updated_at) && set.isWrong(settings.expires_at)) {
+    const expires_at = set.now + Math.max(0, settings.expires_at - updated_at);
+    yield [{ type: 'network_updated', network: id, ...vrfField, cidr, gateway, ...settings, expires_at, ...origin }];
+  }
   const { reservations, allocations, cooling } = snapshotPartsOf(network);
   for (const event of network.leases.next === undefined ? [] : allocations) {
     const again = beginAgain(event, set, network.settings);

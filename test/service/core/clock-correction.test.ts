@@ -131,6 +131,26 @@ describe('a clock that is set after the start', () => {
     assert.deepEqual(replayed(events), [...network.reservations.values()]);
   });
 
+  it('lets a reserved network last as long as it was meant to, unless its client had the right time', async () => {
+    const { networks, setClock, sweep } = await boot();
+    const reserve = (id: string, cidr: string, expires_at: number) =>
+      networks.add(SCOPE, { cidr: parseCidr(cidr)!, gateway: 'first', status: 'reserved', expires_at }, id);
+    const added = [
+      await reserve('wrong', '10.1.0.0/24', MINUTE + DAY),
+      await reserve('right', '10.2.0.0/24', TODAY + HOUR),
+    ];
+    setClock(TODAY);
+    await sweep();
+    const found = await Promise.all(added.map(({ id }) => networks.get(SCOPE, id)));
+    assert.deepEqual(
+      found.map(({ gatewayText, settings }) => [gatewayText, settings.expires_at]),
+      [
+        ['10.1.0.1', TODAY + DAY],
+        ['10.2.0.1', TODAY + HOUR],
+      ],
+    );
+  });
+
   it('keeps the end of a reservation that is a right time', async () => {
     const { reservations, setClock, sweep, network } = await boot();
     const spec = { range: parseRange('10.0.0.5')!, reason: 'test', owner: undefined, expires_at: TODAY + DAY };
