@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import type { Account } from '../../src/client/client.ts';
 import { served } from './served.ts';
 
-const { dir, json, output } = served();
+const { dir, json, output, run } = served();
 
 describe('the labels of an account', () => {
   it('come from a flag or a column, and survive the import of a file without that column', async () => {
@@ -17,5 +17,13 @@ describe('the labels of an account', () => {
     await output('account', 'set', 'aws:1', '--labels', 'team=web');
     assert.deepEqual(await importing(await output('account', 'list', '-o', 'csv')), [{ team: 'web' }]);
     assert.deepEqual(await importing('key,labels\naws:1,"team=db,cost=7"\n'), [{ team: 'db', cost: '7' }]);
+  });
+
+  it('stay as they are, with a warning, if the column holds something else', async () => {
+    await output('account', 'set', 'aws:1', '--labels', 'team=web');
+    writeFileSync(join(dir, 'other.csv'), 'key,name,labels\naws:1,shop,production\n');
+    assert.match((await run('account', 'import', 'other.csv')).stderr, /Ignored the labels in line 2/);
+    const [account] = await json<Account[]>('account', 'list');
+    assert.deepEqual([account?.name, account?.labels], ['shop', { team: 'web' }]);
   });
 });

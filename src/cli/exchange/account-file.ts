@@ -3,6 +3,7 @@ import { unescapeFormula } from '../../api/csv-cell.ts';
 import { METADATA_FIELDS } from '../../api/metadata-fields.ts';
 import { parseMetadata } from '../../api/metadata-text.ts';
 import { AccountRequest } from '../../api/schemas/accounts.ts';
+import { LABELS } from '../../api/schemas/metadata.ts';
 import { checker } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
 import { type ColumnChoice, ColumnReader, headingCounter, matchColumns, type Vocabulary } from '../../input/columns.ts';
@@ -19,6 +20,7 @@ const FIELDS: Vocabulary = {
 };
 
 const checkAccount = checker(AccountRequest);
+const checkLabels = checker(LABELS);
 
 /** Reads a table of accounts. @throws PoolError `invalid_request` that names the first invalid line, `import_refused`, `usage` */
 export function readAccounts(file: string, choices: readonly ColumnChoice[], warn: Warn): Promise<AccountRequest[]> {
@@ -40,12 +42,15 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
     }
     const reader = new ColumnReader(matchColumns(table.header, FIELDS, choices, name));
     for (const row of table.rows) {
-      const { regions, labels, ...texts } = reader.read(row);
+      const { regions, labels: labelText, ...texts } = reader.read(row);
+      const labels = labelText === undefined ? undefined : labelsOf(labelText);
+      if (labelText !== undefined && !labels)
+        warn(`Ignored the labels in line ${row.line} of ${name}: write them as team=web,cost=7`);
       const checked = checkAccount({
         ...Object.fromEntries(Object.entries(texts).map(([field, cell = '']) => [field, unescapeFormula(cell)])),
         // CloudPAM separates them by |.
         ...(regions !== undefined && { regions: regions.split(/[|;,]/).map((region) => region.trim()) }),
-        ...(labels !== undefined && { labels: parseMetadata(METADATA_FIELDS.labels, labels) ?? labels }),
+        ...(labels && { labels }),
       });
       if ('problem' in checked) {
         const text = `${name}: line ${row.line} is refused, so nothing was changed: ${checked.problem.message}`;
@@ -59,4 +64,10 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
     warnOfUnused(table, reader.ignored, warn);
   }
   return [...accounts.values()];
+}
+
+/** Undefined if a cell holds something else, because other products use that heading for plain words. */
+function labelsOf(cell: string): AccountRequest['labels'] {
+  const checked = checkLabels(parseMetadata(METADATA_FIELDS.labels, cell));
+  return 'problem' in checked ? undefined : checked.value;
 }

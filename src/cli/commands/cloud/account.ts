@@ -95,7 +95,7 @@ export const accountImport: Command = {
     // `account list -o csv` has no column for labels, so a row without labels keeps those of its account.
     const labels = new Map((await service.accounts.list()).map((account) => [account.key, account.labels]));
     await service.import({
-      accounts: rows.map((row) => ({ labels: labels.get(row.key) ?? null, ...row, created_at })),
+      accounts: rows.map((row) => ({ ...defined({ labels: labels.get(row.key) }), ...row, created_at })),
     });
     const text = `${rows.length} ${rows.length === 1 ? 'account' : 'accounts'} imported successfully`;
     await out.value({ accounts: rows.length }, text);
