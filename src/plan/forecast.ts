@@ -57,12 +57,9 @@ export function forecast(levels: readonly number[]): Forecast | undefined {
   const slope = slopeOf(weeks, window);
   const growth = slope / WEEK;
   const today = levels.at(-1) ?? 0;
+  const [drift, daily] = [driftOf(weeks, slope), dailyDeviation(steady, weeks)];
   // A jump is no trend, but another one may come, so it widens the interval.
-  const [walk, drift, daily] = [
-    deviation(weeksOf(levels), slope),
-    driftOf(weeks, slope),
-    dailyDeviation(steady, weeks),
-  ];
+  const walk = walkOf(weeksOf(levels), slope, daily);
   const allocatedAt = (days: number) => Math.max(0, today + growth * days);
   const at = (days: number): Expected => {
     const allocated = allocatedAt(days);
@@ -139,10 +136,13 @@ function driftOf(weeks: readonly number[], slope: number): number {
   return slopes.length < 2 ? Math.abs(slope) / 2 : Math.max(...slopes.map((other) => Math.abs(other - slope)));
 }
 
-/** Of the changes from week to week. */
-function deviation(weeks: readonly number[], slope: number): number {
+/**
+ * The deviation of the lasting changes from week to week. The noise of single days does not add up over time, so its share is
+ * subtracted: it gives each of the two medians in a change a variance of π/2 · daily² / 7.
+ */
+function walkOf(weeks: readonly number[], slope: number, daily: number): number {
   const errors = weeks.slice(1).map((level, index) => level - (weeks[index] ?? 0) - slope);
-  return rootMeanSquare(errors);
+  return Math.sqrt(Math.max(0, rootMeanSquare(errors) ** 2 - (Math.PI * daily ** 2) / WEEK));
 }
 
 /** Of the days from their week. */

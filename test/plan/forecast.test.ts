@@ -13,7 +13,7 @@ describe('forecast', () => {
         const result = backtest(casesOf(days), days);
         t.diagnostic(`${days} days: ${textOf(result)}`);
         assert.ok(result.ours < most * Math.min(result.dotmac, result.same), textOf(result));
-        assert.ok(result.within > 85 && result.within < 99, textOf(result));
+        assert.ok(result.within > 85 && result.within < 98, textOf(result));
       }
     });
   }
