@@ -8,6 +8,7 @@ import { AddressSpace } from '../../../src/pool/address-space.ts';
 import type { SystemEvent } from '../../../src/system/events.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { assertOptionalFields, OPTIONAL_FIELDS } from '../optional-fields.ts';
 import { Site } from './site.ts';
 
 const ORIGIN = { at: 1000, actor: 'test', request_id: 'r' };
@@ -124,6 +125,24 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     const removed: SystemEvent = { type: 'account_removed', account: 'aws:1', ...ORIGIN };
     await store.commit([removed]);
     assert.deepEqual(await sql('SELECT FROM account'), []);
+  });
+
+  it('accept the fields for which they have no column, and the log keeps those', async (t) => {
+    const schema = site.schema();
+    const open = async () => {
+      const reducers = reducersOf();
+      const store = site.store(t, { schema, reducers });
+      await store.open(({ events }) => events.forEach((event) => reducers.apply(event)));
+      return { store, reducers };
+    };
+    const { store } = await open();
+    for (const event of OPTIONAL_FIELDS) await store.commit([event]);
+    await store.close();
+    const counts = ['network', 'reservation', 'account'].map(
+      (name) => `(SELECT count(*)::int FROM "${schema}".${name})`,
+    );
+    assert.deepEqual(await site.postgres.sql(`SELECT ARRAY[${counts.join()}] AS rows`), [{ rows: [2, 1, 1] }]);
+    assertOptionalFields((await open()).reducers);
   });
 
   it('have the containers, and what lies in them', async (t) => {

@@ -1,0 +1,63 @@
+// PostgreSQL has the same test in postgres/tables.integration.test.ts.
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { describe, it } from 'node:test';
+import { readBackup } from '../../src/store/backup/read.ts';
+import { backupLines } from '../../src/store/backup/write.ts';
+import { createFolder } from '../../src/store/journal/create.ts';
+import type { DomainEvent, Reducers } from '../../src/store/reducers.ts';
+import type { Store } from '../../src/store/store.ts';
+import { reducersOf } from '../support/reducers.ts';
+import { Place } from './journal/place.ts';
+import { assertOptionalFields, OPTIONAL_FIELDS } from './optional-fields.ts';
+import { MemoryEngine, Shelf } from './replicated/memory-engine.ts';
+import { logStore } from './replicated/node.ts';
+
+const CREATED = '2026-01-31T12:00:00.000Z';
+
+function stateOf(events: readonly DomainEvent[]): Reducers {
+  const reducers = reducersOf();
+  for (const event of events) assert.equal(reducers.admit(event), undefined);
+  return reducers;
+}
+
+/** Opens a store, commits events, and closes it. Returns the state that it had then. */
+async function run(storeOf: (reducers: Reducers) => Store, events: readonly DomainEvent[] = []): Promise<Reducers> {
+  const reducers = reducersOf();
+  const store = storeOf(reducers);
+  await store.open((batch) => batch.events.forEach((event) => reducers.apply(event)));
+  for (const event of events) await store.commit([event]);
+  await store.close();
+  return reducers;
+}
+
+describe('the end of a network, the owner of a reservation, and the labels of an account', () => {
+  it('survive the replay of a journal', async (t) => {
+    const place = await Place.make(t);
+    const journal = (reducers: Reducers) => place.journal({ reducers });
+    await run(journal, OPTIONAL_FIELDS);
+    assertOptionalFields(await run(journal));
+  });
+
+  it('survive a snapshot', async (t) => {
+    const place = await Place.make(t);
+    await createFolder(place.dir, stateOf(OPTIONAL_FIELDS).snapshot(), CREATED);
+    assertOptionalFields(await run((reducers) => place.journal({ reducers })));
+  });
+
+  it('survive a backup', async (t) => {
+    const { dir: file } = await Place.make(t);
+    const head = { position: '0000000000000005', created: CREATED, application: 'test' };
+    await writeFile(file, backupLines({ ...head, snapshot: stateOf(OPTIONAL_FIELDS).snapshot(), history: undefined }));
+    const read: DomainEvent[] = [];
+    await readBackup(file, { state: (events) => void read.push(...events) });
+    assertOptionalFields(stateOf(read));
+  });
+
+  it('reach another node through the log of a cluster', async (t) => {
+    const shelf = new Shelf();
+    const nodeOf = (node: string) => (reducers: Reducers) => logStore(t, new MemoryEngine(shelf), { node, reducers });
+    await run(nodeOf('n1'), OPTIONAL_FIELDS);
+    assertOptionalFields(await run(nodeOf('n2')));
+  });
+});
