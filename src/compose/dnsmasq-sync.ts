@@ -49,6 +49,7 @@ export class DnsmasqSync {
   /** What was wrong with the addresses of this machine after the last attempt to reserve them. */
   #addressGaps: readonly Gap[] = [];
   #reserving = Promise.resolve();
+  #isReserveQueued = false;
 
   constructor(dnsmasq: Target, options: DnsmasqEntriesOptions, log: Log) {
     this.#dnsmasq = dnsmasq;
@@ -58,7 +59,9 @@ export class DnsmasqSync {
     const before = () => {
       this.#entries.update();
       this.#logNetworks();
-      this.#reserving = this.#reserving.then(() => this.#reserve());
+      // Each request syncs, so those that arrive together share one look at the interfaces.
+      if (!this.#isReserveQueued) this.#reserving = this.#reserving.then(() => this.#reserve());
+      this.#isReserveQueued = true;
       this.#updateGaps(); // a request that gives up waiting needs them, too
     };
     this.#keeper = new Keeper(dnsmasq, {
@@ -115,6 +118,7 @@ export class DnsmasqSync {
   }
 
   async #reserve(): Promise<void> {
+    this.#isReserveQueued = false;
     if (!this.#hosts) return;
     const addresses = readOwnAddresses().map(({ ip }) => ip);
     const { served } = this.#entries;

@@ -200,6 +200,16 @@ describe('DnsmasqSync', () => {
     assert.deepEqual(names, ['10.1.0.5 db.other.test\n', '10.2.0.2 db.vm.test\n']);
   });
 
+  it("looks at the machine's own addresses once for requests that arrive together", async (t) => {
+    const { sync } = await open(t);
+    const reserveAddresses = t.mock.fn(() => Promise.resolve());
+    await sync.start({ reserveAddresses });
+    reserveAddresses.mock.resetCalls();
+    await Promise.all(Array.from({ length: 20 }, () => sync.served(REQUEST)));
+    const count = reserveAddresses.mock.callCount();
+    assert.ok(count > 0 && count < 5, `${count} calls`);
+  });
+
   it('returns a problem to every caller, and logs it once', async (t) => {
     const { sync, warnings } = await open(t);
     await sync.start();
