@@ -4,13 +4,13 @@ import type { AddressInfo } from 'node:net';
 import type { TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { nodeFetch } from '../../src/client/node-fetch.ts';
-import { createTestApp } from '../support/app.ts';
+import { type AppOptions, createTestApp } from '../support/app.ts';
 import { seededRandom } from '../support/site.ts';
 
 /** The service in this process, on a port, with tokens and the network `lan`: 10.9.0.2 to 10.9.0.6. */
-export async function startLan(t: TestContext) {
+export async function startLan(t: TestContext, options: Pick<AppOptions, 'store'> = {}) {
   const lan = { name: 'lan', cidr: '10.9.0.0/29', strategy: 'lowest', sticky_seconds: 0, unique_mac: true } as const;
-  const app = await createTestApp({ ...lan, random: seededRandom() });
+  const app = await createTestApp({ ...lan, ...options, random: seededRandom() });
   app.clock.now = Date.now();
   const server = createServer((request, response) => void app.handler(request, response)).listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -10,7 +10,7 @@ import { refuseInactive } from '../network-status.ts';
 import { type NetworkPool, poolField } from '../space/network-pools.ts';
 import type { AddressSpace } from '../address-space.ts';
 import type { Strategy } from '../space/strategy.ts';
-import { hostChange, type HostReport } from './host.ts';
+import { hostChange, type HostReport, standsForHost } from './host.ts';
 import { refuseSameMac } from './mac.ts';
 import { findPlace, type Placement } from './place.ts';
 import { leaseWithin } from './lease.ts';
@@ -74,9 +74,15 @@ export function decideAllocate(
   if (!spec.isInUse) refuseInactive(network);
   const { owner, ip } = spec;
   const isPrefix = spec.prefixLength !== undefined;
+  const standsFor = (host: string) => {
+    // `auto` is a MAC too, and a report names the host on which the VM runs.
+    const mac = spec.attributes.mac ?? undefined;
+    const placed = { ...(mac !== undefined && { mac }), ...(spec.report && { host: spec.report.host }) };
+    return standsForHost(host, owner.vm_id, { ...withoutNulls(spec.attributes), ...placed });
+  };
   const place = findPlace(
     network,
-    { owner, ip, size, isPrefix, pool: from, isFloating: spec.attributes.floating === true },
+    { owner, ip, size, isPrefix, pool: from, isFloating: spec.attributes.floating === true, standsFor },
     strategy,
     origin.at,
   );

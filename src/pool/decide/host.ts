@@ -25,6 +25,17 @@ export function isOnHost({ host, migrating_to }: Attributes, name: string): bool
   return host === name || migrating_to === name;
 }
 
+/**
+ * Whether an allocation of a host's own address only records that the host has it. Such an allocation is named after the host, as in an
+ * inventory, or it floats between machines that configure it themselves, as with keepalived.
+ */
+export function standsForHost(name: string, vm_id: string, attributes: Attributes): boolean {
+  const { floating, mac, host, hostname } = attributes;
+  if (floating && mac === undefined && host === undefined) return true;
+  const labelOf = (text = '') => text.split('.', 1).join().toLowerCase();
+  return !isOnHost(attributes, name) && [vm_id, hostname].map(labelOf).includes(labelOf(name));
+}
+
 /** The change that a report makes to an allocation. */
 export function hostChange({ host, migrating_to }: Attributes, report: HostReport | undefined): AttributesSpec {
   if (!report) return {};

@@ -6,7 +6,7 @@ import type { AssignableTo } from '../space/assignable.ts';
 import type { CoolingSpan } from '../space/cooling-span.ts';
 import type { Network } from '../network.ts';
 import { isSameVm } from '../normalize.ts';
-import type { ReservedSpan } from '../reservation.ts';
+import { hostOf, type ReservedSpan } from '../reservation.ts';
 import type { NetworkPool, Region } from '../space/network-pools.ts';
 import type { Offsets } from '../../collections/offsets.ts';
 import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
@@ -24,6 +24,8 @@ interface Need {
   readonly pool: NetworkPool | undefined;
   /** Whether the requested address moves between VMs that have the same NIC name. */
   readonly isFloating?: boolean;
+  /** Whether the owner stands for a host, and may therefore name that host's own address. */
+  readonly standsFor: (host: string) => boolean;
 }
 
 /** A place in a network. */
@@ -93,7 +95,8 @@ function isIn(region: Region | undefined, { first, last }: Span): boolean {
   return span !== undefined && span.last >= last;
 }
 
-function named(network: Network, ip: string, { owner, size, isPrefix, pool, isFloating }: Need): Placement {
+function named(network: Network, ip: string, need: Need): Placement {
+  const { owner, size, isPrefix, pool, isFloating } = need;
   const first = network.offsetOf(ip);
   if (first === undefined || first + size - 1n > network.assignable.space.last) {
     const text = `ip ${ip.slice(0, 64)} ${size === 1n ? 'is' : `and the ${size - 1n} addresses after it are`} not in network ${network.cidrText}`;
@@ -124,7 +127,8 @@ function named(network: Network, ip: string, { owner, size, isPrefix, pool, isFl
   }
   if (network.freeSpace.isEarmarked({ first, last }))
     throw new PoolError('conflict', `ip ${ip} is being allocated to another owner`, { field: 'ip' });
-  const assignable = held ? network.assignable.including([held]) : network.assignable.to(owner);
+  const opened = held ?? (size === 1n ? ownOfHost(network, first, need) : undefined);
+  const assignable = opened ? network.assignable.including([opened]) : network.assignable.to(owner);
   refuseUnassignable(network, assignable, { first, last }, isPrefix);
   return { offset: first, last, requested: true };
 }
@@ -134,6 +138,14 @@ function heldForVm(network: Network, offset: bigint, { vm_id }: Owner): Reserved
   const span = network.assignable.reservedAt(offset);
   const { held_for, owner } = span?.reservation ?? {};
   return held_for && owner && isSameVm(owner.vm_id, vm_id) ? span : undefined;
+}
+
+/** The reservation of a host's own address, if the owner stands for that host and no reservation for somebody else lies under it. */
+function ownOfHost(network: Network, offset: bigint, { owner, standsFor }: Need): ReservedSpan | undefined {
+  const all = [...network.reservations.values()].filter(({ first, last }) => first <= offset && offset <= last);
+  const hosts = all.flatMap((each) => hostOf(each) ?? []);
+  const isOpen = all.every((each) => hostOf(each) !== undefined || (each.owner && sameOwner(each.owner, owner)));
+  return isOpen && hosts.some(standsFor) ? network.assignable.reservedAt(offset) : undefined;
 }
 
 /** A requested address is in the requested pool, and a range in one pool: it counts against the quota of that one. */

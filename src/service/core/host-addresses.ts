@@ -1,8 +1,7 @@
 // Keeps the addresses that a host itself uses from VMs. Each gets a reservation for nobody, which every way of allocating respects.
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { contains, parseCidr } from '../../net/cidr.ts';
-import type { Allocation } from '../../pool/allocation.ts';
-import { isOnHost } from '../../pool/decide/host.ts';
+import { standsForHost } from '../../pool/decide/host.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import type { NetworkUpdated, Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
@@ -80,7 +79,7 @@ export function hostAddressProblems(network: Network, host: HostAddresses, shows
   const taken = present.flatMap((offset) => {
     const allocation = network.within({ first: offset, last: offset });
     const owner = allocation ?? holds.find((held) => held.offset === offset)?.owner;
-    if (!owner || (allocation && standsFor(host.name, allocation))) return [];
+    if (!owner || (allocation && standsForHost(host.name, allocation.vm_id, allocation.attributes))) return [];
     return [`${network.ipAt(offset)}${showsVms && owner.vm_id !== '' ? ` (${owner.vm_id})` : ''}`];
   });
   const open = present.filter((offset) => {
@@ -100,12 +99,6 @@ export function hostAddressProblems(network: Network, host: HostAddresses, shows
         `reserve the others with ippool reservation add RANGE -n ${id}`,
     );
   return problems;
-}
-
-/** Whether an allocation is the record of the host itself, which may be an entry of an inventory or a VM of another host. */
-function standsFor(name: string, { vm_id, attributes }: Allocation): boolean {
-  const labelOf = (text = '') => text.split('.', 1).join().toLowerCase();
-  return !isOnHost(attributes, name) && [vm_id, attributes.hostname].map(labelOf).includes(labelOf(name));
 }
 
 /** The offsets to reserve. If there are too many, those that are reserved already come first. */

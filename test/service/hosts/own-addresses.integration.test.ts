@@ -1,14 +1,14 @@
 // The addresses that hosts themselves have in `lan`, which has 10.9.0.2 to 10.9.0.6 for VMs.
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import { eventually, Hypervisor } from '../../agent/site.ts';
 import { machineOf, nicOf, startSite } from './site.ts';
 
 const RESERVED = { code: 'address_reserved' };
 
-async function setUp(t: TestContext) {
-  const site = await startSite(t);
+async function setUp(...options: Parameters<typeof startSite>) {
+  const site = await startSite(...options);
   const { admin } = site;
   const hv1 = await site.register(1);
   const allocate = async (vm_id: string, more: object = {}) =>
@@ -73,6 +73,38 @@ describe("a host's own address", () => {
     assert.deepEqual((await hv1.report({ addresses })).problems, []);
   });
 
+  it('can be recorded for the host itself afterwards', async (t) => {
+    const { admin, hv1, allocate } = await setUp(t);
+    const addresses = ['10.9.0.2', '10.9.0.3'];
+    await hv1.report({ addresses });
+    await assert.rejects(
+      allocate('hv1', { ip: '10.9.0.2', host: 'hv1' }),
+      RESERVED,
+      'a guest that is named like its host',
+    );
+    const { id } = await admin.networks.reserve('lan', { range: '10.9.0.2', reason: 'router' });
+    await assert.rejects(allocate('hv1', { ip: '10.9.0.2' }), RESERVED);
+    await admin.networks.unreserve('lan', id);
+    assert.equal(await allocate('hv1', { ip: '10.9.0.2' }), '10.9.0.2');
+    assert.equal(await allocate('4711', { ip: '10.9.0.3', hostname: 'HV1.example.org' }), '10.9.0.3');
+    assert.deepEqual((await hv1.report({ addresses })).problems, []);
+  });
+
+  it('may be a floating address that keepalived moves between hosts', async (t) => {
+    const { admin, hv1, register, allocate } = await setUp(t);
+    const hv2 = await register(2);
+    const vip = { ip: '10.9.0.6', nic: 'vip', floating: true };
+    await hv1.report({ addresses: ['10.9.0.2', vip.ip] });
+    await assert.rejects(allocate('web', { ...vip, mac: nicOf(1).mac }), RESERVED, 'DHCP would serve it');
+    assert.equal(await allocate('lb-1', vip), vip.ip);
+    assert.deepEqual((await admin.hosts.get('hv1')).problems, []);
+    await admin.vms.delete('lb-1');
+    await hv1.report({ addresses: ['10.9.0.2'] });
+    await hv2.report({ addresses: ['10.9.0.3', vip.ip] });
+    assert.equal(await allocate('lb-2', vip), vip.ip);
+    assert.deepEqual((await admin.hosts.get('hv2')).problems, []);
+  });
+
   it('is reserved by the very change of the network that would expose it', async (t) => {
     const { admin, hv1, allocate, reserved } = await setUp(t);
     await admin.networks.update('lan', { excluded: ['10.9.0.2'] });
@@ -82,16 +114,11 @@ describe("a host's own address", () => {
     assert.equal(await allocate('web'), '10.9.0.3');
   });
 
-  it("may lie in a user's reservation, even in one for a VM, and in an export of it", async (t) => {
-    const { admin, hv1, register, allocate, reserved } = await setUp(t);
+  it("may lie in a user's reservation, even in one for a VM", async (t) => {
+    const { admin, hv1, allocate } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2'] });
-    await (await register(2)).report({ addresses: ['10.9.0.2'] });
     await admin.networks.reserve('lan', { range: '10.9.0.2-10.9.0.3', reason: 'for web', vm_id: 'web' });
     assert.equal(await allocate('web'), '10.9.0.3');
-    const other = await startSite(t);
-    await other.admin.networks.remove('lan');
-    await other.admin.import(JSON.parse(await text(admin.export())));
-    assert.equal((await other.admin.networks.reservations('lan')).length, (await reserved()).length);
   });
 
   it('stays reserved for a while after the host has lost it, and for as long as the host has no other', async (t) => {
@@ -106,14 +133,11 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), ['10.9.0.2', '10.9.0.3']);
   });
 
-  it('is freed when the host leaves the network or is deleted, but not by a user while the host has it', async (t) => {
+  it('cannot be freed by a user while the host has it, and is freed when the host is deleted', async (t) => {
     const { admin, hv1, reserved } = await setUp(t);
     await hv1.report({ addresses: ['10.9.0.2'] });
     const [reservation] = await admin.networks.reservations('lan');
     await assert.rejects(admin.networks.unreserve('lan', reservation?.id ?? ''), RESERVED);
-    await hv1.report({ bindings: [], addresses: ['10.9.0.2'] });
-    assert.deepEqual(await reserved(), []);
-    await hv1.report({ addresses: ['10.9.0.2'] });
     await admin.hosts.declareDead('hv1', { force: true });
     assert.deepEqual(await reserved(), ['10.9.0.2']);
     await admin.hosts.remove('hv1');

@@ -1,4 +1,3 @@
-import type { TestContext } from 'node:test';
 import type { HostReport, HostVmChange, HostVmRequest } from '../../../src/api/schemas/hosts.ts';
 import type { AgentIdentity } from '../../../src/client/hosts.ts';
 import { startLan } from '../../agent/service.ts';
@@ -17,8 +16,8 @@ interface AgentOptions {
 }
 
 /** The service with the network `lan`, and a way to send the requests of agents. Each host has its own token. */
-export async function startSite(t: TestContext) {
-  const site = await startLan(t);
+export async function startSite(...options: Parameters<typeof startLan>) {
+  const site = await startLan(...options);
   const { app, admin } = site;
   const tokens = new Map<string, string>();
 
