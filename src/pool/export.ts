@@ -7,14 +7,8 @@ import type { InNetwork, IpAllocated, IpCooling, NetworkAdded, Owner, Reservatio
 import { type AddressSpace } from './address-space.ts';
 import type { Network } from './network.ts';
 import { settingsOf } from './network-settings.ts';
-import {
-  allocationEventsOf,
-  coolingEventsOf,
-  networkAdded,
-  reservationEventsOf,
-  snapshotPartsOf,
-  stateOf,
-} from './snapshot.ts';
+import { withoutCoveredHosts } from './reservation.ts';
+import { allocationEventsOf, coolingEventsOf, networkAdded, reservationEventsOf, stateOf } from './snapshot.ts';
 
 /** What an export includes; see {@link ../store/reducers.ts}. */
 export interface ExportFilter {
@@ -47,7 +41,7 @@ export function exportOf(pool: AddressSpace, { now, includes }: ExportFilter) {
       for (const deletion of deleted) yield deletedRecord(deletion, now);
     })(),
     reservations: records(
-      view((network) => (network.reservations.size > 0 ? reservationEventsOf(capture(network)) : undefined)),
+      view((network) => (network.reservations.size > 0 ? exportedReservationsOf(network) : undefined)),
       reservationRecord,
     ),
     allocations: records(
@@ -112,9 +106,11 @@ function containerRecord({
 /** In one record, because an import has to keep all of it together. */
 function deletedRecord({ at, kept: { since = at, until, events } }: Deletion, now: number): object {
   const { networks, tree } = stateOf(events);
-  const parts = [...networks].map(snapshotPartsOf);
-  const [record] = [...[...tree.containers].map(containerRecord), ...parts.map(({ added }) => networkRecord(added))];
-  const reservations = parts.flatMap((part) => [...part.reservations]);
+  const [record] = [
+    ...[...tree.containers].map(containerRecord),
+    ...[...networks].map((each) => networkRecord(networkAdded(each))),
+  ];
+  const reservations = [...networks].flatMap((network) => [...exportedReservationsOf(network)]);
   const current = reservations.filter(({ expires_at = Number.POSITIVE_INFINITY }) => expires_at > now);
   return defined({
     ...record,
@@ -122,6 +118,12 @@ function deletedRecord({ at, kept: { since = at, until, events } }: Deletion, no
     kept_until: timeText(until),
     reservations: current.length === 0 ? undefined : current.map(reservationRecord),
   });
+}
+
+/** Earlier releases refuse reservations that overlap, and an agent reports the addresses of its host again. */
+function exportedReservationsOf(network: Network): Iterable<ReservationAdded> {
+  const captured = capture(network);
+  return reservationEventsOf({ ...captured, reservations: withoutCoveredHosts(captured.reservations) });
 }
 
 function reservationRecord(event: ReservationAdded): object {

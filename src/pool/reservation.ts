@@ -55,6 +55,16 @@ export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSp
   return spans.sort(byFirst);
 }
 
+/** Leaves out the addresses of hosts that another reservation includes too. The result does not depend on the order. */
+export function withoutCoveredHosts(all: readonly Reservation[]): Reservation[] {
+  const endOf = ({ expires_at = Number.MAX_SAFE_INTEGER }: Reservation) => expires_at;
+  const outranks = (a: Reservation, b: Reservation) =>
+    hostOf(a) === undefined || endOf(a) > endOf(b) || (endOf(a) === endOf(b) && a.id < b.id);
+  const isCovered = (one: Reservation) =>
+    all.some((other) => other.first <= one.first && one.first <= other.last && outranks(other, one));
+  return all.filter((each) => hostOf(each) === undefined || !isCovered(each));
+}
+
 function byFirst(a: Span, b: Span): number {
   return a.first < b.first ? -1 : 1;
 }

@@ -3,6 +3,7 @@ import type { Allocation } from '../allocation.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';
+import { hostOf, type Reservation } from '../reservation.ts';
 import { orphansOf } from '../rules/orphans.ts';
 
 /** How many allocations an error names at most. */
@@ -33,10 +34,7 @@ export function refuseOrphans(
         'has an allocation at the new gateway address: release it, or choose another gateway',
       );
   }
-  const ends = { first: cidr.base - origin, last: lastAddress(cidr) - origin };
-  const outside = [...network.reservations.values()].filter(
-    ({ first, last }) => first < ends.first || last > ends.last,
-  );
+  const outside = reservationsOutside(network, cidr).filter((each) => hostOf(each) === undefined);
   if (outside.length > 0) {
     const reservations = outside.slice(0, NAMED).map(({ id }) => id);
     const text = `Network ${network.id} has reservations that would be outside the new CIDR: remove them first`;
@@ -51,6 +49,12 @@ export function refuseOrphans(
       orphans,
       'has allocations that would be outside its new address range: release them first',
     );
+}
+
+/** The reservations that a network would have outside a new CIDR. */
+export function reservationsOutside({ reservations, origin }: Network, cidr: Cidr): Reservation[] {
+  const ends = { first: cidr.base - origin, last: lastAddress(cidr) - origin };
+  return [...reservations.values()].filter(({ first, last }) => first < ends.first || last > ends.last);
 }
 
 /** The refusal of a change of a network, because of allocations. */

@@ -12,10 +12,11 @@ import type { AddressSpace } from '../address-space.ts';
 import { restorableFor } from '../snapshot.ts';
 import { Assignable } from '../space/assignable.ts';
 import { refuseUnusable } from './announced.ts';
-import { inUseError, refuseOrphans } from './in-use.ts';
+import { inUseError, refuseOrphans, reservationsOutside } from './in-use.ts';
 import { assertValidNetwork, refuseUnreachable } from './network-validation.ts';
 import { type PoolSpec, poolsFor } from './pools.ts';
 import { decideRelease } from './release.ts';
+import { decideUnreserve } from './reservation.ts';
 
 /** An address, or the first or last host address of the network. */
 export type Gateway = Address | 'first' | 'last';
@@ -122,7 +123,9 @@ export function decideUpdateNetwork(
   if (spec.gateway === undefined && gateway !== undefined) gatewayIn(cidr, { family: cidr.family, value: gateway });
   refuseOrphans(network, cidr, gateway, settings);
   refuseUnusable(cidr, settings.meta, { cidr: network.cidr, meta: network.settings.meta });
-  return [{ type: 'network_updated', network: network.id, ...network.vrfField, ...after, ...origin }];
+  // Only the reservations of hosts' own addresses can be outside by now, and no VM can get those addresses any more.
+  const ended = reservationsOutside(network, cidr).flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
+  return [...ended, { type: 'network_updated', network: network.id, ...network.vrfField, ...after, ...origin }];
 }
 
 /**

@@ -39,16 +39,17 @@ export class AgentGuard {
 
   /** Whether the store can keep epochs. It cannot while a cluster has a node of an earlier release, which would drop them. */
   get hasEpochs(): boolean {
-    return !this.#hasEarlierNode;
+    return !this.hasEarlierNode;
   }
 
-  get #hasEarlierNode(): boolean {
+  /** Whether a cluster has a node of an earlier release. */
+  get hasEarlierNode(): boolean {
     return (this.#store.sharedFormat ?? Infinity) < GUARDED_FORMAT;
   }
 
   /** Whether an address would be held if it were released or if it expired, whichever node of a cluster decided that. */
   protects(network: Network, allocation: Allocation): boolean {
-    if (this.#hasEarlierNode && !isHeldByEarlierNodes(network, allocation)) return false;
+    if (this.hasEarlierNode && !isHeldByEarlierNodes(network, allocation)) return false;
     return this.#serving.of(network, allocation).length > 0;
   }
 
@@ -73,7 +74,7 @@ export class AgentGuard {
       if (event.type === 'reservation_removed' && withdrawnOn === undefined) {
         const reservation = network.reservations.get(event.reservation);
         this.#refuseRemoval(holdOf(network, reservation));
-        this.#refuseExposure(network, reservation);
+        this.#refuseExposure(network, reservation, events);
       }
       if (event.type === 'network_updated') updates.set(network, event);
       if (event.type === 'network_removed' || event.type === 'networks_reshaped') updates.delete(network);
@@ -90,10 +91,11 @@ export class AgentGuard {
     return hosts.flatMap(({ report }) => decideExposed(network, update, report, origin));
   }
 
-  /** A user may remove the reservation of a host's address only if the host has lost that address, or is dead. */
-  #refuseExposure(network: Network, reservation: Reservation | undefined): void {
+  /** A user may remove the reservation of a host's address only if the host has lost that address or is dead, or by a resize. */
+  #refuseExposure(network: Network, reservation: Reservation | undefined, events: readonly PoolEvent[]): void {
     const host = reservation && hostOf(reservation);
     if (!reservation || host === undefined || reservation.expires_at !== undefined) return;
+    if (events.some((event) => isResize(network, event))) return;
     const ip = network.ipAt(reservation.first);
     if (!this.#hosts.serves(host, network.id) || !this.#hosts.all.get(host)?.report.addresses?.includes(ip)) return;
     const text = `${ip} is reserved because the host ${host} has that address. Remove it from the host, or declare ${host} dead if it is off`;
@@ -133,8 +135,7 @@ export class AgentGuard {
   #checkNetwork(network: Network, event: PoolEvent): void {
     if (event.type === 'network_updated' && !event.unique_mac && network.settings.unique_mac)
       this.#refuseServed(network, 'must enforce unique MACs', { field: 'unique_mac' });
-    if (event.type === 'network_updated' && event.cidr !== undefined && event.cidr !== network.cidrText)
-      this.#refuseNamedByCidr(network);
+    if (isResize(network, event)) this.#refuseNamedByCidr(network);
     if (event.type === 'network_removed') this.#refuseServed(network, 'cannot be deleted');
     if (event.type !== 'networks_reshaped') return;
     for (const each of [network, ...(event.merged ?? []).flatMap((id) => this.#pool.find(id) ?? [])])
@@ -170,6 +171,10 @@ export class AgentGuard {
       .flatMap(({ hosts }) => hosts)
       .find((host) => this.#hosts.serves(host, network.id));
   }
+}
+
+function isResize({ id, cidrText }: Network, event: PoolEvent): boolean {
+  return event.type === 'network_updated' && event.network === id && (event.cidr ?? cidrText) !== cidrText;
 }
 
 /** Earlier releases hold no lease that expires, no address that names no host, and none inside the reservation of a user. */

@@ -145,7 +145,7 @@ export class Reshaping {
       () => alone ?? find().id,
       (origin) => {
         const events = permitted(decide, origin);
-        return { events, isDryRun, result: reshapedBy(pool, find(), events[0]) };
+        return { events, isDryRun, result: reshapedBy(pool, find(), events.at(-1)) };
       },
       (origin) => {
         const events = permitted(draft, origin);

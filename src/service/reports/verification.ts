@@ -5,6 +5,7 @@ import { checkConsistency } from '../../pool/rules/consistency.ts';
 import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import { isSameVm } from '../../pool/normalize.ts';
+import { hostOf } from '../../pool/reservation.ts';
 import type { History } from '../../store/history.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
@@ -126,8 +127,9 @@ export class Verification {
       add('overdue_lease', subjectOf(network), `has a lease that expired at ${new Date(next).toISOString()}`);
     for (const dispute of disputesIn(network))
       add('duplicate_allocation', spanOf(network, dispute), `${dispute.problem}. ${dispute.remedy}`);
-    for (const { id, first, last, expires_at, created_at } of network.reservations.values()) {
-      if (expires_at !== undefined || now - created_at < DAY_MS) continue;
+    for (const reservation of network.reservations.values()) {
+      const { id, first, last, expires_at, created_at } = reservation;
+      if (expires_at !== undefined || hostOf(reservation) !== undefined || now - created_at < DAY_MS) continue;
       const object = { ...spanOf(network, { first, last }), kind: 'reservation', id } as const;
       add('long_running_reservation', object, 'has been reserved for more than a day, without an end');
     }

@@ -12,6 +12,7 @@ import { violation } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
 import { AddressSpace } from '../../pool/address-space.ts';
 import { settingsOf } from '../../pool/network-settings.ts';
+import { hostOf } from '../../pool/reservation.ts';
 import { importContainer } from './import-container.ts';
 import { importDeleted } from './import-deleted.ts';
 import { newId } from '../core/id.ts';
@@ -136,7 +137,9 @@ export class RestoreNetworks {
   }
 
   #isUnused({ id, count, reservations, cooldown }: Network): boolean {
-    return count === 0 && reservations.size === 0 && cooldown.isEmpty && !this.#options.realized.has(id);
+    // A host reserves its own addresses again in the network that takes the place of this one.
+    const isReserved = [...reservations.values()].some((each) => hostOf(each) === undefined);
+    return count === 0 && !isReserved && cooldown.isEmpty && !this.#options.realized.has(id);
   }
 
   /**

@@ -105,6 +105,30 @@ describe("a host's own address", () => {
     assert.deepEqual((await admin.hosts.get('hv2')).problems, []);
   });
 
+  it('does not keep a network from shrinking', async (t) => {
+    const { admin, hv1, reserved } = await setUp(t);
+    await admin.networks.update('lan', { cidr: '10.9.0.0/24' });
+    await hv1.report({ addresses: ['10.9.0.2', '10.9.0.200'] });
+    const { after } = await admin.networks.resize('lan', { cidr: '10.9.0.0/25' });
+    assert.equal(after[0]?.cidr, '10.9.0.0/25');
+    assert.deepEqual(await reserved(), ['10.9.0.2']);
+  });
+
+  it('is no finding of a verification, however long it is reserved', async (t) => {
+    const { app, admin, hv1 } = await setUp(t);
+    await hv1.report({ addresses: ['10.9.0.2'] });
+    app.pass(2 * 86_400_000);
+    assert.deepEqual((await admin.verify()).conflicts, []);
+  });
+
+  it('does not keep an import from replacing an unused network', async (t) => {
+    const { admin, hv1 } = await setUp(t);
+    const exported = JSON.parse(await text(admin.export())) as { networks: object[] };
+    await hv1.report({ addresses: ['10.9.0.2'] });
+    await admin.import({ ...exported, networks: exported.networks.map((each) => ({ ...each, domain: 'vm.test' })) });
+    assert.equal((await admin.networks.get('lan')).domain, 'vm.test');
+  });
+
   it('is reserved by the very change of the network that would expose it', async (t) => {
     const { admin, hv1, allocate, reserved } = await setUp(t);
     await admin.networks.update('lan', { excluded: ['10.9.0.2'] });
@@ -119,6 +143,21 @@ describe("a host's own address", () => {
     await hv1.report({ addresses: ['10.9.0.2'] });
     await admin.networks.reserve('lan', { range: '10.9.0.2-10.9.0.3', reason: 'for web', vm_id: 'web' });
     assert.equal(await allocate('web'), '10.9.0.3');
+  });
+
+  it('is exported unless it overlaps another reservation, which earlier releases refuse', async (t) => {
+    const { admin, hv1, register } = await setUp(t);
+    await hv1.report({ addresses: ['10.9.0.2', '10.9.0.5'] });
+    await (await register(2)).report({ addresses: ['10.9.0.5'] });
+    await admin.networks.reserve('lan', { range: '10.9.0.2-10.9.0.3', reason: 'switches' });
+    const exported = JSON.parse(await text(admin.export())) as { reservations: { range: string }[] };
+    assert.deepEqual(
+      exported.reservations.map(({ range }) => range),
+      ['10.9.0.2-10.9.0.3', '10.9.0.5'],
+    );
+    const other = await setUp(t);
+    await other.admin.import(exported);
+    assert.deepEqual(await other.reserved(), ['10.9.0.2-10.9.0.3', '10.9.0.5']);
   });
 
   it('stays reserved for a while after the host has lost it, and for as long as the host has no other', async (t) => {
