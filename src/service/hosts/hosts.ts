@@ -5,6 +5,7 @@ import type { Network } from '../../pool/network.ts';
 import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts';
 import type { HostEvent } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
+import type { AgentGuard } from '../core/agent-guard.ts';
 import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '../core/host-addresses.ts';
 import { ALL } from '../core/inflight.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
@@ -22,7 +23,10 @@ import {
 import { type AgentReport, decideReport, refuseLateReport } from './report.ts';
 import { type HostStatus, statusOf, type StatusOptions } from './status.ts';
 
-export type HostsOptions = BindingOptions & HoldTransfersOptions & IdentityOptions & StatusOptions;
+export type HostsOptions = BindingOptions &
+  HoldTransfersOptions &
+  IdentityOptions &
+  StatusOptions & { readonly agents: AgentGuard };
 
 /** The use cases of hosts: the reports of their agents, and what an operator does about a host that is gone. */
 export class Hosts {
@@ -53,7 +57,9 @@ export class Hosts {
    * @throws PoolError `host_conflict`, `stale_request`
    */
   report(scope: Scope, agent: Agent, report: AgentReport) {
-    const { hosts, changes, transactions } = this.#options;
+    const { agents, hosts, changes, transactions } = this.#options;
+    // A node of an earlier release makes no hold for an address that lies in a reservation, and expects none to overlap.
+    const addresses = agents.hasEarlierNode ? [] : report.addresses;
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
       let bindings: ResolvedBinding[] = [];
@@ -63,10 +69,10 @@ export class Hosts {
         refuseLateReport(hosts.all.get(agent.host), agent, report);
         former = hosts.all.get(agent.host)?.report.networks ?? [];
         bindings = report.bindings.map((binding) => resolveBinding(this.#options, scope, binding));
-        return decideReport(this.#options, agent, report, bindings, origin);
+        return decideReport(this.#options, agent, { ...report, addresses }, bindings, origin);
       });
       this.#seen.set(agent.host, transactions.now());
-      await this.#followAddresses(scope, agent.host, former);
+      await this.#followAddresses(scope, { name: agent.host, addresses }, former);
       await this.#confirm(scope, agent, report.confirmed);
       return { host: this.#statusOf(scope, requireHost(hosts, scope, agent.host)), bindings };
     });
@@ -122,18 +128,17 @@ export class Hosts {
 
   /** Takes a dead host off the list, and frees its own addresses. @throws PoolError `host_not_found`, `host_alive` */
   async remove(scope: Scope, name: string): Promise<void> {
-    const { hosts, changes } = this.#options;
+    const { hosts, changes, visibility } = this.#options;
     requireWholeSite(scope, 'hosts');
-    let former: readonly string[] = [];
     await changes.run(scope, (origin): HostEvent[] => {
-      const { report, death } = requireHost(hosts, scope, name);
-      former = report.networks;
-      if (death) return [{ type: 'host_removed', name, ...origin }];
+      if (requireHost(hosts, scope, name).death) return [{ type: 'host_removed', name, ...origin }];
       const text = `Host ${name} may still serve addresses: shut it down, and declare it dead first (ippool host declare-dead)`;
       throw new PoolError('host_alive', text, { host: name });
     });
     this.#seen.delete(name);
-    await this.#followAddresses(scope, name, former);
+    // It may have reservations in networks that it has left, or that were split off.
+    const ids = visibility.networks(scope).flatMap(({ id, reservations }) => (reservations.size > 0 ? id : []));
+    await this.#followAddresses(scope, { name }, ids);
   }
 
   /** Reserves the addresses of the server's own machine in the networks that its dnsmasq serves. */
@@ -143,13 +148,19 @@ export class Hosts {
     );
   }
 
-  /** Makes the reservations of a host match its last report. @param former the IDs of the networks in the report before */
-  async #followAddresses(scope: Scope, name: string, former: readonly string[]): Promise<void> {
+  /**
+   * Makes the reservations of a host match its last report.
+   *
+   * @param host with the addresses that stay reserved in a network that it has left, where other hosts may still start VMs
+   * @param former the IDs of the networks that it may have left
+   */
+  async #followAddresses(scope: Scope, host: HostAddresses, former: readonly string[]): Promise<void> {
     const { hosts } = this.#options;
+    const { name } = host;
     const ids = new Set([...former, ...(hosts.all.get(name)?.report.networks ?? [])]);
     await this.#changeReservations(scope, name, [...ids], (network, origin) => {
       const report = hosts.all.get(name)?.report;
-      if (!report?.networks.includes(network.id)) return decideLostAddresses(network, { name }, origin);
+      if (!report?.networks.includes(network.id)) return decideLostAddresses(network, host, origin);
       // After a restore, no reservation may keep a VM from registering the address that it has.
       const decide = hosts.awaitedIn(network.id).length > 0 ? decideLostAddresses : decideHostAddresses;
       return decide(network, report, origin);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
+import { MemoryStore } from '../../../src/store/memory.ts';
 import { eventually, Hypervisor } from '../../agent/site.ts';
 import { machineOf, nicOf, startSite } from './site.ts';
 
@@ -129,6 +130,16 @@ describe("a host's own address", () => {
     assert.equal((await admin.networks.get('lan')).domain, 'vm.test');
   });
 
+  it('is reserved only when no node of an earlier release is left, which expects reservations not to overlap', async (t) => {
+    const store = Object.assign(new MemoryStore(), { sharedFormat: 6 });
+    const { hv1, reserved } = await setUp(t, { store });
+    assert.deepEqual((await hv1.report({ addresses: ['10.9.0.2'] })).problems, []);
+    assert.deepEqual(await reserved(), []);
+    store.sharedFormat = 7;
+    await hv1.report({ addresses: ['10.9.0.2'] });
+    assert.deepEqual(await reserved(), ['10.9.0.2']);
+  });
+
   it('is reserved by the very change of the network that would expose it', async (t) => {
     const { admin, hv1, allocate, reserved } = await setUp(t);
     await admin.networks.update('lan', { excluded: ['10.9.0.2'] });
@@ -179,6 +190,16 @@ describe("a host's own address", () => {
     await assert.rejects(admin.networks.unreserve('lan', reservation?.id ?? ''), RESERVED);
     await admin.hosts.declareDead('hv1', { force: true });
     assert.deepEqual(await reserved(), ['10.9.0.2']);
+    await admin.hosts.remove('hv1');
+    assert.deepEqual(await reserved(), []);
+  });
+
+  it('stays reserved if the host still has it when it leaves the network', async (t) => {
+    const { admin, hv1, reserved } = await setUp(t);
+    await hv1.report({ addresses: ['10.9.0.2', '10.9.0.3'] });
+    await hv1.report({ bindings: [], addresses: ['10.9.0.2'] });
+    assert.deepEqual(await reserved(), ['10.9.0.2']);
+    await admin.hosts.declareDead('hv1', { force: true });
     await admin.hosts.remove('hv1');
     assert.deepEqual(await reserved(), []);
   });
