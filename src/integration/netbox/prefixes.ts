@@ -7,7 +7,7 @@ import { formatRange, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import { type Network, type Networks, statusOf } from '../../service/networks/networks.ts';
+import { hostOf, type Network, type Networks, statusOf } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { only } from './errors.ts';
 import { prefixId, rangeId, vrfId } from './ids.ts';
@@ -210,7 +210,7 @@ export class Prefixes {
   async addGateway(scope: Scope, network: Network, gateway: Host): Promise<void> {
     const { reservations } = this.#cases;
     const { gateway: old, cidr, origin, id } = network;
-    const mustKeep = old !== undefined && old !== gateway.value && !network.assignable.reservedAt(old - origin);
+    const mustKeep = old !== undefined && old !== gateway.value && !isReservedForGood(network, old - origin);
     const kept = mustKeep
       ? await reservations.add(scope, id, {
           range: { family: cidr.family, first: old, last: old },
@@ -341,6 +341,14 @@ export function gatewaysOf(network: Network): bigint[] {
   const own = ownGatewayOf(network)?.value;
   const previous = [...previousGatewaysOf(network).keys()].filter((offset) => network.origin + offset !== own);
   return [...new Set([...current, ...previous])];
+}
+
+/** A reservation that expires, or that is for a VM or a host, could let a guest get the address of a router. */
+function isReservedForGood({ reservations }: Network, offset: bigint): boolean {
+  return [...reservations.values()].some(
+    (each) =>
+      each.first <= offset && offset <= each.last && (each.owner ?? each.expires_at ?? hostOf(each)) === undefined,
+  );
 }
 
 function ownGatewayOf({ settings }: Network): Address | undefined {

@@ -127,6 +127,17 @@ describe('the NetBox API with Proxmox SDN', () => {
     });
   }
 
+  for (const more of [{ ttl: 60 }, { vm_id: 'web' }]) {
+    it(`keeps a gateway that only a reservation with ${Object.keys(more).join()} would protect`, async () => {
+      const { proxmox, add, network, post } = await start();
+      const { id } = await add('10.250.0.0/24', { gateway: 'last' });
+      const reservation = { range: '10.250.0.250-10.250.0.254', reason: 'tests', ...more };
+      assert.equal((await post(`/networks/${id}/reservations`, reservation)).status, 201);
+      await assert.rejects(proxmox.addSubnet('10.250.0.1'), /overlaps reservation/);
+      assert.equal((await network()).gateway, '10.250.0.254');
+    });
+  }
+
   for (const [settings, reason] of [
     [{ ranges: ['10.250.0.10-10.250.0.20'] }, /400 .*10\.250\.0\.100 is outside the ranges/],
     [{ excluded: ['10.250.0.96/28'] }, /400 .*10\.250\.0\.100 is excluded/],
