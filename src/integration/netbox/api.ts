@@ -231,9 +231,8 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   for (const method of ['PATCH', 'PUT']) {
     // Terraform allocates with a POST and a PUT, so both need the same permission. NetBox's PUT also keeps what it omits.
     route(method, '/ipam/ip-addresses/:id', AS.allocate, async ({ ctx, scope, root, id }) => {
-      const [body, address] = [await server.readBody(ctx, checkAddress), await addresses.get(scope, id)];
-      refuseMove(method, address.network, body);
-      return addressView(root, await addresses.update(scope, address, body));
+      const body = await server.readBody(ctx, checkAddress);
+      return addressView(root, await addresses.update(scope, await addresses.get(scope, id), body));
     });
   }
   route('DELETE', '/ipam/ip-addresses/:id', AS.release, async ({ ctx, scope, id }) => {

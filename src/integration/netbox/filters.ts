@@ -89,7 +89,7 @@ const PREFIX_FILTERS: Filters<Test<Prefix>> = {
     const outer = maskedField('within_include', text);
     return ({ cidr }) => contains(outer, cidr);
   },
-  description: (text) => (network) => network.settings.description === text,
+  description: (text) => (network) => network.settings.description?.trim() === text,
   status: oneOf('status', Object.keys(PREFIX_STATUSES), (text) => (prefix: Prefix) => prefixStatusOf(prefix) === text),
   q: (text) => {
     const address = parseAddress(text);
@@ -143,7 +143,7 @@ const ADDRESS_FILTERS: Filters<(network: Network) => Match> = {
   dns_name: byName,
   dns_name__ie: byName,
   dns_name__ic: (text) => () => (row) => has(row.dnsName, text),
-  description: (text) => () => (row) => row.description === text,
+  description: (text) => () => (row) => row.description.trim() === text,
   description__ic: (text) => () => (row) => has(row.description, text),
   status: oneOf('status', Object.keys(STATUSES), (text) => () => (row: IpAddress) => row.status === text),
   role: oneOf('role', Object.keys(ROLES), (text) => () => (row: IpAddress) => row.role === text),

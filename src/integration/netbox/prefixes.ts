@@ -118,7 +118,9 @@ export class Prefixes {
         if (isPosted(existing))
           throw new PoolError('network_exists', `Duplicate prefix found: ${text}`, { field: 'prefix' });
         const labels = { ...existing.settings.meta?.labels, [POSTED]: 'adopted' };
-        return { description: body.description || undefined, status: newStatusOf(existing, body), meta: { labels } };
+        // Clients send `active` by default, and that must not open a network that an operator has closed.
+        const status = body.status === 'active' ? undefined : newStatusOf(existing, body);
+        return { description: body.description || undefined, status, meta: { labels } };
       });
     }
     const own = this.#ownVrfs(scope);

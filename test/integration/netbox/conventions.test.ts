@@ -78,6 +78,21 @@ describe('the conventions of NetBox', () => {
     assert.deepEqual([cleared.dns_name, cleared.description], ['', '']);
   });
 
+  it('finds a description that was stored with spaces around it', async () => {
+    const { netbox, add, give } = await startNetbox();
+    await add('10.1.0.0/24', { description: 'lab ' });
+    await give({ network: 'default', ip: '172.16.0.8', description: 'db ' });
+    assert.deepEqual(await netbox.addresses('description=db+'), ['172.16.0.8/24']);
+    assert.equal((await netbox.list('/prefixes/?description=lab+')).length, 1);
+  });
+
+  it('does not activate a network by adopting it, since clients send the status active by default', async () => {
+    const { netbox, add, get } = await startNetbox();
+    await add('10.1.0.0/24', { name: 'closed', status: 'blocked' });
+    await netbox.create('/prefixes/', { prefix: '10.1.0.0/24', status: 'active' });
+    assert.equal((await get('/networks/closed')).body.status, 'blocked');
+  });
+
   it('carves from a container, which only some lists show', async () => {
     const { netbox } = await startNetbox();
     const { status } = (await netbox.expect(200, 'OPTIONS', '/prefixes/')).actions.POST;
@@ -113,7 +128,7 @@ describe('the conventions of NetBox', () => {
     for (const change of [{ status: 'container' }, { prefix: '10.1.0.0/23' }, { vrf: null }, { is_pool: true }])
       assert.deepEqual(Object.keys(await netbox.expect(400, 'PATCH', path, change)), Object.keys(change));
     const { id } = await netbox.create(`${path}available-ips/`);
-    assert.ok((await netbox.expect(400, 'PATCH', `/ip-addresses/${id}/`, { vrf: null })).vrf);
+    assert.equal((await netbox.expect(200, 'PATCH', `/ip-addresses/${id}/`, { vrf: null })).vrf.name, 'blue');
     await netbox.expect(409, 'DELETE', `/prefixes/${await netbox.prefixId('10.0.0.0/8')}/`);
     const adopted = await netbox.create('/prefixes/', { prefix: '172.16.0.0/24', status: 'deprecated' });
     assert.equal(adopted.status.value, 'deprecated');
