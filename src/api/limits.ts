@@ -29,3 +29,6 @@ export const MAX_EPOCH = 999_999_999_999_999;
 
 /** A list of more blocks than this needs a limit. It is the number of addresses of a /8, while an IPv6 /32 has 256 times as many /64s. */
 export const BLOCK_LIST_LIMIT = 2n ** 24n;
+
+/** The rows of a longer list that arrive before it breaks off, so that a pipe into `head` works: the /64s of a /48. */
+export const FIRST_BLOCKS = 65_536;

@@ -1,33 +1,39 @@
-import { BLOCK_LIST_LIMIT } from '../api/limits.ts';
+import { BLOCK_LIST_LIMIT, FIRST_BLOCKS } from '../api/limits.ts';
 import { PoolError } from '../errors.ts';
 import { parseCidr } from '../net/cidr.ts';
+import { countBlocks } from '../net/placement.ts';
 
-/** Rows that are listed in any case, so that a pipe into `head` works: the /64s of a /48. */
-const ALWAYS_LISTED = 65_536;
+type Regions = AsyncIterable<{ readonly cidr: string }>;
 
 /**
  * Ends a list of blocks that could go on for years, such as the /64s of a /32.
  *
  * @param limit the rows that the user has asked for
- * @param containerOf fetches the container; only a long list needs it
+ * @param regions fetches the same list as the fewest CIDRs; only a long list needs it
  * @throws PoolError `usage`
  */
 export async function* refuseEndless<T>(
   blocks: AsyncIterable<T>,
   { length, limit = 0 }: { readonly length: number | undefined; readonly limit: number | undefined },
-  containerOf: () => Promise<{ readonly cidr: string }>,
-  alwaysListed = ALWAYS_LISTED,
+  regions: () => Regions,
+  alwaysListed = FIRST_BLOCKS,
 ): AsyncGenerator<T> {
   let count = 0;
   for await (const block of blocks) {
-    if (count++ === Math.max(limit, alwaysListed) && length !== undefined) {
-      const { cidr } = await containerOf();
-      const total = 1n << BigInt(length - (parseCidr(cidr)?.prefixLength ?? 0));
-      if (total > BLOCK_LIST_LIMIT) {
-        const text = `${cidr} has ${total} blocks of length ${length}, which are too many to list or sort: use a shorter --length, or --limit without --sort`;
-        throw new PoolError('usage', text, { field: '--length' });
-      }
+    if (count++ === Math.max(limit, alwaysListed) && length !== undefined && (await isEndless(regions(), length))) {
+      const text = `This list has over ${BLOCK_LIST_LIMIT} blocks, which are too many to list or sort: use a shorter --length, or --limit without --sort`;
+      throw new PoolError('usage', text, { field: '--length' });
     }
     yield block;
   }
+}
+
+async function isEndless(regions: Regions, length: number): Promise<boolean> {
+  let total = 0n;
+  for await (const region of regions) {
+    const cidr = parseCidr(region.cidr);
+    if (cidr) total += countBlocks(cidr, length);
+    if (total > BLOCK_LIST_LIMIT) return true;
+  }
+  return false;
 }

@@ -42,6 +42,12 @@ export function startsIn(
   return first <= last ? { first, last } : undefined;
 }
 
+/** How many whole blocks of a length begin in a CIDR, between the starts that a placement allows. */
+export function countBlocks(whole: Cidr, prefixLength: number, placement: Placement = {}): bigint {
+  const starts = whole.prefixLength <= prefixLength ? startsIn(whole, placement, prefixLength) : undefined;
+  return starts ? (starts.last - starts.first) / sizeOf({ ...whole, prefixLength }) + 1n : 0n;
+}
+
 const greater = (a: bigint, b: bigint) => (a > b ? a : b);
 const less = (a: bigint, b: bigint) => (a < b ? a : b);
 

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
 import { refuseEndless } from '../../src/cli/endless-blocks.ts';
 
-/** How many of ten blocks are listed, and the code of the error that ends the list. */
-async function listed(cidr: string, length: number, limit?: number) {
-  let left = 10;
-  const blocks = { [Symbol.asyncIterator]: () => ({ next: () => Promise.resolve({ done: left-- === 0, value: 1 }) }) };
+/** How many of ten blocks are listed, and the code of the error that ends the list. @param cidrs what the blocks lie in */
+async function listed(cidrs: string[], length: number, limit?: number) {
+  const blocks = Readable.from(Array.from({ length: 10 }, () => 1));
+  const regions = () => Readable.from(cidrs.map((cidr) => ({ cidr })));
   let count = 0;
   try {
-    for await (const one of refuseEndless(blocks, { length, limit }, () => Promise.resolve({ cidr }), 4)) count += one;
+    for await (const one of refuseEndless(blocks, { length, limit }, regions, 4)) count += one;
     return [count];
   } catch (error) {
     return [count, error.code];
@@ -16,9 +17,14 @@ async function listed(cidr: string, length: number, limit?: number) {
 }
 
 describe('a list of blocks on the command line', () => {
-  it('ends with an error only if the container is too large and the limit has been passed', async () => {
-    assert.deepEqual(await listed('fd00::/32', 64), [4, 'usage']);
-    assert.deepEqual(await listed('fd00::/32', 64, 10), [10]);
-    assert.deepEqual(await listed('10.0.0.0/8', 32), [10]);
+  it('ends with an error only if it has too many blocks and the limit has been passed', async () => {
+    assert.deepEqual(await listed(['fd00::/32'], 64), [4, 'usage']);
+    assert.deepEqual(await listed(['fd00::/40', 'fd00:1::/64'], 64), [4, 'usage']);
+    assert.deepEqual(await listed(['fd00::/32'], 64, 10), [10]);
+    assert.deepEqual(await listed(['10.0.0.0/8'], 32), [10]);
+  });
+
+  it('is complete if few blocks of a large container have the status', async () => {
+    assert.deepEqual(await listed(['fd00::/47', 'fd00:1::/80'], 64), [10]);
   });
 });

@@ -4,7 +4,7 @@ import { Session } from 'node:inspector/promises';
 import { after, describe, it } from 'node:test';
 import { SCOPED_REQUESTS, type ScopedRequest, type Targets } from './access/scope-requests.ts';
 
-// V8 counts the blocks only of code that is compiled after this.
+// V8 counts the blocks only of code that is compiled after this, so the runner gives this file a process of its own.
 const session = new Session();
 session.connect();
 await session.post('Profiler.enable');
@@ -138,20 +138,6 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
       });
     });
   }
-
-  it('a stream of blocks needs a limit if it would never end', async () => {
-    const { send } = await siteFor('GET');
-    const stream = (query: string) =>
-      send('GET', `${V1}/networks/site/blocks?${query}`, undefined, { Accept: 'application/x-ndjson' });
-    for (const query of ['prefix_length=64', 'prefix_length=64&status=free', 'prefix_length=64&status=used'])
-      assert.equal((await stream(query)).body.details.field, 'limit', query);
-    for (const query of [
-      'prefix_length=64&limit=3',
-      'prefix_length=64&within=fd00::/60',
-      'prefix_length=64&status=partial',
-    ])
-      assert.equal((await stream(query)).status, 200, query);
-  });
 
   it('an export that is restored', async () => {
     const [{ send }, empty] = [await siteFor('GET'), await startSite()];

@@ -140,8 +140,8 @@ export const networkBlocks: Command = {
     };
     const [{ networks }, container] = [await client(), input.operand ?? ''];
     const asked = { length: filter.prefix_length, limit: input.whole('limit', 1, Number.MAX_SAFE_INTEGER) };
-    const containerOf = () => networks.get(container, { vrf: filter.vrf });
-    await out.list(refuseEndless(networks.blocks(container, filter), asked, containerOf), BLOCKS);
+    const regions = () => networks.blocks(container, { ...filter, prefix_length: undefined });
+    await out.list(refuseEndless(networks.blocks(container, filter), asked, regions), BLOCKS);
     return 0;
   },
 };

@@ -1,7 +1,8 @@
-import { BLOCK_LIST_LIMIT } from '../../api/limits.ts';
+import { BLOCK_LIST_LIMIT, FIRST_BLOCKS } from '../../api/limits.ts';
 import type { CarveRequest, ContainerBlock } from '../../api/schemas/carving.ts';
 import { cidrField } from '../../api/fields.ts';
 import type { CONTAINER_OPERATIONS } from '../../api/operations/containers.ts';
+import { PoolError } from '../../errors.ts';
 import { formatCidr, lastAddress } from '../../net/cidr.ts';
 import { isPlaced, rangeOf } from '../../net/placement.ts';
 import type { BlockState, CarveRequest as ServiceRequest, Carving } from '../../service/networks/carving.ts';
@@ -16,6 +17,7 @@ import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '.
 import { respondJson } from '../respond.ts';
 import type { Templates } from '../requests/templates.ts';
 import { Views } from '../views/view.ts';
+import { warningOf } from '../warning.ts';
 import { specOf } from '../requests/network-body.ts';
 
 interface Services {
@@ -26,6 +28,7 @@ interface Services {
 
 /** A /8 has more than a million blocks of /28. */
 const PAGE_SIZE = 1000;
+const TOO_MANY = `This list has over ${BLOCK_LIST_LIMIT} blocks, so it breaks off: set a limit, or a shorter prefix_length`;
 
 /** The handlers of what lies in containers. The containers themselves are among the networks: see {@link ./networks.ts}. */
 export function containerHandlers(
@@ -72,11 +75,24 @@ export function containerHandlers(
       const { prefix_length: prefixLength, limit, cursor, ...filter } = query;
       const from = parseCursor(cursor, (text) => (/^\d{1,39}$/.test(text) ? BigInt(text) : undefined));
       const selection = pageRequestOf(ctx, limit, PAGE_SIZE);
-      const maxCount = selection.limit === undefined ? BLOCK_LIST_LIMIT : undefined;
-      const blocks = carving.blocks(scopeOf(ctx), params.network, { ...filter, prefixLength, from }, maxCount);
+      const [scope, wanted] = [scopeOf(ctx), { ...filter, prefixLength, from }];
+      const isEndless =
+        selection.limit === undefined && (await carving.hasMoreBlocks(scope, params.network, wanted, BLOCK_LIST_LIMIT));
+      if (isEndless) ctx.append('Warning', warningOf(TOO_MANY));
+      const all = carving.blocks(scope, params.network, wanted);
+      const blocks = isEndless ? breakOff(all) : all;
       await respondList(ctx, selection, blocks, viewBlock, ({ cidr }) => String(lastAddress(cidr) + 1n));
     },
   };
+}
+
+/** Ends a stream with an error, which closes the connection, so that no client takes its first rows for the whole list. */
+async function* breakOff(slices: AsyncIterable<BlockState[]>): AsyncGenerator<BlockState[]> {
+  let count = 0;
+  for await (const slice of slices) {
+    yield slice;
+    if ((count += slice.length) >= FIRST_BLOCKS) throw new PoolError('invalid_request', TOO_MANY, { field: 'limit' });
+  }
 }
 
 function viewBlock({ cidr, status, holders }: BlockState): ContainerBlock {

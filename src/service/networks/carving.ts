@@ -1,7 +1,7 @@
 import { finish, mapStepwise, type Steps } from '../../collections/steps.ts';
 import { invalid, PoolError } from '../../errors.ts';
 import { type Cidr, contains, formatCidr, sizeOf } from '../../net/cidr.ts';
-import { isPlaced, type Placement, rangeOf, startsIn } from '../../net/placement.ts';
+import { countBlocks, isPlaced, type Placement, rangeOf, startsIn } from '../../net/placement.ts';
 import { type BlockFilter, type BlockState, blocksOf } from '../../pool/tree/blocks.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import {
@@ -17,7 +17,7 @@ import {
 import { AddressSpace } from '../../pool/address-space.ts';
 import type { Origin } from '../../pool/events.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { nextSlice } from '../../time-slicer.ts';
+import { nextSlice, stopIfAbandoned } from '../../time-slicer.ts';
 import { CarveBatches, CarveDraft } from './carve-batches.ts';
 import type { ContainersOptions } from './containers.ts';
 import type { Decision } from '../core/decision.ts';
@@ -44,6 +44,8 @@ export interface CarveRequest extends Omit<CarveSpec, 'prefixLength'> {
   /** Where they will be realized; undefined: nowhere. */
   readonly subnet?: { readonly provider?: string | undefined } | undefined;
 }
+
+type BlockQuery = BlockFilter & Placement & { readonly vrf?: string | undefined; readonly from?: bigint | undefined };
 
 export interface CarvingOptions extends ContainersOptions {
   readonly occupancy: Occupancy;
@@ -148,15 +150,9 @@ export class Carving {
    *
    * @param text id, name, or CIDR of the container
    * @param from the address at which they begin; undefined: at its first one
-   * @param maxCount a list that is known to have more blocks is refused
    * @throws PoolError `network_not_found`, `ambiguous_vrf`; `invalid_request` for a network, and for another prefix length
    */
-  async *blocks(
-    scope: Scope,
-    text: string,
-    filter: BlockFilter & Placement & { readonly vrf?: string | undefined; readonly from?: bigint | undefined },
-    maxCount?: bigint,
-  ): AsyncGenerator<BlockState[]> {
+  async *blocks(scope: Scope, text: string, filter: BlockQuery): AsyncGenerator<BlockState[]> {
     const { pool, transactions, visibility, occupancy } = this.#options;
     await transactions.latest();
     const findOccupied = await occupancy.load();
@@ -165,15 +161,7 @@ export class Carving {
     const starts = startsIn(container.cidr, filter, filter.prefixLength);
     if (!starts) return;
     await findFree(pool.tree, container);
-    const { from = starts.first, prefixLength, status } = filter;
-    const isTooLarge = (size: bigint) =>
-      maxCount !== undefined &&
-      prefixLength !== undefined &&
-      size > maxCount * sizeOf({ ...container.cidr, prefixLength });
-    const isWide = isTooLarge(starts.last - starts.first);
-    const tooMany = () =>
-      invalid('limit', `this list has over ${String(maxCount)} blocks: set a limit, or a shorter prefix_length`);
-    if (isWide && (status ?? 'free') === 'free') throw tooMany();
+    const { from = starts.first } = filter;
     let slice: BlockState[] = [];
     let visited = 0;
     for (const block of blocksOf(
@@ -183,15 +171,32 @@ export class Carving {
       from > starts.first ? from : starts.first,
       starts.last,
     )) {
-      if (isWide && block?.holders.some(({ cidr }) => isTooLarge(sizeOf(cidr)))) throw tooMany();
       if (block && isPlaced(rangeOf(block.cidr), filter))
         slice.push({ ...block, holders: block.holders.filter((holder) => visibility.canSee(scope, holder)) });
       if (++visited % SLICE !== 0) continue;
       yield slice;
       slice = [];
       await nextSlice();
+      stopIfAbandoned(scope.isAbandoned);
     }
     yield slice;
+  }
+
+  /** Whether a list of {@link blocks} is longer than this. It takes a step for each child at most. @throws PoolError as that list */
+  async hasMoreBlocks(scope: Scope, text: string, query: BlockQuery, most: bigint): Promise<boolean> {
+    const { prefixLength, status, vrf, from } = query;
+    // Such a list has a few rows for each child.
+    if (prefixLength === undefined || status === 'partial') return false;
+    await this.#options.transactions.latest();
+    const container = this.#options.visibility.resolveContainer(scope, text, vrf);
+    refuseLength(container, prefixLength);
+    if (countBlocks(container.cidr, prefixLength, query) <= most) return false;
+    let count = 0n;
+    for await (const regions of this.blocks(scope, text, { status, vrf, from })) {
+      for (const region of regions) count += countBlocks(region.cidr, prefixLength, query);
+      if (count > most) return true;
+    }
+    return false;
   }
 
   /** Runs a decision that must not choose any of these blocks. They stay earmarked until the draft is released. */
