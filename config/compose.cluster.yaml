@@ -14,7 +14,7 @@ x-ippool: &ippool
     - no-new-privileges:true
   pids_limit: 64
   restart: unless-stopped
-  stop_grace_period: 10s
+  stop_grace_period: 20s
   # `down` stops a service before those that it depends on: a node signs off from etcd while etcd still runs.
   depends_on:
     - etcd-1

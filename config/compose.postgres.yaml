@@ -18,7 +18,7 @@ x-image: &image
 x-ippool: &ippool
   <<: *image
   restart: unless-stopped
-  stop_grace_period: 10s
+  stop_grace_period: 20s
   # The image has a health check: a node is healthy when it is ready.
   depends_on:
     postgres:

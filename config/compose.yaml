@@ -22,8 +22,8 @@ services:
       - no-new-privileges:true
     pids_limit: 64
     restart: unless-stopped
-    # ippool stops within 8 s.
-    stop_grace_period: 10s
+    # ippool stops within 8 s. If that hangs, it logs an error and ends itself after 15 s.
+    stop_grace_period: 20s
 
 volumes:
   ippool-data:

@@ -4,14 +4,13 @@ import type { Config } from '../config/config.ts';
 import { loadConfig, type Raw } from '../config/load.ts';
 import type { Context } from './command.ts';
 import { exitCodeOf } from './exit.ts';
-import { stopProcess } from './stop.ts';
+import { SIGNALS, stopProcess } from './stop.ts';
 
 /**
  * Garbage that V8 accumulates before it collects, in percent of the live heap. Its default of up to 300 % costs a quarter
  * more resident memory with a million allocations and is not faster. V8 reads the flag at each collection.
  */
 const GARBAGE_PERCENT = 75;
-const SIGNALS = { SIGINT: 2, SIGQUIT: 3, SIGTERM: 15 } as const;
 /**
  * By default, SIGHUP would end the process when a terminal closes, or when an operator expects it to read its settings again.
  * SIGUSR1 would open the inspector of Node.js, through which any local user could run code.

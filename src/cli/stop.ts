@@ -1,10 +1,21 @@
 import { PoolError } from '../errors.ts';
 import { EXIT_REFUSED } from './exit.ts';
 
+/** The signals that stop a process, with their numbers. */
+export const SIGNALS = { SIGINT: 2, SIGQUIT: 3, SIGTERM: 15 } as const;
 /** A regular stop takes at most 8 s, or 10 s with an own etcd member. */
 const STOP_MS = 15_000;
 /** Time for the last lines of the log to be written. */
 const LINGER_MS = 1_000;
+
+/** Process 1 of a container ignores a signal that has no handler. This makes it end, unless the command handles the signal itself. */
+export function endAtUnhandledSignals(): void {
+  for (const [signal, number] of Object.entries(SIGNALS)) {
+    process.on(signal, () => {
+      if (process.listenerCount(signal) === 1) process.exit(128 + number);
+    });
+  }
+}
 
 /**
  * Stops a server or an agent, and makes sure that the process ends, even if the stop hangs or some work outlives it. That loses
@@ -14,12 +25,20 @@ export async function stopProcess(stop: () => Promise<void>, printError: (error:
   const deadline = setTimeout(() => {
     const text = `Could not stop within ${STOP_MS / 1000} s, so the process ends now. No confirmed change is lost`;
     printError(new PoolError('internal', text));
-    process.exit(EXIT_REFUSED);
+    process.kill(process.pid, 'SIGKILL');
+    process.exit(EXIT_REFUSED); // process 1 of a container cannot kill itself
   }, STOP_MS);
   try {
     await stop();
   } finally {
-    clearTimeout(deadline);
-    setTimeout(() => process.exit(), LINGER_MS).unref();
+    deadline.unref();
+    setInterval(() => {
+      if (!isExitBlocked()) process.exit();
+    }, LINGER_MS).unref();
   }
+}
+
+/** `process.exit` waits for every file operation and name lookup that has begun, and no timer can interrupt it. */
+function isExitBlocked(): boolean {
+  return process.getActiveResourcesInfo().some((name) => /^(?:FSReq|CloseReq|GetAddrInfo)/.test(name));
 }

@@ -1,15 +1,38 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import { stopProcess } from '../../src/cli/stop.ts';
 
+/** Replaces the clock and both ways to end the process. */
+function watch(t: TestContext, resources: string[] = []) {
+  const endings: string[] = [];
+  t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] });
+  t.mock.method(process, 'getActiveResourcesInfo', () => resources);
+  t.mock.method(process, 'exit', () => endings.push('exit'));
+  t.mock.method(process, 'kill', (_, signal) => endings.push(signal));
+  return { endings, printError: t.mock.fn() };
+}
+
 describe('stopProcess', () => {
-  it('ends the process with an error when the stop hangs', (t) => {
-    t.mock.timers.enable({ apis: ['setTimeout'] });
-    const [exit, printError] = [t.mock.method(process, 'exit', () => undefined), t.mock.fn()];
+  it('kills the process when the stop hangs, but allows the longest regular stop', (t) => {
+    const { endings, printError } = watch(t);
     void stopProcess(() => new Promise(() => undefined), printError);
     t.mock.timers.tick(10_000);
-    assert.equal(exit.mock.callCount(), 0);
+    assert.deepEqual(endings, []);
     t.mock.timers.tick(5000);
-    assert.deepEqual([exit.mock.calls[0]?.arguments, printError.mock.callCount()], [[1], 1]);
+    assert.deepEqual([endings[0], printError.mock.callCount()], ['SIGKILL', 1]);
+  });
+
+  it('exits when other work outlives the stop', async (t) => {
+    const { endings, printError } = watch(t, ['Timeout']);
+    await stopProcess(() => Promise.resolve(), printError);
+    t.mock.timers.tick(1000);
+    assert.deepEqual([endings, printError.mock.callCount()], [['exit'], 0]);
+  });
+
+  it('does not try to exit while a file operation hangs, because that would wait for it', async (t) => {
+    const { endings, printError } = watch(t, ['FSReqPromise']);
+    await stopProcess(() => Promise.resolve(), printError);
+    t.mock.timers.tick(15_000);
+    assert.equal(endings[0], 'SIGKILL');
   });
 });

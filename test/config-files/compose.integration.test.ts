@@ -42,8 +42,8 @@ describe('config/compose.yaml', { skip: missingTools({ 'docker-compose': 'docker
     assert.ok(service.ports?.every((published) => published.endsWith(`:${port}/tcp`)));
   });
 
-  it('allows more than the 8 s that a stop can take', () => {
-    assert.equal(service.stop_grace_period, '10s');
+  it('allows more than the 15 s that a stop can take', () => {
+    assert.equal(service.stop_grace_period, '20s');
   });
 
   it('is built from this folder', () => {

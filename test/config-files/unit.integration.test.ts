@@ -62,8 +62,8 @@ describe('config/ippool.service', { skip: missingTools({ 'systemd-analyze': 'sys
     assert.deepEqual(values('Restart'), ['on-failure']);
   });
 
-  it('allows more than the 8 s that a stop can take', () => {
-    assert.deepEqual(values('TimeoutStopSec'), ['10']);
+  it('allows more than the 15 s that a stop can take', () => {
+    assert.deepEqual(values('TimeoutStopSec'), ['20']);
   });
 
   it('allows every system call of a start, an allocation, a lock, a notification, and a stop', async (t) => {
