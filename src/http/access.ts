@@ -23,9 +23,13 @@ export function scopeOf(ctx: Context): Scope {
   return ctx.state.scope as Scope;
 }
 
-/** Lets the work of a request that only reads end when its connection closes. */
-export function untilAbandoned({ method, res }: Context, scope: Scope): Scope {
-  return method === 'GET' || method === 'HEAD' ? { ...scope, isAbandoned: () => res.destroyed } : scope;
+/** Lets the work of a request that only reads end when its connection closes. @param isRead default: whether it is a GET */
+export function untilAbandoned(
+  { method, res }: Context,
+  scope: Scope,
+  isRead = method === 'GET' || method === 'HEAD',
+): Scope {
+  return isRead ? { ...scope, isAbandoned: () => res.destroyed } : scope;
 }
 
 /** Whether a caller may call another operation, too: for responses that include what that one shows. */

@@ -42,6 +42,11 @@ async function leaveDuring(t: TestContext, app: Awaited<ReturnType<typeof start>
   return outcomes;
 }
 
+function post(path: string, value: object): string {
+  const body = JSON.stringify(value);
+  return call('POST', path, `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n`) + body;
+}
+
 describe('when its client leaves', () => {
   for (const path of [
     '/api/v1/allocations',
@@ -70,11 +75,40 @@ describe('when its client leaves', () => {
     });
   }
 
+  const allocations = ['10.1.0.8', '10.1.0.9'].map((ip) => ({ ip }));
+  const plan = { container: '10.2.0.0/16', requirements: [{ name: 'web', prefix_length: 24, count: 4 }] };
+
+  for (const [path, body] of [
+    ['/api/v1/import?dry_run=true', { allocations }],
+    ['/api/v1/plans', plan],
+  ] as const) {
+    it(`POST ${path} stops too, and holds nothing back`, async (t) => {
+      const app = await start();
+      const outcomes = await leaveDuring(t, app, post(path, body));
+      assert.equal(outcomes.indexOf('stopped'), outcomes.length - 1);
+      assert.ok(outcomes.length > 0);
+      await app.allocations.allocate(SCOPE, {
+        network: 'lan',
+        ip: '10.1.0.8',
+        owner: { vm_id: 'd', nic: '' },
+        attributes: {},
+      });
+    });
+  }
+
+  for (const [path, body] of [
+    ['/api/v1/import', { allocations }],
+    ['/api/v1/plans?save=true', plan],
+  ] as const) {
+    it(`POST ${path} continues`, async (t) => {
+      assert.deepEqual([...new Set(await leaveDuring(t, await start(), post(path, body)))], ['continued']);
+    });
+  }
+
   it('a change is made whole', async (t) => {
     const app = await start();
-    const body = JSON.stringify([{ address: '10.1.0.8' }, { address: '10.1.0.9' }]);
-    const headers = `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n`;
-    const outcomes = await leaveDuring(t, app, call('POST', '/netbox/api/ipam/ip-addresses/', headers) + body);
+    const body = [{ address: '10.1.0.8' }, { address: '10.1.0.9' }];
+    const outcomes = await leaveDuring(t, app, post('/netbox/api/ipam/ip-addresses/', body));
     assert.deepEqual([...new Set(outcomes)], ['continued']);
     assert.equal(app.pool.network('lan').count, 5);
   });

@@ -20,7 +20,7 @@ import { acceptExported, findSpellingTwins } from '../requests/earlier-export.ts
 import { readRowStepwise } from '../requests/import-row.ts';
 import { restoreRowsOf } from '../requests/restore-rows.ts';
 import { SameMacs } from '../same-macs.ts';
-import { scopeOf } from '../access.ts';
+import { scopeOf, untilAbandoned } from '../access.ts';
 import { warnOfUse } from '../use-warning.ts';
 import { accountSpecOf } from './accounts.ts';
 import { newNetworkOf } from '../requests/network-body.ts';
@@ -47,19 +47,20 @@ export function importHandlers(
 
     'POST /api/v1/import': async (ctx, { query, body }) => {
       const dryRun = query.dry_run ?? false;
+      const scope = untilAbandoned(ctx, scopeOf(ctx), dryRun);
       const ignored = new Set<string>();
       requireList(body);
       const accountSpecs = (body.accounts ?? []).map(accountSpecOf);
-      let accountCount = await accounts.restore(scopeOf(ctx), accountSpecs, true);
+      let accountCount = await accounts.restore(scope, accountSpecs, true);
       const { withMac, ...summary } = isExport(body)
-        ? await imports.restore(scopeOf(ctx), restoreRowsOf(body), dryRun)
-        : await imports.import(scopeOf(ctx), await new TimeSlicer().run(importRowsOf(body, ignored)), dryRun);
+        ? await imports.restore(scope, restoreRowsOf(body), dryRun)
+        : await imports.import(scope, await new TimeSlicer(scope.isAbandoned).run(importRowsOf(body, ignored)), dryRun);
       const { leftOut: left_out, refused, ...counts } = viewSummary(summary);
       if (refused.length > 0 && !dryRun) {
         const rows = refused.length === 1 ? '1 row is' : `${refused.length} rows are`;
         throw new PoolError('import_refused', `Nothing was imported: ${rows} refused`, { refused });
       }
-      if (!dryRun) accountCount = await accounts.restore(scopeOf(ctx), accountSpecs, false);
+      if (!dryRun) accountCount = await accounts.restore(scope, accountSpecs, false);
       if (ignored.size > 0) ctx.append('Warning', ignoredNames.add('POST /api/v1/import', [...ignored]));
       warnOfUse(ctx, cidrsOf(body));
       new SameMacs(log).add(withMac).report(ctx);

@@ -8,7 +8,7 @@ import { parseCidr } from '../../net/cidr.ts';
 import type { Proposing } from '../../service/cloud/realization/realizations.ts';
 import type { SavedPlan, Planned, Plans } from '../../service/planning/plans.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
-import { scopeOf } from '../access.ts';
+import { scopeOf, untilAbandoned } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
 import { planSpecOf } from '../requests/plan-body.ts';
@@ -33,7 +33,7 @@ export function planHandlers({ plans }: Services, templates: Templates): Handler
     },
 
     'POST /api/v1/plans': async (ctx, { query: { save = false, format }, body }) => {
-      const scope = scopeOf(ctx);
+      const scope = untilAbandoned(ctx, scopeOf(ctx), !save);
       const saved = save ? await plans.add(scope, read(body)) : undefined;
       const planned = saved?.set ?? (await plans.preview(scope, read(body)));
       const plan = await (saved ? viewSaved(saved) : viewPlan(planned, body.name ?? ''));

@@ -4,7 +4,7 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import type { NetworksReshaped, Origin } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { ReadOnlyStore } from '../../store/store.ts';
-import { TimeSlicer } from '../../time-slicer.ts';
+import { type IsAbandoned, TimeSlicer } from '../../time-slicer.ts';
 import { Attempts, LocalConflict } from './attempts.ts';
 import type { DecisionChecks } from './checks.ts';
 import type { Clock } from './clock.ts';
@@ -152,13 +152,13 @@ export class Transactions {
    * Takes the steps of an exclusive decision. A node of a cluster takes them at once, because other nodes do not wait for it, and its
    * claims must describe the state on which it has decided.
    */
-  inSlices<T>(steps: Steps<T>): T | Promise<T> {
-    return this.#options.store.isShared ? finish(steps) : new TimeSlicer().run(steps);
+  inSlices<T>(steps: Steps<T>, isAbandoned?: IsAbandoned): T | Promise<T> {
+    return this.#options.store.isShared ? finish(steps) : new TimeSlicer(isAbandoned).run(steps);
   }
 
   /** Takes steps during which no network or container changes. Allocations do not wait for them. */
-  study<T>(steps: Steps<T>): Promise<T> {
-    return this.#inFlight.exclusively(async () => this.inSlices(steps));
+  study<T>(scope: Scope, steps: Steps<T>): Promise<T> {
+    return this.#inFlight.exclusively(async () => this.inSlices(steps, scope.isAbandoned));
   }
 
   /** Runs a change outside the pool while no change of the pool is in flight, so that none can overtake it. */

@@ -62,7 +62,7 @@ export class Plans {
   async preview(scope: Scope, spec: PlanSpec): Promise<Planned> {
     const { transactions, occupancy } = this.#options;
     await transactions.latest();
-    return transactions.study(draftPlan(this.#options, scope, spec, await occupancy.load()));
+    return transactions.study(scope, draftPlan(this.#options, scope, spec, await occupancy.load()));
   }
 
   /**

@@ -95,7 +95,7 @@ export class Imports {
 
   async #run<R extends Listed>(run: Run<R>, all: Iterable<R>, dryRun: boolean): Promise<ImportResult> {
     const rows: R[] = [];
-    const slicer = new TimeSlicer();
+    const slicer = new TimeSlicer(run.scope.isAbandoned);
     for (const row of all) {
       rows.push(row); // each is checked when it is read
       if (slicer.isDue(costOf(row))) await slicer.pause();
