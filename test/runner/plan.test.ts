@@ -40,6 +40,19 @@ describe('the plan of a run', () => {
     ]);
   });
 
+  it('gives the test that counts steps a process of its own', () => {
+    const files = ['a.test.ts', 'test/http/large-ranges.test.ts', 'test/store/replicated/simulation/s.test.ts'];
+    const batches = plan(
+      files.map((file) => task(file)),
+      1,
+      assert.fail,
+    );
+    assert.deepEqual(
+      filesIn(batches).sort(),
+      files.map((file) => [file]),
+    );
+  });
+
   it('lets the commit order the files that a budget may leave out, after the others', () => {
     const optional = [...'abcdefgh'].map((name) => task(`${name}.faults.test.ts`, { latestStart: 0 }));
     const order = (commit: string) => filesIn(plan([...optional, task('z.faults.test.ts')], 2, () => commit)).flat();

@@ -1,8 +1,11 @@
 import { createHash } from 'node:crypto';
 import { needsOnlyNode } from './tiers.ts';
 
-/** These tests replace the global timers, so no other test may share their process. */
-const ISOLATED = 'test/store/replicated/simulation/';
+/**
+ * No other test may share the process of these. The simulations replace the global timers, and the other file counts steps, which
+ * works only for code that has not been loaded yet.
+ */
+const ISOLATED = ['test/store/replicated/simulation/', 'test/http/large-ranges.'] as const;
 
 /** A test file, with all that determines when it runs. */
 export interface Task {
@@ -63,8 +66,8 @@ export function plan(tasks: readonly Task[], processes: number, commit: () => st
 /** Loading src/ takes seconds, so the files that need only Node share a few processes. Every other file gets its own. */
 function batchesOf(tasks: readonly Task[], processes: number): Batch[] {
   const sharing = tasks.filter(({ file }) => needsOnlyNode(file));
-  const isolated = sharing.filter(({ file }) => file.startsWith(ISOLATED));
-  const shared = sharing.filter((task) => !isolated.includes(task));
+  const isolated = ISOLATED.map((start) => sharing.filter(({ file }) => file.startsWith(start)));
+  const shared = sharing.filter((task) => !isolated.flat().includes(task));
   const alone = tasks.filter(({ file }) => !needsOnlyNode(file)).map((task) => [task]);
-  return [...alone, ...deal(shared, processes), isolated].filter((batch) => batch.length > 0);
+  return [...alone, ...deal(shared, processes), ...isolated].filter((batch) => batch.length > 0);
 }
