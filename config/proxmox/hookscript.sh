@@ -10,10 +10,13 @@
 # /etc/ippool/hook.conf may set IPPOOL_HOOK_SOCKET, the agent's socket, and IPPOOL_HOOK_WAIT, the seconds to wait for the agent.
 # Exit codes: 0 success, 1 the agent refused or is unreachable, 2 invalid usage.
 set -fu
+LC_ALL=C
 
 IPPOOL_HOOK_SOCKET=/run/ippool-agent/agent.sock IPPOOL_HOOK_WAIT=5
 settings=${IPPOOL_HOOK_SETTINGS:-/etc/ippool/hook.conf}
 vmid=${1:-} action=${2:-}
+newline='
+'
 
 usage() {
   echo "ippool: usage: $0 VMID show|ipconfig|force" >&2
@@ -27,20 +30,35 @@ fail() {
   exit 1
 }
 
-# Reads the settings as editors save them: in UTF-8, UTF-16, or Windows-1252, with a byte order mark, and with any line ends.
-load_settings() {
-  [ -e "$settings" ] || return 0
-  if ! LC_ALL=C grep -aqs '[^[:print:][:blank:]]' "$settings"; then
-    # shellcheck source=/dev/null
-    . "$settings"
-    return
-  fi
-  case $(od -An -tx1 -N2 "$settings") in
+# Prints the settings in UTF-8 with LF. Editors also save UTF-16, Windows-1252, byte order marks, and other line ends.
+decode_settings() {
+  start=$(od -An -tx1 -N2 "$settings") || return
+  case $start in
+    *'00 00') false ;;
     *'ff fe' | *' 00') text=$(iconv -f UTF-16LE -t UTF-8 "$settings") ;;
     *'fe ff' | *'00 '*) text=$(iconv -f UTF-16BE -t UTF-8 "$settings") ;;
-    *) text=$(iconv -f UTF-8 -t UTF-8 "$settings") || text=$(iconv -f WINDOWS-1252 -t UTF-8 "$settings") || text=$(cat "$settings") ;;
-  esac 2>/dev/null || fail "Cannot decode $settings. Save it as UTF-8"
-  eval "$(printf '%s\n' "$text" | LC_ALL=C sed "$(printf 's/^\357\273\277//; s/\r*$//')" | tr '\r' '\n')"
+    *) text=$(iconv -f UTF-8 -t UTF-8 "$settings") || text=$(iconv -f WINDOWS-1252 -t UTF-8 "$settings") ;;
+  esac || return
+  # One program for each pipeline, which reports only the failure of its last one.
+  text=$(printf '%s\n' "$text" | LC_ALL=C sed "$(printf 's/^\357\273\277//; s/\r*$//')") || return
+  printf '%s\n' "$text" | tr '\r' '\n'
+}
+
+# Starts no process for the usual file, which is ASCII with LF.
+load_settings() {
+  [ -e "$settings" ] || return 0
+  if [ ! -r "$settings" ] || [ -d "$settings" ]; then fail "Cannot read $settings"; fi
+  text=''
+  while IFS='' read -r line || [ -n "$line" ]; do
+    case $line in *[![:print:][:blank:]]*)
+      text=$(decode_settings 2>/dev/null) ||
+        fail "Cannot decode $settings. Save it as UTF-8, and check that od, iconv, sed, and tr are installed"
+      break
+      ;;
+    esac
+    text=$text$line$newline
+  done <"$settings"
+  eval "$text"
 }
 
 # post SECONDS: sets $status and $body. Returns the exit code of curl.
@@ -76,7 +94,6 @@ done
 [ "$status" = 200 ] || fail "$body"
 [ "$action" = ipconfig ] || exec printf %s "$body"
 
-IFS='
-'
+IFS=$newline
 # shellcheck disable=SC2086 # one argument on each line
 exec qm set "$vmid" $body

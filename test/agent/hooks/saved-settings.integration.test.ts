@@ -1,7 +1,7 @@
 // The files of a hypervisor and a cluster, as editors save them.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
@@ -24,9 +24,9 @@ function write(content: string | Buffer, name = 'file'): string {
 }
 
 describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
-  function run(script: string, args: string[], settings: Buffer, input = '') {
+  function run(script: string, args: string[], settings: Buffer, input = '', PATH = process.env.PATH) {
     const path = fileURLToPath(new URL(`../../../config/${script}`, import.meta.url));
-    const env = { PATH: process.env.PATH, IPPOOL_HOOK_SETTINGS: write(settings) };
+    const env = { PATH, IPPOOL_HOOK_SETTINGS: write(settings) };
     return new Promise<[unknown, string]>((resolve) => {
       const child = execFile(path, args, { env, cwd: folder }, (error, _, stderr) =>
         resolve([error?.code ?? 0, stderr]),
@@ -34,12 +34,13 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
       child.stdin!.on('error', () => undefined).end(input);
     });
   }
-  const prepare = (settings: Buffer, bridge: string) =>
+  const prepare = (settings: Buffer, bridge: string, path?: string) =>
     run(
       'libvirt/hook.sh',
       ['web1', 'prepare', 'begin', '-'],
       settings,
       `<domain><source bridge='${bridge}'/></domain>`,
+      path,
     );
   const notRunning = (socket: string) => [
     1,
@@ -62,10 +63,43 @@ describe('hook.conf', { skip: missingTools({ curl: 'curl' }) }, () => {
   }
 
   it('stops a start if it cannot be decoded', async () => {
-    const [code, stderr] = await prepare(Buffer.from('\uFEFFab', 'utf16le').subarray(0, 5), 'br0');
-    assert.equal(code, 1);
-    assert.match(stderr, /Cannot decode .*UTF-8/);
+    const utf32 = Buffer.from([...'IPPOOL_HOOK_BRIDGES=br0\r\n'].map((each) => `\0\0\0${each}`).join(''));
+    for (const settings of [Buffer.from('\uFEFFab', 'utf16le').subarray(0, 5), utf32]) {
+      const [code, stderr] = await prepare(settings, 'br0');
+      assert.equal(code, 1);
+      assert.match(stderr, /Cannot decode .*UTF-8/);
+    }
   });
+
+  /** A folder with only these programs. */
+  function pathWith(programs: readonly string[]): string {
+    const bin = mkdtempSync(join(folder, 'bin-'));
+    for (const name of programs) {
+      const places = process.env.PATH!.split(':').map((each) => join(each, name));
+      symlinkSync(places.find(existsSync)!, join(bin, name));
+    }
+    return bin;
+  }
+  const plain = "IPPOOL_HOOK_SOCKET=./none.sock\nIPPOOL_HOOK_BRIDGES='br0\nbr1'\n\tIPPOOL_HOOK_WAIT=0";
+
+  it('needs no further program if it is plain ASCII', async () => {
+    const [settings, path] = [Buffer.from(plain), pathWith(['cat', 'curl'])];
+    assert.deepEqual(await prepare(settings, 'br1', path), notRunning('./none.sock'));
+    assert.deepEqual(
+      await run('proxmox/hookscript.sh', ['100', 'show'], settings, '', path),
+      notRunning('./none.sock'),
+    );
+  });
+
+  const programs = ['cat', 'curl', 'grep', 'iconv', 'od', 'sed', 'tr'];
+  for (const missing of programs) {
+    it(`keeps a bound domain from starting without ${missing}`, async () => {
+      const settings = Buffer.from(`\uFEFF${plain.replaceAll('\n', '\r\n')}`, 'utf16le');
+      const [code, stderr] = await prepare(settings, 'br0', pathWith(programs.filter((name) => name !== missing)));
+      assert.equal(code, 1);
+      assert.match(stderr, missing === 'grep' ? /agent is not running/ : new RegExp(`ippool: .*\\b${missing}\\b`));
+    });
+  }
 });
 
 describe('agent.json', () => {
