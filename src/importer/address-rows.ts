@@ -1,13 +1,14 @@
 import { METADATA_FIELDS } from '../api/metadata-fields.ts';
-import type { Fields } from '../input/columns.ts';
+import { type Fields, keyOf } from '../input/columns.ts';
 import { dateIn } from '../input/date.ts';
 import { lineError, quoted } from '../input/file-error.ts';
 import { addressIn, completed, endsIn, macIn, networkIn, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
+import type { Row } from '../input/table.ts';
 import { BITS, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, parseCidr } from '../net/cidr.ts';
 import type { Warn } from '../input/decode.ts';
 import { parseMetadata } from '../api/metadata-text.ts';
-import { commonOf, flagOf, FREE, saysInUse, wholeOf } from './cells.ts';
+import { commonOf, flagOf, FREE, wholeOf } from './cells.ts';
 import type { Converted, ImpliedNetwork } from './file-rows.ts';
 import type { VrfNames } from './foreign-names.ts';
 import type { Layout } from './layout.ts';
@@ -25,6 +26,8 @@ export interface AddressRowsOptions {
   readonly imply: (network: ImpliedNetwork) => void;
   /** Learns of a gateway whose network the row does not describe. */
   readonly onGateway: (ip: string) => void;
+  /** Whether a row, or the title of its table, says that the range of the row is in use. */
+  readonly isInUse: (row: Row) => boolean;
   /** Learns of a range that has no owner, and whether its row says that it is in use. */
   readonly onBareRange: (line: number, range: { readonly isInUse: boolean }) => void;
 }
@@ -65,7 +68,8 @@ export class AddressRows {
   }
 
   /** @throws PoolError `import_refused` for a date or a VRF that is ambiguous */
-  convert(values: Fields, line: number): Converted {
+  convert(values: Fields, row: Row): Converted {
+    const { line } = row;
     const { layout, vrfs, choices } = this.#options;
     const { status = '', vm_id, labels, mac, nic } = values;
     const heading = this.#headingOf(values, line);
@@ -89,7 +93,7 @@ export class AddressRows {
       if (choices.skipsUnnamed && flagOf(values.gateway) !== true) return { skipped: 'it has only an address' };
       this.#note(line, 'an address without a name or a status counts as in use; import --skip-unnamed leaves it out');
     }
-    if (block.end_ip !== undefined) this.#noteRange(values, line);
+    if (block.end_ip !== undefined) this.#noteRange(values, row);
     if (nic !== undefined && vm_id === undefined) changes.push(`without the NIC ${quoted(nic)}: the row names no VM`);
     // Spreading the parts would take longer than all the rest of this method.
     const item = {
@@ -131,17 +135,19 @@ export class AddressRows {
     else if (note.last !== line) [note.last, note.count] = [line, note.count + 1];
   }
 
-  #noteRange(values: Fields, line: number): void {
+  #noteRange(values: Fields, row: Row): void {
     const { layout, onBareRange } = this.#options;
-    if ((values.vm_id ?? values.mac) !== undefined) return;
+    // Under the heading "Name", the hostname may be the name of a network.
+    const isHost = layout.columns.some(({ field, heading }) => field === 'hostname' && keyOf(heading) !== 'name');
+    if ((values.vm_id ?? values.mac ?? (isHost ? values.hostname : undefined)) !== undefined) return;
     const { heading = '', isChosen = false } = layout.columns.find(({ field }) => field === 'ip') ?? {};
     // The user has said that the ranges are in use, or they are from an export of NetBox or ippool, which lists no others.
     if (isChosen || layout.isNetBox || (heading === 'ip' && this.#fields.has('end_ip'))) return;
-    const isInUse = saysInUse(values);
-    onBareRange(line, { isInUse });
+    const isInUse = IN_USE.test(values.status ?? '') || this.#options.isInUse(row);
+    onBareRange(row.line, { isInUse });
     if (!isInUse && ['subnet', 'cidr', 'network'].some((field) => this.#fields.has(field))) {
       const remedy = `if it is what ippool may allocate, add --map '${heading}=ranges'`;
-      this.#note(line, `a range without an owner counts as in use; ${remedy}`);
+      this.#note(row.line, `a range without an owner counts as in use; ${remedy}`);
     }
   }
 

@@ -88,7 +88,7 @@ export function rangeTextOf(first: string | undefined, last: string | undefined)
   return first === undefined || last === undefined ? first : `${first}-${last}`;
 }
 
-/** Whether a row says that something other than ippool has its range. */
-export function saysInUse({ description = '', status = '', role = '', purpose = '' }: Fields): boolean {
-  return /dhcp|dynamic|reserv|exclu/i.test(`${description} ${status} ${role} ${purpose}`);
+/** Whether the cells of a row, or the titles of a table, say that something other than ippool has a range. */
+export function saysInUse(texts: readonly string[]): boolean {
+  return texts.some((text) => /(?<!\b(?:no|non|not|without)[ -])(?:dhcp|dynamic|reserv|exclu)/i.test(text));
 }

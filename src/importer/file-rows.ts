@@ -41,10 +41,11 @@ export class FileRows {
   readonly seconds = new Set<number>();
   /** The lines whose range has no owner, so that it may only describe a network, and whether the row says that it is in use. */
   readonly bareRanges = new Map<number, { readonly isInUse: boolean }>();
-  /** The lines that have their VM from a merged cell. A VM has only one address for each NIC and network. */
-  readonly mergedOwners = new Set<number>();
+  /** The fields that a line has from merged cells above it. They may suit only the first row, as a name that must be unique does. */
+  readonly merged = new Map<number, readonly string[]>();
   /** The gateways that rows name without their network. */
   readonly gateways = new Set<string>();
+  readonly #waitingSeconds = new RowList();
   readonly #implied = new Map<string, ImpliedNetwork>();
   readonly #sheets: { readonly sheet: string; readonly offset: number }[] = [];
 
@@ -62,11 +63,20 @@ export class FileRows {
     }
   }
 
-  /** Adds the second address of a row. Whatever else happens to the row has been noted with its first address. */
+  /** Keeps the second address of a row for {@link appendSeconds}. Whatever else happens to the row has been noted with its first address. */
   addSecond(line: number, row: Converted): void {
-    if ('item' in row) this.seconds.add(this.allocations.add(line, row.item));
+    if ('item' in row) this.#waitingSeconds.add(line, row.item);
     else if ('invalid' in row)
       this.changed.push({ list: 'allocations', line, reason: `without its second address: ${row.invalid}` });
+  }
+
+  /** Adds the second addresses after all first ones, so that an address goes to its own row if it has one. */
+  appendSeconds(): void {
+    const waiting = this.#waitingSeconds;
+    for (const index of waiting.indexes()) {
+      this.seconds.add(this.allocations.add(waiting.lineOf(index), waiting.at(index)));
+      waiting.remove(index);
+    }
   }
 
   /** The first gateway that is mentioned counts. */

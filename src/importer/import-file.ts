@@ -63,12 +63,14 @@ function overridden(content: Content, { file, choices }: ReadOptions): Content {
   const lines = text.slice(0, 10_000).split('\n', HEADER_WITHIN);
   const [first = ''] = lines;
   const count = counterOf(choices.columns);
-  const isHeader = (line: string) => count(line.split(/[,;\t]/, 100)) > 0;
-  const hasHeader = isHeader(first);
+  const headingsIn = (line: string) => count(line.split(/[,;\t]/, 100));
+  const hasHeader = headingsIn(first) > 0;
   // A header such as `#,IP,Name` is a comment in the other formats, whose lines the rows may resemble.
   if (hasHeader && /^#[^ #]/.test(first)) return { format: 'table', text };
-  if (format === 'hostsfile' && lines.some((line) => line.startsWith('#') && isHeader(line)))
+  if (format === 'hostsfile' && lines.some((line) => /^(?:#|\/\/)/.test(line) && headingsIn(line) > 0))
     return { format: 'table', text };
+  // A title is like a host, and a label is like its variable.
+  if (format === 'ansible' && lines.some((line) => headingsIn(line) > 1)) return { format: 'table', text };
   const isBroken = format === 'table' && /\.json$/i.test(file) && !hasHeader;
   return isBroken ? { format: 'json', text } : content;
 }

@@ -1,8 +1,8 @@
-import { type ColumnChoice, ColumnReader, type Fields, keyOf, matchColumns } from '../input/columns.ts';
+import { type ColumnChoice, ColumnReader, keyOf, matchColumns } from '../input/columns.ts';
 import { hasAddress, networkIn, rangeIn } from '../input/spelling.ts';
 import type { Row } from '../input/table.ts';
 import { formatCidr, lastAddress } from '../net/cidr.ts';
-import { cidrOf, rangeTextOf, saysInUse } from './cells.ts';
+import { cidrOf, rangeTextOf } from './cells.ts';
 import { ADDRESS_FIELDS, NETWORK_FIELDS, RANGE_HEADINGS } from './vocabulary.ts';
 
 // Some headings have more than one meaning. The first rows below them decide.
@@ -12,10 +12,19 @@ export const SAMPLE_ROWS = 100;
 
 const SECOND_ADDRESS = /^(?:ipv?[46]|(?:second|secondary)ip|ip(?=.*2$))(?:addr|address|adresse)?2?$/;
 
+/** A header, with the first rows below it. */
+export interface Beginning {
+  readonly header: Row;
+  readonly sample: readonly Row[];
+}
+
+/** Whether a row, or the title of its table, says that the range of the row is in use. */
+type IsInUse = (row: Row) => boolean;
+
 /** The meanings of columns that only their content reveals, in the form in which the user could have chosen them. */
 export function inferColumns(
-  header: Row,
-  sample: readonly Row[],
+  { header, sample }: Beginning,
+  isInUse: IsInUse,
   choices: readonly ColumnChoice[],
   file: string,
 ): ColumnChoice[] {
@@ -33,12 +42,12 @@ export function inferColumns(
   const end = unread.find(({ heading, index }) => isRange && heading === '' && index === ip.index + 1);
   const ends = end && !hasField('end_ip') ? [choose(end.index, 'end_ip')] : [];
   if (isRange && !ip.isChosen && !hasField('vm_id', 'hostname', 'mac')) {
-    const { cidr = [], netmask = [], vrf = [], description = [], status = [] } = NETWORK_FIELDS;
-    const vocabulary = { cidr, netmask, vrf, description, status, ip: [], end_ip: ADDRESS_FIELDS.end_ip ?? [] };
+    const { cidr = [], netmask = [], vrf = [] } = NETWORK_FIELDS;
+    const vocabulary = { cidr, netmask, vrf, ip: [], end_ip: ADDRESS_FIELDS.end_ip ?? [] };
     const reader = new ColumnReader(
       matchColumns(header, vocabulary, [...choices, ...ends, choose(ip.index, 'ip')], file),
     );
-    if (isSubnetPlan(sample.map((row) => reader.read(row)))) return [...ends, choose(ip.index, 'ranges')];
+    if (isSubnetPlan(sample, reader, isInUse)) return [...ends, choose(ip.index, 'ranges')];
   }
   const second = unread.find(({ heading }) => SECOND_ADDRESS.test(keyOf(heading)));
   const isChosen = choices.some(({ field }) => field === 'second_ip');
@@ -49,13 +58,14 @@ export function inferColumns(
  * A subnet plan has one row for each network, with the range that its hosts can use. A list of ranges that are in use
  * repeats its networks, has only small ranges, or says what they are used for.
  */
-function isSubnetPlan(rows: readonly Fields[]): boolean {
-  const planned = rows.flatMap((values) => {
+function isSubnetPlan(rows: readonly Row[], reader: ColumnReader, isInUse: IsInUse): boolean {
+  const planned = rows.flatMap((row) => {
+    const values = reader.read(row);
     const cidr = networkIn(cidrOf(values) ?? '');
     const range = cidr && rangeIn(rangeTextOf(values.ip, values.end_ip) ?? '', cidr);
     if (!cidr || !range) return [];
     const isMost = 2n * (range.last - range.first) > lastAddress(cidr) - cidr.base;
-    return { key: `${values.vrf ?? ''} ${formatCidr(cidr)}`, isUsable: isMost && !saysInUse(values) };
+    return { key: `${values.vrf ?? ''} ${formatCidr(cidr)}`, isUsable: isMost && !isInUse(row) };
   });
   return planned.some(({ isUsable }) => isUsable) && new Set(planned.map(({ key }) => key)).size === planned.length;
 }

@@ -1,8 +1,10 @@
-import { fileError } from '../input/file-error.ts';
+import { fileError, quoted } from '../input/file-error.ts';
 import { isObject, linesOfItems } from '../input/json.ts';
 import { ROW_LIMIT } from '../input/limits.ts';
+import { addressIn } from '../input/spelling.ts';
 import { fromEarlierExport, lacksRangeLengths } from './earlier-exports.ts';
 import { FileRows } from './file-rows.ts';
+import { ADDRESS_FIELDS } from './vocabulary.ts';
 
 const MEMBERS = ['networks', 'allocations'] as const;
 
@@ -30,10 +32,27 @@ export function rowsOfJson(value: unknown, text: string, file: string, warn: (te
         'If you allocated ranges, export the data folder again with ippool export --db DIR, and import that file',
     );
   }
+  for (const name of unreadAddressesOf(allocations))
+    warn(
+      `${file}: the field ${quoted(name)} contains addresses, which are not imported. If they are in use, give each its own row`,
+    );
   const lines = linesOfItems(text);
   const rows = new FileRows();
   networks.forEach((row, index) => rows.networks.add(lines.get('networks')?.[index] ?? 1, row));
   const starts = lines.get(Array.isArray(value) ? '' : 'allocations');
   fromEarlierExport(networks, allocations).forEach((row, index) => rows.allocations.add(starts?.[index] ?? 1, row));
   return rows;
+}
+
+/** The unknown fields that have another address than `ip`. */
+function unreadAddressesOf(allocations: readonly unknown[]): Set<string> {
+  const names = new Set<string>();
+  for (const row of allocations) {
+    if (!isObject(row) || row.ip === undefined) continue;
+    for (const [name, value] of Object.entries(row)) {
+      if (name === 'host' || Object.hasOwn(ADDRESS_FIELDS, name) || value === row.ip) continue;
+      if (typeof value === 'string' && addressIn(value) !== undefined) names.add(name);
+    }
+  }
+  return names;
 }

@@ -63,8 +63,8 @@ async function repair(
   const row = rows[list].at(index);
   if (!isObject(row)) return false;
   const note = { list, line: rows[list].lineOf(index) };
-  const hasMergedOwner = rows.mergedOwners.has(note.line) && !options.isStrict;
-  const isExpendable = expendable.has(field) || (hasMergedOwner && field === 'vm_id');
+  const merged = options.isStrict ? [] : (rows.merged.get(note.line) ?? []);
+  const isExpendable = expendable.has(field) || merged.includes(field);
   const leaveOut = (reason: string) => {
     if (isSecond) rows.changed.push({ ...note, reason: `without its second address ${String(row.ip)}: ${reason}` });
     else rows.leftOut.push({ ...note, reason });
@@ -80,7 +80,7 @@ async function repair(
   else if (OPTIONAL.has(field) && row[field] !== undefined && (isLenient || isExpendable))
     change(`without ${field}`, { [field]: undefined, ...(field === 'vm_id' && { nic: undefined }) });
   // The address is in use, even if its VM has another one here.
-  else if (code === 'address_mismatch' && row.vm_id !== undefined && (isLenient || hasMergedOwner))
+  else if (code === 'address_mismatch' && row.vm_id !== undefined && (isLenient || merged.includes('vm_id')))
     change('without vm_id', { vm_id: undefined, nic: undefined });
   else if (!isLenient) return false;
   else if (list === 'allocations' && code === 'network_not_found' && typeof row.vrf === 'string') {

@@ -5,10 +5,10 @@ import type { HeadingCounter, Row, Table } from '../input/table.ts';
 import type { Warn } from '../input/decode.ts';
 import type { Progress } from './progress.ts';
 import { AddressRows } from './address-rows.ts';
-import { valuesOf } from './cells.ts';
+import { rangeTextOf, saysInUse, valuesOf } from './cells.ts';
 import { FileRows } from './file-rows.ts';
 import { VrfNames } from './foreign-names.ts';
-import { inferColumns, SAMPLE_ROWS } from './inferred-columns.ts';
+import { type Beginning, inferColumns, SAMPLE_ROWS } from './inferred-columns.ts';
 import {
   counterOf,
   FIELDS,
@@ -74,6 +74,7 @@ export async function rowsOfTables(tables: readonly Table[], options: ReadOption
     for (const { finish } of sections) finish();
     offset += table.lines;
   }
+  rows.appendSeconds();
   return rows;
 }
 
@@ -81,12 +82,6 @@ function whyIgnored({ header, rows }: Table): string {
   return [header, ...rows].some(({ cells }) => cells.some(hasAddress))
     ? "it contains addresses, but no known heading: add a header, or name the column with --map 'HEADING=ip'"
     : 'it has no column of addresses or networks';
-}
-
-/** A header, with the first rows below it. */
-interface Beginning {
-  readonly header: Row;
-  readonly sample: readonly Row[];
 }
 
 /** The beginning of each section of a table, followed by all of its rows. */
@@ -128,14 +123,17 @@ interface Section {
 function startSection({ table, header, sample, titled, offset, rows, vrfs }: Reading, options: ReadOptions): Section {
   const { purpose, choices, warn } = options;
   const file = nameOf(table, options.file);
-  const inferred = purpose === 'import' ? inferColumns(header, sample, choices.columns, file) : [];
+  const isAllInUse = saysInUse([table.sheet ?? '', ...table.titles.flatMap(({ cells }) => cells)]);
+  const isInUse = (row: Row) => isAllInUse || saysInUse(row.cells);
+  const inferred = purpose === 'import' ? inferColumns({ header, sample }, isInUse, choices.columns, file) : [];
+  const isPlan = inferred.some(({ field }) => field === 'ranges');
   const layout = layoutOf(header, [...choices.columns, ...inferred], purpose, file);
   options.onLayout?.(table, header, layout);
   rows.isForeign &&= layout.isForeign;
   for (const field of guessedFieldsOf(layout)) rows.guessed.add(field);
   const reader = new ColumnReader(layout.columns);
   const addresses = new AddressRows({
-    ...{ file, layout, choices, vrfs, titled },
+    ...{ file, layout, choices, vrfs, titled, isInUse },
     imply: (network) => rows.imply({ ...network, line: offset + network.line }),
     onGateway: (ip) => rows.gateways.add(ip),
     onBareRange: (line, range) => rows.bareRanges.set(offset + line, range),
@@ -145,13 +143,20 @@ function startSection({ table, header, sample, titled, offset, rows, vrfs }: Rea
     const line = offset + row.line;
     const values = valuesOf(reader.read(row), layout);
     const skipped = whyNoData(row, header, values);
+    if (row.merged)
+      rows.merged.set(
+        line,
+        row.merged.flatMap((index) => layout.columns[index]?.field ?? []),
+      );
     if (skipped !== undefined) rows.add(layout.list, line, { skipped });
-    else if (layout.list === 'networks') networks.push({ line, values });
+    else if (isPlan && values.ranges !== undefined && isInUse(row)) {
+      warn(`${file}: line ${row.line} says that its range is in use, so that range is excluded from the new network`);
+      networks.push({ line, values: withRangeExcluded(values) });
+    } else if (layout.list === 'networks') networks.push({ line, values });
     else {
-      if (row.merged?.some((index) => layout.columns[index]?.field === 'vm_id')) rows.mergedOwners.add(line);
       const [first, second] = splitByAddress(values);
-      rows.add('allocations', line, addresses.convert(first, row.line));
-      if (second) rows.addSecond(line, addresses.convert(second, row.line));
+      rows.add('allocations', line, addresses.convert(first, row));
+      if (second) rows.addSecond(line, addresses.convert(second, row));
     }
   };
   const finish = () => {
@@ -163,10 +168,14 @@ function startSection({ table, header, sample, titled, offset, rows, vrfs }: Rea
     if (owner !== undefined) warn(`If the column ${owner} has the IDs of VMs, add --map '${owner}=vm_id'`);
     if (purpose === 'import')
       for (const name of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(name, layout)}`);
-    if (inferred.some(({ field }) => field === 'ranges')) warn(`${file} ${readAsPlan(layout)}`);
+    if (isPlan) warn(`${file} ${readAsPlan(layout)}`);
     addresses.warnOfRows(warn);
   };
   return { titled: () => addresses.titled, add, finish };
+}
+
+function withRangeExcluded({ ranges, end_ip, excluded, ...others }: Fields): Fields {
+  return { ...others, excluded: [rangeTextOf(ranges, end_ip), excluded].filter(Boolean).join(',') };
 }
 
 /** A row with a second address is two rows that share their owner and description, but not their network. */
@@ -185,7 +194,7 @@ function unreadAddresses(name: string, { list, columns }: Layout): string {
   const hasFirst = columns.some(({ field }) => field === 'ip');
   const remedy =
     list === 'networks'
-      ? `If ippool must not allocate them, ${mapTo('excluded')}`
+      ? `If ippool must not allocate them, ${mapTo('excluded')}; if it may allocate only these, ${mapTo('ranges')}`
       : `If they are in use, ${mapTo(hasFirst ? 'second_ip' : 'ip')}`;
   return `the column ${quoted(name)} contains addresses, which are not imported. ${remedy}`;
 }
@@ -193,7 +202,7 @@ function unreadAddresses(name: string, { list, columns }: Layout): string {
 function readAsPlan({ columns }: Layout): string {
   const heading = columns.find(({ field }) => field === 'ranges')?.heading ?? '';
   const remedy = `If these ranges are in use instead, add --map '${heading}=ip'`;
-  return `is read as a list of networks, with the addresses that ippool may allocate in ${quoted(heading)}. ${remedy}`;
+  return `is read as a list of networks, with the addresses that ippool may allocate in ${quoted(heading)}. Existing networks are not changed. ${remedy}`;
 }
 
 /** Recognizes the rows that a sheet has for its readers. */

@@ -48,7 +48,6 @@ export const NETWORK_FIELDS: Vocabulary = {
   ...Object.fromEntries(NETWORK_COLUMNS.map((name) => [name, []])),
   cidr: ['prefix', 'subnet', 'network', 'network address', 'subnet address'],
   netmask: [...NETMASK, 'prefix length'],
-  ranges: ['usable range', 'usable ip range', 'usable host range', 'host range'],
   name: ['network name', 'subnet name'],
   gateway: GATEWAY,
   vlan: ['vlan id', 'vlan vid', 'vid'],

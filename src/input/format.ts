@@ -56,7 +56,7 @@ export function formatOf(text: string): TextFormat {
   if (DHCPD.test(start) || lines.some((line) => DHCPD_LINE.test(line))) return 'dhcpd';
   if (DNSMASQ_HOST.test(first) || lines.some((line) => DNSMASQ_OPTION.test(line))) return 'dnsmasq';
   if (isHostsfile(lines.slice(0, 50))) return 'hostsfile';
-  if (isInventory(lines.filter((line) => !line.startsWith(';')))) return 'ansible';
+  if (isInventory(lines)) return 'ansible';
   if (ETHERS_LINE.test(first) && ETHERS_LINE.test(second)) return 'ethers';
   if (/^\S+ dev \S+ /.test(first)) return 'table'; // the output of ip neighbor, which is refused by name
   // A title may begin with an address too, but then the header follows.
@@ -89,7 +89,8 @@ function shapeOf(value: string): string {
 }
 
 /** Whether the lines are an inventory of Ansible in the INI format: hosts with variables, in groups. */
-function isInventory(lines: readonly string[]): boolean {
+function isInventory(all: readonly string[]): boolean {
+  const lines = all.filter((line) => !line.startsWith(';')).map((line) => line.replace(/\s#.*/, '').trimEnd());
   const [first = ''] = lines;
   if (!/^[^\s,;|]+(?:\s+\w+=.*)?$/.test(first)) return false; // it may be the header of a table
   const hasVariables = (line: string) =>

@@ -1,5 +1,5 @@
 // https://docs.ansible.com/ansible/latest/inventory_guide/intro_inventory.html
-import { addressIn } from '../spelling.ts';
+import { addressIn, hasAddress } from '../spelling.ts';
 import { noHosts, type StaticHosts, withoutAddress } from './static-hosts.ts';
 
 const HOST_VARIABLE = /\sansible_(?:ssh_)?host=["']?([^\s"']+)/;
@@ -24,6 +24,11 @@ export function readAnsible(text: string): StaticHosts {
       if (!isAddress(ip)) unresolved.set(host, unresolved.get(host) ?? line);
       else if (!seen.has(ip)) found.hosts.push({ line, ip, name: isAddress(host) ? undefined : host });
       if (isAddress(ip)) seen.add(ip).add(host);
+      for (const [, name = '', value = ''] of content.matchAll(/\s(\w+)=["']?([^\s"']+)/g)) {
+        if (value === ip || !hasAddress(value)) continue;
+        const reason = `${value.slice(0, 100)} in the variable ${name} is not imported: only ansible_host is read`;
+        found.skipped.push({ line, reason });
+      }
     }
   });
   for (const [host, line] of unresolved) if (!seen.has(host)) found.skipped.push(withoutAddress(line, host));

@@ -56,8 +56,8 @@ function readSubnet(
 /** The addresses in option 3 of DHCPv4, which is given by its name or its code, as text or in hexadecimal. */
 function routersOf(scope: Entry): string[] {
   return entriesOf(scope['option-data']).flatMap(({ name, code, space = 'dhcp4', data, 'csv-format': isText }) => {
-    if (space !== 'dhcp4' || (name !== 'routers' && code !== 3)) return [];
-    const text = textOf(data)?.trim() ?? '';
+    if (textOf(space) !== 'dhcp4' || (textOf(name) !== 'routers' && code !== 3)) return [];
+    const text = textOf(data) ?? '';
     if (isText !== false) return text.split(/\s*,\s*/).filter((router) => router.includes('.'));
     const bytes = /[: ]/.test(text) ? text.split(/[: ]+/) : (text.replace(/^0x/i, '').match(/../g) ?? []);
     const decimal = bytes.map((byte) => parseInt(byte, 16)).join('.');
@@ -107,5 +107,5 @@ function entriesOf(value: unknown): Entry[] {
 }
 
 function textOf(value: unknown): string | undefined {
-  return typeof value === 'string' && value !== '' ? value : undefined;
+  return typeof value === 'string' && value.trim() !== '' ? value.trim() : undefined;
 }

@@ -29,7 +29,6 @@ describe('ippool import of a subnet plan', () => {
     'Prefix,First IP,Last IP,Count\n10.7.0.0/24,10.7.0.2,10.7.0.254,253',
     'Interface,CIDR,Start Address,End Address\nVlan7,10.7.0.0/24,10.7.0.2,10.7.0.254',
     'Subnet,IP Range,\n10.7.0.0/24,10.7.0.2,10.7.0.254',
-    'Subnet,Usable Range\n10.7.0.0/24,10.7.0.2 - 10.7.0.254',
   ]) {
     it(`reads the header ${text.split('\n')[0]}`, async (t) => {
       const site = await startSite(t);
@@ -61,6 +60,38 @@ describe('ippool import of a subnet plan', () => {
       assert.deepEqual(await site.held('end_ip'), held);
     });
   }
+
+  for (const text of [
+    'Subnet,IP Range,Purpose\n10.6.0.0/24,10.6.0.2-254,DHCP pool',
+    'Subnet,Start IP,End IP,Type\n10.6.0.0/24,10.6.0.2,10.6.0.254,Dynamic',
+    'DHCP scopes\nSubnet,IP Range\n10.6.0.0/24,10.6.0.2-254',
+    'IP Range,Type\n10.6.0.2-254,DHCP',
+    'IP Range,Status\n10.6.0.2-254,in use',
+    'ip,hostname\n10.6.0.2-254,vpn',
+  ]) {
+    it(`takes the range below ${text.split('\n')[0]} for addresses in use`, async (t) => {
+      const site = await startSite(t);
+      await site.import(text);
+      assert.deepEqual(await site.held('end_ip'), ['10.6.0.2 10.6.0.254']);
+    });
+  }
+
+  it('never allocates from the range of a DHCP server', async (t) => {
+    const site = await startSite(t);
+    const text = 'Subnet,IP Range,Use\n10.7.0.0/24,10.7.0.1-200,DHCP\n10.7.1.0/24,10.7.1.10-250,"Servers, no DHCP"';
+    assert.match(await site.import(text), /line 2 .*in use.*excluded/);
+    assert.equal((await site.run('allocate', '--vm', 'fir', '-c', '10.7.0.0/24', '-q')).stdout, '10.7.0.201\n');
+    assert.deepEqual(await site.added('ranges'), ['10.7.0.0/24', '10.7.1.0/24 10.7.1.10-10.7.1.250']);
+  });
+
+  it('limits a network to a range under another heading only on request', async (t) => {
+    const site = await startSite(t);
+    const text = 'Subnet,Host Range\n10.7.0.0/24,10.7.0.10-200';
+    assert.match(await site.import(text), /--map 'Host Range=ranges'/);
+    await site.import('ip\n10.7.0.2');
+    await site.import(text.replaceAll('.7.', '.8.'), '--map', 'Host Range=ranges');
+    assert.deepEqual(await site.added('ranges'), ['10.7.0.0/24', '10.8.0.0/24 10.8.0.10-10.8.0.200']);
+  });
 
   it('offers to read a small range as the usable one', async (t) => {
     const site = await startSite(t);
@@ -101,6 +132,22 @@ describe('ippool import of several columns of addresses', () => {
     assert.equal((await site.tryImport(text, '--strict')).code, 1);
     assert.match(await site.import(text), /line 2: without its second address fd00:9::5.*\n.*line 3: without.*fd00::x/);
     assert.deepEqual(await site.held(), ['10.6.0.5', '10.6.0.6']);
+  });
+
+  it('gives an address to its own row, even if an earlier row has it as the second', async (t) => {
+    const site = await startSite(t);
+    await site.import('ip,vm_id,Secondary IP\n10.6.0.5,fir,10.6.0.6\n10.6.0.6,oak,10.6.0.5\n10.6.0.7,ash,10.6.0.8');
+    assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak', '10.6.0.7 ash', '10.6.0.8']);
+  });
+
+  it('names the addresses that it leaves out of JSON and of an inventory', async (t) => {
+    const site = await startSite(t);
+    assert.match(await site.import('[{"ip":"10.6.0.5","ipv6":"fd00::5"}]'), /"ipv6" contains addresses/);
+    const inventory = '[web] # front\nfir ansible_host=10.6.0.6 ip=10.6.0.6 ilo="10.6.0.106"';
+    assert.deepEqual((await site.import(inventory)).match(/Left out.*/g), [
+      'Left out line 2: 10.6.0.106 in the variable ilo is not imported: only ansible_host is read',
+    ]);
+    assert.deepEqual(await site.held('hostname'), ['10.6.0.5', '10.6.0.6 fir']);
   });
 
   it('names any other column with addresses, and the flag that imports it', async (t) => {

@@ -46,6 +46,20 @@ describe('ippool import reads', () => {
     );
   });
 
+  it('a table that resembles an inventory or a file of dnsmasq as a table', async (t) => {
+    const site = await startSite(t);
+    await site.import('Servers\nip\tlabels\tvm_id\n10.6.0.5\tenv=prod\tfir');
+    await site.import('// vm,ip\noak,10.6.0.6');
+    assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak']);
+  });
+
+  it("Kea's names and values with blanks around them", async (t) => {
+    const site = await startSite(t);
+    const options = [{ name: ' routers ', space: 'dhcp4 ', data: ' 10.7.0.1' }];
+    await site.import(JSON.stringify({ Dhcp4: { 'option-data': options, subnet4: [{ subnet: ' 10.7.0.0/24 ' }] } }));
+    assert.deepEqual(await site.added('gateway'), ['10.7.0.0/24 10.7.0.1']);
+  });
+
   it('05-kea-global-router.json', async (t) => {
     const site = await startSite(t);
     await site.import(fixture('05-kea-global-router.json'));
@@ -85,6 +99,20 @@ describe('ippool import of a workbook', () => {
     ];
     await site.import(workbookOf({ Lab }, merged('A2:A4', 'B2:B4', 'A5:A1048576')));
     assert.deepEqual(await site.held('vm_id'), ['10.6.0.5 fir', '10.6.0.6 oak', '10.6.0.7']);
+  });
+
+  it('imports a network without the merged name and gateway of the one above it', async (t) => {
+    const site = await startSite(t);
+    const Lab = [
+      ['Name', 'Subnet', 'Gateway', 'VLAN'],
+      ['lab', '10.7.0.0/24', '10.7.0.1', 7],
+      ['', '10.7.1.0/24'],
+    ];
+    const merges = ['A2:A3', 'C2:C3', 'D2:D3'].map((ref) => `<mergeCell ref="${ref}"/>`).join('');
+    const file = workbookOf({ Lab }, (xml) => xml.replace('</sheetData>', `$&<mergeCells>${merges}</mergeCells>`));
+    assert.equal((await site.tryImport(file, '--strict')).code, 1);
+    assert.match(await site.import(file), /line 3 .*without name/);
+    assert.deepEqual(await site.added('name', 'gateway', 'vlan'), ['10.7.0.0/24 lab 10.7.0.1 7', '10.7.1.0/24 7']);
   });
 
   it('reads the forms that other programs write', async (t) => {
