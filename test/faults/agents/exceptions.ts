@@ -12,7 +12,7 @@
  *   - `force` in the API, which moves a VM to another host. That VM may run twice if a guest of it is running, or if it starts on a host
  *     that has not learned of the move. Until its next start, a restore may undo such a move.
  *   - A restore that coincides with a lost cache: the addresses that the host's guests, images, and dnsmasq have.
- *   - A clone that loses its cache: the addresses in the files of its dnsmasq, which it cannot replace.
+ *   - A clone that loses its cache, or is made of a host that has lost it: the addresses in the files of its dnsmasq, which it cannot replace.
  *   - A restore that coincides with an unreachable service: a VM that starts on the cut-off host may run twice, and a hold that has
  *     passed to that host is lost.
  *   - A restore before a hold has followed its guest to another host, for example during a migration: that hold is lost.
@@ -110,6 +110,10 @@ export class Exceptions {
     this.unmounted(machine);
     for (const { file } of machine.libvirt.domains.values()) if (file) this.#knownFiles.delete(file);
     this.update();
+  }
+
+  cloned(original: Machine, clone: Machine): void {
+    if (this.#forgetful.has(original)) this.#excuseEntriesOf(clone, 'clone and lost cache');
   }
 
   /** Call it before and after the hooks of a start. */

@@ -98,6 +98,7 @@ function clone(original: Machine, site: Site): Action | undefined {
     for (const [network, { entries }] of original.dnsmasqs) copy.dnsmasqs.get(network)!.entries = entries;
     for (const { vm, persistent } of original.libvirt.domains.values())
       copy.libvirt.domainOf(vm).persistent = persistent;
+    site.exceptions.cloned(original, copy);
     copy.boot();
   };
   return { text: original.name, run };
