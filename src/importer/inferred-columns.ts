@@ -56,7 +56,8 @@ export function inferColumns(
 
 /**
  * A subnet plan has one row for each network, with the range that its hosts can use. A list of ranges that are in use
- * repeats its networks, has only small ranges, or says what they are used for.
+ * repeats its networks, leaves part of each for other hosts, or says what the ranges are used for. In doubt, a range counts as
+ * in use, because the opposite mistake would give its addresses to VMs.
  */
 function isSubnetPlan(rows: readonly Row[], reader: ColumnReader, isInUse: IsInUse): boolean {
   const planned = rows.flatMap((row) => {
@@ -64,8 +65,10 @@ function isSubnetPlan(rows: readonly Row[], reader: ColumnReader, isInUse: IsInU
     const cidr = networkIn(cidrOf(values) ?? '');
     const range = cidr && rangeIn(rangeTextOf(values.ip, values.end_ip) ?? '', cidr);
     if (!cidr || !range) return [];
-    const isMost = 2n * (range.last - range.first) > lastAddress(cidr) - cidr.base;
-    return { key: `${values.vrf ?? ''} ${formatCidr(cidr)}`, isUsable: isMost && !isInUse(row) };
+    const size = lastAddress(cidr) - cidr.base + 1n;
+    // In a small network, the first address, the gateway, and the broadcast address alone are more than an eighth.
+    const isNearlyAll = size - (range.last - range.first + 1n) <= size / 8n + 3n;
+    return { key: `${values.vrf ?? ''} ${formatCidr(cidr)}`, isUsable: isNearlyAll && !isInUse(row) };
   });
   return planned.some(({ isUsable }) => isUsable) && new Set(planned.map(({ key }) => key)).size === planned.length;
 }

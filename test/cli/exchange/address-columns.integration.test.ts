@@ -46,6 +46,7 @@ describe('ippool import of a subnet plan', () => {
 
   for (const [what, rows, held, ...flags] of [
     ['a small range', '10.7.0.0/24,10.7.0.10-19,Printers', ['10.7.0.10 10.7.0.19']],
+    ['the upper part of a network', '10.7.0.0/24,10.7.0.50-250,VPN clients', ['10.7.0.50 10.7.0.250']],
     ['a range for DHCP', '10.7.0.0/24,10.7.0.2-254,DHCP', ['10.7.0.2 10.7.0.254']],
     ['a range that --map calls so', '10.7.0.0/24,10.7.0.2-254,', ['10.7.0.2 10.7.0.254'], '--map', 'IP Range=ip'],
     [
