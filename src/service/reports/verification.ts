@@ -100,6 +100,8 @@ export class Verification {
     for (const { network, count } of view) {
       networks++;
       allocations += count;
+      // A server that has just started may not have swept yet.
+      if (this.#hasOverdueLease(network)) await transactions.settle(network);
       this.#checkNetwork(network, add);
       for (const each of checkConsistency(network)) {
         if (each)
@@ -117,14 +119,21 @@ export class Verification {
     return { conflicts, count, bySeverity, networks, allocations, compared, replicas };
   }
 
+  #hasOverdueLease({ leases }: Network): boolean {
+    return (leases.next ?? Infinity) < this.#options.transactions.now() - OVERDUE_MS;
+  }
+
   #checkNetwork(network: Network, add: Add): void {
     const now = this.#options.transactions.now();
     const status = statusOf(network.settings);
     if (status !== 'active' && network.count > 0)
       add('allocation_in_inactive_network', subjectOf(network), `is ${status} and has ${network.count} allocations`);
-    const { next = Infinity } = network.leases;
-    if (next < now - OVERDUE_MS)
-      add('overdue_lease', subjectOf(network), `has a lease that expired at ${new Date(next).toISOString()}`);
+    if (this.#hasOverdueLease(network))
+      add(
+        'overdue_lease',
+        subjectOf(network),
+        `has a lease that expired at ${new Date(network.leases.next!).toISOString()}`,
+      );
     for (const dispute of disputesIn(network))
       add('duplicate_allocation', spanOf(network, dispute), `${dispute.problem}. ${dispute.remedy}`);
     for (const reservation of network.reservations.values()) {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { PoolError } from '../../../src/errors.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { Visibility } from '../../../src/service/core/visibility.ts';
 import { Verification } from '../../../src/service/reports/verification.ts';
@@ -34,6 +35,17 @@ const found = async ({ verification }: Pick<TestApp, 'verification'>) =>
   (await verification.run(SCOPE)).conflicts.map(({ kind, object }) => `${kind} ${object?.at ?? ''}`);
 
 describe('verification.run', () => {
+  it('reports a lease that has long expired only if it cannot be released', async (t) => {
+    const store = new MemoryStore();
+    const app = await createTestApp({ cidr: '10.0.0.0/24', store });
+    await app.allocations.allocate(SCOPE, requestOf('vm-1', { ttl: 1 }));
+    app.pass(DAY_MS);
+    const { mock } = t.mock.method(store, 'commit', () => Promise.reject(new PoolError('storage_full', 'no room')));
+    assert.deepEqual(await found(app), ['overdue_lease 10.0.0.0/24']);
+    mock.restore();
+    assert.deepEqual(await found(app), []);
+  });
+
   it('finds nothing in a sound state, also while it changes', async () => {
     const app = await start();
     const { conflicts, allocations, compared } = await app.verification.run(SCOPE);
