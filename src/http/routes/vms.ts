@@ -15,6 +15,8 @@ import { VmViews } from '../views/vm-view.ts';
 import { warningOf } from '../warning.ts';
 
 const FAMILIES = { '4': 4, '6': 6 } as const;
+const TAKEN_OVER =
+  'Nothing was released, because another instance has taken over this VM. To release it anyway, leave out instance';
 
 /** The handlers of VMs. */
 export function vmHandlers({ vmDirectory, vmChanges }: VmUseCases, log: Log): Handlers<typeof VM_OPERATIONS> {
@@ -66,6 +68,7 @@ export function vmHandlers({ vmDirectory, vmChanges }: VmUseCases, log: Log): Ha
     ) => {
       const removal = { vmId: params.vm_id, vrf, allVrfs: all_vrfs, host, instance };
       const vm = await vmChanges.remove(scopeOf(ctx), removal, { dryRun: dry_run });
+      if (vm.nics.length === 0) ctx.append('Warning', warningOf(TAKEN_OVER));
       respondJson(ctx, 200, { ...view.vm(vm), dry_run } satisfies DeletedVm);
     },
   };

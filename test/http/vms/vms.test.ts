@@ -454,8 +454,9 @@ describe('DELETE /vms/{vm_id}', () => {
     await declare('a?instance=new', [nic('eth0')]);
     await declare('a', [nic('eth0')], { hostname: 'keeps-the-instance' });
     const { position } = feed;
-    const { status, body } = await remove('/vms/a?instance=old');
+    const { status, body, headers } = await remove('/vms/a?instance=old');
     assert.deepEqual([status, body.nics, feed.position], [200, [], position]);
+    assert.match(String(headers.warning), /Nothing was released.*another instance/);
     assertError(await remove('/vms/a?instance='), 400, 'invalid_request', 'instance');
     assert.deepEqual(ipsOf((await remove('/vms/a?instance=new')).body), { eth0: ['10.1.0.2'], extra: ['10.2.0.2'] });
     assert.deepEqual(await ips(''), []);
