@@ -8,7 +8,7 @@ import type { ReplicatedStore } from '../store/replicated-store.ts';
 /** Leases that one commit of a cluster ends: their events, with long texts too, stay below the size of a request to etcd. */
 const CLUSTER_COMMIT = 250;
 /** A cluster responds to a change within 3 s. */
-export const CLUSTER_TIMEOUT_MS = 2800;
+const CLUSTER_TIMEOUT_MS = 2800;
 
 /** What the use cases need to know of the settings. @param cluster undefined: a single node */
 export function serviceOptions(

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { CLUSTER_TIMEOUT_MS } from '../../../src/compose/service-options.ts';
+import { serviceOptions } from '../../../src/compose/service-options.ts';
+import { OFFLINE } from '../../../src/config/config.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { createTestApp } from '../../support/app.ts';
@@ -16,7 +17,7 @@ it('a node that is cut off from its database refuses changes and lookups within 
   const pass = () => new Promise<void>((resolve) => (isCut ? held.push(resolve) : resolve()));
   const pool = new AddressSpace();
   const store = logStore(t, new MemoryEngine(new Shelf(), { pass }), { reducers: reducersOf(pool), clock: () => now });
-  const { networks } = await createTestApp({ store, pool, timeoutMs: CLUSTER_TIMEOUT_MS });
+  const { networks } = await createTestApp({ store, pool, timeoutMs: serviceOptions(OFFLINE, store).timeoutMs });
 
   isCut = true;
   t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] });
