@@ -28,6 +28,8 @@ const LISTED: readonly string[] = [
   'test/dnsmasq/load.integration.test.ts',
   'test/docs/guides.integration.test.ts',
   'test/docs/production.integration.test.ts',
+  'test/faults/lock.integration.test.ts',
+  'test/faults/torn.integration.test.ts',
   'test/http/limits/redis.integration.test.ts',
   'test/integration/netbox/clients.integration.test.ts',
   'test/proxmox/cluster.integration.test.ts',
