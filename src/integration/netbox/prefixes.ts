@@ -5,8 +5,8 @@ import { type Address, formatAddress, parseAddress } from '../../net/address.ts'
 import { contains, formatCidr } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import type { Block } from '../../pool/tree/tree.ts';
 import type { Scope } from '../../service/core/scope.ts';
+import type { Block } from '../../service/networks/containers.ts';
 import { hostOf, type Network, type Networks, statusOf } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { only } from './errors.ts';
