@@ -1,4 +1,3 @@
-import { performance } from 'node:perf_hooks';
 import { Http, type HttpResponse, NoResponse, NotSent } from './http.ts';
 import type { Node } from './node.ts';
 import type { Answer, Listing, Recorder, Verb } from './record.ts';

@@ -32,13 +32,15 @@ async function start(before: readonly PoolEvent[], ...events: PoolEvent[]) {
   for (const event of before) pool.apply(event);
   for (const event of events) await store.commit([event]);
   pass(1_000_000);
-  const tenures = async (requested: { ip?: string; vmId?: string; at?: number }) =>
-    (await all(chronicle.tenures(SCOPE, requested))).map(({ vm_id, ip, from, until }) => [
-      vm_id,
-      ip,
-      (from - NOW) / 1000,
-      until === undefined ? undefined : (until - NOW) / 1000,
-    ]);
+  const tenures = async ({ at, ...requested }: { ip?: string; vmId?: string; at?: number }) =>
+    (await all(chronicle.tenures(SCOPE, { ...requested, at: at && { first: at, last: at } }))).map(
+      ({ vm_id, ip, from, until }) => [
+        vm_id,
+        ip,
+        (from - NOW) / 1000,
+        until === undefined ? undefined : (until - NOW) / 1000,
+      ],
+    );
   return { chronicle, tenures, pool };
 }
 

@@ -121,7 +121,7 @@ function questionOf({ dice }: Sequence, { tenures, space }: CombinedModel) {
   const [n, at] = [first + size - 1, dice.maybe(() => dice.pick(tenures).from)];
   const isWanted = (each: ModelTenure) =>
     each.vrf === vrf && has(each, n) && (at === undefined || (each.from <= at && at < each.until));
-  return { filter: { ip: space.ip(n), vrf, at }, isWanted };
+  return { filter: { ip: space.ip(n), vrf, at: at && { first: at, last: at } }, isWanted };
 }
 
 async function tenuresOf({ app, model }: Sequence, filter: HistoryFilter): Promise<ModelTenure[]> {
