@@ -5,6 +5,7 @@
 export const EXTENDED: readonly string[] = [
   'test/api/openapi.',
   'test/api/responses.',
+  'test/cli/account.',
   'test/cli/advice.',
   'test/cli/cluster.',
   'test/cli/drift.',

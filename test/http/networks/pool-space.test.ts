@@ -100,11 +100,14 @@ describe('the remedy for a full network', () => {
 });
 
 describe('the report of a large network', () => {
-  it('has exact counts', async () => {
+  it('has exact counts beside the rounded ones', async () => {
     const { add, get, stats } = await startSite();
     const { id } = await add('fd00::/56');
-    const [row] = (await get<{ total: unknown; available: unknown }[]>('/report?within=fd00::/56')).body;
-    assert.deepEqual([row?.total, row?.available], [String(2n ** 72n), (await stats(id)).available_ips]);
+    const [row] = (await get<Record<string, unknown>[]>('/report?within=fd00::/56')).body;
+    assert.deepEqual(
+      [row?.total, row?.total_exact, row?.available_exact],
+      [2 ** 72, String(2n ** 72n), (await stats(id)).available_ips],
+    );
   });
 
   it('has exact counts beside the rounded ones in the summary, the usage, and the forecast', async () => {
