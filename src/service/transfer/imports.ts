@@ -102,7 +102,7 @@ export class Imports {
     }
     const { atOnce } = this.#options;
     const isWhole = atOnce === undefined;
-    const { summary, removed } = await this.#commit(run, async (draft) => {
+    const summary = await this.#commit(run, async (draft) => {
       for (const row of rows) {
         draft.add(row);
         if (slicer.isDue(costOf(row))) await slicer.pause();
@@ -110,19 +110,20 @@ export class Imports {
       const { summary, removed } = draft;
       const events = summary.refused.length === 0 ? [...removed, ...draft.events] : [];
       // A cluster only checks the whole import here, and then commits it part by part.
-      return { events, isDryRun: dryRun || !isWhole, result: { summary, removed } };
+      return { events, isDryRun: dryRun || !isWhole, result: summary };
     });
     if (dryRun || isWhole || summary.refused.length > 0) return { ...summary, withMac: run.withMac };
-    for (const event of removed) await this.#commit(run, () => ({ events: [event], result: undefined }));
     for (let next = 0; next < rows.length;) {
       const first = next;
       try {
         next = await this.#commit(run, (draft) => {
           let end = first;
-          for (; end < rows.length && draft.size < atOnce; end++) draft.add(rows[end] as R);
+          while (end < rows.length && draft.size < atOnce && draft.removed.length === 0) draft.add(rows[end++] as R);
           const [refused] = draft.summary.refused;
           if (refused) throw new PoolError('import_refused', refused.error.message, refused.error.details);
-          return { events: draft.events, result: end };
+          // A network that a row replaces is removed in a commit of its own. The rows are then decided again.
+          const [removal] = draft.removed;
+          return removal ? { events: [removal], result: first } : { events: draft.events, result: end };
         });
       } catch (error) {
         throw interrupted(error, first, rows.length);
