@@ -120,7 +120,11 @@ export const SCOPED_REQUESTS: Table = {
     ...inNetworks('/children', { prefix_length: 24, ...REALIZE })(targets),
     ...inNetworks('/children', { prefix_length: 26, kind: 'container', strategy: 'sparse' })(targets),
   ],
-  'GET /api/v1/networks/{network}/blocks': inNetworks('/blocks', undefined, { prefix_length: '21', status: 'free' }),
+  'GET /api/v1/networks/{network}/blocks': (targets) =>
+    inNetworks('/blocks', undefined, { prefix_length: '21', status: 'free' })(targets).flatMap((request) => [
+      request,
+      { ...request, headers: { Accept: 'application/x-ndjson' } },
+    ]),
   'POST /api/v1/networks/{network}/split': (targets) => [
     ...inNetworks('/split', { prefix_length: 25, gateway: 'last', dry_run: true })(targets),
     ...inNetworks('/split', { prefix_length: 25, gateway: 'last' })(targets),
