@@ -105,12 +105,10 @@ function containerRecord({
 
 /** In one record, because an import has to keep all of it together. */
 function deletedRecord({ at, kept: { since = at, until, events } }: Deletion, now: number): object {
-  const { networks, tree } = stateOf(events);
-  const [record] = [
-    ...[...tree.containers].map(containerRecord),
-    ...[...networks].map((each) => networkRecord(networkAdded(each))),
-  ];
-  const reservations = [...networks].flatMap((network) => [...exportedReservationsOf(network)]);
+  const state = stateOf(events);
+  const [networks, containers] = [[...state.networks], [...state.tree.containers]];
+  const [record] = [...containers.map(containerRecord), ...networks.map((each) => networkRecord(networkAdded(each)))];
+  const reservations = networks.flatMap((network) => [...exportedReservationsOf(network)]);
   const current = reservations.filter(({ expires_at = Number.POSITIVE_INFINITY }) => expires_at > now);
   return defined({
     ...record,
