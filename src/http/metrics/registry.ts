@@ -23,8 +23,10 @@ const MEASURED_MS = 25;
 
 /** A registry with metrics of this process, such as its memory, and further ones. */
 export async function registryOf(metrics: readonly Metric[]): Promise<Pick<client.Registry, 'metrics'>> {
-  const registry = new client.Registry();
-  client.collectDefaultMetrics({ register: registry });
+  const ofProcess = new client.Registry();
+  client.collectDefaultMetrics({ register: ofProcess });
+  // prom-client observes garbage collections for good, which keeps that registry alive. It must not refer to the service.
+  const registry = client.Registry.merge([ofProcess]);
   for (const name of MISNAMED) registry.removeSingleMetric(name);
   await sleep(MEASURED_MS);
   for (const { name, help, type, read } of metrics) {
