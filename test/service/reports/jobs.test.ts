@@ -81,8 +81,9 @@ describe('jobs', () => {
   });
 
   it('count all conflicts, including those that are not listed', async () => {
-    const app = await createTestApp();
-    app.pool.network('default').free.delete(10n, 159n);
+    const app = await createTestApp({ cidr: '10.0.0.0/23' });
+    // Adjacent addresses would count as one conflict.
+    for (let offset = 10n; offset < 310n; offset += 2n) app.pool.network('default').free.delete(offset, offset);
     assert.deepEqual((await app.jobs.run(SCOPE, 'ip_conflicts', true)).counts, { high: 0, medium: 150, low: 0 });
   });
 
