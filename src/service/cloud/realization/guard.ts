@@ -61,8 +61,11 @@ export class RealizationGuard implements NetworkGuard {
     const { pool, table } = this.#options;
     for (const event of events) {
       if (event.type === 'network_added' && event.restored) this.#refuseDoomed(scope, event.network);
-      if (event.type !== 'network_updated' && event.type !== 'network_removed' && event.type !== 'networks_reshaped')
-        continue;
+      // A large network is emptied in several commits, so the first of them must already be refused.
+      const isEmptying = event.type === 'ip_released' && event.reason === 'network_removed' && event === events.at(-1);
+      const isChange =
+        event.type === 'network_updated' || event.type === 'network_removed' || event.type === 'networks_reshaped';
+      if (!isEmptying && !isChange) continue;
       for (const id of [event.network, ...(('merged' in event && event.merged) || [])]) {
         const [realization, network] = [table.realizations.all.get(id), pool.find(id)];
         const refusal = realization && network && this.#judge(realization, network, event);

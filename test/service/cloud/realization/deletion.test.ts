@@ -42,6 +42,15 @@ describe('the deletion of a realized network', () => {
     assert.deepEqual([(await lab.show('web')).status, lab.subnets().length], ['active', 1]);
   });
 
+  it('releases nothing if force would take several commits', async () => {
+    const lab = await startLab({ atOnce: 2 });
+    const { id } = await lab.realized(CIDR, 'web');
+    for (const vm_id of 'abc') await lab.ok(lab.post('/allocations', { network: 'web', vm_id }));
+    await lab.update('web', { drain: true });
+    await refused(lab.remove('/networks/web?force=true'), 'network_realized', /decommission/);
+    assert.equal(lab.pool.network(id).count, 3);
+  });
+
   it('ends when the network is restored, and is refused for allocations', async () => {
     const lab = await start();
     await lab.decommission('web');
