@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LIMIT_MS } from '../../support/limit.ts';
 import { Random } from '../random.ts';
 import { Caller } from './caller.ts';
 import { check, type Violation, type Wrong } from './checker.ts';
@@ -21,6 +22,8 @@ const BETWEEN_MS = 500;
 const CLIENTS = { clients: 16, owners: 6, shared: 6 };
 /** Additional clients for leases, ranges, and lists. */
 const GRANT_CLIENTS = 4;
+/** The least number of requests before the first fault. */
+const CALM_REQUESTS = 300;
 const WRONG: readonly Wrong[] = ['duplicate', 'lost', 'two addresses', 'undead', 'not exhausted', 'half', 'early'];
 
 export interface RunOptions extends Pick<Suite, 'start'> {
@@ -64,7 +67,7 @@ export async function run({ start, faults, flaw, calm, seed, print }: RunOptions
     print(`${name}: ${seen}, ${Math.round((tick() - from) / 1000)} s\n`);
   };
   try {
-    await pass({ name: 'none', strike: () => sleep(calm, `seed ${seed}`) });
+    await pass({ name: 'none', strike: () => runCalmly(load, calm).then(() => `seed ${seed}`) });
     for (const fault of faults) {
       if (failures.length > 0) break;
       await pass({
@@ -136,6 +139,13 @@ async function listed({ nodes }: Cluster, caller: Caller, grants: GrantLoad): Pr
   await anew.startWithRetry();
   await list(anew);
   return `of ${nodes.length} nodes, and of one that started anew`;
+}
+
+/** Lets the clients run for some time, and on a busy machine for longer, so that their requests have a chance to collide. */
+async function runCalmly(load: Load, ms: number): Promise<void> {
+  await sleep(ms);
+  const count = () => [...load.tally.values()].reduce((sum, each) => sum + each, 0);
+  for (const end = Date.now() + LIMIT_MS; count() < CALM_REQUESTS && Date.now() < end;) await sleep(100);
 }
 
 /** Resolves when every node accepts changes. @throws Error when one does not within the timeout */
