@@ -40,7 +40,8 @@ install_all() {
     python3-cryptography python3-cffi-backend libyaml-0-2
   cached netbox-clients unpack_netbox_clients python3-pynetbox python3-requests python3-urllib3 python3-certifi python3-idna \
     python3-charset-normalizer python3-chardet python3-six
-  cached ansible-current from_conda_forge ansible=13.4.0 requests --no-pyc
+  # Debian's pynetbox needs pkg_resources, which later versions of setuptools lack.
+  cached ansible-current from_conda_forge ansible=13.4.0 requests setuptools=80.9.0 --no-pyc
   cached opentofu from_conda_forge opentofu=1.11.5 terraform-provider-restapi=3.0.0
   cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
   cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
