@@ -28,12 +28,14 @@ export class Site {
     return `test ${++this.#places}`;
   }
 
-  engine(schema = this.schema()): PostgresEngine {
+  /** @param patience for a test that must not depend on how soon a busy machine answers */
+  engine(schema = this.schema(), patience: { changeMs?: number } = {}): PostgresEngine {
     return new PostgresEngine({
       servers: new Servers(this.postgres.url),
       schema,
       application: 'test',
       retentionMs: 1000,
+      ...patience,
     });
   }
 
