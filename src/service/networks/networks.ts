@@ -144,7 +144,8 @@ export class Networks {
       const removing = this.#transactions.commitExclusive(scope, this.#idOf(scope, name, vrf), (origin) => {
         const network = this.#visibility.resolveNetwork(scope, name, vrf);
         const decide = () => decideRemoveNetwork(network, force, origin, this.#atOnce, keepMs, released);
-        const events = decideIf(precondition?.(network), decide);
+        // Once allocations are released, a refusal would leave the request half done.
+        const events = decideIf(released === 0 ? precondition?.(network) : undefined, decide);
         return { events, result: events };
       });
       const events = await removing.catch((error: unknown) => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { PoolError } from '../../../src/errors.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { parseRange } from '../../../src/net/range.ts';
 import { settled } from '../../support/manual-store.ts';
@@ -20,6 +21,14 @@ describe('a forced deletion in several commits', () => {
     const { drain, remove, durable, pool } = await start();
     await drain();
     await durable(Promise.all([remove(), remove()]));
+    assert.equal(pool.find('default'), undefined);
+  });
+
+  it('is not stopped halfway by a precondition that held when it began, such as an approval', async () => {
+    const { drain, networks, durable, pool } = await start();
+    await drain();
+    const isUntouched = ({ count }) => (count === 3 ? undefined : new PoolError('precondition_failed', 'changed'));
+    await durable(networks.remove(SCOPE, 'default', true, undefined, isUntouched));
     assert.equal(pool.find('default'), undefined);
   });
 
