@@ -128,12 +128,9 @@ export class Verification {
     const status = statusOf(network.settings);
     if (status !== 'active' && network.count > 0)
       add('allocation_in_inactive_network', subjectOf(network), `is ${status} and has ${network.count} allocations`);
+    const { next = Infinity } = network.leases;
     if (this.#hasOverdueLease(network))
-      add(
-        'overdue_lease',
-        subjectOf(network),
-        `has a lease that expired at ${new Date(network.leases.next!).toISOString()}`,
-      );
+      add('overdue_lease', subjectOf(network), `has a lease that expired at ${new Date(next).toISOString()}`);
     for (const dispute of disputesIn(network))
       add('duplicate_allocation', spanOf(network, dispute), `${dispute.problem}. ${dispute.remedy}`);
     for (const reservation of network.reservations.values()) {
