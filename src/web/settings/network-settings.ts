@@ -87,6 +87,13 @@ export const SECTIONS: readonly Section[] = [
     summary: 'status, strategy, cool-down, quotas',
     settings: [
       { name: 'status', label: 'Status', kind: 'text', choices: STATUSES, isAlwaysSet: true },
+      {
+        name: 'expires_at',
+        label: 'Reserved until',
+        kind: 'text',
+        example: 'such as 2030-01-31',
+        hint: 'A network with the status Reserved is then deleted.',
+      },
       { name: 'strategy', label: 'Strategy', kind: 'text', choices: STRATEGIES, isAlwaysSet: true },
       {
         name: 'sticky_seconds',
