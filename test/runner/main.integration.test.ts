@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { ESSENTIAL_BY_LOT } from './essential.ts';
 import { Fixture } from './fixture.ts';
 
 const PASSES = `it('passes', () => {});`;
@@ -136,13 +137,17 @@ describe('the test runner', () => {
   });
 
   it('prints the files that do not fit into the budget, and resumes with them', async (t) => {
-    const fixture = new Fixture(t, { 'a.test.ts': PASSES, 'b.integration.test.ts': PASSES });
+    const optional = Array.from({ length: ESSENTIAL_BY_LOT + 1 }, (_, index) => [
+      `b${index}.integration.test.ts`,
+      PASSES,
+    ]);
+    const fixture = new Fixture(t, { 'a.test.ts': PASSES, ...Object.fromEntries(optional) });
     const tiers = ['--tier', 'default', ...INTEGRATION];
     await fixture.run(tiers);
     const { status, stdout } = await fixture.run([...tiers, '--budget', '0', '--essential']);
-    assert.deepEqual([status, endsIn(stdout)], [0, ['a passed']]);
-    assert.match(stdout, /^Not reached \(1\).*\n.*b\.integration\.test\.ts$/m);
-    assert.deepEqual(endsIn((await fixture.run([...tiers, '--resume'])).stdout), ['b passed']);
+    assert.deepEqual([status, endsIn(stdout).length], [0, 1 + ESSENTIAL_BY_LOT]);
+    const [, left] = /^Not reached \(1\).*\n.*\/(b\d)\.integration\.test\.ts$/m.exec(stdout) ?? assert.fail(stdout);
+    assert.deepEqual(endsIn((await fixture.run([...tiers, '--resume'])).stdout), [`${left} passed`]);
   });
 
   const crash = (
