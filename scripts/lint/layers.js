@@ -17,7 +17,7 @@ export const LAYERS = {
   'time-slicer.ts': { imports: ['collections/', 'errors.ts'] },
   'pool/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'], packages: ['flatqueue'] },
   'access/': { imports: ['errors.ts', 'claim.ts'] },
-  'system/': { imports: ['errors.ts', 'claim.ts'] },
+  'system/': { imports: ['collections/set-map.ts', 'errors.ts', 'claim.ts'] },
   'guest/': { imports: ['net/', 'errors.ts', 'shell-quote.ts'] },
   'drift/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'] },
   'input/': {

@@ -14,6 +14,7 @@ import { Cooldown } from './space/cooldown.ts';
 import type { Offsets } from '../collections/offsets.ts';
 import type { AllocationRecords } from './table/allocation-records.ts';
 import { PendingMacs } from './table/pending-macs.ts';
+import { ReservationIndex } from './table/reservation-index.ts';
 import type { VmIndex } from './table/vm-index.ts';
 import type { Reservation } from './reservation.ts';
 import { SearchCursor } from './space/search-cursor.ts';
@@ -25,6 +26,7 @@ import { type NetworkPools, poolsOf } from './space/network-pools.ts';
 /** The cost of discarding an allocation; see {@link Steps}. */
 const DISCARD = 10;
 const NO_RESERVATIONS: ReadonlyMap<string, Reservation> = new Map();
+const EMPTY_INDEX = new ReservationIndex();
 
 /**
  * The addresses of one network, as offsets from its origin: which are allocated, cooling, and free.
@@ -62,6 +64,7 @@ export class Network {
   readonly #allocations: AllocationTable;
   readonly #seed: number;
   #reservations: Map<string, Reservation> | undefined;
+  #reservationIndex: ReservationIndex | undefined;
 
   /** @param records the allocations of all networks @param seed of the hashes; if it is secret, clients cannot make owners collide */
   constructor(id: string, shape: NetworkShape, records: AllocationRecords, seed: number, vrf = DEFAULT_VRF) {
@@ -97,6 +100,10 @@ export class Network {
 
   get reservations(): ReadonlyMap<string, Reservation> {
     return this.#reservations ?? NO_RESERVATIONS;
+  }
+
+  get reservationIndex(): Omit<ReservationIndex, 'add' | 'delete'> {
+    return this.#reservationIndex ?? EMPTY_INDEX;
   }
 
   /** The free offsets. Read only. */
@@ -300,7 +307,9 @@ export class Network {
   }
 
   reserve(reservation: Reservation): void {
+    this.unreserve(reservation.id);
     (this.#reservations ??= new Map()).set(reservation.id, reservation);
+    (this.#reservationIndex ??= new ReservationIndex()).add(reservation);
     this.freeSpace.setAssignable(this.#makeAssignable(), [reservation]);
   }
 
@@ -308,6 +317,7 @@ export class Network {
     const reservation = this.reservations.get(id);
     if (!reservation) return;
     this.#reservations?.delete(id);
+    this.#reservationIndex?.delete(reservation);
     this.freeSpace.setAssignable(this.#makeAssignable(), [reservation]);
   }
 

@@ -124,7 +124,7 @@ export class AgentGuard {
   }
 
   #refuseAwaited({ id, cidrText }: Network): void {
-    if (this.#hosts.awaitedIn(id).length === 0) return;
+    if (!this.#hosts.awaitsAnyIn([{ id }])) return;
     const text =
       `A backup was restored, so ${cidrText} allocates nothing until the agents of its hosts have registered their VMs again. ` +
       'See ippool host list; start the agents that are offline, or declare their hosts dead';

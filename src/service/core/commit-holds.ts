@@ -6,7 +6,7 @@ import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, Origin, PoolEvent }
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
-import { decideHold, type HeldAddress, heldIn, holdOf } from './held-addresses.ts';
+import { decideHold, type HeldAddress, heldAt, heldIn, holdOf } from './held-addresses.ts';
 import { isGuardable, isHostless, placedOn, type ServingHosts } from './serving-hosts.ts';
 
 /** What a whole commit does to one address. */
@@ -39,8 +39,8 @@ export class CommitHolds {
   readonly #losses = new Map<string, Loss>();
   /** The allocations that must not change while the commit is in flight. */
   readonly #pinned = new Map<string, LocatedAllocation>();
-  /** The holds of each network by offset, after the events that have been added. */
-  readonly #holds = new Map<Network, Map<bigint, HeldAddress>>();
+  /** The holds that the events so far have added or ended (undefined), by network and offset. */
+  readonly #changedHolds = new Map<Network, Map<bigint, HeldAddress | undefined>>();
 
   constructor(options: CommitHoldsOptions) {
     this.#options = options;
@@ -56,12 +56,12 @@ export class CommitHolds {
         return;
       case 'reservation_added': {
         const held = holdOf(network, reservationOf(network, event));
-        if (held) this.#holdsIn(network).set(held.offset, held);
+        if (held) this.#changedHoldsIn(network).set(held.offset, held);
         return;
       }
       case 'reservation_removed': {
         const held = holdOf(network, network.reservations.get(event.reservation));
-        if (held) this.#holdsIn(network).delete(held.offset);
+        if (held) this.#changedHoldsIn(network).set(held.offset, undefined);
         return;
       }
       default:
@@ -102,7 +102,7 @@ export class CommitHolds {
   #returnOf({ network, offset, before, last }: Change): IpAllocated | undefined {
     if (before || last.type !== 'ip_allocated' || last.epoch !== undefined || !this.#options.hasEpochs)
       return undefined;
-    return this.#holdsIn(network).has(offset) ? last : undefined;
+    return this.#heldAt(network, offset) ? last : undefined;
   }
 
   #addChange(network: Network, event: IpAllocated | IpUpdated | IpAdopted | IpReleased): void {
@@ -187,7 +187,7 @@ export class CommitHolds {
   /** An existing hold is replaced even if it has these hosts, so that a confirmation which is under way cannot end it. */
   #hold({ network, allocation, hosts }: Loss, origin: Origin): PoolEvent[] {
     const { offset } = allocation;
-    const held = this.#holdsIn(network).get(offset);
+    const held = this.#heldAt(network, offset);
     const all = [...new Set([...(held?.hosts ?? []), ...hosts])];
     const events = decideHold({ network, offset, owner: allocation, id: held?.id }, all, origin);
     for (const event of events) this.add(network, event);
@@ -196,7 +196,7 @@ export class CommitHolds {
 
   #refuseHandOver({ network, offset, before, after }: Change): void {
     if (!before || !after || isSameVm(before.vm_id, after.vm_id)) return;
-    const held = this.#holdsIn(network).get(offset);
+    const held = this.#heldAt(network, offset);
     const holding = held && !isSameVm(held.owner.vm_id, after.vm_id) ? held.hosts : [];
     const [host] = [...this.#options.serving.of(network, before), ...holding];
     if (host === undefined) return;
@@ -208,8 +208,7 @@ export class CommitHolds {
   /** An import of an export ignores reservations when it adds allocations, and no decision knows the holds of its own commit. */
   #refuseHeld({ network, offset, before, after }: Change): void {
     if (!after || (before && before.last >= after.last)) return;
-    const holds = this.#holdsIn(network);
-    for (const held of after.size === 1n ? [holds.get(offset)] : holds.values()) {
+    for (const held of after.size === 1n ? [this.#heldAt(network, offset)] : this.#heldIn(network)) {
       if (!held || held.offset < offset || held.offset > after.last) continue;
       if (isSameVm(held.owner.vm_id, after.vm_id)) continue;
       const ip = network.ipAt(held.offset);
@@ -222,10 +221,20 @@ export class CommitHolds {
     return this.#changes.get(keyOf(network, allocation.offset));
   }
 
-  #holdsIn(network: Network): Map<bigint, HeldAddress> {
-    const holds = this.#holds.get(network) ?? new Map(heldIn(network).map((held) => [held.offset, held]));
-    this.#holds.set(network, holds);
-    return holds;
+  #heldAt(network: Network, offset: bigint): HeldAddress | undefined {
+    const changed = this.#changedHolds.get(network);
+    return changed?.has(offset) ? changed.get(offset) : heldAt(network, offset);
+  }
+
+  #heldIn(network: Network): (HeldAddress | undefined)[] {
+    const changed = this.#changedHoldsIn(network);
+    return [...heldIn(network).filter(({ offset }) => !changed.has(offset)), ...changed.values()];
+  }
+
+  #changedHoldsIn(network: Network): Map<bigint, HeldAddress | undefined> {
+    const changed = this.#changedHolds.get(network) ?? new Map<bigint, HeldAddress | undefined>();
+    this.#changedHolds.set(network, changed);
+    return changed;
   }
 }
 

@@ -25,8 +25,27 @@ export function holdOf(network: Network, reservation: Reservation | undefined): 
   return { network, offset: first, owner, hosts: held_for, id };
 }
 
+/** All holds of a network. It scans the reservations, unlike the three functions below. */
 export function heldIn(network: Network): HeldAddress[] {
-  return [...network.reservations.values()].flatMap((reservation) => holdOf(network, reservation) ?? []);
+  return holdsAmong(network, [...network.reservations.values()]);
+}
+
+export function heldAt(network: Network, offset: bigint): HeldAddress | undefined {
+  return holdOf(network, network.reservationIndex.holdAt(offset));
+}
+
+/** The addresses of a network that are held for a host. */
+export function heldFor(host: string, network: Network): HeldAddress[] {
+  return holdsAmong(network, network.reservationIndex.holdsFor(host));
+}
+
+/** The held addresses of a VM in a network, on any host. */
+export function heldOfVm(vmId: string, network: Network): HeldAddress[] {
+  return holdsAmong(network, network.reservationIndex.holdsOfVm(vmId));
+}
+
+function holdsAmong(network: Network, reservations: readonly Reservation[]): HeldAddress[] {
+  return reservations.flatMap((reservation) => holdOf(network, reservation) ?? []);
 }
 
 /** Whether a reservation other than a hold includes an address, which may be held as well. */

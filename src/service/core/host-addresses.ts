@@ -5,9 +5,9 @@ import { standsForHost } from '../../pool/decide/host.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import type { NetworkUpdated, Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import { HOST_ADDRESS_REASON, hostOf, type Reservation } from '../../pool/reservation.ts';
+import { HOST_ADDRESS_REASON, type Reservation } from '../../pool/reservation.ts';
 import { Assignable } from '../../pool/space/assignable.ts';
-import { heldIn } from './held-addresses.ts';
+import { heldAt } from './held-addresses.ts';
 import { newId, numbersFrom } from './id.ts';
 
 /** A faulty host must not exhaust a network, so it gets at most this many reservations in one, and at most a quarter of it. */
@@ -28,7 +28,7 @@ export function decideHostAddresses(network: Network, host: HostAddresses, origi
   const present = offsetsIn(network, host);
   // The bridge is probably being set up, and will get the same address again.
   if (present.length === 0) return [];
-  const own = reservationsOf(network, host.name);
+  const own = network.reservationIndex.addressesOf(host.name);
   const wanted = wantedOf(present, own, network.assignable);
   const isKept = ({ first, expires_at }: Reservation) => expires_at === undefined && wanted.includes(first);
   const gone = own.filter(({ first }) => !present.includes(first)).sort((a, b) => b.created_at - a.created_at);
@@ -52,7 +52,7 @@ export function decideExposed(
 ): PoolEvent[] {
   const cidr = parseCidr(update.cidr ?? '') ?? network.cidr;
   const gateway = update.gateway === undefined ? network.gateway : parseAddress(update.gateway ?? '')?.value;
-  const own = reservationsOf(network, host.name);
+  const own = network.reservationIndex.addressesOf(host.name);
   const present = offsetsIn({ cidr, origin: network.origin }, host);
   return wantedOf(present, own, new Assignable(cidr, gateway, update, [], network.origin))
     .filter((offset) => !own.some(({ first }) => first === offset))
@@ -62,7 +62,7 @@ export function decideExposed(
 /** Ends at once the reservations of the addresses that a host no longer has, and adds none. */
 export function decideLostAddresses(network: Network, host: HostAddresses, origin: Origin): PoolEvent[] {
   const present = offsetsIn(network, host);
-  const lost = reservationsOf(network, host.name).filter(({ first }) => !present.includes(first));
+  const lost = network.reservationIndex.addressesOf(host.name).filter(({ first }) => !present.includes(first));
   return lost.flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
 }
 
@@ -75,10 +75,9 @@ export function decideLostAddresses(network: Network, host: HostAddresses, origi
 export function hostAddressProblems(network: Network, host: HostAddresses, showsVms: boolean): string[] {
   const { assignable, cidrText, id } = network;
   const present = offsetsIn(network, host);
-  const holds = present.length === 0 ? [] : heldIn(network);
   const taken = present.flatMap((offset) => {
     const allocation = network.within({ first: offset, last: offset });
-    const owner = allocation ?? holds.find((held) => held.offset === offset)?.owner;
+    const owner = allocation ?? heldAt(network, offset)?.owner;
     if (!owner || (allocation && standsForHost(host.name, allocation.vm_id, allocation.attributes))) return [];
     return [`${network.ipAt(offset)}${showsVms && owner.vm_id !== '' ? ` (${owner.vm_id})` : ''}`];
   });
@@ -124,10 +123,6 @@ function offsetsIn({ cidr, origin }: Pick<Network, 'cidr' | 'origin'>, { address
     const address = parseAddress(ip);
     return address && contains(cidr, address) ? [address.value - origin] : [];
   });
-}
-
-function reservationsOf(network: Network, name: string): Reservation[] {
-  return [...network.reservations.values()].filter((reservation) => hostOf(reservation) === name);
 }
 
 /** It may cover an allocation, so that no other VM gets the address after its release. */

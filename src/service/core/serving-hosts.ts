@@ -37,9 +37,7 @@ export class ServingHosts {
 
   /** Whether any agent serves a network. */
   isServed(network: Network): boolean {
-    const { hosts } = this.#options;
-    for (const name of hosts.all.keys()) if (hosts.serves(name, network.id)) return true;
-    return false;
+    return this.#options.hosts.isServed(network.id);
   }
 
   /** The allocations of a VM in the realm of a network. */

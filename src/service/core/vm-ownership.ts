@@ -3,10 +3,9 @@ import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import type { IpAdopted, IpAllocated } from '../../pool/events.ts';
-import { isSameVm } from '../../pool/normalize.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Decision } from './decision.ts';
-import { heldIn } from './held-addresses.ts';
+import { heldOfVm } from './held-addresses.ts';
 import type { Scope } from './scope.ts';
 import type { Visibility } from './visibility.ts';
 
@@ -41,8 +40,7 @@ export function refuseForeignVms(options: VmOwnershipOptions, scope: Scope, deci
 /** Whether the VM of an event was released in that network, and another host may still be running it. */
 function isHeldElsewhere(pool: AddressSpace, { network: id, vm_id }: IpAllocated | IpAdopted, host: string): boolean {
   const network = pool.find(id);
-  const holds = network ? heldIn(network) : [];
-  return holds.some(({ owner, hosts }) => isSameVm(owner.vm_id, vm_id) && !hosts.includes(host));
+  return network !== undefined && heldOfVm(vm_id, network).some(({ hosts }) => !hosts.includes(host));
 }
 
 /** The allocations that the VM of an event already has. Networks that the scope cannot see are left out, so that it learns nothing of them. */

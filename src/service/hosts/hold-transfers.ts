@@ -1,9 +1,9 @@
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Attributes, Origin, PoolEvent } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
-import { foldVm } from '../../pool/uuid.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
-import { decideHold, type HeldAddress, heldIn } from '../core/held-addresses.ts';
+import { decideHold, type HeldAddress, heldOfVm } from '../core/held-addresses.ts';
 import type { Realms } from '../vms/realms.ts';
 import { keptBy, possiblyRunningOn } from './holds.ts';
 
@@ -21,8 +21,8 @@ export interface HoldTransfersOptions {
 export class HoldTransfers {
   readonly #options: HoldTransfersOptions;
   readonly #host: string;
-  /** All holds by {@link foldVm}, collected at first use. */
-  #holds: Map<string, HeldAddress[]> | undefined;
+  /** The networks that have reservations, collected at first use. */
+  #reserving: Network[] | undefined;
 
   constructor(options: HoldTransfersOptions, host: string) {
     this.#options = options;
@@ -79,15 +79,7 @@ export class HoldTransfers {
   }
 
   #holdsOf(vmId: string): HeldAddress[] {
-    if (!this.#holds) {
-      this.#holds = new Map();
-      for (const network of this.#options.pool.networks) {
-        for (const held of network.reservations.size === 0 ? [] : heldIn(network)) {
-          const key = foldVm(held.owner.vm_id);
-          this.#holds.set(key, [...(this.#holds.get(key) ?? []), held]);
-        }
-      }
-    }
-    return this.#holds.get(foldVm(vmId)) ?? [];
+    this.#reserving ??= [...this.#options.pool.networks].filter(({ reservations }) => reservations.size > 0);
+    return this.#reserving.flatMap((network) => heldOfVm(vmId, network));
   }
 }

@@ -2,12 +2,7 @@ import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import type { KeptHold } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
-import { type HeldAddress, heldIn } from '../core/held-addresses.ts';
-
-/** The addresses of a network that are held for a host. */
-export function heldFor(host: string, network: Network): HeldAddress[] {
-  return heldIn(network).filter(({ hosts }) => hosts.includes(host));
-}
+import { type HeldAddress, heldOfVm } from '../core/held-addresses.ts';
 
 /** What keeps a hold, according to the last report of a host. A hold that has changed since then has another ID, and no reason. */
 export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): KeptHold['by'] | undefined {
@@ -28,10 +23,11 @@ export function possiblyRunningOn(hosts: HostTable, held: HeldAddress): string[]
  * given to the VM again, until an agent starts the VM with it.
  */
 export function formerHostsOf(hosts: HostTable, vmId: string, networks: readonly Network[]): string[] {
-  const held = networks.flatMap(heldIn).filter(({ network, offset, owner }) => {
-    if (!isSameVm(owner.vm_id, vmId)) return false;
-    const allocation = network.byOffset(offset);
-    return !allocation || allocation.attributes.epoch === 0;
-  });
+  const held = networks
+    .flatMap((network) => heldOfVm(vmId, network))
+    .filter(({ network, offset }) => {
+      const allocation = network.byOffset(offset);
+      return !allocation || allocation.attributes.epoch === 0;
+    });
   return [...new Set(held.flatMap((each) => possiblyRunningOn(hosts, each)))];
 }

@@ -6,13 +6,13 @@ import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts
 import type { HostEvent } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import type { AgentGuard } from '../core/agent-guard.ts';
+import { heldFor } from '../core/held-addresses.ts';
 import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '../core/host-addresses.ts';
 import { ALL } from '../core/inflight.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
 import { requireAccess, requireHost } from './access.ts';
 import { type BindingOptions, networksOf, resolveBinding, type ResolvedBinding } from './bindings.ts';
 import { HoldTransfers, type HoldTransfersOptions } from './hold-transfers.ts';
-import { heldFor } from './holds.ts';
 import {
   type Agent,
   decideReplacement,
@@ -162,7 +162,7 @@ export class Hosts {
       const report = hosts.all.get(name)?.report;
       if (!report?.networks.includes(network.id)) return decideLostAddresses(network, host, origin);
       // After a restore, no reservation may keep a VM from registering the address that it has.
-      const decide = hosts.awaitedIn(network.id).length > 0 ? decideLostAddresses : decideHostAddresses;
+      const decide = hosts.awaitsAnyIn([network]) ? decideLostAddresses : decideHostAddresses;
       return decide(network, report, origin);
     });
   }

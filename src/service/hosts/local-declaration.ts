@@ -4,7 +4,7 @@ import { isOnHost } from '../../pool/decide/host.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
-import { heldIn, isReservedByUser } from '../core/held-addresses.ts';
+import { heldAt, isReservedByUser } from '../core/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Declaration } from '../vms/declaration.ts';
@@ -221,7 +221,7 @@ function refuseReserved(vmId: string, { resolved, ips = [] }: ResolvedNic): void
     for (const ip of ips) {
       const offset = network.offsetOf(ip);
       if (offset === undefined || !isReservedByUser(network, offset)) continue;
-      const owner = network.byOffset(offset) ?? heldIn(network).find((held) => held.offset === offset)?.owner;
+      const owner = network.byOffset(offset) ?? heldAt(network, offset)?.owner;
       if (owner && isSameVm(owner.vm_id, vmId)) continue;
       throw new PoolError('address_reserved', `${ip} was released, and is reserved`, { ip, network: network.id });
     }

@@ -2,16 +2,15 @@ import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { isSameVm } from '../../pool/normalize.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import type { AgentGuard } from '../core/agent-guard.ts';
-import type { HeldAddress } from '../core/held-addresses.ts';
+import { type HeldAddress, heldFor, heldOfVm } from '../core/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { Realms } from '../vms/realms.ts';
 import { epochOf, type Vm, type VmFinder } from '../vms/vm.ts';
 import { networksOf } from './bindings.ts';
-import { formerHostsOf, heldFor } from './holds.ts';
+import { formerHostsOf } from './holds.ts';
 import { type ServedAddress, ServedNetworks } from './served.ts';
 
 interface LocalAddress extends LocatedAllocation, ServedAddress {
@@ -72,12 +71,7 @@ export class LocalVms {
 
   /** The allocations of a VM on this host, and those that name no host, such as a floating address, in a served network beside them. */
   allocationsOf(vmId: string): LocatedAllocation[] {
-    const { finder, realms } = this.#options;
-    const all = finder.onAnyHost(this.#scope, { vmId });
-    const local = realms
-      .of(all)
-      .flatMap((realm) => this.#localOf(all.filter(({ network }) => realms.keyOf(network) === realm)));
-    return this.#tenants.size > 1 ? this.#withoutNamesakes(vmId, local) : local;
+    return this.#localAmong(vmId, this.#options.finder.onAnyHost(this.#scope, { vmId }));
   }
 
   /**
@@ -85,18 +79,14 @@ export class LocalVms {
    * undefined while the store cannot keep epochs.
    */
   epochOf(vmId: string): number | undefined {
-    const { agents, finder, realms } = this.#options;
-    if (!agents.hasEpochs) return undefined;
-    const allocations = this.allocationsOf(vmId);
-    const own = realms.of(allocations.length > 0 ? allocations : this.#heldOf(vmId));
-    return epochOf(
-      finder.onAnyHost(this.#scope, { vmId }).filter(({ network }) => own.includes(realms.keyOf(network))),
-    );
+    const all = this.#options.finder.onAnyHost(this.#scope, { vmId });
+    return this.#epochAmong(vmId, all, this.#localAmong(vmId, all));
   }
 
   get(vmId: string): LocalVm {
     const { agents, finder } = this.#options;
-    const allocations = this.allocationsOf(vmId);
+    const all = finder.onAnyHost(this.#scope, { vmId });
+    const allocations = this.#localAmong(vmId, all);
     const dhcp = allocations.flatMap(({ network, allocation }) => {
       const address = this.served.all.includes(network) ? this.served.addressOf(network, allocation) : undefined;
       if (address?.mac === undefined) return [];
@@ -114,13 +104,34 @@ export class LocalVms {
       vm: { ...vm, host, migratingTo: migrating_to },
       dhcp: dhcp.sort(byPrecedence),
       held: this.#heldOf(vmId),
-      epoch: this.epochOf(vmId),
+      epoch: this.#epochAmong(vmId, all, allocations),
       awaited: this.awaited,
     };
   }
 
   held(): HeldAddress[] {
     return this.served.all.flatMap((network) => heldFor(this.name, network));
+  }
+
+  /** See {@link allocationsOf}. @param all the allocations of the VM, on any host */
+  #localAmong(vmId: string, all: readonly LocatedAllocation[]): LocatedAllocation[] {
+    const { realms } = this.#options;
+    const local = realms
+      .of(all)
+      .flatMap((realm) => this.#localOf(all.filter(({ network }) => realms.keyOf(network) === realm)));
+    return this.#tenants.size > 1 ? this.#withoutNamesakes(vmId, local) : local;
+  }
+
+  /** See {@link epochOf}. */
+  #epochAmong(
+    vmId: string,
+    all: readonly LocatedAllocation[],
+    local: readonly LocatedAllocation[],
+  ): number | undefined {
+    const { agents, realms } = this.#options;
+    if (!agents.hasEpochs) return undefined;
+    const own = realms.of(local.length > 0 ? local : this.#heldOf(vmId));
+    return epochOf(all.filter(({ network }) => own.includes(realms.keyOf(network))));
   }
 
   /** Another host that may be running a VM which a user has assigned to this one. It counts as its host, so that no cache starts it. */
@@ -130,7 +141,9 @@ export class LocalVms {
   }
 
   #heldOf(vmId: string): HeldAddress[] {
-    return this.held().filter(({ owner }) => isSameVm(owner.vm_id, vmId));
+    return this.served.all
+      .flatMap((network) => heldOfVm(vmId, network))
+      .filter(({ hosts }) => hosts.includes(this.name));
   }
 
   /**

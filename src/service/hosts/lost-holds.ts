@@ -3,7 +3,7 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm, storedOwner } from '../../pool/normalize.ts';
-import { decideHold, heldIn } from '../core/held-addresses.ts';
+import { decideHold, heldAt } from '../core/held-addresses.ts';
 import type { LocalVms } from './local-vm.ts';
 
 // A restored backup lacks the holds that were made after it. The agents know which addresses their guests may still use.
@@ -57,7 +57,7 @@ function decideLostHold({ network, offset }: Place, vm_id: string, host: string,
     const text = `${ip} cannot be held for ${vm_id}, because it is allocated to another owner: release that allocation if it is outdated, or else stop one of the two guests`;
     throw new PoolError('address_taken', text, details);
   }
-  const held = heldIn(network).find((each) => each.offset === offset);
+  const held = heldAt(network, offset);
   if (held && !isSameVm(held.owner.vm_id, vm_id)) {
     const text = `${ip} cannot be held for ${vm_id}, because it is held for another VM: stop one of the two guests`;
     throw new PoolError('address_reserved', text, details);

@@ -1,13 +1,12 @@
 import type { Network } from '../../pool/network.ts';
 import type { KeptHold, MissingVm } from '../../system/hosts/events.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
-import type { HeldAddress } from '../core/held-addresses.ts';
+import { type HeldAddress, heldFor } from '../core/held-addresses.ts';
 import { hostAddressProblems } from '../core/host-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { networksOf } from './bindings.ts';
-import { heldFor } from './holds.ts';
 import { conflictProblem, refusedMachineOf } from './identity.ts';
 
 /** An agent reports every 30 s. Milliseconds. */
@@ -55,7 +54,7 @@ export function statusOf(
   const isOnline = now - lastSeen <= SILENCE_MS + (isShared ? STORE_MS : 0);
   const networks = networksOf(visibility, scope, host);
   // After a restore, a network allocates nothing and reserves nothing until its hosts have registered their VMs.
-  const active = death || !report.addresses ? [] : networks.filter(({ id }) => hosts.awaitedIn(id).length === 0);
+  const active = death || !report.addresses ? [] : networks.filter((network) => !hosts.awaitsAnyIn([network]));
   const problems = [
     ...(refusedMachineOf(host, now) ? [conflictProblem(name)] : []),
     ...active.flatMap((network) => hostAddressProblems(network, report, scope.host === undefined)),

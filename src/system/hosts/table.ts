@@ -1,3 +1,4 @@
+import { SetMap } from '../../collections/set-map.ts';
 import type { HostDeclaredDead, HostEvent, HostReported } from './events.ts';
 
 /** A hypervisor whose agent has registered. */
@@ -9,6 +10,9 @@ export interface Host {
 /** The hypervisors that run an agent. */
 export class HostTable {
   readonly #hosts = new Map<string, Host>();
+  /** The names of the hosts that serve each network, and of those among them that are awaited. */
+  readonly #serving = new SetMap<string, string>();
+  readonly #awaited = new SetMap<string, string>();
 
   /** By name. */
   get all(): ReadonlyMap<string, Host> {
@@ -21,12 +25,9 @@ export class HostTable {
     return host !== undefined && !host.death && host.report.networks.includes(network);
   }
 
-  /** The hosts that may have addresses of a network in use which a restored backup lacks. */
-  awaitedIn(network: string): string[] {
-    const names: string[] = [];
-    for (const [name, { report }] of this.#hosts)
-      if (report.restored_at !== undefined && this.serves(name, network)) names.push(name);
-    return names;
+  /** Whether any host {@link serves} a network. */
+  isServed(network: string): boolean {
+    return this.#serving.has(network);
   }
 
   /** Whether the agent of a host has yet to register its VMs after a restore. */
@@ -35,17 +36,26 @@ export class HostTable {
     return host !== undefined && !host.death && host.report.restored_at !== undefined;
   }
 
-  /** Whether a host of one of these networks is awaited. */
+  /** Whether a host of one of these networks is awaited, and may be using addresses that a restored backup lacks. */
   awaitsAnyIn(networks: readonly { readonly id: string }[]): boolean {
-    for (const [name, { report }] of this.#hosts)
-      if (report.restored_at !== undefined && networks.some(({ id }) => this.serves(name, id))) return true;
-    return false;
+    return networks.some(({ id }) => this.#awaited.has(id));
   }
 
   apply(event: HostEvent): void {
     const known = this.#hosts.get(event.name);
+    this.#index('delete', known);
     if (event.type === 'host_reported') this.#hosts.set(event.name, { report: event });
     else if (event.type === 'host_removed') this.#hosts.delete(event.name);
     else if (known) this.#hosts.set(event.name, { ...known, death: event });
+    this.#index('add', this.#hosts.get(event.name));
+  }
+
+  #index(method: 'add' | 'delete', host: Host | undefined): void {
+    if (!host || host.death) return;
+    const { name, networks, restored_at } = host.report;
+    for (const network of networks) {
+      this.#serving[method](network, name);
+      if (restored_at !== undefined) this.#awaited[method](network, name);
+    }
   }
 }
