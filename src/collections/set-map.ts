@@ -9,6 +9,10 @@ export class SetMap<Key, Value extends string | object> {
     return this.#values.has(key);
   }
 
+  keys(): Iterable<Key> {
+    return this.#values.keys();
+  }
+
   /** Returns a copy, which later changes do not affect. */
   get(key: Key): readonly Value[] {
     const stored = this.#values.get(key);

@@ -53,8 +53,8 @@ export function* clipSpans(spans: readonly Span[], first: bigint, last: bigint):
   }
 }
 
-/** The span that includes an offset. @param spans joined */
-export function spanAt(spans: readonly Span[], offset: bigint): Span | undefined {
+/** The span that includes an offset. @param spans sorted and disjoint */
+export function spanAt<S extends Span>(spans: readonly S[], offset: bigint): S | undefined {
   const span = spans[indexFrom(spans, offset)];
   return span && span.first <= offset ? span : undefined;
 }

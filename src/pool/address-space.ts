@@ -153,9 +153,11 @@ export class AddressSpace {
   ofVm(vmId: string): LocatedAllocation[] {
     const ids = this.#records.vms?.networksOf(vmId);
     const networks = ids?.flatMap((id) => this.#networks.get(id) ?? []).sort((a, b) => a.sequence - b.sequence);
-    return (networks ?? [...this.networks]).flatMap((network) =>
-      spellingsOf(vmId).flatMap((each) => network.ofVm(each).map((allocation) => ({ network, allocation }))),
-    );
+    const spellings = spellingsOf(vmId);
+    const found: LocatedAllocation[] = [];
+    for (const network of networks ?? this.networks)
+      for (const each of spellings) for (const allocation of network.ofVm(each)) found.push({ network, allocation });
+    return found;
   }
 
   /** Whether an allocation of a VRF has a MAC. */

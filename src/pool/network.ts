@@ -207,6 +207,10 @@ export class Network {
     return this.#allocations.macs?.all(mac) ?? [];
   }
 
+  countByMac(mac: string): number {
+    return this.#allocations.macs?.count(mac) ?? 0;
+  }
+
   /** Every MAC that several VMs have, and perhaps others. */
   get sharedMacs(): Iterable<string> {
     return this.#allocations.macs?.shared ?? [];
@@ -218,8 +222,8 @@ export class Network {
   }
 
   /** See {@link AllocationTable.watch}. */
-  watch(watcher: (offset: bigint) => void): void {
-    this.#allocations.watch(watcher);
+  watch(watcher: (offset: bigint) => void): () => void {
+    return this.#allocations.watch(watcher);
   }
 
   /** The allocations from an offset on, in the order of their addresses. Safe against changes between two steps. */

@@ -42,6 +42,8 @@ export function hostOf({
  */
 export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSpan[] {
   const all = [...reservations].sort(byFirst);
+  if (all.every(({ first }, at) => first > (all[at - 1]?.last ?? first - 1n)))
+    return all.map((reservation) => ({ first: reservation.first, last: reservation.last, reservation }));
   // Several hosts may have one address.
   const ofHosts = new Map(all.filter((each) => hostOf(each) !== undefined).map((each) => [each.first, each]));
   const holds = all.filter(({ held_for, first }) => held_for !== undefined && !ofHosts.has(first));

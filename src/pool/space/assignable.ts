@@ -94,6 +94,7 @@ export class Assignable {
 
   /** What reserves or holds an offset. */
   reservedAt(offset: bigint): ReservedSpan | undefined {
+    if (this.#isDisjoint) return spanAt(this.#reservations, offset);
     return this.#reservations.find(({ first, last }) => offset >= first && offset <= last);
   }
 

@@ -222,9 +222,16 @@ export class AllocationTable {
     return snapshotView;
   }
 
-  /** From now on, passes the first offset of each allocation that is added, replaced, or removed. A watcher must not read the table. */
-  watch(watcher: (offset: bigint) => void): void {
+  /**
+   * From now on, passes the first offset of each allocation that is added, replaced, or removed. A watcher must not read the table.
+   *
+   * @returns a function that removes the watcher
+   */
+  watch(watcher: (offset: bigint) => void): () => void {
     (this.#watchers ??= []).push(watcher);
+    return () => {
+      this.#watchers = this.#watchers?.filter((each) => each !== watcher);
+    };
   }
 
   /** Adds an allocation, or replaces the one of the same owner and address. @returns whether it is new */

@@ -23,6 +23,11 @@ export class MacIndex {
     return this.#index.all(mac).map((record) => this.#records.read(record));
   }
 
+  /** How many allocations have a MAC. It reads none of them. */
+  count(mac: string): number {
+    return this.#index.all(mac).length;
+  }
+
   add(mac: string, vmId: string, record: number): void {
     // Unless the MAC is shared already, all its records are of one VM.
     const other = this.#index.get(mac);

@@ -35,25 +35,34 @@ export class ServedNetworks {
     return this.find(this.#renumberings.partners.get(network.id));
   }
 
+  /** The network that is being renumbered into this one, if it is served. */
+  sourceOf(network: Network): Network | undefined {
+    const partner = this.partnerOf(network);
+    return partner && this.#renumberings.all.get(partner.id)?.target === network.id ? partner : undefined;
+  }
+
   /** Undefined for a range, a prefix, and the new address of a VM whose move has not been confirmed. */
   addressOf(network: Network, allocation: Allocation): ServedAddress | undefined {
-    if (allocation.size > 1n || this.#awaitsConfirmation(network, allocation)) return undefined;
+    if (!isServed(allocation, this.sourceOf(network))) return undefined;
     const { hostname, mac, floating, expires_at } = allocation.attributes;
     return {
       ip: network.ipAt(allocation.offset),
-      mac: mac !== undefined && offsetFor(network, mac) === allocation.offset ? mac : undefined,
+      mac: mac !== undefined && isOfferedTo(mac, network, allocation) ? mac : undefined,
       name: hostname,
       isTemporary: floating ?? expires_at !== undefined,
       rank: rankOf(allocation),
     };
   }
+}
 
-  /** Whether this is the new address of a renumbered VM that still has its old one, which is what its hook gets, too. */
-  #awaitsConfirmation(network: Network, allocation: Allocation): boolean {
-    const source = this.partnerOf(network);
-    if (!source || this.#renumberings.all.get(source.id)?.target !== network.id) return false;
-    return source.byOwner(storedOwner(source, ownerOf(allocation))) !== undefined;
-  }
+/** The DNS name of an allocation. @param source see {@link ServedNetworks.sourceOf} */
+export function servedNameOf(allocation: Allocation, source: Network | undefined): string | undefined {
+  return isServed(allocation, source) ? allocation.attributes.hostname : undefined;
+}
+
+/** The new address of a renumbered VM is not served while the VM still has its old one, which is also what its hook gets. */
+function isServed(allocation: Allocation, source: Network | undefined): boolean {
+  return allocation.size === 1n && !source?.byOwner(storedOwner(source, ownerOf(allocation)));
 }
 
 /** Whether different VMs have a MAC, from before their network enforced unique MACs. */
@@ -62,11 +71,12 @@ export function isSharedMac(network: Network, mac: string): boolean {
   return owned !== undefined && findSameMac(network, { vm_id: owned.vm_id, mac }) !== undefined;
 }
 
-/** The offset that DHCP gives to a MAC. None if different VMs share it, because all their guests would lease that one address. */
-function offsetFor(network: Network, mac: string): bigint | undefined {
-  if (isSharedMac(network, mac)) return undefined;
+/** Whether DHCP gives an address to its MAC. It gives none if different VMs share the MAC, because all their guests would lease it. */
+function isOfferedTo(mac: string, network: Network, { offset }: Allocation): boolean {
+  if (network.countByMac(mac) === 1) return true;
+  if (isSharedMac(network, mac)) return false;
   const singles = network.byMac(mac).filter(({ size }) => size === 1n);
-  return singles.sort((a, b) => rankOf(a) - rankOf(b) || Number(a.offset - b.offset))[0]?.offset;
+  return singles.sort((a, b) => rankOf(a) - rankOf(b) || Number(a.offset - b.offset))[0]?.offset === offset;
 }
 
 /** Of the addresses of a MAC, DHCP prefers the lowest rank: a fixed one before a floating one, and then the oldest, which its guest may be using. */

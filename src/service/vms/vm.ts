@@ -115,6 +115,7 @@ export class VmFinder {
    * of that name in its realm, or else with the other such addresses of its realm.
    */
   #interfaces(all: readonly LocatedAllocation[]): (located: LocatedAllocation) => string {
+    if (all.length === 1) return () => '';
     const groupOf = (located: LocatedAllocation) => `${this.#realms.keyOf(located.network)} ${nicNameOf(located)}`;
     const macs = new Map<string, Set<string>>();
     for (const located of all) {
@@ -171,8 +172,12 @@ export function isSameAllocation(a: LocatedAllocation, b: LocatedAllocation): bo
 
 /** The distinct MACs of the VM's own interfaces. That of a floating address belongs to a service. */
 export function macsOf(all: readonly LocatedAllocation[]): string[] {
-  const fixed = all.filter(({ allocation }) => !allocation.attributes.floating);
-  return [...new Set(fixed.flatMap(({ allocation }) => allocation.attributes.mac ?? []))];
+  const macs = new Set<string>();
+  for (const { allocation } of all) {
+    const { mac, floating } = allocation.attributes;
+    if (mac !== undefined && !floating) macs.add(mac);
+  }
+  return [...macs];
 }
 
 function nicOf(addresses: VmAddress[]): VmNic {
