@@ -29,6 +29,8 @@ const MAX_UNITS = 128;
 /** The ranks of requests: a higher one is served first, and shed last. */
 const [OTHER, ALLOCATE, RELEASE] = [0, 1, 2] as const;
 type Rank = typeof OTHER | typeof ALLOCATE | typeof RELEASE;
+/** A VM, as a user or an agent names it. */
+const VM_PATH = /^\/api\/v1\/(?:hosts\/[^/]+\/)?vms\//;
 
 interface Waiting {
   readonly request: IncomingMessage;
@@ -129,8 +131,8 @@ export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS):
 function rankOf({ method = '', url = '' }: IncomingMessage): Rank {
   const path = url.split('?', 1)[0] ?? '';
   if (method === 'DELETE' && path.startsWith('/api/v1/ip/release')) return RELEASE;
-  if (method === 'DELETE' && path.startsWith('/api/v1/vms/')) return RELEASE;
-  if (method === 'PUT' && path.startsWith('/api/v1/vms/')) return ALLOCATE;
+  if (method === 'DELETE' && VM_PATH.test(path)) return RELEASE;
+  if (method === 'PUT' && VM_PATH.test(path)) return ALLOCATE;
   if (method !== 'POST') return OTHER;
   if (path.endsWith('/release')) return RELEASE;
   // Hooks allocate in bulk if a VM has several addresses.

@@ -70,13 +70,14 @@ describe('bounds on the load', () => {
     assert.deepEqual(outcomes, ['first 200', 'release 200', 'allocate 200', 'read 200']);
   });
 
-  it('rank the deletion of a VM as a release, and its declaration as an allocation', async (t) => {
-    const { send, finish, outcomes } = await start(t, { active: 1, queued: 9, waitMs: 60_000 });
-    await send('first', READ);
-    for (const method of ['GET', 'PUT', 'DELETE']) await send(method, [method, '/api/v1/vms/vm-1']);
-    for (let at = 0; at < 4; at++) await finish();
-    assert.deepEqual(outcomes, ['first 200', 'DELETE 200', 'PUT 200', 'GET 200']);
-  });
+  for (const path of ['/api/v1/vms/vm-1', '/api/v1/hosts/hv1/vms/vm-1'])
+    it(`rank the deletion of ${path} as a release, and its declaration as an allocation`, async (t) => {
+      const { send, finish, outcomes } = await start(t, { active: 1, queued: 9, waitMs: 60_000 });
+      await send('first', READ);
+      for (const method of ['GET', 'PUT', 'DELETE']) await send(method, [method, path]);
+      for (let at = 0; at < 4; at++) await finish();
+      assert.deepEqual(outcomes, ['first 200', 'DELETE 200', 'PUT 200', 'GET 200']);
+    });
 
   it('refuse what does not fit with 503: reads first, allocations next, and releases last', async (t) => {
     const { send, outcomes, until } = await start(t, { active: 1, queued: 2, waitMs: 60_000 });
