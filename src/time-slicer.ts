@@ -1,3 +1,4 @@
+import type { Steps } from './collections/steps.ts';
 import { sortStepwise } from './collections/stepwise-sort.ts';
 import { PoolError } from './errors.ts';
 
@@ -10,6 +11,9 @@ const COMPARISON = 2;
 
 /** The long jobs that wait for their next slice. A process has one event loop, so it has one such queue. */
 const waiting: (() => void)[] = [];
+/** See {@link deferSlices}. */
+const deferral = { isWanted: false, turns: 0 };
+const MAX_DEFERRED_TURNS = 32;
 
 /** Pauses long work. Only one job continues in each turn of the event loop, so many jobs delay other requests no longer than one does. */
 export function nextSlice(): Promise<void> {
@@ -25,8 +29,15 @@ export function nextUrgentSlice(): Promise<void> {
   });
 }
 
+/** Lets one turn of the event loop pass without long work. Even if it is called in every turn, such work still advances. */
+export function deferSlices(): void {
+  deferral.isWanted = true;
+}
+
 function continueNext(): void {
-  waiting.shift()?.();
+  deferral.turns = deferral.isWanted && deferral.turns < MAX_DEFERRED_TURNS ? deferral.turns + 1 : 0;
+  deferral.isWanted = false;
+  if (deferral.turns === 0) waiting.shift()?.();
   if (waiting.length > 0) setImmediate(continueNext);
 }
 
@@ -89,5 +100,39 @@ export class TimeSlicer {
   /** A stable sort, into a new list. */
   sort<T extends object>(items: readonly T[], compare: (a: T, b: T) => number): Promise<T[]> {
     return this.run(sortStepwise(items, compare), COMPARISON);
+  }
+}
+
+/** Runs many small jobs in order as one long job, so that together they take no more than one slice in a turn of the event loop. */
+export class Lane {
+  readonly #jobs = new Map<Steps, (error: unknown) => void>();
+
+  /** The job begins in a later turn of the event loop. */
+  add(job: Steps, onError: (error: unknown) => void): void {
+    if (this.#jobs.set(job, onError).size === 1) void this.#run();
+  }
+
+  /** Resolves after the earlier jobs, and leaves the rest of that turn of the event loop to the caller. */
+  turn(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const job = function* (): Steps {
+        resolve();
+        yield SLICE;
+      };
+      this.add(job(), reject);
+    });
+  }
+
+  async #run(): Promise<void> {
+    const slicer = new TimeSlicer();
+    await slicer.pause();
+    for (const [job, onError] of this.#jobs) {
+      try {
+        for (const steps of job) if (slicer.isDue(steps)) await slicer.pause();
+      } catch (error) {
+        onError(error);
+      }
+      this.#jobs.delete(job);
+    }
   }
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { TimeSlicer } from '../src/time-slicer.ts';
+import { Lane, TimeSlicer } from '../src/time-slicer.ts';
 
 const ITEMS = Array.from({ length: 5000 }, (_, n) => ({ n, key: (n * 7919) % 100 }));
 
@@ -31,5 +31,25 @@ describe('TimeSlicer', () => {
     const visits = new TimeSlicer(() => true).each(ITEMS, () => visited++);
     await assert.rejects(visits, { code: 'invalid_request' });
     assert.equal(visited, 1000);
+  });
+});
+
+describe('Lane', () => {
+  it('runs jobs in order, also after a failure and after it was idle', async () => {
+    const [lane, log] = [new Lane(), []];
+    const add = (name, more) => {
+      const job = function* () {
+        yield 10_000;
+        more?.();
+        log.push(name);
+      };
+      lane.add(job(), () => log.push(`${name} failed`));
+    };
+    add('a', () => add('c'));
+    add('b', assert.fail);
+    for (let turns = 0; turns < 50; turns++) await new Promise(setImmediate);
+    add('d');
+    await lane.turn();
+    assert.deepEqual(log, ['a', 'b failed', 'c', 'd']);
   });
 });

@@ -10,6 +10,7 @@ import { type Handlers, routerOf } from './endpoints.ts';
 import { hotPath } from './sidecar/hot-path.ts';
 import { dotmacNames } from './dotmac-names.ts';
 import { errorHandler, logLateErrors } from './error-handler.ts';
+import { paceAgents } from './limits/agent-pace.ts';
 import { bounded } from './limits/load.ts';
 import type { RateLimits } from './limits/rate-limits.ts';
 import { counted } from './metrics/requests.ts';
@@ -61,13 +62,13 @@ export type { AppOptions };
 /** The request listener of the server: the hot path, followed by the Koa application. */
 export function createHandler(options: AppOptions): (request: IncomingMessage, response: ServerResponse) => unknown {
   const handler = hotPath(options, createApp(options).callback());
-  if (!options.load) return handler;
+  if (!options.load) return paceAgents(handler);
   const refuse = refusal(new RequestIds());
   const shed: Refuse = (request, response, error) => {
     if (options.requests) options.requests.shed++;
     refuse(request, response, error);
   };
-  return bounded(handler, shed, options.load);
+  return paceAgents(bounded(handler, shed, options.load));
 }
 
 /**
