@@ -32,7 +32,10 @@ export const LAYERS = {
     node: true,
   },
   // layer 2
-  'api/': { imports: ['net/', 'collections/steps.ts', 'access/permissions.ts', 'errors.ts'], packages: ['typebox'] },
+  'api/': {
+    imports: ['net/', 'collections/steps.ts', 'collections/keyed-hash.ts', 'access/permissions.ts', 'errors.ts'],
+    packages: ['typebox'],
+  },
   'store/': {
     imports: [
       'net/',
@@ -78,7 +81,7 @@ export const LAYERS = {
       ...['net/', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'errors.ts'],
       ...['store/backup/write.ts', 'store/store.ts', 'store/delivered.ts', 'store/reducers.ts', 'store/history.ts'],
       ...['store/position.ts', 'store/membership.ts', 'store/backlog.ts', 'claim.ts', 'retry.ts', 'time-slicer.ts'],
-      ...['api/limits.ts', 'api/machine.ts'],
+      ...['api/limits.ts', 'api/machine.ts', 'api/name-blocks.ts'],
     ],
     packages: ['async-mutex'],
   },
@@ -147,6 +150,7 @@ export const LAYERS = {
       ...['provider/libvirt/definition.ts', 'provider/libvirt/ticket.ts', 'provider/libvirt/virsh.ts'],
       'provider/proxmox/properties.ts',
       'config/input-file.ts',
+      'collections/keyed-hash.ts',
       'shell-quote.ts',
     ],
     packages: ['typebox', 'async-mutex', 'pino'],

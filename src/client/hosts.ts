@@ -95,6 +95,25 @@ export class HostsClient {
     for await (const lines of feed) yield* lines;
   }
 
+  /**
+   * As {@link feed}, without the blocks of names that have one of these digests. An older service sends all names instead, and no
+   * message has `stale`.
+   */
+  async *resumeFeed(
+    host: string,
+    known: readonly string[],
+    signal?: AbortSignal,
+  ): AsyncGenerator<HostFeedMessage, void> {
+    const call = { params: { host }, body: { known }, signal, timeout: SILENCE_MS };
+    try {
+      for await (const lines of this.#transport.lines('POST /api/v1/hosts/{host}/feed', call)) yield* lines;
+    } catch (error) {
+      // A proxy may refuse the method or the size too.
+      if (!(error instanceof ApiError) || ![403, 405, 413].includes(error.status)) throw error;
+      yield* this.feed(host, signal);
+    }
+  }
+
   getVm(host: string, vmId: string): Promise<HostVm> {
     return this.#transport.json('GET /api/v1/hosts/{host}/vms/{vm_id}', {
       params: { host, vm_id: vmId },

@@ -143,7 +143,10 @@ export class Transport {
   }
 
   /** Yields a list as it arrives, several entries at a time. @throws ApiError, or Unreachable, also if it is interrupted @internal */
-  async *lines<Id extends ReadId>(id: Id, ...[call]: Arguments<Id, StreamCall>): AsyncGenerator<LineOf<Id>[], void> {
+  async *lines<Id extends OperationId>(
+    id: Id,
+    ...[call]: Arguments<Id, StreamCall>
+  ): AsyncGenerator<LineOf<Id>[], void> {
     let rest = '';
     for await (const piece of this.#stream(routeOf(id, call), { ...call, mediaType: LINES_TYPE })) {
       const text = rest + piece;

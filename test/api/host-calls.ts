@@ -30,6 +30,7 @@ export const HOST_CALLS: readonly Call[] = [
   [`get ${HOST}`, 200],
   [`get ${HOST}`, 404, 'nobody'],
   [`get ${HOST}/feed`, 404, 'nobody'],
+  [`post ${HOST}/feed`, 404, 'nobody', { known: [] }],
   [`put ${VM}`, 200, 'guest', declared('start')],
   [`put ${VM}`, 404, 'nobody guest', declared('start')],
   [`put ${VM}`, 409, 'hv-8 guest', declared('start')],

@@ -149,9 +149,15 @@ describe('every response', () => {
       .on('request', endOnceOpen);
     assertDescribed(document, document.paths['/api/v1/activity']?.get?.responses[stream.status], stream, 'activity');
     given.add(`get /api/v1/activity ${stream.status}`);
-    const feed = await watched.api.get('/api/v1/hosts/hv-7/feed').buffer().on('request', endOnceOpen);
-    assertLinesDescribed(document, document.paths['/api/v1/hosts/{host}/feed']?.get?.responses[feed.status], feed);
-    given.add(`get /api/v1/hosts/{host}/feed ${feed.status}`);
+    for (const [method, body] of [['get'], ['post', { known: [] }]] as const) {
+      const feed = await watched.api[method]('/api/v1/hosts/hv-7/feed').send(body).buffer().on('request', endOnceOpen);
+      assertLinesDescribed(
+        document,
+        document.paths['/api/v1/hosts/{host}/feed']?.[method]?.responses[feed.status],
+        feed,
+      );
+      given.add(`${method} /api/v1/hosts/{host}/feed ${feed.status}`);
+    }
 
     // The responses that are common to many operations.
     const operations = sampled(operationsOf(document), 7);

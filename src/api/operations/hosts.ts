@@ -3,6 +3,7 @@ import { HOST_RULE } from '../schema.ts';
 import {
   Host,
   HostFeedMessage,
+  HostFeedRequest,
   HostList,
   HostReport,
   HostVm,
@@ -108,6 +109,16 @@ export const HOST_OPERATIONS = {
       contentType: 'application/x-ndjson',
       responses: { 200: HostFeedMessage },
       errors: [400, 404, 503],
+    },
+    post: {
+      summary: "For agents: stream the host's feed without the DNS names that it already has; this changes nothing",
+      ...FOR_AGENTS,
+      parameters: [host],
+      body: HostFeedRequest,
+      bodyLimit: 2 ** 20,
+      contentType: 'application/x-ndjson',
+      responses: { 200: HostFeedMessage },
+      errors: [400, 404, 413, 415, 503],
     },
   },
   '/api/v1/hosts/{host}/vms/{vm_id}': {

@@ -227,9 +227,27 @@ export const HostVm = Type.Object({
 });
 export type HostVm = Static<typeof HostVm>;
 
+/** The limit of digests in a request for a feed. An agent that has more blocks of names gets the others again. */
+export const MAX_KNOWN = 50_000;
+
+export const HostFeedRequest = Type.Object(
+  {
+    known: Type.Array(Type.String({ pattern: '^[0-9a-f]{16}$', description: '16 lowercase hexadecimal digits' }), {
+      maxItems: MAX_KNOWN,
+      description: `a list of at most ${MAX_KNOWN} digests, one for each block of names that the agent has`,
+    }),
+  },
+  { description: 'a JSON object such as {"known":[]}' },
+);
+
 export const HostFeedMessage = Type.Object({
   names: Type.Array(Type.Object({ ...PLACE, name: OptionalText })),
   vms: Type.Array(HostVm),
+  stale: Type.Optional(
+    Type.Array(Type.String(), {
+      description: 'once after a POST: the known blocks to discard before any of the names are applied',
+    }),
+  ),
   complete: Type.Boolean({ description: 'whether the lines so far have covered all names and VMs' }),
 });
 export type HostFeedMessage = Static<typeof HostFeedMessage>;

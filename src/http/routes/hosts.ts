@@ -1,4 +1,3 @@
-import { Readable } from 'node:stream';
 import { addressField, macField, timeField } from '../../api/fields.ts';
 import type { HOST_OPERATIONS } from '../../api/operations/hosts.ts';
 import type { RegisteredHost } from '../../api/schemas/hosts.ts';
@@ -6,16 +5,16 @@ import { formatAddress } from '../../net/address.ts';
 import type { HostUseCases } from '../../service/hosts/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import { ENDLESS } from '../limits/load.ts';
-import { LINES_TYPE } from '../ndjson.ts';
 import { respondAll } from '../pagination.ts';
 import { agentOf, epochOf } from '../requests/agent-headers.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
+import { FeedStreams } from '../streams/feed-streams.ts';
 import { HostVmViews, viewBinding, viewHost } from '../views/host-view.ts';
 
 /** The handlers of hosts and their agents. */
 export function hostHandlers({ hosts, hostVms, hostFeeds }: HostUseCases): Handlers<typeof HOST_OPERATIONS> {
   const view = new HostVmViews();
+  const feeds = new FeedStreams(hostFeeds);
 
   return {
     'GET /api/v1/hosts': async (ctx) => {
@@ -59,19 +58,10 @@ export function hostHandlers({ hosts, hostVms, hostFeeds }: HostUseCases): Handl
       respondJson(ctx, 200, viewHost(await hosts.replace(scopeOf(ctx), params.host, { force })));
     },
 
-    'GET /api/v1/hosts/{host}/feed': async (ctx, { params }) => {
-      const closed = new AbortController();
-      if (ctx.res.closed) closed.abort();
-      else ctx.res.once('close', () => closed.abort());
-      const messages = await hostFeeds.open(scopeOf(ctx), params.host, closed.signal);
-      const lines = async function* () {
-        for await (const message of messages) yield `${JSON.stringify(view.message(message))}\n`;
-      };
-      ctx.type = LINES_TYPE;
-      ctx.set('X-Accel-Buffering', 'no'); // nginx would collect 8 KiB first
-      ctx.body = Readable.from(lines(), { highWaterMark: 1 });
-      ctx.res.emit(ENDLESS);
-    },
+    'GET /api/v1/hosts/{host}/feed': (ctx, { params: { host } }) => feeds.respond(ctx, { host }),
+
+    'POST /api/v1/hosts/{host}/feed': (ctx, { params: { host }, body: { known } }) =>
+      feeds.respond(ctx, { host, known }),
 
     'GET /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params }) => {
       respondJson(ctx, 200, view.vm(await hostVms.get(scopeOf(ctx), agentOf(ctx, params.host), params.vm_id)));

@@ -29,8 +29,8 @@ export class EventStream extends Readable {
   }
 
   /** Sends something as fast as the client reads. @returns resolves when it wants more; undefined: at once */
-  pass(text: string): Promise<void> | undefined {
-    if (this.destroyed || this.push(text)) return undefined;
+  pass(bytes: string | Buffer): Promise<void> | undefined {
+    if (this.destroyed || this.push(bytes)) return undefined;
     return new Promise((resolve) => (this.#drained = resolve));
   }
 

@@ -1,6 +1,6 @@
 import type { Host, HostFeedMessage, HostVm, ServedNetwork } from '../../api/schemas/hosts.ts';
 import type { ResolvedBinding } from '../../service/hosts/bindings.ts';
-import type { FeedMessage } from '../../service/hosts/host-feed.ts';
+import type { FeedMessage } from '../../service/hosts/feed/message.ts';
 import type { LocalVm } from '../../service/hosts/local-vm.ts';
 import type { HostStatus } from '../../service/hosts/status.ts';
 import { VmViews } from './vm-view.ts';
@@ -72,9 +72,10 @@ export class HostVmViews {
     ...(awaited && { awaited }),
   });
 
-  readonly message = ({ names, vms, isComplete }: FeedMessage): HostFeedMessage => ({
-    names: names.map(({ network, ip, name }) => ({ vrf: network.vrf, ip, name: name ?? null })),
+  readonly message = ({ names, vms, stale, isComplete }: FeedMessage): HostFeedMessage => ({
+    names: [...names],
     vms: vms.map(this.vm),
+    ...(stale && { stale: [...stale] }),
     complete: isComplete,
   });
 }

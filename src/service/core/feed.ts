@@ -260,7 +260,7 @@ class Cursor implements Subscription {
   }
 
   async #receive(delivered: Delivered): Promise<void> {
-    // Each listener gets a slice of its own for a large commit, because there may be hundreds, such as one for each agent.
+    // Each listener gets a slice of its own for a large commit, because there may be hundreds, such as one for each event stream.
     if (delivered.events.length > THRESHOLDS.largeCommit) await nextSlice();
     if (!this.#isOpen) return;
     try {

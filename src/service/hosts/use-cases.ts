@@ -1,4 +1,4 @@
-import { HostFeeds, type HostFeedOptions } from './host-feed.ts';
+import { HostFeeds, type HostFeedOptions } from './feed/host-feeds.ts';
 import { HostVms, type HostVmsOptions } from './host-vms.ts';
 import { Hosts, type HostsOptions } from './hosts.ts';
 

@@ -1,3 +1,4 @@
+import { MAX_KNOWN } from '../../../src/api/schemas/hosts.ts';
 import { formatAddress } from '../../../src/net/address.ts';
 import { JOB_NAMES } from '../../../src/service/reports/jobs.ts';
 import type { Door } from '../connection.ts';
@@ -126,6 +127,13 @@ export function readsOf(part: Part): Samples {
     'GET /api/v1/hosts': [registered],
     'GET /api/v1/hosts/{host}': [registered],
     'GET /api/v1/hosts/{host}/feed': [{ ...registered, until: '"complete":true' }],
+    'POST /api/v1/hosts/{host}/feed': [
+      {
+        ...registered,
+        body: { known: Array.from({ length: MAX_KNOWN }, (_, n) => n.toString(16).padStart(16, '0')) },
+        until: '"complete":true',
+      },
+    ],
     'GET /api/v1/hosts/{host}/vms/{vm_id}': [registered],
     'GET /api/v1/audit': queries(PAGE, 'user=none'),
     'GET /api/v1/history': queries('ip=10.64.0.3', 'vm_id=large-vm-0'),

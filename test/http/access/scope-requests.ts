@@ -386,6 +386,7 @@ export const SCOPED_REQUESTS: Table = {
   'POST /api/v1/hosts/{host}/declare-dead': one('/hosts/hv/declare-dead'),
   'POST /api/v1/hosts/{host}/replace': one('/hosts/hv/replace'),
   'GET /api/v1/hosts/{host}/feed': one('/hosts/hv/feed'),
+  'POST /api/v1/hosts/{host}/feed': one('/hosts/hv/feed', { known: [] }),
   'GET /api/v1/hosts/{host}/vms/{vm_id}': ({ vms }) => vms.map((vm) => at(`/hosts/hv/vms/${vm}`)),
   'PUT /api/v1/hosts/{host}/vms/{vm_id}': ({ networks }) =>
     networks.map((network) => ({

@@ -1,0 +1,109 @@
+import { SetMap } from '../../../collections/set-map.ts';
+import type { Steps } from '../../../collections/steps.ts';
+import type { PoolEvent } from '../../../pool/events.ts';
+import type { Network } from '../../../pool/network.ts';
+import type { Lane } from '../../../time-slicer.ts';
+import { Directory } from './directory.ts';
+import type { FeedMessage } from './message.ts';
+
+/**
+ * Changes of names are gathered for this long for each agent that gets them, so that the rate of messages does not grow with the
+ * site until the maximum is reached. Milliseconds.
+ */
+const GATHER_MS = { perAgent: 3, min: 20, max: 1500 } as const;
+/** A directory outlives its last feed by this long, because agents come back after a change of their network; milliseconds. */
+const LINGER_MS = 60_000;
+
+export interface NameListener {
+  noteNames(message: FeedMessage): void;
+  fail(error: unknown): void;
+}
+
+interface Entry {
+  readonly directory: Directory;
+  readonly listeners: Set<NameListener>;
+  gathering?: NodeJS.Timeout | undefined;
+  lingering?: NodeJS.Timeout;
+}
+
+/** Keeps a directory of each network that has feeds, and passes the changes of its names on to them. */
+export class Directories {
+  readonly #lane: Lane;
+  readonly #entries = new Map<Directory, Entry>();
+  readonly #byNetwork = new SetMap<Network, Entry>();
+  /** By the ID of {@link Directory.source}. */
+  readonly #bySource = new SetMap<string, Entry>();
+
+  constructor(lane: Lane) {
+    this.#lane = lane;
+  }
+
+  join(network: Network, source: Network | undefined, listener: NameListener): Directory {
+    const entry =
+      this.#byNetwork.get(network).find(({ directory }) => directory.source === source) ?? this.#add(network, source);
+    clearTimeout(entry.lingering);
+    entry.listeners.add(listener);
+    return entry.directory;
+  }
+
+  leave(directory: Directory, listener: NameListener): void {
+    const entry = this.#entries.get(directory);
+    if (!entry?.listeners.delete(listener) || entry.listeners.size > 0) return;
+    // Nobody reports the changes of a source while there are no feeds.
+    if (directory.source) this.#remove(entry);
+    else entry.lingering = setTimeout(() => this.#remove(entry), LINGER_MS).unref();
+  }
+
+  /** Call it for every event while there are feeds. A directory follows its own network by itself, but not its source. */
+  note(event: PoolEvent): void {
+    if (event.type !== 'ip_allocated' && event.type !== 'ip_released' && event.type !== 'ip_adopted') return;
+    for (const { directory } of this.#bySource.get(event.network)) {
+      directory.noteSourceChange(event);
+      if (event.type === 'ip_adopted') directory.noteSourceChange(event.from);
+    }
+  }
+
+  clear(): void {
+    for (const entry of this.#entries.values()) this.#remove(entry);
+  }
+
+  #add(network: Network, source: Network | undefined): Entry {
+    const directory = new Directory(network, source, () => this.#gather(entry));
+    const entry: Entry = { directory, listeners: new Set() };
+    this.#entries.set(directory, entry);
+    this.#byNetwork.add(network, entry);
+    if (source) this.#bySource.add(source.id, entry);
+    return entry;
+  }
+
+  #remove(entry: Entry): void {
+    const { directory, gathering, lingering } = entry;
+    clearTimeout(gathering);
+    clearTimeout(lingering);
+    directory.close();
+    this.#entries.delete(directory);
+    this.#byNetwork.delete(directory.network, entry);
+    if (directory.source) this.#bySource.delete(directory.source.id, entry);
+  }
+
+  #gather(entry: Entry): void {
+    if (entry.gathering) return;
+    const { perAgent, min, max } = GATHER_MS;
+    const publish = () =>
+      this.#lane.add(this.#publish(entry), (error) => {
+        this.#remove(entry);
+        for (const listener of entry.listeners) listener.fail(error);
+      });
+    entry.gathering = setTimeout(publish, Math.min(max, Math.max(min, perAgent * entry.listeners.size))).unref();
+  }
+
+  *#publish(entry: Entry): Steps {
+    const { directory, listeners } = entry;
+    entry.gathering = undefined;
+    yield* directory.refresh();
+    for (const message of directory.takeChanges()) {
+      for (const listener of listeners) listener.noteNames(message);
+      yield listeners.size;
+    }
+  }
+}

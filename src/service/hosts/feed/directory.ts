@@ -1,0 +1,136 @@
+import { type NameBlock, NameBlocks } from '../../../api/name-blocks.ts';
+import { SetMap } from '../../../collections/set-map.ts';
+import type { Steps } from '../../../collections/steps.ts';
+import { type Allocation, ownerOf } from '../../../pool/allocation.ts';
+import type { Owner } from '../../../pool/events.ts';
+import type { Network } from '../../../pool/network.ts';
+import { storedOwner } from '../../../pool/normalize.ts';
+import { placedOn } from '../../core/serving-hosts.ts';
+import { servedNameOf } from '../served.ts';
+import type { FeedMessage } from './message.ts';
+
+const NAMES_PER_MESSAGE = 1000;
+/** The cost of reading an allocation, and of hashing or encoding a name; see {@link Steps}. */
+const [READ, ENCODE] = [20, 4] as const;
+
+/** One address of a VM is on a host, or is migrating to it. */
+interface Placement {
+  readonly vmId: string;
+  readonly host: string;
+}
+
+/** What all feeds need of one network: its DNS names, and the VMs of each host. Call {@link refresh} before reading it. */
+export class Directory {
+  readonly network: Network;
+  /** See {@link servedNameOf}. Hosts that differ in it see different names, and need separate directories. */
+  readonly source: Network | undefined;
+  /** Stops following the network. */
+  readonly close: () => void;
+  readonly #onChange: () => void;
+  readonly #names: NameBlocks;
+  readonly #messages = new Map<NameBlock, FeedMessage>();
+  readonly #placementsByIp = new SetMap<string, Placement>();
+  readonly #placementsByHost = new SetMap<string, Placement>();
+  /** The allocations that the first refresh has yet to read. */
+  readonly #unread: Iterator<Allocation>;
+  readonly #dirty = new Set<bigint>();
+  /** The names that have changed since the last {@link takeChanges}, by address. */
+  #changes = new Map<string, string | null>();
+
+  /** @param onChange called while an event is being applied, so it must not read the pool */
+  constructor(network: Network, source: Network | undefined, onChange: () => void) {
+    this.network = network;
+    this.source = source;
+    this.#onChange = onChange;
+    this.#names = new NameBlocks(network.vrf);
+    this.#unread = network.allocations()[Symbol.iterator]();
+    this.close = network.watch((offset) => this.#noteChange(offset));
+  }
+
+  /** Notes that an owner has gained or lost its address in the source, which hides or shows its name here. */
+  noteSourceChange(owner: Owner): void {
+    const twin = this.network.byOwner(storedOwner(this.network, ownerOf(owner)));
+    if (twin) this.#noteChange(twin.offset);
+  }
+
+  /** Reads everything that has changed before the call. Concurrent calls share the work. */
+  *refresh(): Steps {
+    for (let next = this.#unread.next(); !next.done; next = this.#unread.next()) {
+      this.#read(next.value.offset, next.value);
+      yield READ;
+    }
+    for (const offset of [...this.#dirty]) {
+      if (!this.#dirty.delete(offset)) continue;
+      const change = this.#read(offset, this.network.byOffset(offset));
+      if (change) this.#changes.set(change.ip, change.name ?? null);
+      yield READ;
+    }
+  }
+
+  /** The IDs of the VMs that are on a host, or are migrating to it. */
+  vmsOn(host: string): string[] {
+    return this.#placementsByHost.get(host).map(({ vmId }) => vmId);
+  }
+
+  /**
+   * Yields a message for each block of names that an agent lacks, and the cost of the work in between.
+   *
+   * @param unmatched the digests of the agent's blocks. Those that match are removed
+   */
+  *missingNames(unmatched: Set<string>): Generator<FeedMessage | number, void, void> {
+    for (const block of this.#names.all) {
+      const cost = ENCODE * block.names.size;
+      if (unmatched.size > 0) {
+        if (!block.hasDigest) yield cost;
+        if (unmatched.delete(block.digest)) continue;
+      }
+      if (!this.#messages.has(block)) yield cost;
+      const message = this.#messages.get(block) ?? { names: this.#listOf(block.names), vms: [], isComplete: false };
+      this.#messages.set(block, message);
+      yield message;
+    }
+  }
+
+  /** The messages for agents that have had all names before. */
+  takeChanges(): FeedMessage[] {
+    const names = this.#listOf(this.#changes);
+    this.#changes = new Map();
+    const messages: FeedMessage[] = [];
+    while (names.length > 0) messages.push({ names: names.splice(0, NAMES_PER_MESSAGE), vms: [], isComplete: true });
+    return messages;
+  }
+
+  #noteChange(offset: bigint): void {
+    this.#dirty.add(offset);
+    this.#onChange();
+  }
+
+  /** @returns the name, if it has changed */
+  #read(offset: bigint, allocation: Allocation | undefined): { ip: string; name: string | undefined } | undefined {
+    const ip = this.network.ipAt(offset);
+    // A range that has replaced this address is listed under its own first address.
+    this.#place(ip, allocation?.offset === offset ? allocation : undefined);
+    const name = allocation && servedNameOf(allocation, this.source);
+    const block = this.#names.blockOf(this.network.origin + offset);
+    if (!block.set(ip, name)) return undefined;
+    this.#messages.delete(block);
+    return { ip, name };
+  }
+
+  #place(ip: string, allocation: Allocation | undefined): void {
+    for (const placement of this.#placementsByIp.get(ip)) {
+      this.#placementsByIp.delete(ip, placement);
+      this.#placementsByHost.delete(placement.host, placement);
+    }
+    if (!allocation?.vm_id) return;
+    for (const host of placedOn(allocation.attributes)) {
+      const placement = { vmId: allocation.vm_id, host };
+      this.#placementsByIp.add(ip, placement);
+      this.#placementsByHost.add(host, placement);
+    }
+  }
+
+  #listOf(names: ReadonlyMap<string, string | null>): FeedMessage['names'][number][] {
+    return Array.from(names, ([ip, name]) => ({ vrf: this.network.vrf, ip, name }));
+  }
+}

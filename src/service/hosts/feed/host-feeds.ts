@@ -1,0 +1,162 @@
+import { SetMap } from '../../../collections/set-map.ts';
+import type { Steps } from '../../../collections/steps.ts';
+import { PoolError } from '../../../errors.ts';
+import type { PoolEvent } from '../../../pool/events.ts';
+import { heldForOf } from '../../../pool/hold.ts';
+import { isPoolEvent } from '../../../pool/reducer.ts';
+import type { DomainEvent } from '../../../store/reducers.ts';
+import { isHostEvent } from '../../../system/hosts/reducer.ts';
+import { Lane, TimeSlicer } from '../../../time-slicer.ts';
+import type { Feed, Subscription } from '../../core/feed.ts';
+import type { Scope } from '../../core/scope.ts';
+import { placedOn } from '../../core/serving-hosts.ts';
+import type { Transactions } from '../../core/transactions.ts';
+import { requireRegistered } from '../access.ts';
+import { LocalVms, type LocalVmsOptions } from '../local-vm.ts';
+import { Directories } from './directories.ts';
+import type { FeedSink } from './message.ts';
+import { NetworkEdits } from './network-edits.ts';
+import { Premises } from './premises.ts';
+import { Reader, type ReaderOptions } from './reader.ts';
+import { VmWatches } from './vm-watches.ts';
+
+/** The limit of feeds on one node. Each agent also needs connections for its other requests. */
+export const MAX_FEEDS = 4096;
+/** An agent has one feed, but a broken connection may go unnoticed for a while. A further feed ends the oldest. */
+export const MAX_FEEDS_PER_HOST = 8;
+/** Shorter than the time after which this server or a proxy closes a silent connection; milliseconds. */
+const HEARTBEAT_MS = 15_000;
+/** Feeds that one change has outdated end this far apart, so that their agents do not all return at once; milliseconds. */
+const END_APART_MS = 4;
+/** The cost of routing an event, and of stopping a feed; see {@link Steps}. */
+const [ROUTE, STOP] = [8, 200] as const;
+
+export interface HostFeedOptions extends LocalVmsOptions {
+  readonly feed: Feed;
+  readonly transactions: Transactions;
+}
+
+export interface FeedRequest {
+  readonly host: string;
+  /** The digests of the blocks of names that the agent has. Without them, it gets all names. */
+  readonly known?: readonly string[] | undefined;
+  /** Aborts when the connection has closed. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Tells each agent what concerns its host: its own VMs, and the DNS names of its networks. It learns nothing else about other VMs.
+ *
+ *     events ──► HostFeeds ──── the VMs of one host ────┐
+ *                                                       ├──► Reader ──► agent
+ *     network ──► Directory ─── names, for all hosts ───┘
+ */
+export class HostFeeds {
+  readonly #options: HostFeedOptions;
+  readonly #shared: ReaderOptions;
+  /** The feeds whose connections are open. The premises of a feed that is about to end are undefined. */
+  readonly #readers = new Map<Reader, Premises | undefined>();
+  readonly #byHost = new SetMap<string, Reader>();
+  readonly #edits = new NetworkEdits();
+  /** Both exist while there are feeds. */
+  #subscription: Subscription | undefined;
+  #heartbeat: NodeJS.Timeout | undefined;
+
+  constructor(options: HostFeedOptions) {
+    const changes = new Lane();
+    this.#options = options;
+    this.#shared = { changes, loading: new Lane(), directories: new Directories(changes), watches: new VmWatches() };
+  }
+
+  /**
+   * Sends what the agent lacks, and then what changes. The feed ends when the service stops, when the agent lags too far, and when its
+   * {@link Premises} change.
+   *
+   * @throws PoolError `overloaded`, and as {@link requireRegistered}
+   */
+  async open(scope: Scope, { host: name, known, signal }: FeedRequest, sink: FeedSink): Promise<void> {
+    const { hosts, renumberings, transactions } = this.#options;
+    await transactions.latest();
+    const host = requireRegistered(hosts, scope, { host: name });
+    if (signal.aborted) return;
+    for (const oldest of this.#byHost.get(name).slice(0, 1 - MAX_FEEDS_PER_HOST)) this.#end(oldest);
+    if (this.#readers.size >= MAX_FEEDS) {
+      const text = `This node has reached its limit of ${MAX_FEEDS} agents: spread them over more nodes of a cluster`;
+      throw new PoolError('overloaded', text);
+    }
+    if (this.#readers.size === 0) this.#listen();
+    const local = new LocalVms(this.#options, scope, host);
+    const reader = new Reader(this.#shared, local, known, sink);
+    this.#readers.set(reader, new Premises(this.#options, scope, host, local));
+    this.#byHost.add(name, reader);
+    for (const network of local.served.all) this.#edits.follow(network, renumberings.all.get(network.id));
+    signal.addEventListener('abort', () => this.#end(reader), { once: true });
+  }
+
+  #listen(): void {
+    const slicer = new TimeSlicer();
+    this.#subscription = this.#options.feed.subscribe({
+      name: 'host feeds',
+      receive: ({ events }) => slicer.run(this.#route(events)),
+      ended: () => {
+        for (const reader of this.#readers.keys()) this.#end(reader);
+        this.#shared.directories.clear();
+      },
+    });
+    this.#heartbeat = setInterval(() => {
+      for (const reader of this.#readers.keys()) reader.keepAlive();
+    }, HEARTBEAT_MS / 2).unref();
+  }
+
+  #end(reader: Reader): void {
+    if (!this.#readers.delete(reader)) return;
+    this.#byHost.delete(reader.local.name, reader);
+    reader.end();
+    if (this.#readers.size > 0) return;
+    this.#subscription?.close();
+    clearInterval(this.#heartbeat);
+    this.#edits.clear();
+  }
+
+  *#route(events: readonly DomainEvent[]): Steps {
+    for (const event of events) {
+      const networks = this.#edits.affectedBy(event);
+      if (networks.length > 0) yield* this.#endOutdated((premises) => premises.areEndedByNetworks(networks));
+      else if (isHostEvent(event)) yield* this.#endOutdated((premises) => premises.areEndedByHost(event));
+      else if (isPoolEvent(event)) this.#note(event);
+      yield ROUTE;
+    }
+    if (events.some((event) => isHostEvent(event) || event.type === 'reservation_removed'))
+      for (const [reader, id] of this.#shared.watches.contested()) reader.noteVm(id);
+  }
+
+  *#endOutdated(isOutdated: (premises: Premises) => boolean): Steps {
+    const outdated: Reader[] = [];
+    for (const [reader, premises] of this.#readers) if (premises && isOutdated(premises)) outdated.push(reader);
+    for (const reader of outdated) this.#readers.set(reader, undefined);
+    for (const [index, reader] of outdated.entries()) {
+      reader.stop();
+      setTimeout(() => this.#end(reader), index * END_APART_MS).unref();
+      yield STOP;
+    }
+    yield this.#readers.size;
+  }
+
+  #note(event: PoolEvent): void {
+    if (!('request_id' in event)) return;
+    const { directories, watches } = this.#shared;
+    directories.note(event);
+    const { network, vm_id, from }: DomainEvent = event;
+    const local = hostsOf(event).flatMap((host) => this.#byHost.get(host));
+    for (const id of [vm_id, from?.vm_id]) {
+      if (!id) continue;
+      for (const reader of [...local, ...watches.feedsOf(id)]) if (reader.local.served.find(network)) reader.noteVm(id);
+    }
+  }
+}
+
+/** The hosts on which an event places or holds an address. */
+function hostsOf(event: PoolEvent): readonly string[] {
+  if (event.type === 'reservation_added') return heldForOf(event) ?? [];
+  return 'host' in event ? placedOn(event) : [];
+}

@@ -1,0 +1,20 @@
+import type { LocalVm } from '../local-vm.ts';
+
+/** The current state of some addresses and VMs. Feeds that send the same content share one object, so that it is encoded once. */
+export interface FeedMessage {
+  /** A null name means that the address has none. */
+  readonly names: readonly { readonly vrf: string; readonly ip: string; readonly name: string | null }[];
+  readonly vms: readonly LocalVm[];
+  /** The digests that the agent has sent and that match no block of names. */
+  readonly stale?: readonly string[];
+  /** Whether the messages so far have covered everything. */
+  readonly isComplete: boolean;
+}
+
+/** The connection to one agent. */
+export interface FeedSink {
+  /** Returns a promise if the agent lags, which resolves when it can take more. */
+  send(message: FeedMessage): Promise<void> | undefined;
+  end(): void;
+  fail(error: unknown): void;
+}

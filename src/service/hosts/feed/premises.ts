@@ -1,0 +1,38 @@
+import type { HostEvent } from '../../../system/hosts/events.ts';
+import type { Host } from '../../../system/hosts/table.ts';
+import type { Scope } from '../../core/scope.ts';
+import { hasUniqueMacs } from '../bindings.ts';
+import type { LocalVms, LocalVmsOptions } from '../local-vm.ts';
+
+/** What was true when a feed began, and concerns all of its VMs. When that changes, the agent must report and connect again. */
+export class Premises {
+  readonly #options: LocalVmsOptions;
+  readonly #scope: Scope;
+  readonly #local: LocalVms;
+  readonly #networks: readonly string[];
+  readonly #awaited: LocalVms['awaited'];
+  readonly #hasEpochs: boolean;
+
+  constructor(options: LocalVmsOptions, scope: Scope, host: Host, local: LocalVms) {
+    this.#options = options;
+    this.#scope = scope;
+    this.#local = local;
+    this.#networks = host.report.networks;
+    this.#awaited = local.awaited;
+    this.#hasEpochs = options.agents.hasEpochs;
+  }
+
+  areEndedByHost(event: HostEvent): boolean {
+    if (this.#local.awaited !== this.#awaited || this.#options.agents.hasEpochs !== this.#hasEpochs) return true;
+    if (event.name !== this.#local.name) return false;
+    return event.type !== 'host_reported' || String(event.networks) !== String(this.#networks);
+  }
+
+  /** A network that the host does not serve counts too if one of its bindings may match it now. */
+  areEndedByNetworks(ids: readonly string[]): boolean {
+    return ids.some((id) => {
+      const network = this.#options.visibility.find(this.#scope, id);
+      return this.#networks.includes(id) || (network !== undefined && hasUniqueMacs(network));
+    });
+  }
+}

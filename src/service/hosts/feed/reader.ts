@@ -1,0 +1,160 @@
+import type { Steps } from '../../../collections/steps.ts';
+import { foldVm } from '../../../pool/uuid.ts';
+import type { Lane } from '../../../time-slicer.ts';
+import type { LocalVm, LocalVms } from '../local-vm.ts';
+import type { Directories, NameListener } from './directories.ts';
+import type { Directory } from './directory.ts';
+import type { FeedMessage, FeedSink } from './message.ts';
+import type { VmWatches } from './vm-watches.ts';
+
+/** How many names and VMs may wait for one agent: more than the largest import has. Beyond that, its feed ends. */
+export const MAX_BACKLOG = 65_536;
+const VMS_PER_MESSAGE = 50;
+/** The cost of sending a message, and of looking up and encoding a VM; see {@link Steps}. */
+const [SEND, VIEW] = [100, 80] as const;
+const HEARTBEAT: FeedMessage = { names: [], vms: [], isComplete: true };
+
+/** What all readers share. */
+export interface ReaderOptions {
+  readonly directories: Directories;
+  readonly watches: VmWatches<Reader>;
+  /** There are two lanes, so that a change does not wait for the agents that are still connecting. */
+  readonly loading: Lane;
+  readonly changes: Lane;
+}
+
+/** Sends one agent what it lacks, and then what changes, as fast as it reads. */
+export class Reader implements NameListener {
+  readonly local: LocalVms;
+  readonly #options: ReaderOptions;
+  readonly #sink: FeedSink;
+  readonly #directories: readonly Directory[];
+  /** Yields the first messages, and the cost of the work in between. It is undefined once they have been sent. */
+  #load: Iterator<FeedMessage | number, void> | undefined;
+  /** The shared messages that are waiting, and how many names they have. */
+  #queue: FeedMessage[] = [];
+  #queuedNames = 0;
+  /** The IDs of the VMs that have changed, by {@link foldVm}. */
+  readonly #changed = new Map<string, string>();
+  /** Whether it is in a lane, or is waiting for the agent to read. */
+  #isBusy = false;
+  #isQuiet = false;
+  #isStopped = false;
+
+  /** @param known the digests of the blocks of names that the agent has, unless it sends none */
+  constructor(options: ReaderOptions, local: LocalVms, known: readonly string[] | undefined, sink: FeedSink) {
+    const { served } = local;
+    this.local = local;
+    this.#options = options;
+    this.#sink = sink;
+    this.#directories = served.all.map((network) => options.directories.join(network, served.sourceOf(network), this));
+    this.#load = this.#everything(known);
+    this.#wake();
+  }
+
+  noteNames(message: FeedMessage): void {
+    this.#queue.push(message);
+    this.#queuedNames += message.names.length;
+    this.#wake();
+  }
+
+  noteVm(id: string): void {
+    if (this.#isStopped) return;
+    this.#changed.set(foldVm(id), id);
+    this.#wake();
+  }
+
+  /** Sends an empty message if nothing has been sent since the last call. */
+  keepAlive(): void {
+    if (this.#isQuiet && !this.#isBusy && !this.#isStopped) this.noteNames(HEARTBEAT);
+    this.#isQuiet = true;
+  }
+
+  /** Sends nothing more, but leaves the connection open. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#load = undefined;
+    this.#queue = [];
+    this.#changed.clear();
+    for (const directory of this.#directories) this.#options.directories.leave(directory, this);
+    this.#options.watches.clear(this);
+  }
+
+  end(): void {
+    this.stop();
+    this.#sink.end();
+  }
+
+  fail(error: unknown): void {
+    this.stop();
+    this.#sink.fail(error);
+  }
+
+  #wake(): void {
+    if (this.#queuedNames + this.#changed.size > MAX_BACKLOG) this.end();
+    else if (!this.#isBusy) this.#enqueue();
+  }
+
+  #enqueue(): void {
+    const { loading, changes } = this.#options;
+    this.#isBusy = true;
+    (this.#load ? loading : changes).add(this.#send(), (error) => this.fail(error));
+  }
+
+  *#send(): Steps {
+    for (let next = this.#next(); next !== undefined; next = this.#next()) {
+      if (typeof next === 'number') {
+        yield next;
+        continue;
+      }
+      this.#isQuiet = false;
+      const lag = this.#sink.send(next);
+      yield SEND + next.names.length + VIEW * next.vms.length;
+      if (!lag) continue;
+      void lag.then(() => this.#enqueue());
+      return;
+    }
+    this.#isBusy = false;
+  }
+
+  #next(): FeedMessage | number | undefined {
+    const first = this.#load?.next();
+    if (first && !first.done) return first.value;
+    this.#load = undefined;
+    if (this.#changed.size > 0) return { names: [], vms: this.#take(this.#changed), isComplete: true };
+    const message = this.#queue.shift();
+    this.#queuedNames -= message?.names.length ?? 0;
+    return message;
+  }
+
+  *#everything(known: readonly string[] | undefined): Generator<FeedMessage | number, void, void> {
+    const unmatched = new Set(known);
+    const ids = new Map<string, string>();
+    yield unmatched.size;
+    for (const directory of this.#directories) {
+      yield* directory.refresh();
+      for (const id of directory.vmsOn(this.local.name)) ids.set(foldVm(id), id);
+      yield* directory.missingNames(unmatched);
+    }
+    yield { names: [], vms: [], ...(known && { stale: [...unmatched] }), isComplete: false };
+    // The holds come last, so that a VM which is released meanwhile is found in one place or the other.
+    for (const { owner } of this.local.held()) ids.set(foldVm(owner.vm_id), owner.vm_id);
+    do {
+      const vms = this.#take(ids);
+      yield { names: [], vms, isComplete: ids.size === 0 };
+    } while (ids.size > 0);
+  }
+
+  /** Removes the first VMs from a map, and looks them up. */
+  #take(ids: Map<string, string>): LocalVm[] {
+    const vms: LocalVm[] = [];
+    for (const [key, id] of ids) {
+      if (vms.length === VMS_PER_MESSAGE) break;
+      ids.delete(key);
+      const vm = this.local.get(id);
+      this.#options.watches.update(this, id, vm);
+      vms.push(vm);
+    }
+    return vms;
+  }
+}

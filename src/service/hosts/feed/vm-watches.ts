@@ -1,0 +1,38 @@
+import { SetMap } from '../../../collections/set-map.ts';
+import { foldVm } from '../../../pool/uuid.ts';
+import type { LocalVm, LocalVms } from '../local-vm.ts';
+
+/** Remembers which VMs each feed has sent, so that an event finds the feeds that it concerns without asking all of them. */
+export class VmWatches<Feed extends { readonly local: LocalVms }> {
+  /** In both maps, a VM is its ID after {@link foldVm}. */
+  readonly #feedsByVm = new SetMap<string, Feed>();
+  readonly #vmsByFeed = new SetMap<Feed, string>();
+  readonly #contested = new SetMap<Feed, string>();
+
+  /** The feeds whose agents know a VM as their own. */
+  feedsOf(vmId: string): readonly Feed[] {
+    return this.#feedsByVm.get(foldVm(vmId));
+  }
+
+  /** The VMs that another host may be running. The reports and confirmations of that host settle this. */
+  *contested(): Generator<[Feed, string], void, void> {
+    for (const feed of this.#contested.keys()) for (const id of this.#contested.get(feed)) yield [feed, id];
+  }
+
+  /** Call it for each VM that a feed sends. */
+  update(feed: Feed, id: string, { vm: { nics, host, migratingTo }, held }: LocalVm): void {
+    this.#change(nics.length + held.length > 0 ? 'add' : 'delete', feed, foldVm(id));
+    if (host !== undefined && host !== feed.local.name && migratingTo === undefined) this.#contested.add(feed, id);
+    else this.#contested.delete(feed, id);
+  }
+
+  clear(feed: Feed): void {
+    for (const key of this.#vmsByFeed.get(feed)) this.#change('delete', feed, key);
+    for (const id of this.#contested.get(feed)) this.#contested.delete(feed, id);
+  }
+
+  #change(method: 'add' | 'delete', feed: Feed, key: string): void {
+    this.#feedsByVm[method](key, feed);
+    this.#vmsByFeed[method](feed, key);
+  }
+}

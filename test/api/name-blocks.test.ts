@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { NameBlock, NameBlocks } from '../../src/api/name-blocks.ts';
+
+function digestOf(vrf, ...changes) {
+  const block = new NameBlock(vrf);
+  return changes
+    .map((change) => {
+      block.set(...change.split(' '));
+      return block.digest;
+    })
+    .at(-1);
+}
+
+describe('blocks of names', () => {
+  const digest = digestOf('default', '10.0.0.2 a', '10.0.0.3 b');
+
+  it('have the same digest for the same content, however it came about, and in every release', () => {
+    assert.equal(digestOf('default', '10.0.0.4 c', '10.0.0.3 x', '10.0.0.2 a', '10.0.0.4', '10.0.0.3 b'), digest);
+    assert.equal(digest, 'df9697ae8ae49e55');
+  });
+
+  it('have another digest if names are swapped or missing, or in another VRF', () => {
+    assert.notEqual(digestOf('default', '10.0.0.2 b', '10.0.0.3 a'), digest);
+    assert.notEqual(digestOf('default', '10.0.0.2 a'), digest);
+    assert.notEqual(digestOf('red', '10.0.0.2 a', '10.0.0.3 b'), digest);
+  });
+
+  it('keep neighbors together, and spread scattered addresses over a limited number', () => {
+    const countFor = (stride) => {
+      const blocks = new NameBlocks('default');
+      for (let n = 0n; n < 1024n; n++) blocks.blockOf(n * stride).set(String(n), 'vm');
+      return blocks.all.length;
+    };
+    assert.deepEqual([1n, 256n, 1n << 64n].map(countFor), [16, 509, 509]);
+  });
+});
