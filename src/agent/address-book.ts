@@ -1,6 +1,7 @@
 import { Mutex } from 'async-mutex';
 import type { HostFeedMessage, RegisteredHost } from '../api/schemas/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
+import { Names } from './names.ts';
 import { isLive, keyOf, type Place, type VmRecord } from './record.ts';
 import type { Content, Segment } from './segment.ts';
 import type { Folder } from './state-folder.ts';
@@ -16,7 +17,7 @@ export class AddressBook {
   readonly #folder: Folder;
   readonly #log: Log;
   readonly #saving = new Mutex();
-  #names: Map<string, string>;
+  #names: Names;
   /** The VMs that have each address. There are several only while a guest uses an address that the pool has given away. */
   readonly #users = new Map<string, Map<string, VmRecord>>();
   #isSaved = true;
@@ -30,9 +31,9 @@ export class AddressBook {
     this.isRemembered = segments.every(({ binding }) => saved?.networks[binding.dnsmasq] !== undefined);
     this.completed = new Promise((resolve) => (this.#onComplete = resolve));
     if (saved || segments.every(({ isNew }) => isNew)) this.complete();
-    this.#names = new Map(saved?.names);
     for (const segment of segments)
       segment.setNetworks({ networks: [...(saved?.networks[segment.binding.dnsmasq] ?? [])], problems: [] });
+    this.#names = this.#inNetworks(saved?.names.map(([key, name]) => [placeOf(key), name]) ?? []);
     this.#rebuild(segments);
   }
 
@@ -57,21 +58,29 @@ export class AddressBook {
     if (changed.length === 0) return false;
     for (const { networks, binding } of changed)
       this.#log.info(`${binding.dnsmasq} serves ${networks.map(({ cidr }) => cidr).join(', ') || 'no network'}`);
+    this.#names = this.#inNetworks(this.#names);
     this.#rebuild(changed);
     this.#isSaved = false;
     await this.save();
     return true;
   }
 
-  replaceNames(names: HostFeedMessage['names']): void {
-    this.#names = new Map();
-    for (const each of names) this.#setName(each);
-    this.#rebuild(this.segments);
+  /** The digests of the blocks of names, which tell the service what this host has. */
+  get digests(): string[] {
+    return this.#names.digests;
+  }
+
+  /** Replaces all names, except those in the blocks with the digests in `kept`. */
+  replaceNames(names: HostFeedMessage['names'], kept: ReadonlySet<string>): void {
+    const sent = new Set(names.map(keyOf));
+    const gone = this.#names.outside(kept).filter((place) => !sent.has(keyOf(place)));
+    this.changeNames([...gone.map((place) => ({ ...place, name: null })), ...names]);
   }
 
   changeNames(names: HostFeedMessage['names']): void {
     for (const each of names) {
-      this.#setName(each);
+      if (!this.#names.set(each, each.name ?? undefined)) continue;
+      this.#isSaved = false;
       this.#refresh(each);
     }
   }
@@ -108,17 +117,17 @@ export class AddressBook {
       if (this.#isSaved || !this.isComplete) return;
       this.#isSaved = true;
       const networks = Object.fromEntries(this.segments.map((each) => [each.binding.dnsmasq, each.networks]));
-      await this.#folder.writeNetworks({ networks, names: [...this.#names] }).catch((error: unknown) => {
+      const names = Array.from(this.#names, ([place, name]): [string, string] => [keyOf(place), name]);
+      await this.#folder.writeNetworks({ networks, names }).catch((error: unknown) => {
         this.#isSaved = false;
         this.#log.warn((error as Error).message);
       });
     });
   }
 
-  #setName({ name, ...place }: HostFeedMessage['names'][number]): void {
-    if (name === null) this.#names.delete(keyOf(place));
-    else this.#names.set(keyOf(place), name);
-    this.#isSaved = false;
+  #inNetworks(names: Iterable<[Place, string]>): Names {
+    const networks = this.segments.flatMap(({ vrf, networks }) => networks.map(({ cidr }) => ({ vrf, cidr })));
+    return new Names(networks, names);
   }
 
   #refresh(place: Place): void {
@@ -127,11 +136,12 @@ export class AddressBook {
   }
 
   #rebuild(segments: readonly Segment[]): void {
-    const all = [...new Set([...this.#names.keys(), ...this.#users.keys()])].flatMap((key) => {
-      const [vrf = '', ip = ''] = key.split(' ');
-      const content = this.#contentAt({ vrf, ip });
-      return content ? [[{ vrf, ip }, content] as const] : [];
-    });
+    const all: [Place, Content][] = [];
+    for (const [place, name] of this.#names) if (!this.#users.has(keyOf(place))) all.push([place, { name }]);
+    for (const place of Array.from(this.#users.keys(), placeOf)) {
+      const content = this.#contentAt(place);
+      if (content) all.push([place, content]);
+    }
     for (const segment of segments) segment.replace(all);
   }
 
@@ -142,7 +152,13 @@ export class AddressBook {
     const entry = dhcp[rank];
     // The record of a VM that has just started is ahead of the feed.
     if (entry) return { mac: entry.mac, name: entry.name ?? undefined, isTemporary: entry.temporary, rank, vm };
-    const name = this.#names.get(key);
+    const name = this.#names.get(place);
     return name === undefined ? undefined : { name };
   }
+}
+
+/** Reverses {@link keyOf}. */
+function placeOf(key: string): Place {
+  const [vrf = '', ip = ''] = key.split(' ');
+  return { vrf, ip };
 }

@@ -1,5 +1,6 @@
-import type { HostFeedMessage } from '../api/schemas/hosts.ts';
+import { type HostFeedMessage, MAX_KNOWN } from '../api/schemas/hosts.ts';
 import { ApiError, type Client } from '../client/client.ts';
+import { KeyedHash } from '../collections/keyed-hash.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { foldVm } from '../pool/uuid.ts';
 import { backoffMs, sleep } from '../retry.ts';
@@ -10,6 +11,15 @@ import type { Reporter } from './reporter.ts';
 
 /** The pauses before another connection; milliseconds. */
 const [FIRST_PAUSE_MS, MAX_PAUSE_MS] = [100, 3000] as const;
+
+/**
+ * The pause before another connection, in milliseconds. All agents lose the service at the same moment, so each waits between half and
+ * all of the backoff, depending on its name.
+ */
+export function reconnectPauseMs(host: string, failures: number): number {
+  const share = new KeyedHash(failures).of(host) / 2 ** 32;
+  return Math.round((backoffMs(failures + 1, FIRST_PAUSE_MS, MAX_PAUSE_MS) * (1 + share)) / 2);
+}
 
 interface FollowerOptions {
   readonly client: Client;
@@ -56,7 +66,7 @@ export class Follower {
     });
   }
 
-  /** Reads the feed from its beginning. */
+  /** Connects again, and compares everything with the service. */
   restart(): void {
     this.#connection.abort();
   }
@@ -85,7 +95,7 @@ export class Follower {
         this.#isConnected = false;
         onOutcome();
       }
-      await sleep(backoffMs(failures + 1, FIRST_PAUSE_MS, MAX_PAUSE_MS), signal);
+      await sleep(reconnectPauseMs(this.#options.host, failures), signal);
     }
   }
 
@@ -95,9 +105,10 @@ export class Follower {
     const { restoredAt } = reporter;
     this.#connection = new AbortController();
     const signal = AbortSignal.any([this.#connection.signal, this.#stopped.signal]);
+    const known = book.digests.slice(0, MAX_KNOWN);
     let first: HostFeedMessage[] | undefined = [];
     try {
-      for await (const message of client.hosts.feed(host, signal)) {
+      for await (const message of client.hosts.resumeFeed(host, known, signal)) {
         if (!first) {
           book.changeNames(message.names);
           for (const view of message.vms) void reconciler.reconcile(view.vm.vm_id, view);
@@ -105,6 +116,10 @@ export class Follower {
         }
         first.push(message);
         if (!message.complete) continue;
+        book.replaceNames(
+          first.flatMap(({ names }) => names),
+          confirmedOf(known, first),
+        );
         await this.#catchUp(first, restoredAt);
         first = undefined;
         onOutcome();
@@ -120,7 +135,6 @@ export class Follower {
     if (!this.#isConnected) log.info(`Connected to ${client.server}`);
     this.#isConnected = true;
     this.#problem = undefined;
-    book.replaceNames(messages.flatMap(({ names }) => names));
     const views = new Map(messages.flatMap(({ vms }) => vms).map((view) => [foldVm(view.vm.vm_id), view]));
     const ids = new Set([...records.all.map(({ id }) => id), ...views.keys()]);
     await Promise.all([...ids].map((id) => reconciler.reconcile(id, views.get(id))));
@@ -132,4 +146,11 @@ export class Follower {
     // This also notices a network that has changed before the feed began.
     await reporter.report();
   }
+}
+
+/** The digests of the blocks that the service has too. An older service confirms none, and sends all names. */
+function confirmedOf(known: readonly string[], messages: readonly HostFeedMessage[]): Set<string> {
+  const confirmed = new Set(known);
+  for (const digest of messages.find(({ stale }) => stale)?.stale ?? known) confirmed.delete(digest);
+  return confirmed;
 }
