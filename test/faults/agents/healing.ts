@@ -28,11 +28,13 @@ export async function heal(site: Site): Promise<void> {
   for (const vm of site.profile.vms) await startAnywhere(site, vm);
   await settle(site);
   await startFromCache(site);
+  await reconnect(site);
 }
 
 async function repair(site: Site): Promise<void> {
   const { stage, service, machines, spots } = site;
   stage.repairs.isKilled = true;
+  service.hasSlowReaders = false;
   await service.start();
   for (const machine of machines) {
     const { link, libvirt, run } = machine;
@@ -111,7 +113,45 @@ function flawOf(site: Site): Flaw | undefined {
     if (spot && nic && entryAt(spot.machine, nic)?.ip !== ip)
       return ['cannot renew', `${describe(spot)} is not served its address ${ip}`, ip, name];
   }
+  return wrongNameOf(site);
+}
+
+function wrongNameOf(site: Site): Flaw | undefined {
+  const { grants, holds } = site.service.ledger;
+  for (const machine of living(site)) {
+    const names = new Map([...machine.dnsmasqs.values()].flatMap(({ names }) => [...names]));
+    // A host serves no name for an address that the pool has taken from a guest which is still running there.
+    const isTaken = (ip: string) =>
+      !names.get(ip) && holds.some((hold) => hold.ip === ip && hold.hosts.includes(machine.host));
+    const ip = [...names.keys(), ...grants.keys()].find(
+      (each) => names.get(each) !== grants.get(each)?.name && !isTaken(each),
+    );
+    if (ip !== undefined)
+      return [
+        'wrong name',
+        `${machine.name} has the name ${names.get(ip)} for ${ip} instead of ${grants.get(ip)?.name}`,
+        ip,
+      ];
+  }
   return undefined;
+}
+
+/** Breaks the feeds of agents that are in step. They must not get any name again. */
+async function reconnect(site: Site): Promise<void> {
+  const { stage, service } = site;
+  await settle(site);
+  await stage.wait(2000);
+  const machines = living(site).filter(({ link }) => !link.refusesDigests);
+  const { length } = service.ledger.log;
+  for (const { link } of machines) {
+    link.sentNames = 0;
+    link.closeFeeds();
+  }
+  await stage.wait(500);
+  await settle(site);
+  const machine = machines.find(({ link }) => link.sentNames > 0);
+  if (machine && service.ledger.log.length === length)
+    stage.fail('needless names', `${machine.name} got names that it had`);
 }
 
 function hasLearned({ guests }: Site, { host, run }: Machine, vmId: string, ip: string): boolean {

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { Patches } from '../workload/patches.ts';
 import { Checks } from './checks.ts';
 import { heal } from './healing.ts';
@@ -42,6 +43,8 @@ export async function runSeed(seed: number, routes: Routes): Promise<Stage> {
 
 function anyOf(signals: readonly AbortSignal[]): AbortSignal {
   const any = new AbortController();
+  // The signal that stops an agent gets a listener for each of its connections.
+  setMaxListeners(0, ...signals);
   for (const signal of signals) {
     if (signal.aborted) any.abort(signal.reason);
     else signal.addEventListener('abort', () => any.abort(signal.reason));

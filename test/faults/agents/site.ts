@@ -92,12 +92,14 @@ export class Site {
     for (const vm of vms)
       if (!vm.isTransient) stage.random.pick(this.machines).libvirt.domainOf(vm).persistent = vm.nics;
     await stage.until(() => this.machines.every(({ run }) => run?.routes), 10_000, 200);
+    service.hasSlowReaders = stage.chance(0.2);
     this.backup = service.backUp();
   }
 
   add(host: string, name: string, token: string | undefined): Machine {
     const { stage, service, profile } = this;
     const machine = new Machine({ stage, service, networks: profile.networks, host, name, token });
+    machine.link.refusesDigests = stage.chance(0.2);
     this.machines.push(machine);
     this.spots.push(...profile.vms.map((vm) => ({ machine, domain: machine.libvirt.domainOf(vm) })));
     return machine;

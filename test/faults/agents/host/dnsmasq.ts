@@ -6,6 +6,8 @@ import type { Process, Stage } from '../stage.ts';
 export class Dnsmasq {
   /** The entries that have a MAC. Undefined: no agent has written any files. */
   entries: readonly Entry[] | undefined;
+  /** The DNS names, by address. */
+  names: ReadonlyMap<string, string | undefined> = new Map();
   readonly #stage: Stage;
   readonly #host: string;
   /** By address. */
@@ -33,6 +35,7 @@ export class Dnsmasq {
       if (!isChanged) return undefined;
       await this.#stage.wait(this.#stage.between(1, 20), process);
       isChanged = false;
+      this.names = new Map([...wanted].map(([ip, { name }]) => [ip, name]));
       this.#serve([...wanted.values()].filter(({ mac }) => mac !== undefined));
       return undefined;
     };
@@ -40,7 +43,7 @@ export class Dnsmasq {
     return {
       files: {
         set(ip, entry) {
-          isChanged ||= wanted.get(ip)?.mac !== entry?.mac || wanted.get(ip)?.isTemporary !== entry?.isTemporary;
+          isChanged ||= (['mac', 'name', 'isTemporary'] as const).some((key) => wanted.get(ip)?.[key] !== entry?.[key]);
           if (entry) wanted.set(ip, entry);
           else wanted.delete(ip);
         },

@@ -8,6 +8,7 @@ import type { Stage } from '../stage.ts';
 export interface Grant {
   readonly ip: string;
   readonly vmId: string;
+  readonly name: string | undefined;
   readonly mac: string | undefined;
   readonly host: string | undefined;
   readonly migratingTo: string | undefined;
@@ -36,9 +37,9 @@ export class Ledger {
   get grants(): ReadonlyMap<string, Grant> {
     this.#grants ??= new Map(
       [...this.#pool.networks].flatMap((network) =>
-        [...network.allocations()].map(({ offset, vm_id, attributes: { mac, host, migrating_to } }) => {
+        [...network.allocations()].map(({ offset, vm_id, attributes: { hostname, mac, host, migrating_to } }) => {
           const ip = network.ipAt(offset);
-          return [ip, { ip, vmId: vm_id, mac, host, migratingTo: migrating_to }] as const;
+          return [ip, { ip, vmId: vm_id, name: hostname, mac, host, migratingTo: migrating_to }] as const;
         }),
       ),
     );

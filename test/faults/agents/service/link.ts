@@ -21,6 +21,10 @@ const NOBODY: Caller = { process: undefined, respond: () => undefined, fail: () 
 /** The network between one machine and the service. */
 export class Link {
   weather: Weather = 'fine';
+  /** Whether the agent must ask for all names, as one of version 0.1.0 does. */
+  refusesDigests = false;
+  /** How many names its feeds have carried. */
+  sentNames = 0;
   readonly #stage: Stage;
   readonly #service: Service;
   readonly #name: string;
@@ -82,10 +86,12 @@ export class Link {
     for (const close of [...this.#feeds]) close();
   }
 
-  #send(url: string, init: FetchInit, caller: Caller): void {
+  #send(url: string, sent: FetchInit, caller: Caller): void {
     const stage = this.#stage;
     if (this.weather === 'refusing') return caller.fail('no route to host');
     if (this.weather === 'silent') return;
+    // The service answers an unknown method with 405, as an older one answers the POST.
+    const init = this.refusesDigests && isFeed(url) && sent.method === 'POST' ? { ...sent, method: 'PATCH' } : sent;
     const fates = ['dropped', 'unanswered', 'delayed', 'delayed', 'repeated', 'answered late'] as const;
     const fate = this.weather === 'flaky' && !isFeed(url) && stage.chance(0.5) ? stage.random.pick(fates) : undefined;
     if (!fate) return this.#arrive(url, init, caller, '');
@@ -154,6 +160,10 @@ export class Link {
     signal?.addEventListener('abort', close);
     source.on('error', close);
     source.on('data', (piece: Uint8Array) => {
+      this.sentNames +=
+        Buffer.from(piece)
+          .toString()
+          .match(/"ip":"[^"]+","name"/g)?.length ?? 0;
       pieces.push(piece);
       wake();
     });

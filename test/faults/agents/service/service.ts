@@ -5,6 +5,7 @@ import { AddressSpace } from '../../../../src/pool/address-space.ts';
 import { Applier } from '../../../../src/service/core/applier.ts';
 import { Clock } from '../../../../src/service/core/clock.ts';
 import { Health } from '../../../../src/service/core/health.ts';
+import type { HostFeeds } from '../../../../src/service/hosts/feed/host-feeds.ts';
 import { useCases } from '../../../../src/service/use-cases.ts';
 import { MemoryStore } from '../../../../src/store/memory.ts';
 import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
@@ -32,6 +33,7 @@ export class Service {
   run: ServiceRun | undefined;
   /** How far its clock is ahead; milliseconds. */
   skewMs = 0;
+  hasSlowReaders = false;
   onCommit: () => void = () => undefined;
   readonly #stage: Stage;
   readonly #routes: Routes;
@@ -85,6 +87,7 @@ export class Service {
       random,
       position: () => feed.position,
     });
+    this.#slowDown(cases.hostFeeds, process);
     const health = new Health(store, now);
     health.phase = 'ready';
     const fetch = this.#routes.serve({ useCases: cases, health, log, identify: byToken({ tokens, now }) });
@@ -118,6 +121,15 @@ export class Service {
     if (!this.run || this.#compared === this.ledger.log.length) return;
     this.#compared = this.ledger.log.length;
     this.ledger.compareWith(this.run.reducers);
+  }
+
+  /** The messages are too short to fill a socket, so this makes the feeds wait as they would for an agent that reads slowly. */
+  #slowDown(feeds: HostFeeds, process: Process): void {
+    const stage = this.#stage;
+    const open = feeds.open.bind(feeds);
+    const lag = () => (this.hasSlowReaders ? stage.wait(stage.between(1, 1500), process) : undefined);
+    feeds.open = (scope, request, sink) =>
+      open(scope, request, { ...sink, send: (message) => sink.send(message) ?? lag() });
   }
 
   #wallClock(): number {

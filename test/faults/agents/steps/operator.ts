@@ -64,10 +64,17 @@ function reconcile(network: string, { guests, outsiders, admin }: Site): Action 
 function allocate(network: string, { stage, admin, outsiders }: Site): Action {
   const vm_id = `outsider${stage.between(1, 3)}`;
   return call(`${vm_id} in ${network}`, async () => {
-    const { ip } = await admin.allocations.create({ network, vm_id, nic: network });
+    const { ip } = await admin.allocations.create({ network, vm_id, nic: network, hostname: vm_id });
     stage.note('step', `${vm_id} gets ${ip}`);
     outsiders.set(ip, vm_id);
   });
+}
+
+/** A new MTU ends all feeds, and a new description ends none. */
+function edit(network: string, { stage, admin }: Site): Action {
+  const value = stage.between(1300, 1500);
+  const change = stage.chance(0.5) ? { mtu: value } : { description: String(value) };
+  return call(`${network} with ${JSON.stringify(change)}`, () => admin.networks.update(network, change));
 }
 
 export const OPERATOR: readonly Step[] = [
@@ -75,6 +82,7 @@ export const OPERATOR: readonly Step[] = [
   step('change addresses', 4, vmsInPool, readdress),
   step('move by api', 1, vmsInPool, move),
   step('reconcile', 2, networks, ({ name }, site) => reconcile(name, site)),
+  step('edit a network', 2, networks, ({ name }, site) => edit(name, site)),
   step('allocate', 7, networks, ({ name }, site) => allocate(name, site)),
   step(
     'release',
