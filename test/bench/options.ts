@@ -42,6 +42,8 @@ export interface Options {
   readonly minutes: number;
   /** The folder of another build, which is measured in turn with this one. */
   readonly against: string | undefined;
+  /** The hypervisors of `fleet`. */
+  readonly hosts: number;
   /** How often the leader of etcd is killed. */
   readonly kills: number;
   /** Parent of the temporary data folder; its disk is measured. */
@@ -73,6 +75,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   siege      latency of hooks beside 10,000 idle connections, and beside wrong tokens
   isolation  how long each operation holds up a hook, and what empty networks cost; Linux only
   boot       the libvirt hook against curl, and a storm of 500 starts with real dnsmasq; needs root
+  fleet      1,000 agents: starts while they connect, a restart, and what they cost; Linux only
   cni        CPU time of the CNI plugin beside host-local, in an empty pool and with 20,000 allocated
   image      size of the container image; needs root
 
@@ -85,12 +88,13 @@ Without a name: ${USUAL.join(', ')}.
   --metrics               http also measures a server that counts nothing
   --events                http also measures a server with ten event streams and a webhook
   --callers 1,8,64,256    of cluster and postgres, at each node
-  --allocations 100000    that restart and churn find, and that memory adds
+  --allocations 100000    that restart and churn find, and that memory and fleet add
+  --hosts 1000            of fleet
   --networks 100000       of tree and isolation, whose requests shrink in proportion
   --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'
   --minutes 60            of churn
   --kills 5               of the leader
-  --against DIR           another built checkout, which compare, cluster, and postgres measure in turn with this one
+  --against DIR           another built checkout, which compare, cluster, postgres, and fleet measure in turn with this one
   --folder DIR            where the journal is written: choose the disk that is to be measured (default: the system's
                           temporary folder)
   --out DIR               writes SUITE.json, SUITE.md and the plots there
@@ -101,6 +105,7 @@ Without a name: ${USUAL.join(', ')}.
 const MOST = 1000;
 /** Nearly the size of a /8. */
 const MAX_ALLOCATIONS = 16_000_000;
+const MAX_HOSTS = 4000;
 const MAX_NETWORKS = 500_000;
 
 /** Reads the command line. Returns undefined if help was requested. @throws Error that names the argument */
@@ -119,6 +124,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
       allocations: { type: 'string' },
       networks: { type: 'string' },
       only: { type: 'string' },
+      hosts: { type: 'string' },
       kills: { type: 'string' },
       minutes: { type: 'string' },
       against: { type: 'string' },
@@ -155,6 +161,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
     held: quick ? [2_000] : [200_000, 1_000_000],
     minutes: positive('minutes', values.minutes ?? (quick ? '0.01' : '60'), MOST),
     against: values.against === undefined ? undefined : builtCheckout(values.against),
+    hosts: whole('hosts', values.hosts ?? (quick ? '20' : '1000'), MAX_HOSTS),
     kills: whole('kills', values.kills ?? (quick ? '1' : '5')),
     folder: values.folder ?? tmpdir(),
     out: values.out,

@@ -31,6 +31,8 @@ interface StartOptions {
   readonly args?: readonly string[];
   readonly pin: boolean;
   readonly data?: string;
+  /** Of ippool. Absent: a free one. */
+  readonly port?: string;
   readonly watched?: boolean;
   /** A module that is loaded first, and answers {@link OwnServer.ask}. */
   readonly probe?: string;
@@ -80,6 +82,7 @@ export class Servers {
       args = [],
       pin,
       data = this.makeFolder(),
+      port = '0',
       watched = false,
       probe = watched ? HOLDS : undefined,
       nodeArgs = [],
@@ -88,7 +91,7 @@ export class Servers {
     }: StartOptions,
   ): Promise<OwnServer> {
     const own = {
-      ippool: ['--port', '0', '--host', '127.0.0.1', '--data', data, ...args],
+      ippool: ['--port', port, '--host', '127.0.0.1', '--data', data, ...args],
       lines: [data],
       raw: [],
       koa: [],

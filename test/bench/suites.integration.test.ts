@@ -277,6 +277,19 @@ describe('bench', { concurrency: 2 }, () => {
     assert.deepEqual(rowsOf(stdout, 'A storm of starts')[0]?.slice(0, 4), ['20', '0', '20', '20']);
   });
 
+  it('connects a fleet of agents', async () => {
+    const { code, stdout, stderr } = await bench('fleet', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    const rows = rowsOf(stdout, 'Connecting 20 agents');
+    assert.equal(rows.length, 16);
+    for (const [name, cell] of rows) assert.match(cell, /^\d/, name);
+    assertTable(stdout, {
+      heading: "The service's CPU",
+      rows: ['10 hosts, ms', '11 hosts, ms', '11 hosts ÷ 10'],
+      columns: 2,
+    });
+  });
+
   it('compares the CNI plugin with host-local', async () => {
     const { code, stdout, stderr } = await bench('cni', '--quick', '--markdown');
     assert.equal(code, 0, stderr);

@@ -21,6 +21,7 @@ const SUITES = {
   siege: async () => (await import('./siege/suite.ts')).siege,
   isolation: async () => (await import('./isolation/suite.ts')).isolation,
   boot: async () => (await import('./boot/suite.ts')).boot,
+  fleet: async () => (await import('./fleet/suite.ts')).fleet,
   cni: async () => (await import('./cni/suite.ts')).cni,
   image: async () => (await import('./image/suite.ts')).image,
 } satisfies Record<string, () => Promise<Suite>>;
