@@ -58,6 +58,7 @@ export interface AgentStatus {
   readonly host: string;
   /** The version of ippool. Agents of the first releases report none. */
   readonly version?: string;
+  /** With several nodes, the one in use. */
   readonly server: string;
   readonly is_connected: boolean;
   /** Those of the connection and of VMs, each with its remedy. */
@@ -107,6 +108,7 @@ interface Parts {
  */
 export class Agent {
   readonly settings: AgentSettings;
+  readonly #client: Client;
   readonly #folder: Folder;
   readonly #book: AddressBook;
   readonly #records: Records;
@@ -136,6 +138,7 @@ export class Agent {
     this.settings = settings;
     this.#now = options.now;
     this.#readAddresses = options.ownAddresses ?? (() => readOwnAddresses().map(({ ip }) => ip));
+    this.#client = options.client;
     this.#folder = folder;
     this.#book = book;
     this.#records = records;
@@ -289,10 +292,11 @@ export class Agent {
 
   status(): AgentStatus {
     const { isConnected, problem } = this.#follower;
+    const { server } = this.settings;
     return {
       host: this.settings.host,
       version: packageVersion(),
-      server: this.settings.server,
+      server: typeof server === 'string' ? server : this.#client.server,
       is_connected: isConnected,
       problems: problem === undefined ? this.#reconciler.problems : [problem],
       vms: this.#records.all.length,

@@ -2,18 +2,27 @@ import { Client } from '../client/client.ts';
 import { nodeFetch } from '../client/node-fetch.ts';
 import { readSettingsText } from '../config/input-file.ts';
 import { PoolError } from '../errors.ts';
-import type { AgentSettings } from './settings.ts';
+import { Failover, type FailoverOptions } from './failover.ts';
+import { type AgentSettings, serversOf } from './settings.ts';
 
 /** A VM's start waits this long for a service that does not respond, unless the VM is in the cache; milliseconds. */
 const TIMEOUT_MS = 15_000;
 
+/** What the errors of a client with several nodes call its server. */
+const CLUSTER = 'the cluster';
+
+type Surroundings = Pick<FailoverOptions, 'log' | 'now'>;
+/** For a client that makes only a few requests: it logs nothing, and never returns to a former node. */
+const SHORT_LIVED: Surroundings = { log: { info: () => undefined, warn: () => undefined }, now: () => 0 };
+
 /**
- * The client with which an agent reaches the service.
+ * The client with which an agent reaches the service. With several nodes, its `server` is the one in use, and it repeats requests:
+ * see {@link Failover}.
  *
  * @param token instead of the one in `token_file`
  * @throws PoolError `usage` if a file of the settings cannot be read
  */
-export function clientOf(settings: AgentSettings, token?: string): Client {
+export function clientOf(settings: AgentSettings, token?: string, surroundings = SHORT_LIVED): Client {
   const read = (name: 'token_file' | 'ca_file' | 'cert_file' | 'key_file') => {
     const path = settings[name];
     try {
@@ -23,13 +32,18 @@ export function clientOf(settings: AgentSettings, token?: string): Client {
       throw new PoolError('usage', text, { field: name }, cause);
     }
   };
-  const { server, host } = settings;
-  const tls = { ca: read('ca_file'), cert: read('cert_file'), key: read('key_file') };
-  return new Client({
-    server,
-    token: token ?? read('token_file')?.trim(),
-    actor: host.slice(0, 128),
-    fetch: server.startsWith('unix:') ? undefined : nodeFetch(undefined, tls),
-    timeout: TIMEOUT_MS,
+  const { host } = settings;
+  const servers = serversOf(settings);
+  const fetch = nodeFetch(undefined, { ca: read('ca_file'), cert: read('cert_file'), key: read('key_file') });
+  const options = { token: token ?? read('token_file')?.trim(), actor: host.slice(0, 128), timeout: TIMEOUT_MS };
+  const [server = ''] = servers;
+  if (servers.length === 1)
+    return new Client({ ...options, server, fetch: server.startsWith('unix:') ? undefined : fetch });
+  const failover = new Failover({ ...surroundings, servers, host, fetch });
+  const client = new Client({
+    ...options,
+    server: CLUSTER,
+    fetch: (url, init) => failover.fetch(url.slice(CLUSTER.length), init),
   });
+  return Object.defineProperty(client, 'server', { get: () => failover.server });
 }

@@ -43,10 +43,10 @@ export type Binding = Static<typeof Binding>;
 
 const SettingsFile = Type.Object(
   {
+    /** A list names the nodes of one cluster. */
     server: Type.Optional(
-      Type.String({
-        pattern: '^(?:https?://.|unix:/)',
-        description: 'a URL such as https://ippool:8080, or unix:PATH',
+      Type.Union([Type.String({ pattern: '^(?:https?://.|unix:/)' }), Type.Array(Type.String(), { minItems: 1 })], {
+        description: "a URL such as https://ippool:8080, unix:PATH, or a list with the URLs of a cluster's nodes",
       }),
     ),
     token_file: Type.Optional(Path),
@@ -73,6 +73,31 @@ export type HypervisorName = NonNullable<SettingsFile['hypervisor']>;
 
 export function hypervisorOf({ hypervisor = 'libvirt' }: SettingsFile): HypervisorName {
   return hypervisor;
+}
+
+/** The service, or the nodes of its cluster; without final slashes. */
+export function serversOf({ server }: Pick<AgentSettings, 'server'>): string[] {
+  return [server].flat().map((url) => url.replace(/\/+$/, ''));
+}
+
+/** Splits a list at its commas. The path of a single URL or socket may contain commas, too. */
+export function splitServers(text: string): string[] {
+  const isSingle = /^(?:unix:|https?:\/\/[^,/]+\/[^,])/.test(text) && !/,\s*(?:https?|unix):/.test(text);
+  return isSingle ? [text] : text.split(',').map((url) => url.trim());
+}
+
+/** @returns what is wrong with a list of nodes, to follow the name of its setting or flag */
+export function problemOfNodes(server: string[]): string | undefined {
+  const seen = new Set<string>();
+  for (const text of serversOf({ server })) {
+    const url = /^https?:\/\/[^\s,?#]+$/.test(text) && URL.canParse(text) ? new URL(text) : undefined;
+    if (!url)
+      return `lists ${JSON.stringify(text)}: name each node by an http or https URL, such as https://ippool1:8080`;
+    if (url.username + url.password !== '') return `lists ${url.host} with a user or a password: use a token instead`;
+    if (seen.has(url.href)) return `lists ${text} twice: name each node once`;
+    seen.add(url.href);
+  }
+  return undefined;
 }
 
 /** @throws PoolError `usage` */
@@ -124,7 +149,11 @@ export function checkSettings(value: unknown): SettingsFile {
   }
   if ((file.cert_file === undefined) !== (file.key_file === undefined))
     throw new Error('cert_file and key_file must be set together');
-  return file;
+  const servers = [file.server ?? []].flat().flatMap(splitServers);
+  if (servers.length <= 1 && !Array.isArray(file.server)) return file;
+  const problem = problemOfNodes(servers);
+  if (problem !== undefined) throw new Error(`server ${problem}`);
+  return { ...file, server: servers };
 }
 
 function refuseUnknown(value: object, known: object, prefix: string): void {

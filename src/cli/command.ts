@@ -92,3 +92,10 @@ export const NETWORK_FLAG: Flag = {
 export function flagsOf({ flags, isLocal }: Pick<Command, 'flags' | 'isLocal'>): readonly Flag[] {
   return isLocal === true ? flags : [...flags, ...CONNECTION_FLAGS];
 }
+
+/** `--server` for an agent, which can use several nodes. */
+export const SERVERS_FLAG: Flag = {
+  name: 'server',
+  kind: 'list',
+  help: 'URL or unix:PATH of the service, or URLs of its nodes (IPPOOL_SERVER, default http://127.0.0.1:8080)',
+};

@@ -29,7 +29,7 @@ export class Unreachable extends Error {
 }
 
 /** The message of fetch is only "fetch failed". The reason is in its cause, or in the first error of an AggregateError. */
-function reasonOf(error: unknown): string {
+export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (error instanceof AggregateError && error.errors.length > 0) return reasonOf(error.errors[0]);
   return error.cause === undefined ? error.message : reasonOf(error.cause);

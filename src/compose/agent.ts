@@ -19,7 +19,7 @@ interface AgentEnvironment {
 export async function startAgent(settings: AgentSettings, environment: AgentEnvironment) {
   const log = await createLog('info');
   const hasHook = settings.bindings.some(({ libvirt_network, bridge }) => (libvirt_network ?? bridge) !== undefined);
-  const client = clientOf(settings, environment.token);
+  const client = clientOf(settings, environment.token, { log, now: Date.now });
   const agent = await Agent.open(settings, {
     client,
     log,

@@ -10,11 +10,25 @@ describe('the settings of an agent', () => {
     [{}, 'bindings'],
     [{ bindings: [BINDING], sever: 'http://a' }, 'sever'],
     [{ bindings: [BINDING], server: 'a:8080' }, 'server'],
+    ...[[], [1], 1, ['a:8080'], 'http://a,', 'http://a,http://A:80/', 'unix:/a,http://b', ['http://u:p@a']].map(
+      (server) => [{ bindings: [BINDING], server }, 'server'] as const,
+    ),
     [{ bindings: [{ ...BINDING, dnsmasq: 'a' }] }, 'bindings[0].dnsmasq'],
     [{ bindings: [{ ...BINDING, networks: undefined }] }, 'bindings[0].networks'],
     [{ bindings: [BINDING, { ...BINDING, bridge: 'br1', dnsmasq: '/var/lib/a/' }] }, 'bindings[1].dnsmasq'],
     [{ bindings: [BINDING, { ...BINDING, dnsmasq: '/var/lib/b' }] }, 'bindings[1].bridge'],
   ];
+
+  const serverIn = (server: unknown) => checkSettings({ bindings: [BINDING], server }).server;
+
+  it('name several nodes in a list, or with commas', () => {
+    const nodes = ['http://a/ipam', 'https://[::1]:8080'];
+    for (const server of [nodes, nodes.join(), nodes.join(', ')]) assert.deepEqual(serverIn(server), nodes);
+  });
+
+  it('keep a single server as it is, even with a comma in its path', () => {
+    for (const server of ['http://a/', 'http://a/b,c', 'unix:/run/a,b']) assert.equal(serverIn(server), server);
+  });
 
   it('are refused with the name of what is wrong', () => {
     for (const [settings, field] of WRONG)

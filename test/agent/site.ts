@@ -35,11 +35,18 @@ export async function withoutProcess({ dnsmasq: dir }: Binding): Promise<Dnsmasq
 /** A host whose agent runs in this process, without a dnsmasq: the tests read the files that one would serve. */
 export class Hypervisor {
   readonly settings: AgentSettings;
+  /** The clock by which the agent returns to a former node. */
+  elapsedMs = 0;
   readonly #token: string | undefined;
   readonly #options: Omit<Access, 'token' | 'networks'>;
   #agent: Agent | undefined;
 
-  constructor(t: TestContext, host: string, server: string, { token, networks = ['lan'], ...options }: Access = {}) {
+  constructor(
+    t: TestContext,
+    host: string,
+    server: string | string[],
+    { token, networks = ['lan'], ...options }: Access = {},
+  ) {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-agent-'));
     const bindings = [{ bridge: 'br0', networks, dnsmasq: join(dir, 'dnsmasq') }];
     this.settings = withDefaults({ host, server, state_dir: join(dir, 'state'), bindings });
@@ -60,7 +67,7 @@ export class Hypervisor {
   async start(server = this.settings.server): Promise<this> {
     const settings = { ...this.settings, server };
     const log = { info: () => undefined, warn: () => undefined };
-    const client = clientOf(settings, this.#token);
+    const client = clientOf(settings, this.#token, { log, now: () => this.elapsedMs });
     this.#agent = await Agent.open(settings, {
       client,
       log,

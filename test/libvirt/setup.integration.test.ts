@@ -31,6 +31,8 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     ['--bridge br0 --range 10.51.0.1-10.51.0.9', 2, /--range must be within 10\.50\.0\.0\/24/],
     ['--bridge br0 --range 10.50.0.100-10.50.0.109', 2, /--gateway is missing/],
     ['--server 127.0.0.1:1', 3, /Cannot reach/],
+    ['--server 127.0.0.1:8080,127.0.0.1:1', 3, /Cannot reach/],
+    ['--server 127.0.0.1:1 --server 127.0.0.1:1', 2, /--server lists .* twice/],
     ['--undo --name lab', 1, /setup has not bound it/],
   ];
   it('refuses bad input before it changes anything', async () => {
@@ -141,6 +143,24 @@ describe('ippool setup libvirt with IPv6 alone', { skip }, () => {
     await host.define({ name: 'web1', nics: nicXml('network', 'ippool', mac(1)) });
     await host.run('virsh start web1');
     await host.machine.until('nslookup -type=AAAA web1.vm.internal fd00:30::1 | grep fd00:30::2');
+  });
+});
+
+describe('ippool setup libvirt with several nodes', { skip }, () => {
+  it('works while the first is down, keeps the list, and lets doctor name that node', async (t) => {
+    const host = await Hypervisor.make();
+    t.after(() => host.stop());
+    await host.run('ippool setup libvirt');
+    const output = await host.run('ippool setup libvirt --server 127.0.0.1:1,127.0.0.1:8080 2>&1');
+    assert.match(output, /127\.0\.0\.1:1 is unreachable/);
+    assert.match(await host.run('ippool setup libvirt'), /^Nothing to do\./);
+    const { server } = JSON.parse(await host.run('cat /etc/ippool/agent.json'));
+    assert.deepEqual(server, ['http://127.0.0.1:1', 'http://127.0.0.1:8080']);
+    await host.define({ name: 'web1', nics: nicXml('network', 'ippool', mac(1)) });
+    await host.run('virsh start web1');
+    const { stdout } = await host.machine.run('ippool doctor');
+    assert.match(stdout, /^warning +Agent to service +Cannot reach http:\/\/127\.0\.0\.1:1:/m);
+    assert.match(stdout, /^ok +Agent to service +http:\/\/127\.0\.0\.1:8080 /m);
   });
 });
 

@@ -2,7 +2,8 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { release } from 'node:os';
 import { resolve } from 'node:path';
-import { DEFAULT_SETTINGS_FILE, readSettings } from '../../agent/settings.ts';
+import { readyNodes } from '../../agent/failover.ts';
+import { DEFAULT_SETTINGS_FILE, readSettings, serversOf } from '../../agent/settings.ts';
 import { Client } from '../../client/client.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import type { Config } from '../../config/config.ts';
@@ -47,7 +48,7 @@ export async function examine(
   // A hypervisor without a service of its own is examined with the service of its agent.
   const hasOwnService = findings.length > 0 || dir !== undefined || isShared || Object.keys(flags).length > 0;
   const isNamed = (server ?? setIn(env, 'IPPOOL_SERVER')) !== undefined;
-  const target = hasOwnService || isNamed || !isHypervisor ? { server, cacert } : agentsTarget();
+  const target = hasOwnService || isNamed || !isHypervisor ? { server, cacert } : await agentsTarget();
   const client = clientOf({ ...target, token }, config, env);
   const served = await servedCertificate(client.server, TIMEOUT_MS);
   const service = await checkService({ client, dir, hasHandshake: served !== undefined, now: now() });
@@ -68,10 +69,14 @@ export async function examine(
   ];
 }
 
-function agentsTarget(): Raw {
+/** Of several nodes, the first that is ready. */
+async function agentsTarget(): Promise<Raw> {
   try {
-    const { server, ca_file } = readSettings();
-    return { server, cacert: ca_file };
+    const settings = readSettings();
+    const servers = serversOf(settings);
+    const tls = defined({ cacert: settings.ca_file, cert: settings.cert_file, key: settings.key_file });
+    const ready = servers.length > 1 ? await readyNodes(servers, nodeFetch(undefined, clientTls(tls, {}))) : [];
+    return { server: ready[0] ?? servers[0], cacert: settings.ca_file };
   } catch {
     return {}; // checkHypervisor reports it
   }

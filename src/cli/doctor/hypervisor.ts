@@ -1,4 +1,4 @@
-import { type AgentSettings, type Binding, hypervisorOf, readSettings } from '../../agent/settings.ts';
+import { type AgentSettings, type Binding, hypervisorOf, readSettings, serversOf } from '../../agent/settings.ts';
 import { clientOf } from '../../agent/connect.ts';
 import { ApiError, type Client } from '../../client/client.ts';
 import { type AgentStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
@@ -24,7 +24,7 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
   }
   const programs = new Programs(env);
   const status = await readAgentStatus(settings.socket);
-  const service = await checkAccess(settings);
+  const service = await checkNodes(settings);
   const dnsmasqs = [];
   for (const binding of settings.bindings)
     dnsmasqs.push(await checkDnsmasq(binding, status, programs, repairOf(settings)));
@@ -69,12 +69,43 @@ async function checkAgent(
   return ok(about, `running as the host ${host}; VMs: ${agent.vms}`);
 }
 
-/** Asks the service with the agent's own token. */
-async function checkAccess(settings: AgentSettings): Promise<Diagnosis[]> {
-  const about = 'Agent to service';
-  const { server, token_file, bindings } = settings;
+/** Checks each node of a cluster. While one works, the failure of another is only a warning. */
+async function checkNodes(settings: AgentSettings): Promise<Diagnosis[]> {
+  const servers = serversOf(settings);
+  if (servers.length === 1) return checkAccess(settings, servers[0] ?? '');
+  const troubles = await Promise.all(servers.map((server) => troubleOf(settings, server)));
+  const healthy = servers.filter((_, index) => troubles[index] === undefined);
+  const [finding, effect] =
+    healthy.length > 0
+      ? [warning, 'the agent uses the other nodes']
+      : [problem, 'only VMs that this host knows can start'];
+  const remedy = `repair the node or correct its address; until then, ${effect}`;
+  // Every node says the same about the networks, so only the last one is asked for them.
+  const accesses = healthy.map((server) =>
+    checkAccess(server === healthy.at(-1) ? settings : { ...settings, bindings: [] }, server),
+  );
+  return [
+    ...troubles.flatMap((text) => (text === undefined ? [] : finding('Agent to service', text, remedy))),
+    ...(await Promise.all(accesses)).flat(),
+  ];
+}
+
+/** Why a node cannot serve the agent. One that has lost its store still lists the networks. */
+async function troubleOf(settings: AgentSettings, server: string): Promise<string | undefined> {
   try {
-    const client = clientOf(settings);
+    const { status, reason } = await clientOf({ ...settings, server }).health();
+    return status === 'healthy' ? undefined : `${server}: ${reason ?? status}`;
+  } catch (error) {
+    return error instanceof ApiError ? `${server}: ${error.message}` : (error as Error).message;
+  }
+}
+
+/** Asks the service with the agent's own token. */
+async function checkAccess(settings: AgentSettings, server: string): Promise<Diagnosis[]> {
+  const about = 'Agent to service';
+  const { token_file, bindings } = settings;
+  try {
+    const client = clientOf({ ...settings, server });
     await client.networks.list();
     const findings = [ok(about, `${server} accepts it, ${token_file ? `with ${token_file}` : 'without a token'}`)];
     for (const { networks = [], vrf = 'default' } of bindings)

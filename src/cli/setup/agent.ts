@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE } from '../../agent/settings.ts';
+import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE, serversOf } from '../../agent/settings.ts';
 import { type AgentStatus, isOtherRelease, readAgentStatus } from './agent-status.ts';
 import { changedAt, jsonText, textOf, writeSteps } from './files.ts';
 import type { Programs } from './programs.ts';
@@ -39,7 +39,7 @@ export async function agentSteps(settings: AgentSettings, hasNewSecrets: boolean
       return (
         problems[0] ??
         bindings.find(({ problem }) => problem)?.problem ??
-        `The agent has not reached ${settings.server}`
+        `The agent has not reached ${serversOf(settings).join(' or ')}`
       );
     });
   const isReady = starts.length === 0 && hasConfigs();

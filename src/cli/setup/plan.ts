@@ -36,6 +36,7 @@ export interface SetupPlan extends Plan {
 export async function planSetup(setup: Setup): Promise<SetupPlan> {
   const { input, selected, hypervisor, service, programs } = setup;
   const listed = await service.networks();
+  if (listed instanceof Unreachable && Array.isArray(service.settings.server)) throw listed;
   const first = listed instanceof Unreachable ? await serviceSteps(listed, programs) : [];
   const networks = listed instanceof Unreachable ? undefined : listed;
 

@@ -19,10 +19,12 @@ export async function runSetup(
   selected: Setup['selected'],
   open: (programs: Programs) => Hypervisor | Promise<Hypervisor>,
 ): Promise<number> {
-  const { input, env } = context;
+  const { input, env, out } = context;
   if (process.getuid?.() !== 0) throw refusal('Setup reads and changes system files. Run it as root');
   const programs = new Programs(env);
   const setup = { input, selected, programs, service: new Service(input, env), hypervisor: await open(programs) };
+  for (const node of await setup.service.chooseNode())
+    out.warn(`The node ${node} is unreachable or not ready: start it, or correct --server or --cacert`);
   const former = hypervisorOf(setup.service.settings);
   if (former !== setup.hypervisor.name && readRecord().segments.length > 0)
     throw refusal(`This host has been set up for ${former}. Undo that first, with: ippool setup ${former} --undo`);

@@ -1,6 +1,15 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { type AgentSettings, DEFAULT_SETTINGS_FILE, readSettings, withDefaults } from '../../agent/settings.ts';
+import { readyNodes } from '../../agent/failover.ts';
+import {
+  type AgentSettings,
+  DEFAULT_SETTINGS_FILE,
+  problemOfNodes,
+  readSettings,
+  serversOf,
+  splitServers,
+  withDefaults,
+} from '../../agent/settings.ts';
 import { ApiError, Client, type Network, Unreachable } from '../../client/client.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { setIn } from '../../config/environment.ts';
@@ -18,19 +27,23 @@ const TIMEOUT_MS = 30_000;
 export class Service {
   /** The agent's current settings, with what the flags change. */
   readonly settings: AgentSettings;
-  /** Acts as the user who runs the setup. */
-  readonly client: Client;
   /** The certificate that belongs in {@link CA_PATH}, if a new one is given. */
   readonly ca: string | undefined;
   /** The secret of `--token-file`. */
   readonly hostSecret: string | undefined;
-  readonly #options: ConstructorParameters<typeof Client>[0];
+  readonly #token: string | undefined;
+  #options: ConstructorParameters<typeof Client>[0];
 
   /** @throws PoolError `usage` */
   constructor(input: Input, env: NodeJS.ProcessEnv) {
     const former = existsSync(DEFAULT_SETTINGS_FILE) ? readSettings() : undefined;
-    const named = input.text('server') ?? setIn(env, 'IPPOOL_SERVER') ?? former?.server;
-    const { server, token, actor } = targetOf(defined({ ...input.flags, server: named }), env);
+    const named = input.flags.server ?? setIn(env, 'IPPOOL_SERVER') ?? former?.server;
+    const texts = [named ?? []].flat().map(String).flatMap(splitServers);
+    const targetAt = (server: string | undefined) => targetOf(defined({ ...input.flags, server }), env);
+    const { server, token, actor } = targetAt(texts[0]);
+    const nodes = texts.length > 1 ? texts.map((text) => targetAt(text).server) : undefined;
+    const problem = nodes && problemOfNodes(nodes);
+    if (problem !== undefined) throw flagError('server', problem);
     const [cacert, cert, key] = ['cacert', 'cert', 'key'].map((name) => {
       const path = input.text(name) ?? setIn(env, `IPPOOL_${name.toUpperCase()}`);
       return path && resolve(path);
@@ -42,14 +55,39 @@ export class Service {
       throw flagError('host', `cannot change from ${former.host}, which holds the VMs: undo the setup first`);
 
     this.ca = cacert && readText(cacert, '--cacert');
-    const changes = defined({ server, host, ca_file: cacert && CA_PATH, cert_file: cert, key_file: key });
+    const changes = defined({
+      server: nodes ?? server,
+      host,
+      ca_file: cacert && CA_PATH,
+      cert_file: cert,
+      key_file: key,
+    });
     this.settings = { ...(former ?? withDefaults({ bindings: [] })), ...changes };
     const { ca_file, cert_file, key_file } = this.settings;
     const tls = clientTls(defined({ server, cacert: cacert ?? ca_file, cert: cert_file, key: key_file }), {});
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, tls);
     this.#options = { server, actor, fetch, timeout: TIMEOUT_MS };
     this.hostSecret = secretIn(input.text('token-file'));
-    this.client = this.clientWith(token ?? this.hostSecret ?? this.storedSecret);
+    this.#token = token ?? this.hostSecret ?? this.storedSecret;
+  }
+
+  /** Acts as the user who runs the setup. */
+  get client(): Client {
+    return this.clientWith(this.#token);
+  }
+
+  /**
+   * Chooses the node for all further requests. Unlike those of an agent, they cannot be repeated on another node.
+   *
+   * @returns the nodes that are not ready
+   */
+  async chooseNode(): Promise<string[]> {
+    const { server, fetch } = this.#options;
+    const nodes = serversOf(this.settings);
+    if (nodes.length === 1 || !fetch) return [];
+    const ready = await readyNodes(nodes, fetch);
+    this.#options = { ...this.#options, server: ready[0] ?? server };
+    return nodes.filter((node) => !ready.includes(node));
   }
 
   get storedSecret(): string | undefined {
@@ -59,7 +97,9 @@ export class Service {
 
   /** Whether it runs on another host, and so probably serves several. */
   get isRemote(): boolean {
-    return !/^(?:unix:|https?:\/\/(?:127\.[\d.]+|localhost|\[::1\])(?:[:/]|$))/.test(this.settings.server);
+    return serversOf(this.settings).some(
+      (server) => !/^(?:unix:|https?:\/\/(?:127\.[\d.]+|localhost|\[::1\])(?:[:/]|$))/.test(server),
+    );
   }
 
   clientWith(token: string | undefined): Client {

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { AgentSettings } from '../../../agent/settings.ts';
 import { setIn } from '../../../config/environment.ts';
 import { PoolError } from '../../../errors.ts';
-import type { Command, Context } from '../../command.ts';
+import { type Command, type Context, SERVERS_FLAG } from '../../command.ts';
 import { stopProcess } from '../../stop.ts';
 import { defined } from '../../parse/input.ts';
 
@@ -19,11 +19,7 @@ export const agent: Command = {
       completes: 'file',
       help: 'JSON file with settings (default without --dnsmasq: /etc/ippool/agent.json)',
     },
-    {
-      name: 'server',
-      kind: 'text',
-      help: 'URL or unix:PATH of the service (IPPOOL_SERVER, default http://127.0.0.1:8080)',
-    },
+    SERVERS_FLAG,
     {
       name: 'dnsmasq',
       kind: 'text',
@@ -47,7 +43,11 @@ export const agent: Command = {
       help: 'Folder for the cache (default: /var/lib/ippool-agent, or state in the --dnsmasq folder)',
     },
   ],
-  examples: ['agent', 'agent --server http://10.0.0.5:8080 --dnsmasq /var/lib/ippool-dnsmasq'],
+  examples: [
+    'agent',
+    'agent --server http://10.0.0.5:8080 --dnsmasq /var/lib/ippool-dnsmasq',
+    'agent --server http://10.0.0.1:8080,http://10.0.0.2:8080,http://10.0.0.3:8080',
+  ],
   isLocal: true,
   run: async (context) => {
     const { env } = context;
@@ -86,7 +86,7 @@ async function settingsOf({ input, env }: Context): Promise<AgentSettings> {
       : { bindings: [binding], state_dir: resolve(dnsmasq, 'state') };
   const variables = defined({ server: setIn(env, 'IPPOOL_SERVER'), ca_file: setIn(env, 'IPPOOL_CACERT') });
   const flags = defined({
-    server: input.text('server'),
+    server: input.flags.server,
     host: input.text('host'),
     token_file: pathOf('token-file'),
     ca_file: pathOf('cacert'),

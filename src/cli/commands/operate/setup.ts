@@ -1,4 +1,4 @@
-import { type Command, CONNECTION_FLAGS } from '../../command.ts';
+import { type Command, CONNECTION_FLAGS, SERVERS_FLAG } from '../../command.ts';
 import { defined, flagError, type Input } from '../../parse/input.ts';
 
 /** The flags that choose what to set up. */
@@ -19,6 +19,11 @@ const HOST_FLAGS = [
   { name: 'dry-run', kind: 'switch', help: 'Print the steps, and change nothing' },
 ] as const;
 
+const SERVICE_FLAGS = [
+  SERVERS_FLAG,
+  ...CONNECTION_FLAGS.filter(({ name }) => name !== 'db' && name !== 'server'),
+] as const;
+
 export const setupLibvirt: Command = {
   words: 'setup libvirt',
   group: 'Service',
@@ -35,7 +40,7 @@ export const setupLibvirt: Command = {
     { name: 'vrf', kind: 'text', help: "VRF (default: the host's own for NAT with a shared service, else default)" },
     ...HOST_FLAGS,
     { name: 'undo', kind: 'switch', help: 'Undo the setup, or only that of --name, --adopt, or --bridge' },
-    ...CONNECTION_FLAGS.filter(({ name }) => name !== 'db'),
+    ...SERVICE_FLAGS,
   ],
   examples: [
     'setup libvirt',
@@ -67,7 +72,7 @@ export const setupProxmox: Command = {
     { name: 'vrf', kind: 'text', help: 'VRF of the network (default: default)' },
     ...HOST_FLAGS,
     { name: 'undo', kind: 'switch', help: 'Undo the setup, or only that of --bridge' },
-    ...CONNECTION_FLAGS.filter(({ name }) => name !== 'db'),
+    ...SERVICE_FLAGS,
   ],
   examples: [
     'setup proxmox --bridge vmbr0 --range 10.1.0.100-10.1.0.199',

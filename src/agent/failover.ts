@@ -1,0 +1,185 @@
+import { createHash } from 'node:crypto';
+import { reasonOf } from '../client/errors.ts';
+import type { Fetch, FetchInit, FetchResponse } from '../client/fetch.ts';
+import { apiErrorOf } from '../client/response.ts';
+import type { Log } from '../dnsmasq/keeper.ts';
+import { sleep } from '../retry.ts';
+
+/** How long one node may take to respond: twice as long as a node waits for its store. Milliseconds. */
+const ATTEMPT_MS = 5000;
+/** A failed node may take the leader of etcd with it, and the others then refuse until they have elected another. */
+const [ELECTION_ROUNDS, ELECTION_PAUSE_MS] = [6, 1000] as const;
+/** An agent looks for a better node after one to two times this interval, depending on its name; milliseconds. */
+const RETURN_MS = 120_000;
+
+const UNAVAILABLE: ReadonlySet<number> = new Set([502, 503, 504]);
+/** The refusals with such a status that another node may not share. `unknown` is that of a proxy in front of the node. */
+const ABOUT_THE_NODE: ReadonlySet<string> = new Set(['store_unavailable', 'loading', 'overloaded', 'unknown']);
+
+export interface FailoverOptions {
+  /** The URLs of the nodes, without a final slash. */
+  readonly servers: readonly string[];
+  readonly host: string;
+  readonly fetch: Fetch;
+  readonly log: Log;
+  /** Milliseconds since any fixed time. */
+  readonly now: () => number;
+}
+
+interface Failure {
+  /** It names the node. */
+  readonly reason: string;
+  /** Absent: the node has not responded. */
+  readonly refusal?: { readonly code: string; readonly response: FetchResponse };
+}
+
+/**
+ * Sends the requests of an agent to one node of a cluster, and moves to another when that node fails.
+ *
+ * A request that has failed is repeated although it may have taken effect, or may still do so. **That is safe only for the requests of
+ * an agent**: a change of a VM carries its epoch, a report confirms holds by ID, and every node answers them from the latest state.
+ *
+ * A node that has lost its store keeps its feeds open, but refuses the agent's regular report. A move therefore ends the feed.
+ */
+export class Failover {
+  readonly #options: FailoverOptions;
+  readonly #ranked: readonly string[];
+  /** The nodes whose last request has failed, each with the reason. The oldest failure is first. */
+  readonly #failed = new Map<string, string>();
+  #server: string;
+  #moved = new AbortController();
+  #reviewedAt = 0;
+
+  constructor(options: FailoverOptions) {
+    this.#options = options;
+    this.#ranked = rankNodes(options.servers, options.host);
+    this.#server = this.#ranked[0] ?? '';
+  }
+
+  /** The node in use. */
+  get server(): string {
+    return this.#server;
+  }
+
+  /** If all nodes fail, it resolves with one of their refusals. @throws Error if none has responded */
+  async fetch(path: string, init: FetchInit): Promise<FetchResponse> {
+    void this.#review();
+    const failures = new Map<string, Failure>();
+    for (let round = 1; ; round++) {
+      for (const server of this.#candidates()) {
+        if (init.signal?.aborted) break;
+        const outcome = await this.#attempt(server, path, init);
+        if (!('reason' in outcome)) return outcome;
+        failures.set(server, outcome);
+        if (init.signal?.aborted) break; // not the fault of this node
+        this.#failed.delete(server);
+        this.#failed.set(server, outcome.reason);
+      }
+      const mayBeElecting = [...failures.values()].some(({ refusal }) => refusal?.code === 'store_unavailable');
+      if (!mayBeElecting || round === ELECTION_ROUNDS || init.signal?.aborted) break;
+      await sleep(ELECTION_PAUSE_MS, init.signal);
+    }
+    // In a fixed order, because the agent logs a problem whenever its text changes.
+    const all = this.#ranked.flatMap((server) => failures.get(server) ?? []);
+    const refusal = all.find((failure) => failure.refusal)?.refusal;
+    if (refusal) return refusal.response;
+    throw new Error(all.map(({ reason }) => reason).join('; '));
+  }
+
+  /** Failed nodes come last, so that several that hang cannot use up the time of every request. */
+  #candidates(): string[] {
+    const preferred = [...new Set([this.#server, ...this.#ranked])];
+    return [...preferred.filter((server) => !this.#failed.has(server)), ...this.#failed.keys()];
+  }
+
+  async #attempt(server: string, path: string, init: FetchInit): Promise<FetchResponse | Failure> {
+    const connection = new AbortController();
+    const signal = AbortSignal.any([connection.signal, ...(init.signal ? [init.signal] : [])]);
+    const timer = setTimeout(() => connection.abort(new Error(`no response in ${ATTEMPT_MS} ms`)), ATTEMPT_MS);
+    try {
+      const head = await this.#options.fetch(`${server}${path}`, { ...init, signal });
+      if (head.ok && init.headers.Accept !== 'application/json') {
+        this.#use(server);
+        return { ...head, body: until(this.#moved.signal, head.body as AsyncIterable<Uint8Array>, connection) };
+      }
+      const text = await head.text(); // a node may also fail in the middle of its response
+      const response = { ...head, text: () => Promise.resolve(text) };
+      const error = UNAVAILABLE.has(head.status) ? apiErrorOf(head, text) : undefined;
+      if (error && ABOUT_THE_NODE.has(error.code))
+        return { reason: `${server}: ${error.message}`, refusal: { code: error.code, response } };
+      // A late response of the former node is no reason to go back.
+      if (this.#failed.has(this.#server)) this.#use(server);
+      return response;
+    } catch (error) {
+      return { reason: `${server}: ${reasonOf(error)}` };
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  #use(server: string): void {
+    const { log, now } = this.#options;
+    this.#failed.delete(server);
+    if (server === this.#server) return;
+    const reason = this.#failed.get(this.#server);
+    if (reason === undefined) log.info(`Moved from ${this.#server} to ${server}`);
+    else log.warn(`Moved to ${server} after a failure of ${reason}`);
+    this.#server = server;
+    this.#reviewedAt = now();
+    this.#moved.abort();
+    this.#moved = new AbortController();
+  }
+
+  /** Returns to a better node that is ready again. Otherwise, a rolling restart would leave the last node without agents. */
+  async #review(): Promise<void> {
+    const { host, fetch, now } = this.#options;
+    if (Math.abs(now() - this.#reviewedAt) < RETURN_MS * (1 + fractionOf(host))) return;
+    this.#reviewedAt = now();
+    const current = this.#server;
+    const [better] = await readyNodes(this.#ranked.slice(0, this.#ranked.indexOf(current)), fetch);
+    if (better !== undefined && this.#server === current) this.#use(better);
+  }
+}
+
+/**
+ * The order in which a host prefers the nodes, by rendezvous hashing: hosts spread evenly, and so do those of a failed node. A new
+ * node takes its share from the others, and no other host moves.
+ */
+export function rankNodes(servers: readonly string[], host: string): string[] {
+  return servers.toSorted((a, b) => fractionOf(`${host} ${a}`) - fractionOf(`${host} ${b}`));
+}
+
+/** Those of the nodes that can store changes, in the same order. */
+export async function readyNodes(servers: readonly string[], fetch: Fetch): Promise<string[]> {
+  const isReady = async (server: string) => {
+    const signal = AbortSignal.timeout(ATTEMPT_MS);
+    const response = await fetch(`${server}/readyz`, { method: 'GET', headers: {}, signal });
+    await response.text();
+    return response.ok;
+  };
+  const answers = await Promise.all(servers.map((server) => isReady(server).catch(() => false)));
+  return servers.filter((_, index) => answers[index]);
+}
+
+/** A hash from 0 to 1. */
+function fractionOf(text: string): number {
+  return createHash('sha256').update(text).digest().readUIntBE(0, 6) / 2 ** 48;
+}
+
+/** Passes a stream on. At the signal, it closes the connection and ends without an error. */
+async function* until(
+  signal: AbortSignal,
+  body: AsyncIterable<Uint8Array>,
+  connection: AbortController,
+): AsyncGenerator<Uint8Array, void> {
+  const close = () => connection.abort();
+  if (signal.aborted) close();
+  signal.addEventListener('abort', close);
+  try {
+    yield* body;
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  } finally {
+    signal.removeEventListener('abort', close);
+  }
+}

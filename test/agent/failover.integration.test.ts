@@ -1,0 +1,147 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, request as forward } from 'node:http';
+import { describe, it, type TestContext } from 'node:test';
+import { rankNodes } from '../../src/agent/failover.ts';
+import { Client } from '../../src/client/client.ts';
+import { Proxy } from '../store/etcd/proxy.ts';
+import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { EtcdGateway } from '../support/programs/etcd-gateway.ts';
+import { freePorts, startEtcd } from '../support/programs/etcd.ts';
+import { type Server, startServer } from '../support/server.ts';
+import { startLan } from './service.ts';
+import { eventually, Hypervisor, withoutProcess } from './site.ts';
+
+const RETURN_MS = 240_000;
+const urlOf = (port: number) => `http://127.0.0.1:${port}`;
+
+/** Names of hosts that prefer a node. The ports, and so the ranking, differ from run to run. */
+function hostsOf(urls: string[], url: string): string[] {
+  return Array.from({ length: 200 }, (_, index) => `hv${index}`).filter((host) => rankNodes(urls, host)[0] === url);
+}
+
+/** Three nodes, each with a link to its own member of etcd, and two agents for each. */
+async function startSite(t: TestContext) {
+  const etcd = await startEtcd({ members: 3 });
+  const [nodes, hosts]: [Server[], Hypervisor[]] = [[], []];
+  t.after(async () => {
+    await Promise.all(nodes.map((node) => node.kill('SIGKILL')));
+    await etcd.stop();
+  });
+  const links = await Promise.all(etcd.endpoints.map((url) => Proxy.start(t, url)));
+  const ports = await freePorts(3);
+  const urls = ports.map(urlOf);
+  const startNode = async (index: number) => {
+    nodes[index] = await startServer({
+      port: ports[index],
+      args: ['--etcd', links[index].url, '--node-id', `node${index}`],
+    });
+  };
+  for (const index of ports.keys()) await startNode(index);
+  const admin = new Client({ server: urls[0] });
+  await admin.networks.add({ name: 'lan', cidr: '10.9.0.0/24', strategy: 'lowest', unique_mac: true });
+  for (const name of urls.flatMap((url) => hostsOf(urls, url).slice(0, 2)))
+    hosts.push(await new Hypervisor(t, name, urls, { dnsmasqOf: withoutProcess }).start());
+  return { etcd, links, urls, nodes, hosts, admin, startNode };
+}
+
+describe('agents with several nodes', () => {
+  it('spread over three nodes, and keep starting VMs while one fails', { skip: missingEtcd() }, async (t) => {
+    const { etcd, links, urls, nodes, hosts, admin, startNode } = await startSite(t);
+    const addresses: (string | undefined)[] = [];
+    const inUse = () => hosts.map(({ agent }) => urls.indexOf(agent.status().server));
+    const bootOn = async (some: Hypervisor[]) => {
+      addresses.push(...(await Promise.all(some.map((host, index) => host.boot(addresses.length + index + 1)))));
+      assert.equal(new Set(addresses).size, addresses.length);
+    };
+    const expectNames = () =>
+      eventually(() => {
+        for (const host of hosts)
+          assert.deepEqual(
+            host
+              .lines('hosts')
+              .map((line) => line.split(/\s/)[0])
+              .sort(),
+            addresses.toSorted(),
+          );
+      });
+    const expectSpread = () =>
+      eventually(async () => {
+        for (const host of hosts) host.elapsedMs += RETURN_MS;
+        // Any request prompts the return. Starting a VM again saves waiting for a report.
+        await Promise.all(hosts.map((host, index) => host.boot(index + 1)));
+        assert.deepEqual(inUse(), [0, 0, 1, 1, 2, 2]);
+      });
+
+    await t.test('all nodes work', async () => {
+      await bootOn(hosts);
+      await expectNames();
+      await expectSpread();
+    });
+
+    await t.test('a node is killed during starts, together with the leader of etcd, and returns', async () => {
+      const statuses = await Promise.all(etcd.endpoints.map((url) => new EtcdGateway(url).status()));
+      const index = Math.max(
+        0,
+        statuses.findIndex(({ memberId, leader }) => memberId === leader),
+      );
+      await Promise.all([
+        bootOn([...hosts, ...hosts]),
+        nodes[index].kill('SIGKILL'),
+        etcd.members[index].kill('SIGKILL'),
+      ]);
+      await bootOn(hosts);
+      await expectNames();
+      assert.ok(!inUse().includes(index));
+      await etcd.members[index].start();
+      await startNode(index);
+      await expectSpread();
+    });
+
+    await t.test('a node hangs, and later finds the requests that were repeated elsewhere', async () => {
+      nodes[1].child.kill('SIGSTOP');
+      await bootOn(hosts);
+      await expectNames();
+      assert.ok(!inUse().includes(1));
+      nodes[1].child.kill('SIGCONT');
+      await expectSpread();
+    });
+
+    await t.test('a node loses etcd while its feeds stay open, and one of its agents is idle', async () => {
+      links[2].cut();
+      await bootOn(hosts.slice(0, -1));
+      await expectNames();
+      assert.ok(!inUse().includes(2));
+    });
+
+    for (const [index, ip] of addresses.entries()) {
+      const { nics } = await admin.vms.get(`vm${index + 1}`);
+      assert.deepEqual(
+        nics.flatMap((nic) => nic.addresses.map((address) => address.ip)),
+        [ip],
+      );
+    }
+  });
+
+  it('allocate once for a start whose node fails after it has committed', async (t) => {
+    const { url, tokenOf } = await startLan(t);
+    const [port] = await freePorts(1);
+    const lost: unknown[] = [];
+    const failing = createServer((request, response) => {
+      const { method, headers, url: path = '' } = request;
+      const call = forward(`${url}${path}`, { method, headers }, (answer) => {
+        if (method === 'PUT' && path.includes('/vms/')) {
+          lost.push(answer.resume().statusCode);
+          response.destroy();
+        } else answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers));
+      });
+      request.pipe(call).on('error', () => response.destroy());
+    }).listen(port, '127.0.0.1');
+    t.after(() => failing.close().closeAllConnections());
+    await once(failing, 'listening');
+    const urls = [urlOf(port), url];
+    const [name] = hostsOf(urls, urls[0]);
+    const host = await new Hypervisor(t, name, urls, { token: await tokenOf(name), dnsmasqOf: withoutProcess }).start();
+    assert.deepEqual([await host.boot(1), await host.boot(2), lost], ['10.9.0.2', '10.9.0.3', [200]]);
+  });
+});

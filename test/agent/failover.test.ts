@@ -1,0 +1,174 @@
+import assert from 'node:assert/strict';
+import { addAbortSignal, PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { describe, it, type TestContext } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { Failover, rankNodes } from '../../src/agent/failover.ts';
+import type { FetchResponse } from '../../src/client/fetch.ts';
+import { toResponse } from '../../src/client/node-fetch.ts';
+
+const SERVERS = ['http://a', 'http://b', 'http://c'];
+const [FIRST, SECOND, THIRD] = rankNodes(SERVERS, 'hv1') as [string, string, string];
+const MINUTE_MS = 60_000;
+
+type Behavior = (signal: AbortSignal) => Promise<FetchResponse>;
+const responseOf = (statusCode: number, body: PassThrough) =>
+  toResponse({ statusCode, statusMessage: '', headers: {} }, body);
+const answers = (status: number, code?: string) => () =>
+  Promise.resolve(responseOf(status, new PassThrough().end(JSON.stringify({ code }))));
+const isDown: Behavior = () => Promise.reject(new Error('refused'));
+const hangs: Behavior = (signal) =>
+  new Promise((_, reject) => signal.addEventListener('abort', () => reject(new Error('aborted'))));
+const staysOpen: Behavior = (signal) => Promise.resolve(responseOf(200, addAbortSignal(signal, new PassThrough())));
+
+/** Three nodes in memory, which answer 200 unless `nodes` says otherwise. */
+function clusterOf(t: TestContext, nodes: Record<string, Behavior>) {
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  const asked: string[] = [];
+  const failover = new Failover({
+    servers: SERVERS,
+    host: 'hv1',
+    log: { info: () => undefined, warn: () => undefined },
+    now: () => Date.now(),
+    fetch: (url, { signal }) => {
+      asked.push(url);
+      assert.ok(signal);
+      return (nodes[new URL(url).origin] ?? answers(200))(signal);
+    },
+  });
+  const send = (signal = new AbortController().signal) =>
+    failover.fetch('', { method: 'PUT', headers: { Accept: 'application/json' }, signal });
+  /** Sends a request, and lets ten seconds pass. */
+  const request = async () => {
+    const response = send();
+    response.catch(() => undefined);
+    for (let seconds = 0; seconds < 10; seconds++) await nextTurn().then(() => t.mock.timers.tick(1000));
+    return response;
+  };
+  const follow = async () => {
+    const { body } = await failover.fetch('', { method: 'GET', headers: { Accept: 'application/x-ndjson' } });
+    const feed = { state: 'open' };
+    text(body as AsyncIterable<unknown>).then(
+      () => (feed.state = 'ended'),
+      () => (feed.state = 'failed'),
+    );
+    return feed;
+  };
+  return { failover, nodes, asked, send, request, follow };
+}
+
+describe('the ranking of nodes', () => {
+  const hosts = Array.from({ length: 3000 }, (_, index) => `hv${index}`);
+
+  it('spreads hosts evenly over their first and second choices', () => {
+    const orders = hosts.map((host) => rankNodes(SERVERS, host).join());
+    const counts = [...new Set(orders)].map((order) => orders.filter((each) => each === order).length);
+    assert.ok(counts.length === 6 && counts.every((count) => Math.abs(count - 500) < 75), String(counts));
+  });
+
+  it('depends neither on the order of the list nor on its other nodes', () => {
+    for (const host of hosts.slice(0, 50)) {
+      const ranked = rankNodes(['http://d', ...SERVERS.toReversed()], host);
+      assert.deepEqual(
+        ranked.filter((server) => server !== 'http://d'),
+        rankNodes(SERVERS, host),
+      );
+    }
+  });
+});
+
+describe('an agent with several nodes', () => {
+  const FAILURES = {
+    'is down': isDown,
+    hangs,
+    'hangs in the middle of a response': staysOpen,
+    'has lost its store': answers(503, 'store_unavailable'),
+    'is loading': answers(503, 'loading'),
+    'is overloaded': answers(503, 'overloaded'),
+    'is down behind a proxy': answers(502),
+  };
+  for (const [name, behavior] of Object.entries(FAILURES))
+    it(`leaves a node that ${name}, and stays on the next`, async (t) => {
+      const { failover, asked, request } = clusterOf(t, { [FIRST]: behavior });
+      assert.deepEqual([(await request()).status, (await request()).status], [200, 200]);
+      assert.deepEqual([asked, failover.server], [[FIRST, SECOND, SECOND], SECOND]);
+    });
+
+  for (const [code, status] of Object.entries({
+    pool_exhausted: 503,
+    agents_pending: 503,
+    stale_request: 409,
+    internal: 500,
+  }))
+    it(`accepts ${code} as the answer`, async (t) => {
+      const { asked, request } = clusterOf(t, { [FIRST]: answers(status, code) });
+      assert.deepEqual([JSON.parse(await (await request()).text()), asked], [{ code }, [FIRST]]);
+    });
+
+  it('names every node if none responds, and prefers a refusal to that', async (t) => {
+    const { nodes, request } = clusterOf(t, { [FIRST]: isDown, [SECOND]: isDown, [THIRD]: isDown });
+    await assert.rejects(request(), ({ message }: Error) => SERVERS.every((server) => message.includes(server)));
+    nodes[SECOND] = answers(503, 'store_unavailable');
+    assert.equal((await request()).status, 503);
+  });
+
+  it('waits for an election', async (t) => {
+    const elects = () => (Date.now() < 3000 ? answers(503, 'store_unavailable') : answers(200))();
+    const { request } = clusterOf(t, { [FIRST]: isDown, [SECOND]: elects, [THIRD]: elects });
+    assert.equal((await request()).status, 200);
+  });
+
+  it('stops when its caller gives up, and begins the next request with the node that it has interrupted', async (t) => {
+    const { nodes, asked, send } = clusterOf(t, { [FIRST]: isDown, [SECOND]: hangs });
+    const caller = new AbortController();
+    const response = send(caller.signal);
+    await nextTurn();
+    caller.abort();
+    await assert.rejects(response);
+    nodes[SECOND] = answers(200);
+    await send();
+    assert.deepEqual(asked, [FIRST, SECOND, SECOND]);
+  });
+
+  it('does not go back for a late response', async (t) => {
+    const late = new PassThrough();
+    const { failover, nodes, send } = clusterOf(t, { [FIRST]: () => Promise.resolve(responseOf(200, late)) });
+    const response = send();
+    nodes[FIRST] = isDown;
+    await send();
+    late.end();
+    await response;
+    assert.equal(failover.server, SECOND);
+  });
+
+  it('moves with its feed when a node is full', async (t) => {
+    const { failover, follow } = clusterOf(t, { [FIRST]: answers(503, 'overloaded'), [SECOND]: staysOpen });
+    await follow();
+    assert.equal(failover.server, SECOND);
+  });
+
+  it('keeps its feed until another node answers a request that has failed', async (t) => {
+    const { nodes, request, follow } = clusterOf(t, { [FIRST]: staysOpen, [SECOND]: isDown, [THIRD]: isDown });
+    const feed = await follow();
+    nodes[FIRST] = answers(503, 'store_unavailable');
+    await request();
+    assert.equal(feed.state, 'open');
+    nodes[THIRD] = answers(200);
+    await request();
+    assert.equal(feed.state, 'ended');
+  });
+
+  it('returns to the best node that is ready, after a pause', async (t) => {
+    const { failover, nodes, request } = clusterOf(t, { [FIRST]: answers(503, 'loading'), [SECOND]: isDown });
+    const serverAfter = async (minutes: number) => {
+      t.mock.timers.tick(minutes * MINUTE_MS);
+      await request();
+      return failover.server;
+    };
+    assert.equal(await serverAfter(0), THIRD);
+    nodes[SECOND] = answers(200);
+    assert.deepEqual([await serverAfter(1), await serverAfter(3)], [THIRD, SECOND]);
+    nodes[FIRST] = answers(200);
+    assert.equal(await serverAfter(4), FIRST);
+  });
+});
