@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { hookSettings, installedHookSettings, matchesHookSettings } from '../../../src/agent/hooks/hook-settings.ts';
@@ -32,4 +33,17 @@ describe('an installed hook.conf', () => {
     const text = hookSettings(settingsOf('lan', '#1', 'dmz'));
     assert.equal(matchesHookSettings(text, settingsOf('lan', '#2', 'dmz')), false);
   });
+});
+
+// Each hook is installed as a single file, so they cannot share these functions.
+describe('the hooks of libvirt and Proxmox', () => {
+  for (const name of ['decode_settings', 'load_settings'])
+    it(`have the same ${name}`, () => {
+      const [libvirt, proxmox] = ['libvirt/hook.sh', 'proxmox/hookscript.sh'].map((file) => {
+        const script = readFileSync(new URL(`../../../config/${file}`, import.meta.url), 'utf8');
+        return new RegExp(String.raw`^${name}\(\) \{$.*?^\}$`, 'ms').exec(script)?.[0];
+      });
+      assert.ok(libvirt);
+      assert.equal(proxmox, libvirt);
+    });
 });
