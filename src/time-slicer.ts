@@ -11,9 +11,10 @@ const COMPARISON = 2;
 
 /** The long jobs that wait for their next slice. A process has one event loop, so it has one such queue. */
 const waiting: (() => void)[] = [];
+/** How many of the first waiting jobs are urgent. */
+let urgent = 0;
 /** See {@link deferSlices}. */
-const deferral = { isWanted: false, turns: 0 };
-const MAX_DEFERRED_TURNS = 32;
+let isDeferred = false;
 
 /** Pauses long work. Only one job continues in each turn of the event loop, so many jobs delay other requests no longer than one does. */
 export function nextSlice(): Promise<void> {
@@ -25,19 +26,20 @@ export function nextSlice(): Promise<void> {
 /** As {@link nextSlice}, ahead of all other jobs: for work that hooks are waiting for. */
 export function nextUrgentSlice(): Promise<void> {
   return new Promise((resolve) => {
+    urgent++;
     if (waiting.unshift(resolve) === 1) setImmediate(continueNext);
   });
 }
 
-/** Lets one turn of the event loop pass without long work. Even if it is called in every turn, such work still advances. */
+/** Lets one turn of the event loop pass without long work, unless that is urgent. */
 export function deferSlices(): void {
-  deferral.isWanted = true;
+  isDeferred = true;
 }
 
 function continueNext(): void {
-  deferral.turns = deferral.isWanted && deferral.turns < MAX_DEFERRED_TURNS ? deferral.turns + 1 : 0;
-  deferral.isWanted = false;
-  if (deferral.turns === 0) waiting.shift()?.();
+  if (urgent > 0 || !isDeferred) waiting.shift()?.();
+  urgent = Math.max(0, urgent - 1);
+  isDeferred = false;
   if (waiting.length > 0) setImmediate(continueNext);
 }
 
@@ -110,17 +112,6 @@ export class Lane {
   /** The job begins in a later turn of the event loop. */
   add(job: Steps, onError: (error: unknown) => void): void {
     if (this.#jobs.set(job, onError).size === 1) void this.#run();
-  }
-
-  /** Resolves after the earlier jobs, and leaves the rest of that turn of the event loop to the caller. */
-  turn(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const job = function* (): Steps {
-        resolve();
-        yield SLICE;
-      };
-      this.add(job(), reject);
-    });
   }
 
   async #run(): Promise<void> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Lane, TimeSlicer } from '../src/time-slicer.ts';
+import { deferSlices, Lane, nextSlice, nextUrgentSlice, TimeSlicer } from '../src/time-slicer.ts';
 
 const ITEMS = Array.from({ length: 5000 }, (_, n) => ({ n, key: (n * 7919) % 100 }));
 
@@ -26,6 +26,17 @@ describe('TimeSlicer', () => {
     assert.equal(mostInOneTurn, 1000);
   });
 
+  it('defers slices, except urgent ones', async () => {
+    const log = [];
+    const slices = [nextSlice().then(() => log.push('usual')), nextUrgentSlice().then(() => log.push('urgent'))];
+    for (let turns = 0; turns < 5; turns++) {
+      deferSlices();
+      await new Promise(setImmediate);
+    }
+    assert.deepEqual(log, ['urgent']);
+    await Promise.all(slices);
+  });
+
   it('stops at the next pause when the client has disconnected', async () => {
     let visited = 0;
     const visits = new TimeSlicer(() => true).each(ITEMS, () => visited++);
@@ -48,8 +59,7 @@ describe('Lane', () => {
     add('a', () => add('c'));
     add('b', assert.fail);
     for (let turns = 0; turns < 50; turns++) await new Promise(setImmediate);
-    add('d');
-    await lane.turn();
+    await new Promise((resolve) => add('d', resolve));
     assert.deepEqual(log, ['a', 'b failed', 'c', 'd']);
   });
 });

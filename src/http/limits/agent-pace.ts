@@ -1,21 +1,47 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { deferSlices, Lane } from '../../time-slicer.ts';
+import { deferSlices, nextSlice } from '../../time-slicer.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
 const REPORT = /^\/api\/v1\/hosts\/[^/]+$/;
 const FEED = /^\/api\/v1\/hosts\/[^/]+\/feed$/;
+/** Further requests are passed on at once, to the limits that apply to all requests. */
+export const MAX_WAITING = 4096;
+/** On a busy node, slices are rare, so each admits one more request for every 5 ms since the last, and at most 32. */
+const [ADMIT_EVERY_MS, MAX_PER_SLICE] = [5, 32] as const;
+/** How long a stream of arrivals may keep long work from its next slice; milliseconds. */
+const MAX_DEFERRAL_MS = 30;
 
 /**
  * Admits the reports of agents, and their requests for feeds, as one long job. After a restart, all agents send them at once, and a
  * VM's start would otherwise wait for every one that has arrived before it.
+ *
+ * @param now milliseconds since any fixed time
  */
-export function paceAgents(handler: Handler): Handler {
-  const lane = new Lane();
+export function paceAgents(handler: Handler, now = (): number => performance.now()): Handler {
+  const waiting = new Map<ServerResponse, () => void>();
+  let lastSliceAt = 0;
+
+  const admitAll = async (): Promise<void> => {
+    while (waiting.size > 0) {
+      lastSliceAt = now();
+      await nextSlice();
+      let room = Math.min(MAX_PER_SLICE, 1 + Math.floor((now() - lastSliceAt) / ADMIT_EVERY_MS));
+      for (const [response, admit] of waiting) {
+        waiting.delete(response);
+        admit();
+        if (!response.destroyed && --room === 0) break;
+      }
+    }
+  };
+
   return (request, response) => {
-    if (!(request.method === 'PUT' ? REPORT : FEED).test(request.url ?? '')) return handler(request, response);
+    const isPaced = (request.method === 'PUT' ? REPORT : FEED).test(request.url ?? '');
+    if (!isPaced || waiting.size >= MAX_WAITING) return handler(request, response);
+    const admitted = new Promise<void>((resolve) => waiting.set(response, resolve));
+    if (waiting.size === 1) void admitAll();
     // Node accepts one connection in each turn of the event loop, so turns must be short while more may be waiting.
-    deferSlices();
-    return lane.turn().then(() => (response.destroyed ? undefined : handler(request, response)));
+    if (now() - lastSliceAt < MAX_DEFERRAL_MS) deferSlices();
+    return admitted.then(() => (response.destroyed ? undefined : handler(request, response)));
   };
 }

@@ -1,16 +1,20 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { paceAgents } from '../../../src/http/limits/agent-pace.ts';
+import { MAX_WAITING, paceAgents } from '../../../src/http/limits/agent-pace.ts';
 
 function start() {
   const served = [];
-  const handler = paceAgents(({ name }) => served.push(name));
+  const clock = { now: 0 };
+  const handler = paceAgents(
+    ({ name }) => served.push(name),
+    () => clock.now,
+  );
   const send = (name, response = {}) => {
     const [method, path] = name.split(' ');
     return handler({ name, method, url: `/api/v1/hosts/${path}` }, response);
   };
-  return { served, send };
+  return { served, send, clock };
 }
 
 describe('paceAgents', () => {
@@ -32,11 +36,33 @@ describe('paceAgents', () => {
     assert.deepEqual(served, ['PUT hv2']);
   });
 
-  it('serves few, but some, while another arrives in every turn', async () => {
-    const { served, send } = start();
+  /** How many of 200 reports are served while one arrives in each turn. */
+  async function servedWithTurnsOf(ms) {
+    const { served, send, clock } = start();
     const sent = [];
-    for (; sent.length < 200; await turn()) sent.push(send('PUT hv1'));
-    assert.ok(served.length > 0 && served.length < 10, String(served.length));
+    for (; sent.length < 200; await turn()) {
+      clock.now += ms;
+      sent.push(send('PUT hv1'));
+    }
+    const { length } = served;
+    await Promise.all(sent);
+    return length;
+  }
+
+  it('serves few, but some, during a rush of connections', async () => {
+    const count = await servedWithTurnsOf(0.25);
+    assert.ok(count > 0 && count < 20, String(count));
+  });
+
+  it('keeps up on a busy node', async () => {
+    for (const ms of [10, 30, 100]) assert.ok((await servedWithTurnsOf(ms)) > 190);
+  });
+
+  it('passes a request on if too many are waiting', async () => {
+    const { served, send } = start();
+    const sent = Array.from({ length: MAX_WAITING }, () => send('PUT hv1', { destroyed: true }));
+    send('PUT hv2');
+    assert.deepEqual(served, ['PUT hv2']);
     await Promise.all(sent);
   });
 });
