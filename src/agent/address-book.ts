@@ -33,7 +33,7 @@ export class AddressBook {
     if (saved || segments.every(({ isNew }) => isNew)) this.complete();
     for (const segment of segments)
       segment.setNetworks({ networks: [...(saved?.networks[segment.binding.dnsmasq] ?? [])], problems: [] });
-    this.#names = this.#inNetworks(saved?.names.map(([key, name]) => [placeOf(key), name]) ?? []);
+    this.#names = new Names(this.#networks, saved?.names.map(([key, name]) => [placeOf(key), name]) ?? []);
     this.#rebuild(segments);
   }
 
@@ -54,11 +54,12 @@ export class AddressBook {
 
   /** Takes the networks of all segments from the service. @returns whether they have changed */
   async setNetworks(bindings: RegisteredHost['bindings']): Promise<boolean> {
+    const before = JSON.stringify(this.#networks);
     const changed = this.segments.filter((segment, index) => bindings[index] && segment.setNetworks(bindings[index]));
     if (changed.length === 0) return false;
     for (const { networks, binding } of changed)
       this.#log.info(`${binding.dnsmasq} serves ${networks.map(({ cidr }) => cidr).join(', ') || 'no network'}`);
-    this.#names = this.#inNetworks(this.#names);
+    if (JSON.stringify(this.#networks) !== before) this.#names = new Names(this.#networks, this.#names);
     this.#rebuild(changed);
     this.#isSaved = false;
     await this.save();
@@ -125,9 +126,8 @@ export class AddressBook {
     });
   }
 
-  #inNetworks(names: Iterable<[Place, string]>): Names {
-    const networks = this.segments.flatMap(({ vrf, networks }) => networks.map(({ cidr }) => ({ vrf, cidr })));
-    return new Names(networks, names);
+  get #networks(): { vrf: string; cidr: string }[] {
+    return this.segments.flatMap(({ vrf, networks }) => networks.map(({ cidr }) => ({ vrf, cidr })));
   }
 
   #refresh(place: Place): void {
