@@ -39,6 +39,12 @@ export class RealAgent {
     return readFileSync(join(this.#names, file), 'utf8').includes(`${name}.`);
   }
 
+  /** How many names it has written. */
+  countNames(): number {
+    const files = readdirSync(this.#names).filter((file) => !file.startsWith('.'));
+    return files.reduce((sum, file) => sum + readFileSync(join(this.#names, file), 'utf8').split('\n').length - 1, 0);
+  }
+
   async stop(): Promise<void> {
     process.off('exit', this.#kill);
     this.#kill();

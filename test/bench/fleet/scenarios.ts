@@ -20,6 +20,7 @@ export async function measureAgents(site: Site): Promise<Figures> {
     Promise.all([site.reconnected(), site.admin.networks.update('default', { mtu: mtu === 1400 ? 1500 : 1400 })]),
   );
   await site.realAgentsInStep();
+  await site.realAgentsComplete();
   site.disconnect();
   const memory = {
     'peak memory of the service, MiB': peakMiB(site.server.pid),

@@ -104,6 +104,12 @@ export class Site {
     await until(() => this.agents.every((agent) => agent.serves(MARKER_IP, hostname)));
   }
 
+  /** Waits until each real agent has written as many names as the network has VMs. */
+  async realAgentsComplete(): Promise<void> {
+    const { allocated_ips } = await this.admin.networks.stats('default');
+    await until(() => this.agents.every((agent) => agent.countNames() === allocated_ips));
+  }
+
   /** Gives the stand-ins the digests of the current names. @returns the bytes of the last host's own VMs */
   async learnNames(): Promise<number> {
     const names = new Names([{ vrf: 'default', cidr: CIDR }], []);

@@ -36,7 +36,9 @@ export const fleet: Suite<readonly Part[]> = {
         const columns = theirs ? [ours!, theirs, ours!.map((value, round) => value / theirs[round]!)] : [ours!];
         return [name, ...columns.map(spreadOf).map((spread) => formatSpread(spread, spread.median < 20 ? 2 : 0))];
       }),
-      notes: ['Ten new VMs start each second, each on a new connection.'],
+      notes: [
+        'Ten more VMs start each second. A start is one request to the service, on a new connection and without TLS.',
+      ],
     })),
   plots: () => [],
 };
