@@ -144,7 +144,7 @@ function nodeHandlers({
     ...reservationHandlers(useCases),
     ...allocationHandlers(useCases, log, callerIds),
     ...vmHandlers(useCases, log),
-    ...hostHandlers(useCases),
+    ...hostHandlers(useCases, health),
     ...historyHandlers(useCases, callerIds),
     ...summaryHandlers(useCases, health, cluster),
     ...usageHandlers(useCases),

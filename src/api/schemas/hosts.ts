@@ -245,7 +245,7 @@ export const HostFeedMessage = Type.Object({
   vms: Type.Array(HostVm),
   stale: Type.Optional(
     Type.Array(Type.String(), {
-      description: 'once after a POST: the known blocks to discard before any of the names are applied',
+      description: 'the digests of the request that match no block; sent once, after the names that replace them',
     }),
   ),
   complete: Type.Boolean({ description: 'whether the lines so far have covered all names and VMs' }),

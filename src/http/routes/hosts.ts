@@ -2,6 +2,7 @@ import { addressField, macField, timeField } from '../../api/fields.ts';
 import type { HOST_OPERATIONS } from '../../api/operations/hosts.ts';
 import type { RegisteredHost } from '../../api/schemas/hosts.ts';
 import { formatAddress } from '../../net/address.ts';
+import type { Health } from '../../service/core/health.ts';
 import type { HostUseCases } from '../../service/hosts/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -12,9 +13,12 @@ import { FeedStreams } from '../streams/feed-streams.ts';
 import { HostVmViews, viewBinding, viewHost } from '../views/host-view.ts';
 
 /** The handlers of hosts and their agents. */
-export function hostHandlers({ hosts, hostVms, hostFeeds }: HostUseCases): Handlers<typeof HOST_OPERATIONS> {
+export function hostHandlers(
+  { hosts, hostVms, hostFeeds }: HostUseCases,
+  health: Pick<Health, 'phase'>,
+): Handlers<typeof HOST_OPERATIONS> {
   const view = new HostVmViews();
-  const feeds = new FeedStreams(hostFeeds);
+  const feeds = new FeedStreams(hostFeeds, health);
 
   return {
     'GET /api/v1/hosts': async (ctx) => {

@@ -1,4 +1,5 @@
 import type { Context } from 'koa';
+import type { Health } from '../../service/core/health.ts';
 import type { FeedRequest, HostFeeds } from '../../service/hosts/feed/host-feeds.ts';
 import type { FeedMessage } from '../../service/hosts/feed/message.ts';
 import { scopeOf } from '../access.ts';
@@ -10,10 +11,12 @@ import { EventStream } from './event-stream.ts';
 /** Sends the feeds of agents as lines of JSON. */
 export class FeedStreams {
   readonly #feeds: HostFeeds;
+  readonly #health: Pick<Health, 'phase'>;
   readonly #views = new HostVmViews();
   readonly #lines = new WeakMap<FeedMessage, Buffer>();
 
-  constructor(feeds: HostFeeds) {
+  constructor(feeds: HostFeeds, health: Pick<Health, 'phase'>) {
+    this.#health = health;
     this.#feeds = feeds;
   }
 
@@ -32,6 +35,8 @@ export class FeedStreams {
         fail: (error) => stream.destroy(error as Error),
       },
     );
+    // A shutdown ends only the feeds that are open when it begins, and would wait for this one.
+    if (this.#health.phase === 'draining') closed.abort();
     ctx.type = LINES_TYPE;
     ctx.set('X-Accel-Buffering', 'no'); // nginx would collect 8 KiB first
     ctx.body = stream;

@@ -14,6 +14,10 @@ async function until(isTrue) {
   for (const end = Date.now() + 60_000; !isTrue(); await turn()) assert.ok(Date.now() < end, `never true: ${isTrue}`);
 }
 
+async function turns(count) {
+  for (let n = 0; n < count; n++) await turn();
+}
+
 /** hv1 and hv2 serve the network `big`, which has three blocks of names. Only `own` is on a host, hv1. */
 async function start(t) {
   const site = await startSite(t);
@@ -110,11 +114,11 @@ describe('the feeds of hosts', () => {
   it('share the messages with names, and send a VM only to its host', async (t) => {
     const { follow, declare } = await start(t);
     const [one, two] = [await follow('hv1'), await follow('hv2')];
-    assert.equal(one.first.filter((message) => two.first.includes(message)).length, 3);
+    assert.equal(one.first.filter((message) => message.names.length > 0 && two.first.includes(message)).length, 3);
     await declare('d', 3, { host: 'hv1' });
     await until(() => one.messages.length === 2 && two.messages.length > 0);
-    assert.deepEqual([one.messages[0].vms.length, two.messages.length], [1, 1]);
-    assert.equal(one.messages[1], two.messages[0]);
+    assert.deepEqual([one.messages.flatMap(({ vms }) => vms).length, two.messages.length], [1, 1]);
+    assert.ok(one.messages.includes(two.messages[0]));
     assert.deepEqual(new HostVmViews().message(two.messages[0]), {
       names: [{ vrf: 'default', ip: '10.20.0.3', name: 'd' }],
       vms: [],
@@ -138,6 +142,9 @@ describe('the feeds of hosts', () => {
 
   it('name the new address of a renumbered VM when its move is confirmed, and end at an abort', async (t) => {
     const { app, admin, hv1, follow } = await start(t);
+    await admin.vms.delete('c');
+    // Unlike that of a declared VM, the new address of this one does not change at the confirmation.
+    await admin.allocations.create({ network: 'big', ip: '10.20.0.140', vm_id: 'c', hostname: 'c' });
     await admin.networks.add({ name: 'next', cidr: '10.21.0.0/24', unique_mac: true });
     await admin.renumberings.start('big', { to: 'next' });
     await app.renumberingJob.run();
@@ -166,6 +173,49 @@ describe('the feeds of hosts', () => {
     assert.deepEqual(slow.messages, quick.messages);
   });
 
+  it('lose no change that is made while they load', async (t) => {
+    const { admin, open, declare } = await start(t);
+    const feed = await open('hv1');
+    let read;
+    feed.lag = new Promise((resolve) => (read = resolve));
+    await until(() => namesIn(feed.messages).length > 0);
+    await declare('d', 3, { host: 'hv1' });
+    await declare('e', 200);
+    await admin.vms.delete('c');
+    read();
+    const names = () => new Map(feed.messages.flatMap((message) => message.names.map(({ ip, name }) => [ip, name])));
+    await until(() => [...names().values()].filter(Boolean).sort().join() === 'a,b,d,e,own');
+    assert.deepEqual(
+      feed.messages.find(({ isComplete }) => isComplete).vms.map(({ vm }) => vm.id),
+      ['own', 'd'],
+    );
+  });
+
+  it('end one after another when they are outdated, and work until then', async (t) => {
+    const { admin, follow, declare } = await start(t);
+    const feeds = [await follow('hv1'), await follow('hv2')];
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    await admin.networks.update('big', { mtu: 1400 });
+    await declare('d', 3, { host: 'hv2' });
+    await until(() => feeds[1].messages.some(({ vms }) => vms.length > 0));
+    for (const expected of [
+      [true, false],
+      [true, true],
+    ]) {
+      t.mock.timers.tick(2);
+      assert.deepEqual(
+        feeds.map(({ hasEnded }) => hasEnded),
+        expected,
+      );
+    }
+  });
+
+  it('end at once during a shutdown', async (t) => {
+    const site = await start(t);
+    site.app.health.phase = 'draining';
+    assert.deepEqual((await resume(site, [])).sent.vms, []);
+  });
+
   it('end when too much is waiting for an agent', async (t) => {
     const { follow, declare } = await start(t);
     const noted = t.mock.method(Reader.prototype, 'noteNames');
@@ -184,7 +234,8 @@ describe('the feeds of hosts', () => {
   it('together send a few messages in each turn of the event loop, and a change overtakes those that load', async (t) => {
     const { open, follow, declare, addHosts } = await start(t);
     const live = await follow('hv1');
-    const feeds = await Promise.all(addHosts(1000).map(open));
+    const feeds = await Promise.all(addHosts(3000).map(open));
+    for (const { messages } of feeds) assert.deepEqual(messages.splice(0), [{ names: [], vms: [], isComplete: false }]);
     const count = () => feeds.reduce((sum, { messages }) => sum + messages.length, 0);
     const declared = declare('d', 3, { host: 'hv1' });
     for (let before = 0; live.messages.length === 0; before = count()) {
@@ -202,6 +253,8 @@ describe('the feeds of hosts', () => {
     await declare('d', 3);
     t.mock.timers.tick(1499);
     await declare('e', 4);
+    await turns(100);
+    assert.deepEqual(namesIn(feeds[0].messages), []);
     t.mock.timers.tick(1);
     await until(() => namesIn(feeds.at(-1).messages).length > 0);
     assert.deepEqual(namesIn(feeds.at(-1).messages.slice(-1)), ['10.20.0.3 d', '10.20.0.4 e']);

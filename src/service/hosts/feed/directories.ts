@@ -100,6 +100,8 @@ export class Directories {
   *#publish(entry: Entry): Steps {
     const { directory, listeners } = entry;
     entry.gathering = undefined;
+    // No agent has any of its names yet, and the first refresh would hold up the changes of other networks.
+    if (!directory.isLoaded) return;
     yield* directory.refresh();
     for (const message of directory.takeChanges()) {
       for (const listener of listeners) listener.noteNames(message);

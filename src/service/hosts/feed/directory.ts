@@ -33,6 +33,7 @@ export class Directory {
   readonly #placementsByHost = new SetMap<string, Placement>();
   /** The allocations that the first refresh has yet to read. */
   readonly #unread: Iterator<Allocation>;
+  #isLoaded = false;
   readonly #dirty = new Set<bigint>();
   /** The names that have changed since the last {@link takeChanges}, by address. */
   #changes = new Map<string, string | null>();
@@ -47,6 +48,11 @@ export class Directory {
     this.close = network.watch((offset) => this.#noteChange(offset));
   }
 
+  /** Whether the first refresh has read all allocations. */
+  get isLoaded(): boolean {
+    return this.#isLoaded;
+  }
+
   /** Notes that an owner has gained or lost its address in the source, which hides or shows its name here. */
   noteSourceChange(owner: Owner): void {
     const twin = this.network.byOwner(storedOwner(this.network, ownerOf(owner)));
@@ -59,6 +65,7 @@ export class Directory {
       this.#read(next.value.offset, next.value);
       yield READ;
     }
+    this.#isLoaded = true;
     for (const offset of [...this.#dirty]) {
       if (!this.#dirty.delete(offset)) continue;
       const change = this.#read(offset, this.network.byOffset(offset));

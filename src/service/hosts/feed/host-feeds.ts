@@ -28,8 +28,8 @@ export const MAX_FEEDS_PER_HOST = 8;
 const HEARTBEAT_MS = 15_000;
 /** Feeds that one change has outdated end this far apart, so that their agents do not all return at once; milliseconds. */
 const END_APART_MS = 4;
-/** The cost of routing an event, and of stopping a feed; see {@link Steps}. */
-const [ROUTE, STOP] = [8, 200] as const;
+/** The cost of routing an event; see {@link Steps}. */
+const ROUTE = 8;
 
 export interface HostFeedOptions extends LocalVmsOptions {
   readonly feed: Feed;
@@ -121,8 +121,8 @@ export class HostFeeds {
   *#route(events: readonly DomainEvent[]): Steps {
     for (const event of events) {
       const networks = this.#edits.affectedBy(event);
-      if (networks.length > 0) yield* this.#endOutdated((premises) => premises.areEndedByNetworks(networks));
-      else if (isHostEvent(event)) yield* this.#endOutdated((premises) => premises.areEndedByHost(event));
+      if (networks.length > 0) yield* this.#endOutdated((premises) => premises.areInvalidatedByNetworks(networks));
+      else if (isHostEvent(event)) yield* this.#endOutdated((premises) => premises.areInvalidatedByHost(event));
       else if (isPoolEvent(event)) this.#note(event);
       yield ROUTE;
     }
@@ -131,13 +131,13 @@ export class HostFeeds {
   }
 
   *#endOutdated(isOutdated: (premises: Premises) => boolean): Steps {
-    const outdated: Reader[] = [];
-    for (const [reader, premises] of this.#readers) if (premises && isOutdated(premises)) outdated.push(reader);
-    for (const reader of outdated) this.#readers.set(reader, undefined);
-    for (const [index, reader] of outdated.entries()) {
-      reader.stop();
-      setTimeout(() => this.#end(reader), index * END_APART_MS).unref();
-      yield STOP;
+    let count = 0;
+    for (const [reader, premises] of this.#readers) {
+      if (!premises || !isOutdated(premises)) continue;
+      this.#readers.set(reader, undefined);
+      // A feed goes on until it ends, unless it would report that the names of a replaced network are gone.
+      if (premises.hasLostNetwork) reader.stop();
+      setTimeout(() => this.#end(reader), count++ * END_APART_MS).unref();
     }
     yield this.#readers.size;
   }

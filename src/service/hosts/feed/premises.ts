@@ -22,14 +22,19 @@ export class Premises {
     this.#hasEpochs = options.agents.hasEpochs;
   }
 
-  areEndedByHost(event: HostEvent): boolean {
+  /** Whether a served network has been deleted, split, merged, or moved. */
+  get hasLostNetwork(): boolean {
+    return this.#local.served.all.some((network) => this.#options.visibility.find(this.#scope, network.id) !== network);
+  }
+
+  areInvalidatedByHost(event: HostEvent): boolean {
     if (this.#local.awaited !== this.#awaited || this.#options.agents.hasEpochs !== this.#hasEpochs) return true;
     if (event.name !== this.#local.name) return false;
     return event.type !== 'host_reported' || String(event.networks) !== String(this.#networks);
   }
 
   /** A network that the host does not serve counts too if one of its bindings may match it now. */
-  areEndedByNetworks(ids: readonly string[]): boolean {
+  areInvalidatedByNetworks(ids: readonly string[]): boolean {
     return ids.some((id) => {
       const network = this.#options.visibility.find(this.#scope, id);
       return this.#networks.includes(id) || (network !== undefined && hasUniqueMacs(network));

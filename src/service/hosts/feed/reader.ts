@@ -7,11 +7,13 @@ import type { Directory } from './directory.ts';
 import type { FeedMessage, FeedSink } from './message.ts';
 import type { VmWatches } from './vm-watches.ts';
 
-/** How many names and VMs may wait for one agent: more than the largest import has. Beyond that, its feed ends. */
+/** How many names, and how many VMs, may wait for one agent: more than the largest import has. Beyond that, its feed ends. */
 export const MAX_BACKLOG = 65_536;
 const VMS_PER_MESSAGE = 50;
 /** The cost of sending a message, and of looking up and encoding a VM; see {@link Steps}. */
 const [SEND, VIEW] = [100, 80] as const;
+/** It is sent at once, so that an agent which waits for its turn does not take the node for dead. */
+const OPENING: FeedMessage = { names: [], vms: [], isComplete: false };
 const HEARTBEAT: FeedMessage = { names: [], vms: [], isComplete: true };
 
 /** What all readers share. */
@@ -41,7 +43,7 @@ export class Reader implements NameListener {
   #isQuiet = false;
   #isStopped = false;
 
-  /** @param known the digests of the blocks of names that the agent has, unless it sends none */
+  /** @param known the digests of the blocks of names that the agent has; undefined if it asks for all names */
   constructor(options: ReaderOptions, local: LocalVms, known: readonly string[] | undefined, sink: FeedSink) {
     const { served } = local;
     this.local = local;
@@ -49,6 +51,7 @@ export class Reader implements NameListener {
     this.#sink = sink;
     this.#directories = served.all.map((network) => options.directories.join(network, served.sourceOf(network), this));
     this.#load = this.#everything(known);
+    void sink.send(OPENING);
     this.#wake();
   }
 
@@ -91,7 +94,7 @@ export class Reader implements NameListener {
   }
 
   #wake(): void {
-    if (this.#queuedNames + this.#changed.size > MAX_BACKLOG) this.end();
+    if (Math.max(this.#queuedNames, this.#changed.size) > MAX_BACKLOG) this.end();
     else if (!this.#isBusy) this.#enqueue();
   }
 
@@ -136,9 +139,11 @@ export class Reader implements NameListener {
       for (const id of directory.vmsOn(this.local.name)) ids.set(foldVm(id), id);
       yield* directory.missingNames(unmatched);
     }
-    yield { names: [], vms: [], ...(known && { stale: [...unmatched] }), isComplete: false };
+    if (known) yield { names: [], vms: [], stale: [...unmatched], isComplete: false };
     // The holds come last, so that a VM which is released meanwhile is found in one place or the other.
     for (const { owner } of this.local.held()) ids.set(foldVm(owner.vm_id), owner.vm_id);
+    for (const [key, id] of this.#changed) ids.set(key, id);
+    this.#changed.clear();
     do {
       const vms = this.#take(ids);
       yield { names: [], vms, isComplete: ids.size === 0 };
