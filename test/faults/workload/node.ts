@@ -16,6 +16,8 @@ export interface Call {
 }
 
 export interface Answer {
+  /** The service has closed the connection in the middle of the body. */
+  readonly brokeOff?: true;
   readonly status: number;
   /** Parsed if it is JSON, and otherwise the text. */
   readonly body: Json;
@@ -71,7 +73,8 @@ async function send(handle: DispatchFunc, { method, url, headers, body }: Call):
     validate: false,
   }).catch((error: Error) => error);
   // An error in the middle of a streamed body closes the connection.
-  if (response instanceof Error) return { status: 500, body: `The response broke off: ${response.message}` };
+  if (response instanceof Error)
+    return { status: 500, body: `The response broke off: ${response.message}`, brokeOff: true };
   response.raw.res.destroy();
   const isJson = /[/+]json/.test(String(response.headers['content-type'])) && response.payload !== '';
   return { status: response.statusCode, body: isJson ? response.json() : response.payload };

@@ -1,14 +1,25 @@
 import type { Failure } from '../failure.ts';
-import type { Exchange } from '../history.ts';
-import type { Json, Node } from '../node.ts';
+import { type Exchange, isSuccess } from '../history.ts';
+import { type Json, type Node, secretOf } from '../node.ts';
 
 /** No response, and no line of a bulk or an import, reports an internal error. */
 export function checkAnswers(exchanges: readonly Exchange[]): Failure[] {
-  return exchanges.filter(isInternalError).map(({ id, method, url }) => ({
+  const failed = exchanges.filter((each) => isInternalError(each) && !isCutOff(each, exchanges));
+  return failed.map(({ id, method, url }) => ({
     kind: '500',
     problem: `${method} ${url} reported an internal error`,
     requests: [id],
   }));
+}
+
+/** The service disconnects a caller whose token ends while the response is streaming. A rotated token ends after its grace period. */
+function isCutOff({ brokeOff, headers, sent, answered }: Exchange, all: readonly Exchange[]): boolean {
+  const endsToken = (other: Exchange) => {
+    const [, name, rotation] = /^\/api\/v1\/tokens\/([^/]+)(\/rotate)?$/.exec(other.url) ?? [];
+    if (!name || headers?.authorization !== `Bearer ${secretOf(name)}` || !isSuccess(other)) return false;
+    return other.sent < answered && (rotation !== undefined || (other.method === 'DELETE' && other.answered > sent));
+  };
+  return brokeOff === true && all.some(endsToken);
 }
 
 function isInternalError({ status, body }: Exchange): boolean {
