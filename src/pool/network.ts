@@ -26,7 +26,7 @@ import { type NetworkPools, poolsOf } from './space/network-pools.ts';
 /** The cost of discarding an allocation; see {@link Steps}. */
 const DISCARD = 10;
 const NO_RESERVATIONS: ReadonlyMap<string, Reservation> = new Map();
-const EMPTY_INDEX = new ReservationIndex();
+const EMPTY_INDEX: Network['reservationIndex'] = new ReservationIndex();
 
 /**
  * The addresses of one network, as offsets from its origin: which are allocated, cooling, and free.
