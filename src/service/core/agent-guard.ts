@@ -10,7 +10,7 @@ import type { HostTable } from '../../system/hosts/table.ts';
 import { CommitHolds } from './commit-holds.ts';
 import type { Assurances } from './decision.ts';
 import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
-import { decideExposed } from './host-addresses.ts';
+import { decideExposed, withoutExposed } from './host-addresses.ts';
 import { isHostless, ServingHosts, type ServingHostsOptions } from './serving-hosts.ts';
 
 /** From this format of a cluster's log on, all nodes keep epochs and make the same holds. */
@@ -88,7 +88,11 @@ export class AgentGuard {
 
   #exposedBy(network: Network, update: NetworkUpdated, origin: Origin): PoolEvent[] {
     const hosts = [...this.#hosts.all.values()].filter(({ report }) => report.networks.includes(network.id));
-    return hosts.flatMap(({ report }) => decideExposed(network, update, report, origin));
+    // After a restore, an address that is assignable already stays unreserved, so that the VM which has it can register.
+    const isAwaited = this.#hosts.awaitsAnyIn([network]);
+    return hosts.flatMap(({ report }) =>
+      decideExposed(network, update, isAwaited ? withoutExposed(network, report) : report, origin),
+    );
   }
 
   /** A user may remove the reservation of a host's address only if the host has lost that address or is dead, or by a resize. */

@@ -59,6 +59,15 @@ export function decideExposed(
     .map((offset) => reservationAt(network, offset, host.name, origin));
 }
 
+/** A host with only those of its addresses that the current settings of a network keep from VMs. */
+export function withoutExposed(network: Network, { name, addresses = [] }: HostAddresses): HostAddresses {
+  const isKeptFromVms = (ip: string) => {
+    const offset = network.offsetOf(ip);
+    return offset === undefined || !isExposed(network.assignable, offset);
+  };
+  return { name, addresses: addresses.filter(isKeptFromVms) };
+}
+
 /** Ends at once the reservations of the addresses that a host no longer has, and adds none. */
 export function decideLostAddresses(network: Network, host: HostAddresses, origin: Origin): PoolEvent[] {
   const present = offsetsIn(network, host);

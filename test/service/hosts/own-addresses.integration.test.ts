@@ -249,6 +249,16 @@ describe("a host's own address", () => {
     assert.deepEqual(await reserved(), ['10.9.0.3']);
   });
 
+  it('is reserved by an edit during a restore only if the edit exposes it', async (t) => {
+    const { admin, hv1, restore, reserved } = await setUp(t);
+    await admin.networks.update('lan', { excluded: ['10.9.0.4'] });
+    restore();
+    await hv1.report({ addresses: ['10.9.0.3', '10.9.0.4'] });
+    await admin.networks.update('lan', { excluded: [] });
+    assert.deepEqual(await reserved(), ['10.9.0.4']);
+    await hv1.declare(3, { reason: 'recover', nics: [{ ...nicOf(3), ips: ['10.9.0.3'] }] });
+  });
+
   it('is not taken from a clone of the host', async (t) => {
     const { agentOf, reserved } = await setUp(t);
     const clone = await agentOf('hv1', { identity: machineOf(2) });
