@@ -20,7 +20,7 @@ libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 l
 install_all() {
   install_packages bsdutils buildah busybox-static chromium curl docker-compose fish fonts-dejavu-core gcc golang-go iproute2 \
     iptables jq libc6-dev make man-db mandoc mount openssl perl-base procps python3 redis-tools shellcheck slowhttptest strace \
-    systemd util-linux zsh
+    systemd util-linux valgrind zsh
   has etcd || cached etcd unpack etcd-server
   has redis-server || cached redis unpack redis-server redis-tools
   has /usr/lib/postgresql/*/bin/pgbench || cached postgresql unpack postgresql-15 postgresql-client-15 libicu72 libxml2 "${libpq[@]}"
@@ -62,8 +62,9 @@ install_all() {
   # For `npm run bench -- peers`.
   has kea-dhcp4 perfdhcp ||
     cached kea unpack kea-dhcp4-server kea-admin kea-common liblog4cplus-2.0.5 libmariadb3 mariadb-common "${libpq[@]}"
-  # This comes last, because it fails in a shallow checkout.
+  # These come last, because they fail in a shallow checkout.
   cached release-568267cc build_release 568267cc
+  cached release-8af07f0 build_release 8af07f0
 }
 
 fail() {
@@ -175,7 +176,7 @@ build_release() {
   git cat-file -e "$2" || fail "commit $2 is missing from this checkout. Get the whole history with: git fetch --unshallow"
   mkdir "$1"
   git archive "$2" | tar -x -C "$1" --exclude=test --exclude=docs
-  node "$1/scripts/setup.mjs"
+  (cd "$1" && npm run --silent prestart)
 }
 
 case "$*" in

@@ -37,6 +37,8 @@ interface StartOptions {
   /** A module that is loaded first, and answers {@link OwnServer.ask}. */
   readonly probe?: string;
   readonly nodeArgs?: readonly string[];
+  /** A command that runs Node in its own process, such as valgrind. */
+  readonly wrapper?: readonly string[];
   /** Variables that are added to its environment. */
   readonly env?: NodeJS.ProcessEnv;
   /** Another built checkout, whose ippool is started instead. */
@@ -86,6 +88,7 @@ export class Servers {
       watched = false,
       probe = watched ? HOLDS : undefined,
       nodeArgs = [],
+      wrapper = [],
       env,
       build,
     }: StartOptions,
@@ -100,7 +103,7 @@ export class Servers {
     const watch = probe === undefined ? [] : ['--import', probe];
     const script = build === undefined ? SCRIPTS[kind] : join(build, 'dist/main.js');
     const child = this.#spawn(
-      [...nodeArgs, ...watch, script, ...own],
+      [...wrapper, process.execPath, ...nodeArgs, ...watch, script, ...own],
       pin ? SERVER_CORE : undefined,
       [...(['ignore', 'pipe', 'inherit'] as const), ...(probe === undefined ? [] : (['ipc'] as const))],
       env,
@@ -129,8 +132,8 @@ export class Servers {
 
   /** Starts the load generator as a separate process with an IPC channel. */
   startLoad(): ChildProcess {
-    const args = ['--import', 'tsx', path('load.ts')];
-    return this.#spawn(args, LOAD_CORE, ['ignore', 'inherit', 'inherit', 'ipc']);
+    const command = [process.execPath, '--import', 'tsx', path('load.ts')];
+    return this.#spawn(command, LOAD_CORE, ['ignore', 'inherit', 'inherit', 'ipc']);
   }
 
   /** Kills all remaining processes, and deletes the folder. Synchronous, so that `exit` can call it. */
@@ -141,17 +144,15 @@ export class Servers {
   }
 
   #spawn(
-    args: string[],
+    command: string[],
     core: string | undefined,
     stdio: ('ignore' | 'pipe' | 'inherit' | 'ipc')[],
     added?: NodeJS.ProcessEnv,
   ): ChildProcess {
     const env = { ...cleanEnvironment(), ...added };
     // taskset replaces itself by the program, so the pid is the server's.
-    const child =
-      core !== undefined && this.pinned
-        ? spawn('taskset', ['-c', core, process.execPath, ...args], { stdio, env })
-        : spawn(process.execPath, args, { stdio, env });
+    const [program = '', ...args] = core !== undefined && this.pinned ? ['taskset', '-c', core, ...command] : command;
+    const child = spawn(program, args, { stdio, env });
     this.#children.add(child);
     child.once('exit', () => this.#children.delete(child));
     return child;

@@ -327,6 +327,17 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(stdout, { heading: 'CPU time of a request', rows, columns: 4 });
   });
 
+  it('counts the instructions of an allocation', async () => {
+    const { code, stdout, stderr } = await bench('instructions', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    const rows = rowsOf(stdout, 'Instructions of a durable allocation');
+    assert.deepEqual(
+      rows.map(([connections]) => connections),
+      ['1', '64'],
+    );
+    for (const [, count = ''] of rows) assert.match(count, /^[1-9][\d,]{5,} /);
+  });
+
   it('names an invalid argument', async () => {
     const { code, stdout, stderr } = await bench('--rounds', 'many');
     assert.equal(code, 2);

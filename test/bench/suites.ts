@@ -17,6 +17,7 @@ const SUITES = {
   churn: async () => (await import('./churn/suite.ts')).churn,
   peers: async () => (await import('./peers/suite.ts')).peers,
   compare: async () => (await import('./compare/suite.ts')).compare,
+  instructions: async () => (await import('./instructions/suite.ts')).instructions,
   guard: async () => (await import('./guard/suite.ts')).guard,
   siege: async () => (await import('./siege/suite.ts')).siege,
   isolation: async () => (await import('./isolation/suite.ts')).isolation,

@@ -20,20 +20,20 @@ export class Wire {
   #resolve: (response: Answer) => void = () => undefined;
   #reject: (error: Error) => void = () => undefined;
 
-  private constructor(socket: Socket, host: string) {
+  private constructor(socket: Socket, host: string, timeoutMs: number) {
     this.#socket = socket;
     this.#host = host;
     socket.setEncoding('latin1').on('data', (text) => this.#receive(text.toString()));
     socket.on('error', (error) => this.#reject(error));
     socket.on('close', () => this.#reject(new Error('the server closed the connection')));
-    socket.setTimeout(TIMEOUT_MS, () => socket.destroy(new Error(`no answer within ${TIMEOUT_MS} ms`)));
+    socket.setTimeout(timeoutMs, () => socket.destroy(new Error(`no answer within ${timeoutMs} ms`)));
   }
 
-  static open(url: URL): Promise<Wire> {
+  static open(url: URL, timeoutMs = TIMEOUT_MS): Promise<Wire> {
     return new Promise((resolve, reject) => {
       const socket = connect({ host: url.hostname, port: Number(url.port), noDelay: true });
       socket.once('error', reject);
-      socket.once('connect', () => resolve(new Wire(socket, url.host)));
+      socket.once('connect', () => resolve(new Wire(socket, url.host, timeoutMs)));
     });
   }
 

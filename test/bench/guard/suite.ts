@@ -1,23 +1,25 @@
 import { measureSizes } from '../bulk/suite.ts';
-import { http } from '../http/suite.ts';
+import { CONNECTIONS } from '../instructions/count.ts';
+import { countRound, RELEASE } from '../instructions/suite.ts';
 import type { Options } from '../options.ts';
 import { measurePool } from '../scale/pool.ts';
 import { formatNumber } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
 import { type Figure, isWithin, lowest, ratioOf } from './figure.ts';
 
-const CONNECTIONS = 64;
+/** By connections: 3% above the ratios of `npm run bench -- instructions`. Lower them when the path gets cheaper. */
+const REQUEST_LIMITS = { 1: 1, 64: 1 };
 const BULK = 10_000;
 
 /**
- * Detects whether something has become twice as expensive, relative to a reference on the same machine. Exits with 1 if it has.
- * Nothing else should run on the machine meanwhile.
+ * Detects whether something has become more expensive, relative to a reference on the same machine. Exits with 1 if it has.
+ * Only the instructions are independent of the load, so nothing else should run on the machine meanwhile.
  */
 export const guard: Suite<readonly Figure[]> = {
   async measure(given, progress) {
-    const options = { ...given, rounds: 1, seconds: 0.5, connections: [CONNECTIONS, CONNECTIONS, CONNECTIONS] };
+    const options = { ...given, rounds: 1, seconds: 0.5 };
     const figures = [
-      ...(await lowest(() => request(options, progress))),
+      ...(await request(options, progress)),
       ...(await lowest(() => lastAddress({ ...options, batches: 100, realInLarge: 200_000 }, progress))),
       ...(await lowest(() => addressOfBulk({ ...options, rounds: 3 }, progress))),
     ];
@@ -40,12 +42,15 @@ export const guard: Suite<readonly Figure[]> = {
   plots: () => [],
 };
 
-/** CPU time of a durable allocation over HTTP, relative to a raw server that stores nothing. */
+/** Instructions of a durable allocation over HTTP, relative to an earlier release on the same Node. A count needs no second attempt. */
 async function request(options: Options, progress: Progress): Promise<Figure[]> {
-  const { steps } = await http.measure(options, progress);
-  const least = (kind: 'ippool' | 'raw') => Math.min(...steps.map(({ servers }) => servers[kind].cpu.min));
-  const what = `CPU of a durable allocation, to a raw server with ${CONNECTIONS} connections`;
-  return [{ what, cost: least('ippool'), beside: least('raw'), limit: 2.6 }];
+  const { own, other } = await countRound(['own', 'other'], { ...options, against: undefined, quick: false }, progress);
+  return CONNECTIONS.map((connections) => ({
+    what: `instructions of a durable allocation on ${connections} connection(s), to release ${RELEASE}`,
+    cost: own?.[connections] ?? Number.NaN,
+    beside: other?.[connections] ?? Number.NaN,
+    limit: REQUEST_LIMITS[connections],
+  }));
 }
 
 /** Time of an allocation in a nearly full network, relative to an empty one. */
