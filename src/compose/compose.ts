@@ -281,11 +281,13 @@ async function build(
     ...(config.hasOvn ? [ovnApi(cases.ovn, serverOf(http))] : []),
     ...(netbox ? [netbox.netboxApi({ cases, tenants: tokens.tenants, store }, serverOf(http))] : []),
   ];
+  let levels: FillLevels | undefined;
   const open = async () => {
     await node?.open();
     const receivers: Receivers = {
       applied: (delivered) => {
         changes.add(delivered);
+        levels?.add(delivered);
         dnsmasq?.add(delivered);
         siteDns?.add(delivered);
       },
@@ -304,9 +306,10 @@ async function build(
       );
     if (!origin) return;
     await dnsmasq?.start(config.readsOnly ? undefined : cases.hosts);
-    const levels = new FillLevels(pool, log);
+    levels = new FillLevels(pool, log);
     levels.start();
-    feed.subscribe(levels);
+    // The feed keeps recent deliveries for streams that resume only while it has a listener. This one never asks for a second delivery.
+    feed.subscribe({ name: 'recent deliveries', receive: () => new Promise(() => undefined) });
     if (log.isLevelEnabled('debug')) feed.subscribe(new ChangeLog(log, time));
   };
   const sweep = () => sweepExpired({ config, cases, clock, log, isShared: cluster !== undefined });

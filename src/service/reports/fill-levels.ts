@@ -3,7 +3,6 @@ import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Delivered } from '../../store/delivered.ts';
-import type { Listener } from '../core/feed.ts';
 
 /** Percent of the addresses that are not reserved or excluded. */
 const LEVELS = [100, 90, 80] as const;
@@ -11,12 +10,13 @@ const LEVELS = [100, 90, 80] as const;
 const MARGIN = 5;
 
 /** Logs when a network passes a fill level, and when it falls below that level again. */
-export class FillLevels implements Listener {
-  readonly name = 'fill levels';
+export class FillLevels {
   readonly #pool: AddressSpace;
   readonly #log: { warn(facts: object, message: string): void };
   /** The level that each network has passed; absent: none. */
   readonly #passed = new Map<string, number>();
+  /** The IDs of the networks that are checked in the next turn of the event loop. */
+  readonly #due = new Set<string>();
 
   constructor(pool: AddressSpace, log: { warn(facts: object, message: string): void }) {
     this.#pool = pool;
@@ -28,25 +28,44 @@ export class FillLevels implements Listener {
     for (const network of this.#pool.networks) this.#check(network);
   }
 
-  receive({ events }: Delivered): void {
-    const ids = new Set<string>();
-    for (const event of events) if (isPoolEvent(event) && 'network' in event) ids.add(event.network);
-    for (const id of ids) {
-      const network = this.#pool.find(id);
-      if (network) this.#check(network);
-      else this.#passed.delete(id);
+  /** Takes a delivery that has been applied. Few change a level, and only those cost a later turn, in which the log is written. */
+  add({ events }: Delivered): void {
+    let previous: string | undefined;
+    for (const event of events) {
+      if (!isPoolEvent(event) || !('network' in event) || event.network === previous) continue;
+      previous = event.network;
+      const network = this.#pool.find(event.network);
+      if (!network) this.#passed.delete(event.network);
+      else if (this.#mayHaveChanged(network)) {
+        if (this.#due.size === 0) setImmediate(() => this.#checkDue());
+        this.#due.add(network.id);
+      }
     }
   }
 
+  #checkDue(): void {
+    for (const id of this.#due) {
+      const network = this.#pool.find(id);
+      if (network) this.#check(network);
+    }
+    this.#due.clear();
+  }
+
+  /** Addresses of pending decisions are expensive to count, and without them the network looks fuller, never emptier. */
+  #mayHaveChanged(network: Network): boolean {
+    const { id, allocated, released } = network;
+    const before = this.#passed.get(id) ?? 0;
+    if (before === 0 && allocated === 0n) return false; // reading `free` would make the bitset of an unused network
+    return (
+      levelAfter(before, percentOf(allocated, allocated + network.free.count + (released?.cooling ?? 0n))) !== before
+    );
+  }
+
   #check(network: Network): void {
+    if (!this.#mayHaveChanged(network)) return;
     const { id, vrf, cidrText: cidr, allocated, released } = network;
     const before = this.#passed.get(id) ?? 0;
-    if (before === 0 && allocated === 0n) return; // reading `free` would make the bitset of an unused network
-    const cooling = released?.cooling ?? 0n;
-    // Called for every allocation: addresses of pending decisions are expensive to count, and without them the network looks
-    // fuller, never emptier.
-    if (levelAfter(before, percentOf(allocated, allocated + network.free.count + cooling)) === before) return;
-    const total = allocated + network.available + cooling;
+    const total = allocated + network.available + (released?.cooling ?? 0n);
     const percent = percentOf(allocated, total);
     const now = levelAfter(before, percent);
     if (now === before) return;

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { decideRelease } from '../../../src/pool/decide/release.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { FillLevels } from '../../../src/service/reports/fill-levels.ts';
 import { ownerOf, Setting } from '../../pool/setting.ts';
 
 describe('FillLevels', () => {
-  it('logs each level once, and again only after the network was clearly below it', () => {
+  it('logs each level once, and again only after the network was clearly below it', async () => {
     const setting = new Setting();
     const network = setting.add('n', '10.0.0.0/25'); // 126 addresses
     const lines: [level: number, allocated: number][] = [];
@@ -17,16 +18,17 @@ describe('FillLevels', () => {
     const levels = new FillLevels(setting.pool, { warn });
     const deliver = (events: readonly PoolEvent[]) => {
       setting.apply(events);
-      levels.receive({ position: '1', source: 'own', events });
+      levels.add({ position: '1', source: 'own', events });
+      return nextTurn();
     };
-    const fill = (to: number) => {
-      for (let n = network.count; n < to; n++) deliver(setting.decide(network, `vm${n}`));
+    const fill = async (to: number) => {
+      for (let n = network.count; n < to; n++) await deliver(setting.decide(network, `vm${n}`));
       for (let n = network.count; n > to; n--) {
         const allocation = network.byOwner(ownerOf(`vm${n - 1}`)) ?? assert.fail();
-        deliver(decideRelease(network, allocation, 'released', setting.origin));
+        await deliver(decideRelease(network, allocation, 'released', setting.origin));
       }
     };
-    for (const count of [126, 125, 126, 110, 101, 100, 101, 90, 101]) fill(count);
+    for (const count of [126, 125, 126, 110, 101, 100, 101, 90, 101]) await fill(count);
     assert.deepEqual(lines, [
       [80, 101],
       [90, 114],
