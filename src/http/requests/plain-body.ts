@@ -43,6 +43,23 @@ export async function readPlainBody(request: IncomingMessage, limit: number, isE
   }
 }
 
+/**
+ * As {@link readPlainBody}, without the events of a stream, if the whole body is small and already buffered. The request then emits
+ * neither `end` nor `close`.
+ *
+ * @returns undefined if it has read nothing
+ */
+export function takePlainBody(request: IncomingMessage, limit: number): Body | undefined {
+  const length = request.readableLength;
+  if (length === 0 || length > SMALL || length !== Number(request.headers['content-length']) || request.destroyed)
+    return undefined;
+  try {
+    return parsedAtOnce(request.read() as Buffer);
+  } catch (error) {
+    throw error instanceof PoolError ? error : bodyError(error as Error, limit);
+  }
+}
+
 function chunksOf(request: IncomingMessage): Promise<Buffer[]> {
   return new Promise((resolve, reject) => {
     if (request.destroyed) reject(aborted()); // it emits no more events
@@ -61,7 +78,10 @@ function chunksOf(request: IncomingMessage): Promise<Buffer[]> {
  * @throws SyntaxError, PoolError `invalid_json`
  */
 export function parsedBody(bytes: Buffer, isEssential?: IsEssential): Body | Promise<Body> {
-  if (bytes.length > SMALL) return parsedInSlices(bytes, isEssential);
+  return bytes.length > SMALL ? parsedInSlices(bytes, isEssential) : parsedAtOnce(bytes);
+}
+
+function parsedAtOnce(bytes: Buffer): Body {
   const text = bytes.toString();
   // Invalid bytes are decoded as U+FFFD, which is also a valid character.
   if (text.includes('\ufffd')) requireUtf8(bytes);

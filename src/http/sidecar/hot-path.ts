@@ -15,9 +15,9 @@ import { logFailure, traced } from '../error-handler.ts';
 import { errorBody, errorHead, toPoolError } from '../errors.ts';
 import { HookCalls, type Reply } from './hook-calls.ts';
 import { takeVrf } from '../requests/body-vrf.ts';
-import { checkedBody } from '../requests/json.ts';
+import { type Body, checkedBody } from '../requests/json.ts';
 import { foreignRefusal } from '../origin.ts';
-import { hasPlainBody, readPlainBody } from '../requests/plain-body.ts';
+import { hasPlainBody, readPlainBody, takePlainBody } from '../requests/plain-body.ts';
 import { REQUEST_ID_HEADER, RequestIds } from '../request-id.ts';
 import { REVISION_HEADER, revisionHeaders } from '../revision.ts';
 import { endWhenRefused } from '../revocation.ts';
@@ -39,6 +39,7 @@ interface Call {
 }
 
 const PREFIX = '/api/v1/ip/';
+const ALLOCATE = '/api/v1/ip/allocate';
 const RELEASE = `${PREFIX}release/`;
 const VM = /^[\w.:@+~{}-]{1,128}$/;
 const WORDS: ReadonlySet<string> = new Set(ROUTE_WORDS);
@@ -74,12 +75,17 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
   const refuseForeign = foreignRefusal(allowedHosts);
 
   const allocated: Call['reply'] = async (request, scopeNow, headers, response) => {
-    const read = await readPlainBody(request, BODY_LIMIT).catch(async (error: unknown) => {
+    let read: Body;
+    try {
+      await Promise.resolve(); // Node first buffers a body that has arrived with the headers.
+      read = takePlainBody(request, BODY_LIMIT) ?? (await readPlainBody(request, BODY_LIMIT));
+    } catch (error) {
       await scopeNow(); // whoever may not call learns that, and not what is wrong with the body
       throw error;
-    });
+    }
     // After the body, which is short and may take seconds: a token may have been revoked meanwhile.
-    const scope = await scopeNow();
+    const found = scopeNow();
+    const scope = found instanceof Promise ? await found : found;
     let ignored: readonly string[] = [];
     let vrf: string | undefined;
     const body = checkedBody(read, (value) => {
@@ -90,9 +96,9 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     if (ignored.length > 0) headers.Warning = ignoredNames.add('POST /api/v1/ip/allocate', ignored);
     const wait = waitOf(response, body.wait);
     if (wait) response.once(WAITS, () => endWhenRefused(response, scope, scopeNow));
-    const reply = calls.allocate(scope, DEFAULT_NETWORK_ID, body, vrf, wait);
+    const reply = await calls.allocate(scope, DEFAULT_NETWORK_ID, body, vrf, wait);
     // While the request waits, its caller is identified again, which makes another scope.
-    return published ? { ...(await reply), usedScope: scope } : reply;
+    return published ? { ...reply, usedScope: scope } : reply;
   };
   const allocate: Call = { operation: 'POST /api/v1/ip/allocate', reply: allocated };
   const get: Call = {
@@ -113,8 +119,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
   };
 
   const callOf = ({ method, url = '', headers }: IncomingMessage): Call | undefined => {
-    if (method === 'POST')
-      return url === `${PREFIX}allocate` && hasPlainBody(headers, BODY_LIMIT) ? allocate : undefined;
+    if (method === 'POST') return url === ALLOCATE && hasPlainBody(headers, BODY_LIMIT) ? allocate : undefined;
     if (hasBody(headers) || !url.startsWith(PREFIX)) return undefined;
     if (method === 'GET') return isVm(url.slice(PREFIX.length)) ? get : undefined;
     if (method === 'DELETE') return url.startsWith(RELEASE) && isVm(url.slice(RELEASE.length)) ? release : undefined;
