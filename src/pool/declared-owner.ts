@@ -12,8 +12,10 @@ import { spellingsOf, storedOwner } from './normalize.ts';
 export function ownerForHook(network: Network, requested: Owner, mac?: string): Owner {
   const owner = storedOwner(network, requested);
   const { vm_id, nic } = owner;
-  if (vm_id === '' || (nic !== '' && nic.toLowerCase() !== mac) || network.byOwner(owner)) return owner;
-  const declared = spellingsOf(vm_id)
+  if (vm_id === '' || (nic !== '' && nic.toLowerCase() !== mac)) return owner;
+  const spellings = spellingsOf(vm_id);
+  if (spellings.every((each) => network.ofVm(each).length === 0) || network.byOwner(owner)) return owner;
+  const declared = spellings
     .flatMap((each) => network.ofVm(each))
     .filter(({ attributes }) => declaredPosition(attributes) !== undefined && !attributes.floating)
     .sort((a, b) => (declaredPosition(a.attributes) ?? 0) - (declaredPosition(b.attributes) ?? 0));

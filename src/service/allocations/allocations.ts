@@ -29,7 +29,7 @@ import {
   type NetworkReference,
 } from './allocation-request.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { isDual, partsOf, lockKeysOf, withIndex } from './request-parts.ts';
+import { isDual, partsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
 
 export type { AllocationRequest, AllocationResult, Outcome } from './allocation-request.ts';
 export { invalidAddressError, notFoundError } from './address-errors.ts';
@@ -73,7 +73,7 @@ export class Allocations {
   async allocate(scope: Scope, request: AllocationRequest): Promise<AllocationResult> {
     const affected = () => {
       const part = partOf(this.#forwarding, scope, request, 0);
-      return { networks: [part.network], owners: lockKeysOf([part]), part };
+      return { networks: [part.network], owners: lockKeysOfPart(part), part };
     };
     try {
       const result = await this.#transactions.commit(scope, affected, (origin, _earmark, { part }) =>

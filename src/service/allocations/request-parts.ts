@@ -74,12 +74,24 @@ export function lockKeysOf(parts: readonly RequestPart[]): LockKey[] {
       if (!isSameVm(vm, owner.vm_id)) throw duplicateError('mac', 'for another VM with the same MAC', index);
       vms.set(mac, vm);
     }
-    const claimed = claimedBy(network, request);
-    const claim = claimed && ownerLockKey(network, claimed, claimed.offset);
+    const claim = claimKeyOf(network, request);
     if (claim !== undefined) subjects.add(claim);
     if (address !== undefined) named.add(address);
   }
   return [...subjects];
+}
+
+/** As {@link lockKeysOf} for a single part, which cannot repeat another. */
+export function lockKeysOfPart({ subject, network, request }: RequestPart): LockKey[] {
+  const keys = subject === undefined ? [] : [subject];
+  const claim = claimKeyOf(network, request);
+  if (claim !== undefined && claim !== subject) keys.push(claim);
+  return keys;
+}
+
+function claimKeyOf(network: Network, request: AllocationRequest): LockKey | undefined {
+  const claimed = claimedBy(network, request);
+  return claimed && ownerLockKey(network, claimed, claimed.offset);
 }
 
 function duplicateError(field: string, what: string, index: number): PoolError {
