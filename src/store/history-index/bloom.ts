@@ -64,18 +64,27 @@ export class Bloom {
     return Buffer.from(words.buffer, words.byteOffset, words.byteLength).toString('base64');
   }
 
+  /** Two hashes in one pass: FNV-1a with two seeds over the code units of both texts, with a space between them. */
   #places(kind: string, text: string) {
-    const mask = this.#bytes.length * 8 - 1;
-    return { first: hash(kind, text, 0x811c9dc5), step: hash(kind, text, 0x01234567) | 1, mask };
+    let first = 0x811c9dc5 | 0;
+    let step = 0x01234567;
+    for (let i = 0; i <= kind.length; i++) {
+      const unit = i < kind.length ? kind.charCodeAt(i) : SPACE;
+      first = Math.imul(first ^ unit, FNV);
+      step = Math.imul(step ^ unit, FNV);
+    }
+    for (let i = 0; i < text.length; i++) {
+      const unit = text.charCodeAt(i);
+      first = Math.imul(first ^ unit, FNV);
+      step = Math.imul(step ^ unit, FNV);
+    }
+    return { first: mix(first), step: mix(step) | 1, mask: this.#bytes.length * 8 - 1 };
   }
 }
 
-/** FNV-1a over the code units of both, with a space between them; its bits mixed at the end (the finalizer of MurmurHash3). */
-function hash(kind: string, text: string, seed: number): number {
-  let h = seed;
-  for (let i = 0; i < kind.length; i++) h = Math.imul(h ^ kind.charCodeAt(i), FNV);
-  h = Math.imul(h ^ SPACE, FNV);
-  for (let i = 0; i < text.length; i++) h = Math.imul(h ^ text.charCodeAt(i), FNV);
+/** The finalizer of MurmurHash3. */
+function mix(hash: number): number {
+  let h = hash;
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);
   h = Math.imul(h ^ (h >>> 13), 0xc2b2ae35);
   return h ^ (h >>> 16);

@@ -18,6 +18,8 @@ export class FastEncoder {
   #requestId = '';
   #at = 0;
   #time = '0';
+  #beforeTime = '';
+  #afterTime = '';
   #end = '';
 
   /** An event as JSON; its members may be in another order than in the object. */
@@ -31,16 +33,21 @@ export class FastEncoder {
       this.#network = network;
       this.#begin = `{"type":"ip_allocated","network":${textOf(network)},"ip":"`;
     }
+    if (actor !== this.#actor || nic !== this.#nic || this.#end === '') {
+      this.#nic = nic;
+      this.#actor = actor;
+      this.#beforeTime = `","nic":${textOf(nic)},"at":`;
+      this.#afterTime = `,"actor":${textOf(actor)},"request_id":`;
+      this.#end = '';
+    }
     if (at !== this.#at) {
       this.#at = at;
       this.#time = JSON.stringify(at);
       this.#end = '';
     }
-    if (request_id !== this.#requestId || actor !== this.#actor || nic !== this.#nic || this.#end === '') {
-      this.#nic = nic;
-      this.#actor = actor;
+    if (request_id !== this.#requestId || this.#end === '') {
       this.#requestId = request_id;
-      this.#end = `","nic":${textOf(nic)},"at":${this.#time},"actor":${textOf(actor)},"request_id":${textOf(request_id)}`;
+      this.#end = this.#beforeTime + this.#time + this.#afterTime + textOf(request_id);
     }
     const text = `${this.#begin}${ip}","vm_id":"${vm_id}${this.#end}`;
     const named = hostname === undefined ? text : `${text},"hostname":"${hostname}"`;
