@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
-import { readPlainBody } from '../../../src/http/requests/plain-body.ts';
+import { readPlainBody, takePlainBody } from '../../../src/http/requests/plain-body.ts';
 
 /** A request that has arrived completely. */
 function requestOf(...chunks: readonly Buffer[]): IncomingMessage {
@@ -21,5 +21,16 @@ describe('http.readPlainBody', () => {
   it('skips a byte order mark', async () => {
     const { value } = await readPlainBody(requestOf(Buffer.from('\ufeff{"vm_id":"vm-1"}')), 1024);
     assert.deepEqual(value, { vm_id: 'vm-1' });
+  });
+});
+
+describe('http.takePlainBody', () => {
+  it('reads nothing until the whole body is buffered', () => {
+    const stream = new Readable({ read: () => undefined });
+    const request = Object.assign(stream, { headers: { 'content-length': '16' } }) as unknown as IncomingMessage;
+    stream.push('{"vm_id":');
+    assert.equal(takePlainBody(request, 1024), undefined);
+    stream.push('"vm-1"}');
+    assert.deepEqual(takePlainBody(request, 1024)?.value, { vm_id: 'vm-1' });
   });
 });
