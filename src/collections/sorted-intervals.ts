@@ -227,8 +227,7 @@ export class SortedIntervals<V> implements Intervals<V> {
 
   #mergeNeighbor(at: number): void {
     const chunk = this.#chunks[at];
-    // The only chunk stays even if it is empty: the table of earmarks is emptied and filled again for every commit.
-    if (!chunk || chunk.length >= MIN_SIZE || this.#chunks.length === 1) return;
+    if (!chunk || chunk.length >= MIN_SIZE) return;
     if (chunk.length === 0) {
       this.#splice(at, 1);
       return;

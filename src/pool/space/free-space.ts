@@ -1,10 +1,9 @@
 import type { Assignable } from './assignable.ts';
 import { makeOffsets, resizeOffsets } from '../../collections/make-offsets.ts';
 import type { Offsets } from '../../collections/offsets.ts';
-import { ownBounds } from '../../collections/own-bounds.ts';
-import { SortedIntervals } from '../../collections/sorted-intervals.ts';
 import type { AllocationTable } from '../table/allocation-table.ts';
 import type { Cooldown } from './cooldown.ts';
+import { EarmarkTable } from './earmark-table.ts';
 import { clipSpans, joinSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 
 /** Offsets that are not free. */
@@ -22,7 +21,7 @@ export class FreeSpace {
   /** Undefined until it is read or changed: all assignable offsets are free. */
   #free: Offsets | undefined;
   /** The offsets of pending decisions. */
-  #earmarks: SortedIntervals<Claim> | undefined;
+  #earmarks: EarmarkTable | undefined;
   readonly #allocations: AllocationTable;
   readonly #released: () => Cooldown | undefined;
 
@@ -52,8 +51,8 @@ export class FreeSpace {
   get available(): bigint {
     if (!this.#free) return this.#assignable.spans.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
     let available = this.#free.count;
-    if (!this.#earmarks || this.#earmarks.size === 0) return available;
-    for (const { offset, last } of this.#earmarks.values()) {
+    if (!this.#earmarks) return available;
+    for (const { offset, last } of this.#earmarks.sorted().values()) {
       // It may have been delivered already, or was cooling before.
       if (offset === last) {
         // An import earmarks tens of thousands of single addresses.
@@ -78,7 +77,7 @@ export class FreeSpace {
   release({ offset, last }: Claim): void {
     for (const span of clipSpans(this.#assignable.spans, offset, last)) this.free.add(span.first, span.last);
     for (const claim of this.#claimsWithin(offset, last)) this.take(claim);
-    for (const claim of this.#earmarks?.from(offset) ?? []) {
+    for (const claim of this.#earmarks?.sorted().from(offset) ?? []) {
       if (claim.offset > last) break;
       this.take(claim);
     }
@@ -87,14 +86,13 @@ export class FreeSpace {
 
   /** Excludes offsets from the next decisions until {@link clearEarmark}. */
   earmark(offset: bigint, last: bigint): void {
-    (this.#earmarks ??= new SortedIntervals<Claim>(ownBounds())).set({ offset, last });
+    (this.#earmarks ??= new EarmarkTable()).add({ offset, last });
     this.take({ offset, last });
   }
 
   clearEarmark(offset: bigint): void {
-    const earmark = this.#earmarks?.get(offset);
+    const earmark = this.#earmarks?.remove(offset);
     if (!earmark) return;
-    this.#earmarks?.delete(earmark);
     // This is usually the allocation that the earmark was for, and then nothing becomes free.
     const claim = this.#allocations.spanAt(offset) ?? this.#released()?.at(offset);
     if (claim === undefined || claim.last < earmark.last) this.release(earmark);
@@ -107,7 +105,8 @@ export class FreeSpace {
 
   /** The first earmark that overlaps a span. */
   earmarkIn({ first, last }: Span): Claim | undefined {
-    for (const earmark of this.#earmarks?.from(first) ?? []) return earmark.offset <= last ? earmark : undefined;
+    for (const earmark of this.#earmarks?.sorted().from(first) ?? [])
+      return earmark.offset <= last ? earmark : undefined;
     return undefined;
   }
 

@@ -1,0 +1,35 @@
+import type { Interval } from '../../collections/intervals.ts';
+import { ownBounds } from '../../collections/own-bounds.ts';
+import { SortedIntervals } from '../../collections/sorted-intervals.ts';
+
+/** Limits how long one search spends on sorting. */
+const MAX_UNSORTED = 256;
+
+/** The offsets of pending decisions. Most earmarks are removed before any search, so they are sorted only on demand. */
+export class EarmarkTable {
+  /** By first offset. */
+  readonly #unsorted = new Map<bigint, Interval>();
+  readonly #sorted = new SortedIntervals<Interval>(ownBounds());
+
+  /** Adds an earmark that overlaps no other. */
+  add(earmark: Interval): void {
+    if (this.#sorted.size === 0 && this.#unsorted.size < MAX_UNSORTED) this.#unsorted.set(earmark.offset, earmark);
+    else this.sorted().set(earmark);
+  }
+
+  /** Removes and returns the earmark that includes an offset. */
+  remove(offset: bigint): Interval | undefined {
+    const earmark = this.#unsorted.get(offset) ?? this.sorted().get(offset);
+    if (earmark && !this.#unsorted.delete(offset)) this.#sorted.delete(earmark);
+    return earmark;
+  }
+
+  /** All earmarks, until the next one is added. */
+  sorted(): SortedIntervals<Interval> {
+    if (this.#unsorted.size > 0) {
+      for (const earmark of this.#unsorted.values()) this.#sorted.set(earmark);
+      this.#unsorted.clear();
+    }
+    return this.#sorted;
+  }
+}
