@@ -14,12 +14,10 @@ export const BITS: Readonly<Record<Family, number>> = { 4: 32, 6: 128 };
 
 /** Parses an address strictly; see {@link parseIPv4} and {@link parseIPv6}. Undefined for any other text. */
 export function parseAddress(text: string): Address | undefined {
-  if (text.includes(':')) {
-    const value = parseIPv6(text);
-    return value === undefined ? undefined : { family: 6, value };
-  }
-  const value = parseIPv4(text);
-  return value === undefined ? undefined : { family: 4, value: BigInt(value) };
+  const ipv4 = parseIPv4(text);
+  if (ipv4 !== undefined) return { family: 4, value: BigInt(ipv4) };
+  const value = text.includes(':') ? parseIPv6(text) : undefined;
+  return value === undefined ? undefined : { family: 6, value };
 }
 
 /** Formats an address as a dotted quad, or as RFC 5952 recommends. */

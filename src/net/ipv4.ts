@@ -28,7 +28,11 @@ export function parseIPv4(text: string): number | undefined {
   return dots === 3 && octet >= 0 ? address * 256 + octet : undefined;
 }
 
+/** Each octet with the dot before it, which halves the concatenations of an address. */
+const DOTTED: readonly string[] = Array.from({ length: 256 }, (_, octet) => `.${octet}`);
+const dotted = (value: number): string => DOTTED[value & 255] ?? '';
+
 /** Formats an address (0 to 2^32 - 1) as a dotted quad. */
 export function formatIPv4(address: number): string {
-  return `${address >>> 24}.${(address >>> 16) & 255}.${(address >>> 8) & 255}.${address & 255}`;
+  return `${address >>> 24}${dotted(address >>> 16)}${dotted(address >>> 8)}${dotted(address)}`;
 }

@@ -26,7 +26,7 @@ export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[],
   if (first?.type === 'networks_reshaped') return reshapeRequirements(pool, first, limitsOf);
   const draft = new Draft(pool, limitsOf);
   for (const event of events) draft.add(event);
-  return { claims: draft.claims, changes: [...draft.changes] };
+  return { claims: draft.claims, changes: draft.changes ? [...draft.changes] : [] };
 }
 
 function isDeclared(event: PoolEvent): event is IpAllocated | IpUpdated | IpAdopted | IpReleased {
@@ -46,7 +46,7 @@ function addressesOf([first, last]: readonly [EncodedAddress, EncodedAddress]): 
 
 class Draft {
   readonly claims: Requirement[] = [];
-  readonly changes = new Set<string>();
+  changes: Set<string> | undefined;
   readonly #pool: AddressSpace;
   readonly #limitsOf: LimitsOf | undefined;
   readonly #same = new Set<string>();
@@ -73,7 +73,7 @@ class Draft {
       this.#own(NETWORKS, network);
       this.#change(networksOf(vrf));
       this.#keep(containerOf(network)); // IDs are unique across all VRFs
-      this.changes.add(shapeOf(network));
+      (this.changes ??= new Set()).add(shapeOf(network));
       return;
     }
     if (this.#added?.has(network)) {
@@ -249,6 +249,6 @@ class Draft {
 
   #change(aspect: string): void {
     this.#keep(aspect);
-    this.changes.add(aspect);
+    (this.changes ??= new Set()).add(aspect);
   }
 }
