@@ -57,9 +57,10 @@ export class Quotas {
   /** The events as they are stored: each allocation names the token whose quota it counts against. @throws PoolError `quota_exceeded` */
   charge(scope: Scope, events: readonly PoolEvent[]): readonly PoolEvent[] {
     const token = this.#tokenOf(scope);
-    const changes = new Map<LockKey, { readonly limited: Limited; readonly added: Amount }>();
+    let changes: Map<LockKey, { readonly limited: Limited; readonly added: Amount }> | undefined;
     const count = (limited: Limited, event: IpAllocated | IpReleased) => {
       const subject = subjectOf(limited);
+      changes ??= new Map();
       const change = changes.get(subject) ?? { limited, added: new Amount() };
       change.added.add(event, event.type === 'ip_allocated' ? sizeOf(event) : -sizeOf(event));
       changes.set(subject, change);
@@ -73,7 +74,7 @@ export class Quotas {
         count(this.#ofToken(token), event);
       }
     }
-    for (const { limited, added } of changes.values()) refuseExcess(scope, limited, added);
+    for (const { limited, added } of changes?.values() ?? []) refuseExcess(scope, limited, added);
     if (!token || token.own) return events; // the allocations of a hypervisor name it as their host
     return events.map((event) => (event.type === 'ip_allocated' ? { ...event, allocated_by: token.name } : event));
   }

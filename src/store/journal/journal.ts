@@ -169,10 +169,16 @@ export class Journal implements Store {
 
   /** Runs one piece of work at a time; commits that arrive meanwhile start when it ends. */
   #run(work: () => Promise<void>): void {
-    this.#running ??= work().finally(() => {
+    this.#running ??= this.#runAlone(work);
+  }
+
+  async #runAlone(work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } finally {
       this.#running = undefined;
       if (this.#pending.length > 0) this.#run(() => this.#drain());
-    });
+    }
   }
 
   async #drain(): Promise<void> {
