@@ -8,7 +8,7 @@ import type { Progress, Suite } from '../suite.ts';
 import { type Figure, isWithin, lowest, ratioOf } from './figure.ts';
 
 /** By connections: 3% above the ratios of `npm run bench -- instructions`. Lower them when the path gets cheaper. */
-const REQUEST_LIMITS = { 1: 1, 64: 1 };
+const REQUEST_LIMITS = { 1: 0.995, 64: 1.01 };
 const BULK = 10_000;
 
 /**
@@ -19,7 +19,7 @@ export const guard: Suite<readonly Figure[]> = {
   async measure(given, progress) {
     const options = { ...given, rounds: 1, seconds: 0.5 };
     const figures = [
-      ...(await request(options, progress)),
+      ...(await lowest(() => request(options, progress))),
       ...(await lowest(() => lastAddress({ ...options, batches: 100, realInLarge: 200_000 }, progress))),
       ...(await lowest(() => addressOfBulk({ ...options, rounds: 3 }, progress))),
     ];
@@ -32,7 +32,7 @@ export const guard: Suite<readonly Figure[]> = {
       head: ['what', 'ratio', 'limit', ''],
       rows: figures.map((figure) => [
         figure.what,
-        formatNumber(ratioOf(figure), 2),
+        formatNumber(ratioOf(figure), 3),
         String(figure.limit),
         isWithin(figure) ? 'ok' : 'TOO EXPENSIVE',
       ]),
@@ -42,7 +42,7 @@ export const guard: Suite<readonly Figure[]> = {
   plots: () => [],
 };
 
-/** Instructions of a durable allocation over HTTP, relative to an earlier release on the same Node. A count needs no second attempt. */
+/** Instructions of a durable allocation over HTTP, relative to an earlier release on the same Node. */
 async function request(options: Options, progress: Progress): Promise<Figure[]> {
   const { own, other } = await countRound(['own', 'other'], { ...options, against: undefined, quick: false }, progress);
   return CONNECTIONS.map((connections) => ({

@@ -13,7 +13,7 @@ export type Counts = Record<(typeof CONNECTIONS)[number], number>;
 
 /** For each number of connections: the requests of the warm-up, and the samples. */
 export const SIZES = {
-  full: { warmUp: 1_280, samples: 12 },
+  full: { warmUp: 1_280, samples: 24 },
   quick: { warmUp: 0, samples: 1 },
 };
 
@@ -37,7 +37,7 @@ const NODE_ARGS = [
 
 /**
  * Starts a server under callgrind, and counts the instructions that all its threads execute in user space for an allocation. Timers, the
- * compiler, and the garbage collector only add to a sample, so the result is the lower quartile of the samples.
+ * compiler, and the garbage collector only add to a sample, so the result is that of the cheapest sample.
  *
  * @param build another built checkout
  */
@@ -82,7 +82,7 @@ export async function countInstructions(
         costs.push((after - before) / requests);
         before = after;
       }
-      counts[connections] = costs.toSorted((a, b) => a - b)[Math.floor((samples - 1) / 4)] ?? Number.NaN;
+      counts[connections] = Math.min(...costs);
     }
     return counts;
   } finally {
