@@ -71,8 +71,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   churn      etcd's database while a tenth of many VMs is replaced, within an hour
   peers      PostgreSQL, CNI host-local, Kea and etcd beside ippool; npm run test:setup installs them
   compare    CPU time of allocating and releasing, relative to the build that --against names
-  instructions
-             of a durable allocation, relative to release 8af07f0 or to --against; needs npm run test:setup
+  instructions  of a durable allocation, relative to release 8af07f0 or to --against; needs npm run test:setup
   guard      exits with 1 if these have grown by 3%, or a full network or a bulk has become twice as expensive
   siege      latency of hooks beside 10,000 idle connections, and beside wrong tokens
   isolation  how long each operation holds up a hook, and what empty networks cost; Linux only
