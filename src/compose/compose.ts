@@ -308,8 +308,7 @@ async function build(
     await dnsmasq?.start(config.readsOnly ? undefined : cases.hosts);
     levels = new FillLevels(pool, log);
     levels.start();
-    // The feed keeps recent deliveries for streams that resume only while it has a listener. This one never asks for a second delivery.
-    feed.subscribe({ name: 'recent deliveries', receive: () => new Promise(() => undefined) });
+    feed.keepRecent();
     if (log.isLevelEnabled('debug')) feed.subscribe(new ChangeLog(log, time));
   };
   const sweep = () => sweepExpired({ config, cases, clock, log, isShared: cluster !== undefined });

@@ -55,7 +55,7 @@ const TURN = 64;
  *                                      history ──┘ while a listener is behind the ring
  *
  * A delivery only enters the ring and wakes idle cursors; listeners are called in later turns of the event loop. So none of
- * them delays a commit or another listener. Without listeners the ring stays empty.
+ * them delays a commit or another listener. Without listeners the ring stays empty, unless {@link keepRecent} was called.
  *
  * A resumed listener gets the batches of the history, whose source is `replay`. A batch may be smaller or larger there than
  * it was live, but holds whole commits.
@@ -72,6 +72,7 @@ export class Feed {
   /** The last delivery before the ring: everything after it is in the ring. */
   #before: Delivered | undefined;
   #last: Delivered | undefined;
+  #keepsRecent = false;
 
   constructor(options: FeedOptions) {
     this.#options = options;
@@ -86,7 +87,7 @@ export class Feed {
   /** Passes on one delivery that has been applied. Never throws and never calls a listener. */
   publish(delivered: Delivered): void {
     this.#last = delivered;
-    if (this.#cursors.size === 0 || delivered.source === 'replay') return;
+    if (!this.#hasRing || delivered.source === 'replay') return;
     this.#ring.push(delivered);
     this.#events += delivered.events.length;
     // The ring grows to twice its size before it is cut, which spreads the cost of the cut.
@@ -96,14 +97,17 @@ export class Feed {
 
   /** Adds a listener, once the store is open. @param after the position after which to begin; undefined: only new deliveries */
   subscribe(listener: Listener, after?: string): Subscription {
-    if (this.#cursors.size === 0) {
-      this.#clear();
-      this.#before = this.#last;
-    }
+    this.#beginRing();
     const cursor = new Cursor(listener, after ?? this.position, this.#source);
     this.#cursors.add(cursor);
     cursor.wake();
     return cursor;
+  }
+
+  /** From now on, keeps recent deliveries even without listeners, so that a stream which resumes need not read the history. */
+  keepRecent(): void {
+    this.#beginRing();
+    this.#keepsRecent = true;
   }
 
   /** The last delivery; undefined: there was none. */
@@ -124,6 +128,16 @@ export class Feed {
   /** Closes all subscriptions. */
   close(): void {
     for (const cursor of [...this.#cursors]) cursor.end();
+  }
+
+  get #hasRing(): boolean {
+    return this.#keepsRecent || this.#cursors.size > 0;
+  }
+
+  #beginRing(): void {
+    if (this.#hasRing) return;
+    this.#clear();
+    this.#before = this.#last;
   }
 
   /** Drops the oldest deliveries until the ring is within both limits, but never the newest. */
@@ -150,7 +164,7 @@ export class Feed {
     log: (facts, message) => this.#options.log.warn(facts, message),
     remove: (cursor) => {
       this.#cursors.delete(cursor);
-      if (this.#cursors.size === 0) this.#clear(); // no listener needs the events any more
+      if (!this.#hasRing) this.#clear(); // no listener needs the events any more
     },
     at: (number) => this.#ring[number - this.#first],
     numberAfter: (position) => {

@@ -218,3 +218,16 @@ describe('service.feed', () => {
     assert.deepEqual([...served], [0, 1, 2, 3]);
   });
 });
+
+it('a feed that keeps recent deliveries resumes without the history, although it had no listener', async () => {
+  const feed = new Feed({ history: { after: assert.fail }, barrier: assert.fail, log: { warn: () => undefined } });
+  feed.keepRecent();
+  const { position } = feed;
+  const delivered = { position: formatPosition(1), source: 'own', events: [] };
+  feed.publish(delivered);
+  feed.subscribe({ name: 'brief', receive: assert.fail }).close();
+  assert.equal(
+    await new Promise((receive, ended) => feed.subscribe({ name: 'late', receive, ended }, position)),
+    delivered,
+  );
+});
