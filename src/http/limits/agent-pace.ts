@@ -7,10 +7,10 @@ const REPORT = /^\/api\/v1\/hosts\/[^/]+$/;
 const FEED = /^\/api\/v1\/hosts\/[^/]+\/feed$/;
 /** Further requests are passed on at once, to the limits that apply to all requests. */
 export const MAX_WAITING = 4096;
-/** On a busy node, slices are rare, so each admits one more request for every 5 ms since the last, and at most 32. */
-const [ADMIT_EVERY_MS, MAX_PER_SLICE] = [5, 32] as const;
+/** On a busy node, slices are rare, so each admits one more request for every 10 ms since the last, and at most 32. */
+const [ADMIT_EVERY_MS, MAX_PER_SLICE] = [10, 32] as const;
 /** How long a stream of arrivals may keep long work from its next slice; milliseconds. */
-const MAX_DEFERRAL_MS = 30;
+const MAX_DEFERRAL_MS = 50;
 
 /**
  * Admits the reports of agents, and their requests for feeds, as one long job. After a restart, all agents send them at once, and a
