@@ -140,18 +140,21 @@ describe('the feeds of hosts', () => {
     }
   });
 
-  it('name the new address of a renumbered VM when its move is confirmed, and end at an abort', async (t) => {
+  it('name the new address of a renumbered VM when its old one is gone, and end at an abort', async (t) => {
     const { app, admin, hv1, follow } = await start(t);
     await admin.vms.delete('c');
-    // Unlike that of a declared VM, the new address of this one does not change at the confirmation.
-    await admin.allocations.create({ network: 'big', ip: '10.20.0.140', vm_id: 'c', hostname: 'c' });
+    const old = await admin.allocations.create({ network: 'big', ip: '10.20.0.140', vm_id: 'c', hostname: 'c' });
     await admin.networks.add({ name: 'next', cidr: '10.21.0.0/24', unique_mac: true });
     await admin.renumberings.start('big', { to: 'next' });
     await app.renumberingJob.run();
     await hv1.report();
     const feed = await follow('hv1');
     assert.equal(namesIn(feed.first).length, 4);
-    await admin.renumberings.confirm('big', ['c']);
+    await admin.renumberings.confirm('big', ['a']);
+    await until(() => namesIn(feed.messages).length === 2);
+    feed.messages.length = 0;
+    // Unlike a confirmation, this release does not touch the new address.
+    await admin.allocations.release(old.id);
     await until(() => namesIn(feed.messages).length === 2);
     assert.match(namesIn(feed.messages).sort().join(), /^10\.20\.0\.140 null,10\.21\.0\.\d+ c$/);
     await admin.renumberings.abort('big');
