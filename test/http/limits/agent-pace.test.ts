@@ -50,7 +50,7 @@ describe('paceAgents', () => {
   }
 
   it('serves few, but some, during a rush of connections', async () => {
-    const count = await servedWithTurnsOf(0.25);
+    const count = await servedWithTurnsOf(0.5);
     assert.ok(count > 0 && count < 20, String(count));
   });
 
