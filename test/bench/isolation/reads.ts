@@ -130,7 +130,7 @@ export function readsOf(part: Part): Samples {
     'POST /api/v1/hosts/{host}/feed': [
       {
         ...registered,
-        body: { known: Array.from({ length: MAX_KNOWN }, (_, n) => n.toString(16).padStart(16, '0')) },
+        body: () => ({ known: Array.from({ length: MAX_KNOWN }, (_, n) => n.toString(16).padStart(16, '0')) }),
         until: '"complete":true',
       },
     ],
