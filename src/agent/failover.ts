@@ -68,6 +68,8 @@ export class Failover {
     for (let round = 1; ; round++) {
       for (const server of this.#candidates()) {
         if (init.signal?.aborted) break;
+        // A silent node would use up the time in which the others finish their election.
+        if (round > 1 && !failures.get(server)?.refusal) continue;
         const outcome = await this.#attempt(server, path, init);
         if (!('reason' in outcome)) return outcome;
         failures.set(server, outcome);

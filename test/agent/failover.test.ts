@@ -118,6 +118,13 @@ describe('an agent with several nodes', () => {
     assert.equal((await request()).status, 200);
   });
 
+  it('does not ask a silent node again during an election', async (t) => {
+    const elects = () => (Date.now() < 7000 ? answers(503, 'store_unavailable') : answers(200))();
+    const { request, asked } = clusterOf(t, { [FIRST]: hangs, [SECOND]: elects, [THIRD]: elects });
+    assert.equal((await request()).status, 200);
+    assert.equal(asked.lastIndexOf(FIRST), 0);
+  });
+
   it('stops when its caller gives up, and begins the next request with the node that it has interrupted', async (t) => {
     const { nodes, asked, send } = clusterOf(t, { [FIRST]: isDown, [SECOND]: hangs });
     const caller = new AbortController();
