@@ -54,8 +54,9 @@ export interface FeedRequest {
 export class HostFeeds {
   readonly #options: HostFeedOptions;
   readonly #shared: ReaderOptions;
-  /** The feeds whose connections are open. The premises of a feed that is about to end are undefined. */
-  readonly #readers = new Map<Reader, Premises | undefined>();
+  /** The feeds whose connections are open. */
+  readonly #readers = new Map<Reader, Premises>();
+  readonly #ending = new WeakSet<Reader>();
   readonly #byHost = new SetMap<string, Reader>();
   readonly #edits = new NetworkEdits();
   /** Both exist while there are feeds. */
@@ -133,10 +134,11 @@ export class HostFeeds {
   *#endOutdated(isOutdated: (premises: Premises) => boolean): Steps {
     let count = 0;
     for (const [reader, premises] of this.#readers) {
-      if (!premises || !isOutdated(premises)) continue;
-      this.#readers.set(reader, undefined);
+      if (!isOutdated(premises)) continue;
       // A feed goes on until it ends, unless it would report that the names of a replaced network are gone.
       if (premises.hasLostNetwork) reader.stop();
+      if (this.#ending.has(reader)) continue;
+      this.#ending.add(reader);
       setTimeout(() => this.#end(reader), count++ * END_APART_MS).unref();
     }
     yield this.#readers.size;
