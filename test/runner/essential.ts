@@ -12,6 +12,7 @@ const LISTED: readonly string[] = [
   'test/compatibility',
   'test/agent/agent.integration.test.ts',
   'test/agent/duplicates.integration.test.ts',
+  'test/agent/failover.integration.test.ts',
   'test/agent/guests.integration.test.ts',
   'test/agent/proxmox/reconciler.integration.test.ts',
   'test/agent/renumbering.integration.test.ts',
