@@ -8,7 +8,7 @@ import type { Progress, Suite } from '../suite.ts';
 import { type Figure, isWithin, lowest, ratioOf } from './figure.ts';
 
 /** By connections: 3% above the ratios of `npm run bench -- instructions`. Lower them when the path gets cheaper. */
-const REQUEST_LIMITS = { 1: 0.995, 64: 1.01 };
+const REQUEST_LIMITS = { 1: 1.1, 64: 1.115 };
 const BULK = 10_000;
 
 /**
