@@ -92,7 +92,8 @@ Without a name: ${USUAL.join(', ')}.
   --allocations 100000    that restart and churn find, and that memory and fleet add
   --hosts 1000            of fleet
   --networks 100000       of tree and isolation, whose requests shrink in proportion
-  --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'
+  --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'.
+                          The tables of fleet are 'connect' and 'steady'
   --minutes 60            of churn
   --kills 5               of the leader
   --against DIR           another built checkout, which compare, cluster, postgres, and fleet measure in turn with this one
