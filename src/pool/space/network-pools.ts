@@ -106,7 +106,7 @@ export class NetworkPools {
 
   /** The pool that includes an offset; undefined: it is outside all pools. */
   at(offset: bigint): NetworkPool | undefined {
-    return spanAt(this.#inOrder, offset) as NetworkPool | undefined;
+    return spanAt(this.#inOrder, offset);
   }
 
   /** The pool that includes an offset, or what is outside all pools. */
