@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { Names } from '../../../src/agent/names.ts';
 import { HostVmViews } from '../../../src/http/views/host-view.ts';
+import { Transactions } from '../../../src/service/core/transactions.ts';
 import { MAX_FEEDS, MAX_FEEDS_PER_HOST } from '../../../src/service/hosts/feed/host-feeds.ts';
 import { MAX_BACKLOG, Reader } from '../../../src/service/hosts/feed/reader.ts';
 import { startSite } from './site.ts';
@@ -174,6 +175,27 @@ describe('the feeds of hosts', () => {
     read();
     await until(() => slow.messages.length === 3);
     assert.deepEqual(slow.messages, quick.messages);
+  });
+
+  it('send no names while a large commit is partly applied', async (t) => {
+    const { follow, declare } = await start(t);
+    const feed = await follow('hv2');
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    await declare('d', 3);
+    let finish;
+    const applied = t.mock.method(
+      Transactions.prototype,
+      'applied',
+      () => new Promise((resolve) => (finish = resolve)),
+    );
+    t.mock.timers.tick(20);
+    applied.mock.restore();
+    await turns(100);
+    assert.deepEqual(namesIn(feed.messages), []);
+    await declare('e', 4);
+    finish();
+    await until(() => namesIn(feed.messages).length > 0);
+    assert.deepEqual(namesIn(feed.messages.slice(-1)), ['10.20.0.3 d', '10.20.0.4 e']);
   });
 
   it('lose no change that is made while they load', async (t) => {

@@ -3,6 +3,7 @@ import type { Steps } from '../../../collections/steps.ts';
 import type { PoolEvent } from '../../../pool/events.ts';
 import type { Network } from '../../../pool/network.ts';
 import type { Lane } from '../../../time-slicer.ts';
+import type { Transactions } from '../../core/transactions.ts';
 import { Directory } from './directory.ts';
 import type { FeedMessage } from './message.ts';
 
@@ -29,12 +30,14 @@ interface Entry {
 /** Keeps a directory of each network that has feeds, and passes the changes of its names on to them. */
 export class Directories {
   readonly #lane: Lane;
+  readonly #transactions: Pick<Transactions, 'applied'>;
   readonly #entries = new Map<Directory, Entry>();
   readonly #byNetwork = new SetMap<Network, Entry>();
   /** By the ID of {@link Directory.source}. */
   readonly #bySource = new SetMap<string, Entry>();
 
-  constructor(lane: Lane) {
+  constructor(lane: Lane, transactions: Pick<Transactions, 'applied'>) {
+    this.#transactions = transactions;
     this.#lane = lane;
   }
 
@@ -89,12 +92,17 @@ export class Directories {
   #gather(entry: Entry): void {
     if (entry.gathering) return;
     const { perAgent, min, max } = GATHER_MS;
-    const publish = () =>
-      this.#lane.add(this.#publish(entry), (error) => {
-        this.#remove(entry);
-        for (const listener of entry.listeners) listener.fail(error);
-      });
-    entry.gathering = setTimeout(publish, Math.min(max, Math.max(min, perAgent * entry.listeners.size))).unref();
+    const fail = (error: unknown) => {
+      this.#remove(entry);
+      for (const listener of entry.listeners) listener.fail(error);
+    };
+    const publish = async () => {
+      // The names of a large commit go out together, so that dnsmasq reloads once instead of following each part.
+      await this.#transactions.applied();
+      this.#lane.add(this.#publish(entry), fail);
+    };
+    const ms = Math.min(max, Math.max(min, perAgent * entry.listeners.size));
+    entry.gathering = setTimeout(() => void publish().catch(fail), ms).unref();
   }
 
   *#publish(entry: Entry): Steps {

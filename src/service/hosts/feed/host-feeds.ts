@@ -66,7 +66,12 @@ export class HostFeeds {
   constructor(options: HostFeedOptions) {
     const changes = new Lane();
     this.#options = options;
-    this.#shared = { changes, loading: new Lane(), directories: new Directories(changes), watches: new VmWatches() };
+    this.#shared = {
+      changes,
+      loading: new Lane(),
+      directories: new Directories(changes, options.transactions),
+      watches: new VmWatches(),
+    };
   }
 
   /**
