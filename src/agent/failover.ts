@@ -13,7 +13,7 @@ const [ELECTION_ROUNDS, ELECTION_PAUSE_MS] = [6, 1000] as const;
 const RETURN_MS = 120_000;
 
 const UNAVAILABLE: ReadonlySet<number> = new Set([502, 503, 504]);
-/** The refusals with such a status that another node may not share. `unknown` is that of a proxy in front of the node. */
+/** Error codes that concern only one node, so another node may succeed. An error from a proxy has the code `unknown`. */
 const ABOUT_THE_NODE: ReadonlySet<string> = new Set(['store_unavailable', 'loading', 'overloaded', 'unknown']);
 
 export interface FailoverOptions {
