@@ -54,13 +54,18 @@ describe('a power cut', { skip: missingTools({ gcc: 'gcc libc6-dev', flock: 'uti
       const root = scratch(t);
       const recording = new Recording(root, compileRecorder(root));
       await recording.live(t, random, { args: ARGS, syncs: 30, lie });
-      const { wrong } = await cutEverywhere(recording, root, random, CUTS / 3);
-      assert.ok(wrong.some((text) => text.startsWith('lost:')));
+      // Most cuts leave a folder that is refused instead, so a sample of them may show no loss.
+      const { wrong } = await cutEverywhere(recording, root, random, Infinity);
+      assert.ok(wrong.some(isLoss), wrong.join('\n'));
     });
   }
 });
 
-/** Cuts the power at random positions of a recording, in every way, and starts from what remains. */
+function isLoss(finding: string): boolean {
+  return finding.startsWith('lost:');
+}
+
+/** Cuts the power at random positions of a recording, in every way, and starts from what remains. It stops at the first loss. */
 async function cutEverywhere(recording: Recording, root: string, random: Random, cuts: number) {
   const counting = recording.disk();
   let moments = 0;
@@ -69,7 +74,7 @@ async function cutEverywhere(recording: Recording, root: string, random: Random,
   const result = { states: 0, torn: 0, wrong: [] as string[] };
   const disk = recording.disk();
   const dir = join(root, 'after');
-  while (disk.step()) {
+  while (!result.wrong.some(isLoss) && disk.step()) {
     for (const fate of FATES) {
       const isDrawn = disk.isDirty && random.next() < cuts / moments / FATES.length;
       if (!isDrawn && !recording.landmarks.has(disk.position)) continue;
