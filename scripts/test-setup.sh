@@ -18,8 +18,8 @@ fi
 libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 libkrb5support0 libkeyutils1)
 
 install_all() {
-  install_packages bsdutils buildah busybox-static chromium curl docker-compose fish fonts-dejavu-core gcc golang-go iproute2 \
-    iptables jq libc6-dev make man-db mandoc mount openssl perl-base procps python3 redis-tools shellcheck slowhttptest strace \
+  install_packages bsdutils buildah busybox-static chromium curl docker-compose e2fsprogs fdisk fish fonts-dejavu-core gcc golang-go \
+    iproute2 iptables jq libc6-dev make man-db mandoc mount openssl perl-base procps python3 redis-tools shellcheck slowhttptest strace \
     systemd util-linux valgrind zsh
   has etcd || cached etcd unpack etcd-server
   has redis-server || cached redis unpack redis-server redis-tools
@@ -62,6 +62,10 @@ install_all() {
   # For `npm run bench -- peers`.
   has kea-dhcp4 perfdhcp ||
     cached kea unpack kea-dhcp4-server kea-admin kea-common liblog4cplus-2.0.5 libmariadb3 mariadb-common "${libpq[@]}"
+  if [ "$(id -u)" -eq 0 ]; then
+    cached real-host-tools unpack mmdebstrap systemd-container libsystemd-shared syslinux syslinux-common mtools
+    for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
+  fi
   # These come last, because they fail in a shallow checkout.
   cached release-568267cc build_release 568267cc
   cached release-8af07f0 build_release 8af07f0
@@ -169,6 +173,12 @@ from_npm() {
   mkdir "$1"
   cp "$2/package.json" "$2/package-lock.json" "$1"
   (cd "$1" && npm ci --prefix . --ignore-scripts --no-audit --no-fund)
+}
+
+# Builds the host or the guest of test/real-host. The checksum that follows only marks the cache as outdated.
+build_system() {
+  update_package_lists
+  bash scripts/test-host.sh "$2" "$1" "$cache/real-host-tools"
 }
 
 # Builds an earlier release of ippool from the history of this checkout.
