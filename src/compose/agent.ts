@@ -12,12 +12,13 @@ interface AgentEnvironment {
   /** Instead of the one in the settings. */
   readonly token: string | undefined;
   readonly notifySocket: string | undefined;
+  readonly journalStream: string | undefined;
   readonly PATH: string | undefined;
 }
 
 /** Starts the agent of a hypervisor. Resolves when VMs can start. @throws PoolError as {@link Agent.open} and {@link startLibvirt} */
 export async function startAgent(settings: AgentSettings, environment: AgentEnvironment) {
-  const log = await createLog('info');
+  const log = await createLog('info', undefined, environment.journalStream);
   const hasHook = settings.bindings.some(({ libvirt_network, bridge }) => (libvirt_network ?? bridge) !== undefined);
   const client = clientOf(settings, environment.token, { log, now: Date.now });
   const agent = await Agent.open(settings, {

@@ -60,7 +60,7 @@ export interface Running {
  * @throws PoolError with a code that cli/exit.ts maps to an exit code; then nothing in the data folder has changed
  */
 export async function start(config: Config, fatal: (error: PoolError) => void): Promise<Running> {
-  const log = await createLog(config.logLevel, config.logFormat);
+  const log = await createLog(config.logLevel, config.logFormat, config.journalStream);
   const origin: Origin = { at: Date.now(), actor: 'ippool', request_id: 'start' };
   const { http, apis, pool, defaultNetwork, open, run, drain, close } = await build(
     config,

@@ -83,6 +83,8 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly advertiseUrl: string | undefined;
   /** Set when systemd waits for a notification that the service is ready (sd_notify(3)). */
   readonly notifySocket: string | undefined;
+  /** Set when systemd sends the output to its journal. */
+  readonly journalStream: string | undefined;
   /** Sentences about variables that look like settings and have no effect. */
   readonly withoutEffect: readonly string[];
 }
@@ -138,6 +140,7 @@ export const OFFLINE: Config = {
   nodeId: '',
   advertiseUrl: undefined,
   notifySocket: undefined,
+  journalStream: undefined,
   withoutEffect: [],
 };
 

@@ -168,6 +168,7 @@ export function loadConfig(
       (cluster && apiUrlOf(cluster, served ? 'https' : 'http')),
     ...monitoringSettings(values, env, served),
     notifySocket: env.NOTIFY_SOCKET,
+    journalStream: env.JOURNAL_STREAM,
     withoutEffect: withoutEffect(env, SETTINGS),
   };
 }

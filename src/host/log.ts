@@ -1,8 +1,11 @@
-import { writeSync } from 'node:fs';
+import { fstatSync, writeSync } from 'node:fs';
 import { type LevelWithSilent, type Logger, pino } from 'pino';
 import { redaction } from './redact.ts';
 
 const STDOUT = 1;
+/** The priorities of syslog for pino's levels info, warn, error, and fatal. */
+const PRIORITIES: Readonly<Record<string, number>> = { 30: 6, 40: 4, 50: 3, 60: 2 };
+const DEBUG = 7;
 
 /**
  * The log of the service: one JSON object per line, or short lines for people.
@@ -13,20 +16,24 @@ const STDOUT = 1;
  * Secrets are left out of all lines.
  *
  * @param format undefined: text on a terminal
+ * @param journalStream the variable JOURNAL_STREAM of systemd
  */
-export async function createLog(level: LevelWithSilent, format?: 'json' | 'text'): Promise<Logger> {
+export async function createLog(
+  level: LevelWithSilent,
+  format?: 'json' | 'text',
+  journalStream?: string,
+): Promise<Logger> {
   const options = { base: null, level, timestamp: pino.stdTimeFunctions.isoTime };
   const redacted = redaction();
-  const stdout = {
-    write(line: string): void {
-      try {
-        writeSync(STDOUT, redacted(line));
-      } catch {
-        // there is no other place to report it
-      }
-    },
+  const hasPriority = isStdout(journalStream);
+  const write = (json: string, text = json): void => {
+    try {
+      writeSync(STDOUT, hasPriority ? redacted(text).replaceAll(/[^\n]+/g, `<${priorityOf(json)}>$&`) : redacted(text));
+    } catch {
+      // there is no other place to report it
+    }
   };
-  if (format === 'json' || (!format && !process.stdout.isTTY)) return pino(options, stdout);
+  if (format === 'json' || (!format && !process.stdout.isTTY)) return pino(options, { write });
   const { default: pinoPretty } = await import('pino-pretty'); // CommonJS, without named exports
   const pretty = pinoPretty.prettyFactory({
     colorize: pinoPretty.isColorSupported,
@@ -36,7 +43,19 @@ export async function createLog(level: LevelWithSilent, format?: 'json' | 'text'
     // Messages quote what clients have sent. JSON escapes a line break; as text, it would begin a forged line.
     messageFormat: (line) => messageOf(line).replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
   });
-  return pino(options, { write: (line: string) => stdout.write(pretty(line)) });
+  return pino(options, { write: (line: string) => write(line, pretty(line)) });
+}
+
+/** A process may have inherited the variable, but not the stream; see systemd.exec(5). */
+function isStdout(journalStream: string | undefined): boolean {
+  if (journalStream === undefined) return false;
+  const { dev, ino } = fstatSync(STDOUT, { bigint: true });
+  return journalStream === `${dev}:${ino}`;
+}
+
+/** The journal takes a line's priority from a prefix, which it removes; see sd-daemon(3). */
+function priorityOf(json: string): number {
+  return PRIORITIES[/^\{"level":(\d+)/.exec(json)?.[1] ?? ''] ?? DEBUG;
 }
 
 /** The sentence of a change does not say in which network it was made, or how long it took. */

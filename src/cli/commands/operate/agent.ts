@@ -57,6 +57,7 @@ export const agent: Command = {
     const running = await startAgent(settings, {
       token: settings.token_file === undefined ? setIn(env, 'IPPOOL_TOKEN') : undefined,
       notifySocket: setIn(env, 'NOTIFY_SOCKET'),
+      journalStream: setIn(env, 'JOURNAL_STREAM'),
       PATH: env.PATH,
     });
     await Promise.race(['SIGINT', 'SIGTERM'].map((signal) => once(process, signal)));
