@@ -5,6 +5,7 @@ import { UUID } from '../../provider/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
 import { FORCE_MINUTES } from '../hooks/refusal.ts';
 import { type Handler, type Routes, serveSocket } from '../hooks/socket.ts';
+import { wouldStartLibvirt } from './activation.ts';
 import { Deletions } from './deletions.ts';
 import { type Domains, virshDomains } from './domains.ts';
 import { type EventListener, followEvents } from './events.ts';
@@ -36,9 +37,16 @@ export interface Libvirt {
 /** Answers config/libvirt/hook.sh on the agent's socket, and follows libvirt. libvirt need not be running yet. */
 export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promise<{ close(): Promise<void> }> {
   const stop = new AbortController();
+  let isFirst = true;
+  // The first connection may start a libvirt that has only exited for being idle. Later, an operator has stopped it.
+  const follow = async (listener: EventListener) => {
+    if (!isFirst && ((await wouldStartLibvirt(PATH)) || stop.signal.aborted)) return 'libvirt has been stopped';
+    isFirst = false;
+    return followEvents(URI, PATH, listener, stop.signal);
+  };
   const { routes, watch } = connectLibvirt(agent, log, {
     domains: virshDomains(URI, PATH, stop.signal),
-    follow: (listener) => followEvents(URI, PATH, listener, stop.signal),
+    follow,
     missedStops: missedStopsIn(agent.settings.state_dir),
     storedTicket,
   });
