@@ -7,7 +7,7 @@ import { foldVm } from '../pool/uuid.ts';
 import type { AddressBook } from './address-book.ts';
 import { lostOf, withEntries } from './entries.ts';
 import { needlessHolds, unprotectedOf } from './memory.ts';
-import { isHome, isRenewalDue, type Place, type VmRecord } from './record.ts';
+import { isHome, isRenewalDue, type Place, type ServedEntry, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
 
@@ -188,7 +188,7 @@ export class Reconciler {
     // The source of a migration has the VM until it has arrived, and the target has it afterwards.
     for (const entry of record.state === 'incoming' || record.hasDeparted ? [] : lostOf(record)) {
       try {
-        const view = await hosts.declareVm(host, record.id, recoveryOf(entry), { epoch: record.epoch });
+        const view = await hosts.declareVm(host, record.id, recoveryOf(entry, record), { epoch: record.epoch });
         record = { ...record, view };
         this.#options.log.info(`Registered ${entry.ip} of VM ${record.id} again`);
       } catch (error) {
@@ -241,11 +241,13 @@ function isRefusal(error: unknown): error is ApiError {
   return error instanceof ApiError && error.status < 500 && !INCONCLUSIVE.has(error.code);
 }
 
-function recoveryOf({ mac, network, vrf, ip, nic, name }: DhcpEntry) {
+function recoveryOf({ mac, network, vrf, ip, nic, name, isTaken }: ServedEntry, record: VmRecord) {
+  // An entry loses its name when a recovery is refused, for example by a new service that lacks the network so far.
+  const hostname = name ?? (isTaken && record.hostname);
   const isNameValid = nic !== '' && !nic.includes('#');
   return {
     reason: 'recover' as const,
     nics: [{ mac, networks: [network], vrf, ips: [ip], ...(isNameValid && { name: nic }) }],
-    ...(name !== null && { hostname: name }),
+    ...(hostname !== undefined && { hostname }),
   };
 }
