@@ -5,7 +5,7 @@ import type { Entry, Subnet } from '../dnsmasq/entry.ts';
 import { Keeper, type Log, unreachedText } from '../dnsmasq/keeper.ts';
 import { overlaps, parseCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
-import { within } from '../retry.ts';
+import { waitWhile, within } from '../retry.ts';
 import { keyOf, type Place } from './record.ts';
 import type { Binding } from './settings.ts';
 
@@ -13,6 +13,11 @@ import type { Binding } from './settings.ts';
 const WAIT_MS = 20_000;
 /** How long a VM's start waits for a dnsmasq that is busy; milliseconds. The hook gives up after 60 s. */
 const START_WAIT_MS = 45_000;
+/** How long a VM's start waits for its bridge to get an address, as from DHCP after a boot; milliseconds. */
+const ADDRESS_WAIT_MS = 10_000;
+const POLL_MS = 250;
+/** At boot, dnsmasq starts after the agent. */
+const GRACE_MS = 120_000;
 const SLOW =
   'dnsmasq has not confirmed a change in time. Check that it is neither stopped nor overloaded, and that no firewall drops UDP port 53';
 
@@ -45,7 +50,7 @@ export class Segment {
       for (const text of texts) if (!logged.has(text)) log.warn(text);
       logged = texts;
     };
-    this.keeper = new Keeper(dnsmasq, { log, waitMs: WAIT_MS, slowText: SLOW, after: logConflicts });
+    this.keeper = new Keeper(dnsmasq, { log, waitMs: WAIT_MS, slowText: SLOW, graceMs: GRACE_MS, after: logConflicts });
   }
 
   get networks(): readonly ServedNetwork[] {
@@ -80,11 +85,13 @@ export class Segment {
       () => SLOW,
     );
     if (problem === SLOW || !this.#dnsmasq.isServing) return problem ?? this.keeper.problem;
-    const { unreached, conflicts } = this.#dnsmasq;
-    const conflict = conflicts.find(({ displaced }) => entries.some(({ ip }) => displaced.includes(ip)));
+    const conflict = this.#dnsmasq.conflicts.find(({ displaced }) => entries.some(({ ip }) => displaced.includes(ip)));
     if (conflict) return conflict.text;
     const cidrs = entries.map(({ network }) => network);
-    return cidrs.every((cidr) => unreached.includes(cidr)) ? cidrs.map(unreachedText)[0] : undefined;
+    const isUnreached = () => cidrs.length > 0 && cidrs.every((cidr) => this.#dnsmasq.unreached.includes(cidr));
+    if (!isUnreached()) return undefined;
+    await waitWhile(isUnreached, ADDRESS_WAIT_MS, POLL_MS);
+    return isUnreached() ? cidrs.map(unreachedText)[0] : this.confirm(entries);
   }
 
   /** Waits until dnsmasq has forgotten the entries that were removed. @throws Error if it may still serve one */

@@ -17,6 +17,8 @@ interface KeeperOptions {
   readonly waitMs: number;
   /** What it reports after that time. */
   readonly slowText: string;
+  /** For how long after the start a dnsmasq that has not worked yet is no reason for a warning; milliseconds. */
+  readonly graceMs?: number;
   /** Called before each sync, to bring the entries up to date. */
   readonly before?: () => void;
   readonly after?: () => void;
@@ -30,6 +32,8 @@ export class Keeper {
   #timers: NodeJS.Timeout[] | undefined;
   #scheduled: NodeJS.Immediate | undefined;
   #problem: string | undefined;
+  /** Runs during the grace period. */
+  #grace: NodeJS.Timeout | undefined;
 
   constructor(dnsmasq: Pick<Dnsmasq, 'sync' | 'repair' | 'close'>, options: KeeperOptions) {
     this.#dnsmasq = dnsmasq;
@@ -47,6 +51,8 @@ export class Keeper {
 
   /** Call it once the entries are known. @returns as {@link wait} */
   start(): Promise<string | undefined> {
+    const { graceMs } = this.#options;
+    if (!this.#timers && graceMs !== undefined) this.#grace = setTimeout(() => this.#endGrace(), graceMs).unref();
     this.#timers ??= [
       setInterval(() => void this.#sync(), RETRY_MS).unref(),
       setInterval(() => this.#dnsmasq.repair(), REPAIR_MS).unref(),
@@ -75,6 +81,7 @@ export class Keeper {
     if (this.#scheduled) void this.#sync();
     for (const timer of this.#timers ?? []) clearInterval(timer);
     this.#timers = undefined;
+    clearTimeout(this.#grace);
     await this.#dnsmasq.close();
   }
 
@@ -90,10 +97,20 @@ export class Keeper {
   }
 
   #note(problem: string | undefined): void {
-    if (problem === this.#problem) return;
+    const { log } = this.#options;
+    const isNew = problem !== this.#problem;
     this.#problem = problem;
-    if (problem === undefined) this.#options.log.info('dnsmasq is up to date');
-    else this.#options.log.warn(problem);
+    if (problem === undefined) this.#endGrace();
+    if (!isNew) return;
+    if (problem === undefined) log.info('dnsmasq is up to date');
+    else if (this.#grace) log.info(`Waiting: ${problem}`);
+    else log.warn(problem);
+  }
+
+  #endGrace(): void {
+    clearTimeout(this.#grace);
+    this.#grace = undefined;
+    if (this.#problem !== undefined) this.#options.log.warn(this.#problem);
   }
 }
 

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { type DhcpServer, Segment } from '../../src/agent/segment.ts';
+import type { DhcpEntry } from '../../src/api/schemas/hosts.ts';
+
+const ENTRY = { ip: '10.1.0.2', network: '10.1.0.0/24' } as DhcpEntry;
+
+function booting(t: TestContext, problem?: string) {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const sync = () => Promise.resolve(problem);
+  const dnsmasq = { conflicts: [], unreached: [ENTRY.network], isServing: true, sync, close: sync };
+  const warnings: string[] = [];
+  const log = { info: () => undefined, warn: (text: string) => warnings.push(text) };
+  const segment = new Segment({ dnsmasq: '/dnsmasq' }, dnsmasq as unknown as DhcpServer, log);
+  t.after(() => segment.keeper.close());
+  const pass = async (seconds: number) => {
+    for (let ms = 0; ms < seconds * 1000; ms += 250) t.mock.timers.tick(await nextTurn(250));
+  };
+  return { segment, dnsmasq, warnings, pass };
+}
+
+describe('a segment after a boot', () => {
+  it('lets a start wait a little for the address of its bridge', async (t) => {
+    const { segment, dnsmasq, pass } = booting(t);
+    const early = segment.confirm([ENTRY]);
+    await pass(6);
+    const late = segment.confirm([ENTRY]);
+    await pass(6);
+    dnsmasq.unreached = [];
+    await pass(1);
+    assert.match((await early) ?? '', /does not listen on an address in 10\.1\.0\.0\/24/);
+    assert.equal(await late, undefined);
+  });
+
+  it('warns of a missing dnsmasq only after two minutes', async (t) => {
+    const { segment, warnings, pass } = booting(t, 'not running');
+    await segment.keeper.start();
+    await pass(119);
+    assert.deepEqual(warnings, []);
+    await pass(2);
+    assert.deepEqual(warnings, ['not running']);
+  });
+});
