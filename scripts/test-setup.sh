@@ -27,6 +27,8 @@ install_all() {
   cached pgbouncer unpack pgbouncer libc-ares2 libevent-2.1-7
   cached dnsmasq unpack dnsmasq-base isc-dhcp-client libdbus-1-3 libjansson4 libmnl0 libnetfilter-conntrack3 libnfnetlink0 \
     libnftables1 libnftnl11 libxtables12
+  cached dnsmasq-2.85 unpack_from_pool d/dnsmasq/dnsmasq-base_2.85-1_amd64.deb \
+    5a253fa4d2944721fd2a49df7b6f3c6fefa7e01bc2d0004ade8f5bab247c7ced
   cached libfaketime unpack libfaketime
   cached chroot-neighbor make_chroot iproute2 busybox
   cached chroot-libvirt make_chroot libvirt-daemon libvirt-clients qemu-system-x86 dnsmasq-base iptables iproute2 busybox
@@ -68,6 +70,7 @@ install_all() {
   fi
   # These come last, because they fail in a shallow checkout.
   cached release-568267cc build_release 568267cc
+  cached npm-568267cc install_release release-568267cc
   cached release-8af07f0 build_release 8af07f0
 }
 
@@ -121,6 +124,17 @@ unpack() {
   update_package_lists
   mkdir -p "$1/debs"
   (cd "$1/debs" && apt-get download -qq -o Acquire::Retries=3 "${@:2}")
+  extract "$1"
+}
+
+# Unpacks a package of another Debian release, by its path in the pool and its SHA-256 checksum.
+unpack_from_pool() {
+  local mirror
+  update_package_lists
+  # shellcheck disable=SC2016 # apt expands it
+  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
+  mkdir -p "$1/debs"
+  /usr/lib/apt/apt-helper -qq -o Acquire::Retries=3 download-file "${mirror}pool/main/$2" "$1/debs/package.deb" "SHA256:$3"
   extract "$1"
 }
 
@@ -187,6 +201,12 @@ build_release() {
   mkdir "$1"
   git archive "$2" | tar -x -C "$1" --exclude=test --exclude=docs
   (cd "$1" && npm run --silent prestart)
+}
+
+# Makes the /usr/local that a global installation of a built release leaves.
+install_release() {
+  mkdir "$1"
+  (cd "$1" && npm install --global --prefix . --no-audit --no-fund "./$(npm pack --silent --ignore-scripts "$cache/$2")" && rm ./*.tgz)
 }
 
 case "$*" in

@@ -11,10 +11,14 @@ export interface Configuration {
   readonly files: string[];
   /** The values of `dhcp-range`. */
   readonly ranges: string[];
+  /** The values of `dhcp-host`. */
+  readonly hosts: string[];
+  /** The values of `dhcp-hostsfile`. */
+  readonly hostFiles: string[];
 }
 
 const DEFAULT_FILE = '/etc/dnsmasq.conf';
-const LONG_NAMES: Readonly<Record<string, string>> = { C: 'conf-file', 7: 'conf-dir', F: 'dhcp-range' };
+const LONG_NAMES: Readonly<Record<string, string>> = { C: 'conf-file', 7: 'conf-dir', F: 'dhcp-range', G: 'dhcp-host' };
 
 /** The configuration of a process, as far as we may read it. */
 export function configurationOf(pid: number): Configuration {
@@ -30,10 +34,12 @@ export function parseConfiguration(args: readonly string[]): Configuration {
     return name === undefined ? [] : [[name, arg.length > 2 ? arg.slice(2) : (args[index + 1] ?? '')]];
   });
   if (!options.some(([name]) => name === 'conf-file')) options.push(['conf-file', DEFAULT_FILE]);
-  const found: Configuration = { files: [], ranges: [] };
+  const found: Configuration = { files: [], ranges: [], hosts: [], hostFiles: [] };
   // The loop also visits the options that it appends.
   for (const [name, value] of options) {
     if (name === 'dhcp-range') found.ranges.push(value);
+    if (name === 'dhcp-host') found.hosts.push(value);
+    if (name === 'dhcp-hostsfile') found.hostFiles.push(value);
     for (const file of name === 'conf-dir' ? filesIn(value) : name === 'conf-file' ? [value] : []) {
       if (found.files.includes(file)) continue;
       found.files.push(file);
@@ -42,6 +48,11 @@ export function parseConfiguration(args: readonly string[]): Configuration {
     }
   }
   return found;
+}
+
+/** The static hosts that do not come from ippool. Their files may change while dnsmasq runs. */
+export function staticHostsOf({ hosts, hostFiles }: Configuration): string[] {
+  return [...hosts, ...hostFiles.flatMap((file) => textOf(file).match(/^[^#\r\n]+/gm) ?? [])];
 }
 
 /** Whether dnsmasq may pick an address of a subnet by itself. @param range a value of `dhcp-range` */

@@ -51,21 +51,26 @@ export function isIn(cidr: Cidr, ip: string): boolean {
  * Sends a DNS query. dnsmasq has one thread, and handles signals and changed files before queries, so an answer means that it has
  * handled those that came before. dnsmasq does not promise this order; the integration test checks it.
  *
- * @returns false if nothing listens on that address
+ * @returns the answer; undefined if nothing listens on that address
  * @throws NoAnswer
  */
-export async function roundTrip(serverIp: string): Promise<boolean> {
+export async function roundTrip(serverIp: string): Promise<Buffer | undefined> {
   try {
-    await connected(serverIp, 53, (socket) => {
+    const [answer] = await connected(serverIp, 53, (socket) => {
       socket.send(QUERY);
-      return once(socket, 'message', { signal: AbortSignal.timeout(ANSWER_MS) });
+      return once(socket, 'message', { signal: AbortSignal.timeout(ANSWER_MS) }) as Promise<[Buffer]>;
     });
-    return true;
+    return answer;
   } catch (cause) {
-    if ((cause as Error).name !== 'AbortError') return false;
+    if ((cause as Error).name !== 'AbortError') return undefined;
     const remedy = 'Check that it is neither stopped nor overloaded, and that no firewall drops UDP port 53';
     throw new NoAnswer(`dnsmasq did not answer a DNS query on ${serverIp}. ${remedy}`, { cause });
   }
+}
+
+/** Before version 2.88, dnsmasq forgets a name only when it reloads. @param answer from {@link roundTrip} */
+export function keepsOldNames(answer: Buffer): boolean {
+  return Number(/dnsmasq-2\.(\d+)/.exec(answer.toString('latin1'))?.[1]) < 88;
 }
 
 /**

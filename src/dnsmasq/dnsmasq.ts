@@ -3,8 +3,17 @@ import { join, resolve } from 'node:path';
 import { PoolError } from '../errors.ts';
 import { lockFolder } from '../host/folder.ts';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
-import { type Configuration, configurationOf, isDynamicIn } from './configuration.ts';
-import { drainDhcp, hasTentativeAddress, isIn, localAddressIn, NoAnswer, release, roundTrip } from './datagrams.ts';
+import { type Configuration, configurationOf, isDynamicIn, staticHostsOf } from './configuration.ts';
+import {
+  drainDhcp,
+  hasTentativeAddress,
+  isIn,
+  keepsOldNames,
+  localAddressIn,
+  NoAnswer,
+  release,
+  roundTrip,
+} from './datagrams.ts';
 import type { Entry, OwnFiles } from './entry.ts';
 import { type Change, Files, unwritable } from './files.ts';
 import { createFolder, readIfExists } from './folder.ts';
@@ -17,6 +26,7 @@ import { findDnsmasq, reload } from './process.ts';
 interface Server {
   readonly cidr: Cidr;
   readonly ip: string;
+  readonly answer: Buffer;
 }
 
 /** Keeps a dnsmasq that somebody else runs in step with a list of entries: change {@link files}, and then call {@link sync}. */
@@ -30,6 +40,9 @@ export class Dnsmasq {
   /** The addresses whose leases are out of date, each with its former MAC, until dnsmasq has followed. */
   readonly #changed = new Map<string, string | undefined>();
   #needsReload = false;
+  /** Whether a name has been removed or replaced since the last reload. */
+  #hasDroppedName = false;
+  #staticConflicts: readonly MacConflict[] = [];
   /** Whether dnsmasq has confirmed everything, and its leases have been checked since. */
   #isSettled = false;
   /** The subnets when dnsmasq last confirmed. One that has been removed since may have leases to release. */
@@ -103,7 +116,7 @@ export class Dnsmasq {
 
   /** The MACs that dnsmasq cannot serve properly. */
   get conflicts(): readonly MacConflict[] {
-    return this.#files.conflicts;
+    return [...this.#files.conflicts, ...this.#staticConflicts];
   }
 
   /** Whether the last {@link sync} has failed in a way that may leave dnsmasq serving a removed entry. */
@@ -149,6 +162,7 @@ export class Dnsmasq {
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) {
       this.#unreached = [];
+      this.#staticConflicts = [];
       this.#isServing = false;
       const remedy =
         this.#own.pidFile === undefined
@@ -157,16 +171,20 @@ export class Dnsmasq {
       return `dnsmasq is not running: ${this.#pidFile} does not name a dnsmasq process. ${remedy}`;
     }
     if (pid !== this.#pid || !this.#configuration) this.#configuration = configurationOf(pid);
+    this.#staticConflicts = this.#files.conflictsWith(staticHostsOf(this.#configuration));
     // A process that we have not reloaded yet may still know files that were removed before a crash.
-    if (pid !== this.#pid || this.#needsReload) {
-      this.#isSettled = false;
-      reload(pid);
-      this.#pid = pid;
-      this.#needsReload = false;
-    }
-    if (!this.#isSettled) await this.#settle();
+    if (pid !== this.#pid || this.#needsReload) this.#reload(pid);
+    if (!this.#isSettled) await this.#settle(pid);
     this.#isServing = true;
     return this.#misconfiguration(this.#configuration);
+  }
+
+  #reload(pid: number): void {
+    this.#isSettled = false;
+    reload(pid);
+    this.#pid = pid;
+    this.#needsReload = false;
+    this.#hasDroppedName = false;
   }
 
   #misconfiguration({ files, ranges }: Configuration): string | undefined {
@@ -182,20 +200,22 @@ export class Dnsmasq {
     return isOutdated ? `${configPath} has changed since dnsmasq started. Restart dnsmasq` : undefined;
   }
 
-  readonly #note = ({ ip, formerMac, needsReload = false }: Change): void => {
+  readonly #note = ({ ip, formerMac, needsReload = false, dropsName = false }: Change): void => {
     this.#isSettled = false;
     this.#needsReload ||= needsReload;
+    this.#hasDroppedName ||= dropsName;
     if (ip !== undefined) this.#changed.set(ip, this.#changed.get(ip) ?? formerMac);
   };
 
   /** Waits until dnsmasq has read the files, and only then releases stale leases: before, their clients could take them again. */
-  async #settle(): Promise<void> {
+  async #settle(pid: number): Promise<void> {
     const cidrs = this.#files.subnets.map(({ cidr }) => cidr);
     this.#idle = cidrs.filter(hasTentativeAddress);
     const servers = await findServers([...this.#formerCidrs, ...cidrs]);
     this.#unreached = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
     const [first] = servers;
     if (first) {
+      if (this.#hasDroppedName && keepsOldNames(first.answer)) this.#reload(pid);
       await drainDhcp(first.ip);
       const stale = await this.#staleLeases(first.ip);
       for (const lease of stale) {
@@ -254,7 +274,9 @@ async function findServers(cidrs: readonly Cidr[]): Promise<Server[]> {
   const servers: Server[] = [];
   for (const cidr of new Map(cidrs.map((each) => [formatCidr(each), each])).values()) {
     const ip = await localAddressIn(cidr);
-    if (ip !== undefined && (await roundTrip(ip))) servers.push({ cidr, ip });
+    if (ip === undefined) continue;
+    const answer = await roundTrip(ip);
+    if (answer) servers.push({ cidr, ip, answer });
   }
   return servers;
 }

@@ -10,6 +10,7 @@ import { createFolder, FILES_PER_TURN, Folder, readIfExists, writeNoticed, write
 import { configText, dhcpLine, hostsLine, macIn, optionLines } from './format.ts';
 import { MacClaims, type MacConflict, type Surroundings } from './mac-claims.ts';
 import { type NameClaim, NameClaims } from './name-claims.ts';
+import { staticHostConflicts } from './static-hosts.ts';
 
 /** A change of the files that dnsmasq must follow. */
 export interface Change {
@@ -19,6 +20,8 @@ export interface Change {
   readonly formerMac?: string | undefined;
   /** dnsmasq reads a new file by itself, but forgets DHCP lines and options only when it reloads. */
   readonly needsReload?: boolean;
+  /** Whether a name has been removed or replaced. */
+  readonly dropsName?: boolean;
 }
 
 /** The new text of a file; undefined: it is removed. */
@@ -73,6 +76,11 @@ export class Files {
   /** As of the last {@link write}. */
   get conflicts(): MacConflict[] {
     return this.#macs.conflicts;
+  }
+
+  /** @param hosts the static hosts that dnsmasq has from elsewhere */
+  conflictsWith(hosts: readonly string[]): MacConflict[] {
+    return staticHostConflicts(hosts, this.#macs);
   }
 
   get(ip: string): Entry | undefined {
@@ -218,9 +226,10 @@ export class Files {
     const text = lines.join('') || undefined;
     if (text === this.#hosts.get(block)) return [];
     for (const [index, ip] of all.entries()) {
+      if (!former.has(ip) || former.get(ip) === lines[index]) continue;
+      onChange({ dropsName: true });
       // dnsmasq copies a name into an IPv4 lease, and serves it from there even after the file has changed.
-      const isLeaseStale = parseAddress(ip)?.family === 4 && former.has(ip) && former.get(ip) !== lines[index];
-      if (isLeaseStale) onChange({ ip, formerMac: macIn(this.#dhcp.get(ip)) });
+      if (parseAddress(ip)?.family === 4) onChange({ ip, formerMac: macIn(this.#dhcp.get(ip)) });
     }
     return [{ folder: this.#hosts, key: block, text }];
   }

@@ -1,4 +1,4 @@
-import { parseAddress } from '../net/address.ts';
+import { type Family, parseAddress } from '../net/address.ts';
 import { formatCidr } from '../net/cidr.ts';
 import type { Entry } from './entry.ts';
 import { devicesIn, type OwnAddress } from './interfaces.ts';
@@ -17,7 +17,7 @@ export interface Surroundings {
 export interface MacConflict {
   /** The CIDRs of its subnets. */
   readonly cidrs: readonly string[];
-  /** The addresses whose guests would get the address of another VM instead. */
+  /** The addresses whose guests would get another address instead, or none. */
   readonly displaced: readonly string[];
   /** The cause and the remedy. */
   readonly text: string;
@@ -61,6 +61,10 @@ export class MacClaims {
   /** The entry of an address, if it gets a line. */
   servedAt(ip: string): Entry | undefined {
     return this.#refused.has(ip) ? undefined : this.#byAddress.get(ip);
+  }
+
+  entriesOf(mac: string, family: Family): readonly Entry[] {
+    return this.#byMac.get(`${mac} ${family}`) ?? [];
   }
 
   set(ip: string, entry: Entry | undefined): void {

@@ -1,0 +1,34 @@
+import { formatAddress, parseAddress } from '../net/address.ts';
+import { contains, formatCidr } from '../net/cidr.ts';
+import { parseMac } from '../net/mac.ts';
+import type { Entry } from './entry.ts';
+import type { MacClaims, MacConflict } from './mac-claims.ts';
+
+/**
+ * Finds the entries that somebody else's static hosts contradict. dnsmasq then gives the guest no lease, or another address.
+ *
+ * @param hosts values of `dhcp-host`, such as those that `virsh net-update` adds
+ */
+export function staticHostConflicts(hosts: readonly string[], claims: MacClaims): MacConflict[] {
+  return hosts.flatMap((host) => {
+    const fields = host.split(',').map((field) => field.replaceAll(/[\s[\]]/g, ''));
+    const macs = fields.flatMap((field) => parseMac(field) ?? []);
+    return fields
+      .flatMap((field) => parseAddress(field) ?? [])
+      .flatMap((address) => {
+        const ip = formatAddress(address.family, address.value);
+        const holder = claims.servedAt(ip);
+        if (holder?.mac !== undefined && macs.includes(holder.mac)) return [];
+        const moved = macs.flatMap((mac) => claims.entriesOf(mac, address.family));
+        return [...(holder ? [holder] : []), ...moved.filter(({ subnet }) => contains(subnet.cidr, address))];
+      })
+      .map((entry) => conflictOf(host, entry));
+  });
+}
+
+function conflictOf(host: string, { ip, mac = '', subnet }: Entry): MacConflict {
+  const text =
+    `dnsmasq has the static host ${host}, but ippool gives ${ip} to ${mac}. ` +
+    'Remove that host from dnsmasq, or with virsh net-update from its libvirt network';
+  return { cidrs: [formatCidr(subnet.cidr)], displaced: [ip], text };
+}
