@@ -56,12 +56,7 @@ const NAMESPACE = 'urn:ippool:tags:1';
 /** Parses the output of `virsh net-dumpxml`. @throws ProviderError */
 export function parseNetwork(xml: string): NetworkDefinition {
   const root = rootOf(xml);
-  const prefixes = below(root, 'ip').flatMap(({ attributes }) => {
-    const gateway = canonicalAddress(attributes.address);
-    if (gateway === undefined) return [];
-    const length = attributes.prefix ?? prefixLength(gateway, attributes.netmask);
-    return canonicalCidrs([`${gateway}/${length}`]).map((cidr) => ({ cidr, gateway }));
-  });
+  const prefixes = below(root, 'ip').flatMap(prefixesOf);
   const hosts = below(root, 'ip', 'dhcp', 'host').flatMap(({ attributes }) => {
     const ip = canonicalAddress(attributes.ip);
     return ip ? [{ ip, mac: parseMac(attributes.mac ?? ''), hostname: attributes.name }] : [];
@@ -72,6 +67,14 @@ export function parseNetwork(xml: string): NetworkDefinition {
     element && below(element, 'tag').map(({ attributes: { key = '', value = '' } }) => [key, value] as const);
   const tags = pairs && Object.fromEntries(pairs);
   return { ...identityOf(root), bridge, prefixes, hosts, hasDhcp: below(root, 'ip', 'dhcp').length > 0, tags };
+}
+
+/** The prefix of an `<ip>` element, if it has a valid one. */
+export function prefixesOf({ attributes }: XmlElement): NetworkDefinition['prefixes'] {
+  const gateway = canonicalAddress(attributes.address);
+  if (gateway === undefined) return [];
+  const length = attributes.prefix ?? prefixLength(gateway, attributes.netmask);
+  return canonicalCidrs([`${gateway}/${length}`]).map((cidr) => ({ cidr, gateway }));
 }
 
 /** The input of `virsh net-define`. It has no range of DHCP, so that libvirt hands out no address. */

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../client/client.ts';
 import { formatCidr } from '../../../net/cidr.ts';
 import { parseNetwork } from '../../../provider/libvirt/definition.ts';
@@ -15,7 +16,7 @@ import { type Plan, refusal, type Step } from '../steps.ts';
 import { adoptedSegment, macsOn, usedAddresses } from './adoption.ts';
 import { hookRemovalSteps, planHooks } from './hooks.ts';
 import { Libvirtd, type LibvirtDomain, type LibvirtNetwork } from './libvirtd.ts';
-import { boundXml, factsOf, includeOption, newXml, unboundXml } from './network-xml.ts';
+import { boundXml, factsOf, includeOption, newXml, optionsOf, unboundXml } from './network-xml.ts';
 import { DEFAULT_NAME, newNetworkSegment } from './new-network.ts';
 
 /** libvirt's part of the setup. */
@@ -84,12 +85,13 @@ export class Libvirt implements Hypervisor {
     const { live, stored, isAutostarted } = network;
     const last = isAutostarted || former_dhcp ? [] : [autostart];
     const isServed = isBound(stored, segment) && isBound(live ?? stored, segment);
-    if (isServed && live === undefined) {
+    const isCurrent = isServed && hasOptions(stored, segment) && hasOptions(live ?? stored, segment);
+    if (isCurrent && live === undefined) {
       const isUsed = (await this.#vmsOn(segment)).some((domain) => domain.isRunning);
       const note = `Running VMs were detached when ${name} stopped. Restart them, or libvirtd, which attaches them again.`;
       return { steps: [start, ...last], used: [], notes: isUsed ? [note] : [] };
     }
-    if (isServed && isRunning(bindingOf(segment)) && !needsRestart(bindingOf(segment)))
+    if (isCurrent && isRunning(bindingOf(segment)) && !needsRestart(bindingOf(segment)))
       return { steps: last, used: [], notes: [] };
 
     const text = `Let ippool serve DHCP in the libvirt network ${name}`;
@@ -110,7 +112,7 @@ export class Libvirt implements Hypervisor {
     const { libvirt_network: name, bridge, former_dhcp } = segment;
     const network = name === undefined ? undefined : await this.#find(name);
     if (former_dhcp) {
-      if (!network || ![network.stored, network.live].some((xml) => xml && isIncluded(xml, segment)))
+      if (!network || [network.stored, network.live ?? network.stored].every((xml) => isRestored(xml, segment)))
         return { steps: [], notes: [] };
       const text = `Give the libvirt network ${network.name} its own DHCP back`;
       return {
@@ -198,6 +200,14 @@ export class Libvirt implements Hypervisor {
 
 function isIncluded(xml: string, segment: Segment): boolean {
   return factsOf(xml).options.includes(includeOption(bindingOf(segment).dnsmasq));
+}
+
+function hasOptions(xml: string, segment: Segment): boolean {
+  return optionsOf(segment).every((option) => factsOf(xml).options.includes(option));
+}
+
+function isRestored(xml: string, segment: Segment): boolean {
+  return !isIncluded(xml, segment) && isDeepStrictEqual(factsOf(xml).dhcp, factsOf(unboundXml(xml, segment)).dhcp);
 }
 
 function isBound(xml: string, segment: Segment): boolean {

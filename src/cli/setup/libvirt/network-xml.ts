@@ -7,8 +7,12 @@ import { formatAddress } from '../../../net/address.ts';
 import { firstHost, parseCidr } from '../../../net/cidr.ts';
 import { below, escape } from '../../../provider/libvirt/definition.ts';
 import { bindingOf, type Segment } from '../record.ts';
+import { restoreDhcp } from './former-dhcp.ts';
 
 const NAMESPACE = 'http://libvirt.org/schemas/network/dnsmasq/1.0';
+
+/** Without this option, libvirt tells guests only to make up IPv6 addresses, and most never ask DHCP for theirs. */
+export const ANNOUNCE_DHCPV6 = 'enable-ra';
 
 /** What setup needs to know beyond the provider's `parseNetwork`. */
 export interface NetworkFacts {
@@ -80,7 +84,7 @@ export function boundXml(xml: string, segment: Segment): string {
   const [existing] = below(root, 'dnsmasq:options');
   const options = existing ?? new XmlElement('dnsmasq:options');
   if (!existing) root.children.push(options);
-  options.children.push(new XmlElement('dnsmasq:option', { value: optionOf(segment) }));
+  for (const value of optionsOf(segment)) options.children.push(new XmlElement('dnsmasq:option', { value }));
   return format(root);
 }
 
@@ -91,18 +95,18 @@ export function unboundXml(xml: string, segment: Segment): string {
     const all = below(options, 'dnsmasq:option');
     remove(
       options,
-      all.filter(({ attributes }) => attributes.value === optionOf(segment)),
+      all.filter(({ attributes }) => optionsOf(segment).includes(attributes.value ?? '')),
     );
   }
-  for (const ip of below(root, 'ip')) {
-    const former = segment.former_dhcp?.[ip.attributes.address ?? ''];
-    if (former !== undefined && below(ip, 'dhcp').length === 0) ip.children.push(parse(former));
-  }
+  for (const [address, dhcp] of Object.entries(segment.former_dhcp ?? {}))
+    restoreDhcp(below(root, 'ip'), address, parse(dhcp));
   return format(root);
 }
 
-function optionOf(segment: Segment): string {
-  return includeOption(bindingOf(segment).dnsmasq);
+/** The options that a bound network gives its dnsmasq. */
+export function optionsOf(segment: Segment): string[] {
+  const hasIpv6 = segment.networks.some(({ cidr }) => cidr.includes(':'));
+  return [includeOption(bindingOf(segment).dnsmasq), ...(hasIpv6 ? [ANNOUNCE_DHCPV6] : [])];
 }
 
 function parse(xml: string): XmlElement {

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { factsOf, unboundXml } from '../../../src/cli/setup/libvirt/network-xml.ts';
+import type { Segment } from '../../../src/cli/setup/record.ts';
+import { parseNetwork } from '../../../src/provider/libvirt/definition.ts';
+
+const host = (mac: number, ip: number) => `<host mac="52:54:00:00:00:0${mac}" ip="10.0.0.${ip}"/>`;
+const range = (start: number, end: number) => `<range start="10.0.0.${start}" end="10.0.0.${end}"/>`;
+const ip = (address: string, prefix: number, dhcp = '') =>
+  `<ip address="${address}" prefix="${prefix}">${dhcp && `<dhcp>${dhcp}</dhcp>`}</ip>`;
+const SEGMENT: Segment = {
+  ...{ libvirt_network: 'lab', bridge: 'virbr0', is_local: true, vrf: 'default', created: [] },
+  networks: [{ cidr: '10.0.0.0/24' }],
+  former_dhcp: { '10.0.0.1': `<dhcp>${range(100, 199)}${host(1, 11)}</dhcp>` },
+};
+
+describe('the DHCP that an adopted network gets back', () => {
+  const CASES = [
+    ['a new static host', ip('10.0.0.1', 24, host(2, 12)), '10.0.0.100-10.0.0.199', '10.0.0.12,10.0.0.11'],
+    ['a new address for a former host', ip('10.0.0.1', 24, host(1, 12)), '10.0.0.100-10.0.0.199', '10.0.0.12'],
+    ['a new range', ip('10.0.0.1', 24, range(20, 29)), '10.0.0.20-10.0.0.29', '10.0.0.11'],
+    ['another gateway', ip('10.9.0.1', 24) + ip('10.0.0.254', 24), '10.0.0.100-10.0.0.199', '10.0.0.11'],
+    ['a smaller subnet', ip('10.0.0.1', 25), '10.0.0.1-10.0.0.126', '10.0.0.11'],
+    ['another, large subnet', ip('172.16.0.1', 12), '172.16.0.1-172.16.255.255', ''],
+    ['the removal of IPv4', ip('fd00::1', 64), '', ''],
+  ] as const;
+  for (const [edit, ips, ranges, hosts] of CASES) {
+    it(`fits after ${edit}, and is added only once`, () => {
+      const xml = unboundXml(`<network><name>lab</name><uuid>a</uuid>${ips}</network>`, SEGMENT);
+      assert.equal(factsOf(xml).ranges.join(), ranges);
+      assert.equal(
+        parseNetwork(xml)
+          .hosts.map((each) => each.ip)
+          .join(),
+        hosts,
+      );
+      assert.equal(unboundXml(xml, SEGMENT), xml);
+    });
+  }
+});
