@@ -19,8 +19,8 @@ libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 l
 
 install_all() {
   install_packages bsdutils buildah busybox-static chromium curl docker-compose e2fsprogs fdisk fish fonts-dejavu-core gcc golang-go \
-    iproute2 iptables jq libc6-dev make man-db mandoc mount openssl perl-base procps python3 redis-tools shellcheck slowhttptest strace \
-    systemd util-linux valgrind zsh
+    iproute2 iptables jq libc6-dev lintian make man-db mandoc mount openssl perl-base procps python3 redis-tools shellcheck \
+    slowhttptest strace systemd util-linux valgrind zsh
   has etcd || cached etcd unpack etcd-server
   has redis-server || cached redis unpack redis-server redis-tools
   has /usr/lib/postgresql/*/bin/pgbench || cached postgresql unpack postgresql-15 postgresql-client-15 libicu72 libxml2 "${libpq[@]}"
@@ -49,6 +49,10 @@ install_all() {
   cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
   cached moto from_conda_forge moto=5.1.22 flask=3.1.3 flask-cors=6.0.2 jsonpath-ng=1.8.0
   cached nodejs-org-24 unpack_node 24
+  # Two versions that are too old for ippool, and one that cannot be packaged, because it needs conda's libraries.
+  for version in 12 18 22; do
+    cached "nodejs-conda-$version" from_conda_forge "nodejs=$version"
+  done
   cached actionlint from_conda_forge actionlint=1.7.12
   has nginx || cached nginx unpack nginx
   has prometheus promtool || cached prometheus unpack prometheus
