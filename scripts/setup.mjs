@@ -10,10 +10,9 @@ import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import './check-node.cjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const needed = [20, 19];
-const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 /** Not if bin.cjs imports this: then the arguments are those of `ippool`. */
 const flag = process.argv[1] === fileURLToPath(import.meta.url) ? process.argv[2] : undefined;
 const BUILD_TOOLS = ['esbuild', 'preact', 'uplot'];
@@ -23,9 +22,6 @@ const INSTALLED = join('node_modules', '.package-lock.json');
 const checkout = openSync(root, 'r');
 
 try {
-  if (major < (needed[0] ?? 0) || (major === needed[0] && minor < (needed[1] ?? 0))) {
-    throw new Error(`Node ${needed.join('.')} or later is needed, this is ${process.versions.node}`);
-  }
   // An installed package has no sources and needs no setup.
   if (existsSync(join(root, 'tsconfig.build.json'))) {
     lock();

@@ -1,6 +1,10 @@
 #!/usr/bin/env node
 // The command `ippool`. In a fresh clone it first runs the setup, which writes dist/.compiled when all files of dist/ exist.
 // An installed package is already compiled, and includes that file.
+
+// This check comes first, and Node 12 must be able to parse the whole file to reach it.
+require('../scripts/check-node.cjs');
+
 const { existsSync } = require('node:fs');
 const { enableCompileCache } = require('node:module');
 const { join } = require('node:path');
@@ -10,7 +14,7 @@ const DIST = join(__dirname, '../dist');
 function run() {
   // Node 22.1 and later. The default folder is in /tmp, where another user could plant code for a hook that runs as root.
   // If dist/ is read-only, Node runs without a cache.
-  enableCompileCache?.(join(DIST, '.cache'));
+  if (enableCompileCache) enableCompileCache(join(DIST, '.cache'));
   return import('../dist/main.js');
 }
 

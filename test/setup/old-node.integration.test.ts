@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { cached } from '../support/programs/cache.ts';
+import { missingProgram } from '../support/programs/tools.ts';
+import { SOURCE } from './checkout.ts';
+import { spawnRun } from './run.ts';
+
+// Ubuntu 22.04 has Node 12, and Debian 12 has Node 18.
+for (const major of ['12', '18']) {
+  const bin = () => join(cached(`nodejs-conda-${major}`), 'bin');
+
+  describe(`Node ${major}`, { skip: missingProgram(bin) }, () => {
+    for (const line of ['src/bin.cjs --version', 'npm start --silent -- --version']) {
+      it(`gets one sentence from ${line}`, async () => {
+        const env = { PATH: `${bin()}:/usr/bin:/bin`, npm_config_update_notifier: 'false' };
+        const run = spawnRun('sh', ['-c', line], { cwd: SOURCE, env });
+        assert.equal((await run.exited).code, 2, run.stderr());
+        const sentence = `^ippool needs Node.js 20.19 or later, but ${bin()}/node is ${major}[.\\d]+: install .*\n$`;
+        assert.match(run.stderr(), new RegExp(sentence));
+        assert.equal(run.stdout(), '');
+      });
+    }
+  });
+}
