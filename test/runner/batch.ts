@@ -10,6 +10,7 @@ import { replayOnClose } from '../support/replay/in-process.ts';
 import { observeJournals } from '../support/replay/observe.mjs';
 import { type Batch, isInTime } from './plan.ts';
 import { cpuSeconds } from './processes.ts';
+import { keepRealTimersClearable } from './real-timers.ts';
 import { type Tally, tallyOf } from './reporter.ts';
 
 /** What the runner passes to this process, as a JSON file. */
@@ -32,6 +33,7 @@ const { batch, bundled } = JSON.parse(readFileSync(process.argv.pop()!, 'utf8'))
 fc.configureGlobal({ seed: SEED });
 if (bundled === undefined) hookSources();
 observeJournals(replayOnClose);
+keepRealTimersClearable();
 
 // When a test waits for something that can no longer happen, Node 20 cancels it and accepts no further tests.
 let acceptsTests = true;
