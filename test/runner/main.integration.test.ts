@@ -103,6 +103,22 @@ describe('the test runner', () => {
     });
   }
 
+  const lateErrors = {
+    exception: [`setImmediate(culprit)`, 'Test "leaks"'],
+    rejection: [`setImmediate(async () => culprit())`, 'Test "leaks"'],
+    // By then, node:test no longer tracks the tests.
+    'rejection during the exit': [`process.once('beforeExit', () => setImmediate(async () => culprit()))`, ''],
+  } as const;
+  for (const [name, [code, origin]] of Object.entries(lateErrors)) {
+    it(`describes a late ${name} in the list of failures`, async (t) => {
+      const test = `function culprit() { throw new Error('too' + ' late'); } it('leaks', () => { ${code}; });`;
+      const { status, stderr } = await new Fixture(t, { ...numbered(TWO_EACH, PASSES), '1000.test.ts': test }).run();
+      const error = String.raw`Error: too late.* at \S*culprit .*1000\.test\.ts:3:`;
+      assert.match(stderr, new RegExp(`exit code 1\\. An earlier file.*${origin}.*${error}`));
+      assert.equal(status, 1);
+    });
+  }
+
   const endings = {
     'ends the process': `it('exits', () => process.exit(0));`,
     // Node 24 does not cancel such a test, so only the time limit ends it.

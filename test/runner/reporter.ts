@@ -26,9 +26,10 @@ export default async function report(events: AsyncIterable<TestEvent>): Promise<
   let tally: Tally = { passed: 0, failed: [], skipped: [] };
   /** The file, and the suites around the current test. */
   const path: string[] = [];
+  const uncaught = collectUncaught();
   for await (const { type, data } of events) {
     if (type === 'test:start') path.splice(data.nesting, Infinity, data.name);
-    if (type === 'test:diagnostic' && !TOTAL.test(data.message)) print(`ℹ ${data.message}`);
+    if (type === 'test:diagnostic' && !TOTAL.test(data.message)) print(`ℹ ${withStack(data.message, uncaught)}`);
     if (type !== 'test:pass' && type !== 'test:fail') continue;
     const name = [...path.slice(1, data.nesting), data.name].join(' > ');
     if (type === 'test:fail') {
@@ -46,6 +47,23 @@ export default async function report(events: AsyncIterable<TestEvent>): Promise<
     }
     if (data.nesting === 0 && files.emit(data.name, tally)) tally = { passed: 0, failed: [], skipped: [] };
   }
+}
+
+/** Returns a list that grows with each uncaught exception and unhandled rejection. */
+function collectUncaught(): readonly Error[] {
+  const errors: Error[] = [];
+  const add = (error: unknown) => void (error instanceof Error && errors.push(error));
+  process.on('uncaughtExceptionMonitor', add).on('unhandledRejection', add);
+  // node:test stops listening at this point. On its own, our listener would keep a rejection from failing the process.
+  process.once('beforeExit', () => process.off('unhandledRejection', add));
+  return errors;
+}
+
+/** Node reports an error outside a running test as a diagnostic, at the end of the process and without the stack. */
+function withStack(diagnostic: string, uncaught: readonly Error[]): string {
+  const error = uncaught.find((each) => diagnostic.includes(`"${String(each)}"`));
+  if (!error) return diagnostic;
+  return [diagnostic.replace(/\s+/g, ' '), ...(error.stack?.match(/^ +at .*/gm) ?? [])].join('\n');
 }
 
 /** Writes at once, so that the text survives if the process is killed. */

@@ -12,6 +12,8 @@ import { Scratch } from './scratch.ts';
 
 /** A longer timer would fire at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
+/** How much of a process's last output goes into the list of failures. */
+const EXCERPT = { lines: 8, lineLength: 600 };
 
 /** What happened in one run of a file. Times are in seconds. */
 export interface Attempt extends Tally {
@@ -81,7 +83,8 @@ export async function supervise(batch: Batch, onEnd: (attempt: Attempt) => void,
     if (last === undefined) return isOverdue ? `Killed at its ${limit}.` : `The process ended early, with ${status}.`;
     if (isOverdue) return `The tests ended, but the process did not exit within the ${limit}.${cause}`;
     if (child.exitCode === 0 || hasFailedTest) return undefined;
-    return `The tests passed, but the process ended with ${status}.${cause}`;
+    const excerpt = excerptOf(readFileSync(scratch.output).subarray(last.printed).toString());
+    return `The tests passed, but the process ended with ${status}.${cause}${excerpt && ` It printed: ${excerpt}`}`;
   };
   if (!signal.aborted) finish({ ...last, printed: undefined }, problem());
   await scratch.remove();
@@ -99,6 +102,15 @@ function start(args: readonly string[], scratch: Scratch) {
   });
   closeSync(output);
   return child;
+}
+
+/** The beginning of some output, on one line. */
+function excerptOf(output: string): string {
+  const lines = output.match(/\S.*/g) ?? [];
+  return lines
+    .slice(0, EXCERPT.lines)
+    .map((line) => line.slice(0, EXCERPT.lineLength))
+    .join(' | ');
 }
 
 function takeCrash({ crashes }: Scratch): string | undefined {
