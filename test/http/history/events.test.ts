@@ -226,11 +226,12 @@ describe('GET /api/v1/events', () => {
     for (const { body } of streams) await body?.cancel();
   });
 
-  it('bounds the streams of a node, and opens another one as soon as one is closed', async () => {
+  it('bounds the streams of a node, and opens another one as soon as one is closed', async (t) => {
     const site = await startSite();
     const streams = new EventStreams(site.events, new CallerIds(site), new OpenStreams({ all: 2, each: 1 }));
     const open = () => streams.open({ actor: 'a', requestId: 'r' }, {}, undefined);
-    const [first] = [await open(), await open()];
+    const [first, second] = [await open(), await open()];
+    t.after(() => second.destroy());
     await assert.rejects(open(), { code: 'overloaded' });
     first.destroy();
     await once(first, 'close');
