@@ -1,10 +1,15 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Binding } from '../../agent/settings.ts';
 import type { NetworkRequest } from '../../api/schemas/networks.ts';
+import { readSettingsText } from '../../config/input-file.ts';
+import { PoolError } from '../../errors.ts';
 import { jsonText, SETTINGS_FOLDER, textOf, writeFile } from './files.ts';
 import { refusal, type Step } from './steps.ts';
 
 export const RECORD_PATH = join(SETTINGS_FOLDER, 'setup.json');
+/** A file without a version lacks `has_service`. */
+const VERSION = 1;
 export const DNSMASQ_FOLDER = '/var/lib/ippool-dnsmasq';
 
 /** A bridge of this host whose VMs get their addresses from ippool. */
@@ -28,24 +33,45 @@ export interface SetupRecord {
   readonly segments: readonly Segment[];
   /** Whether setup has created the host's token, and may therefore replace and revoke it. */
   readonly has_token: boolean;
+  /** Whether setup has started the service of this host, and may therefore restart and stop it. */
+  readonly has_service: boolean;
 }
 
-export function readRecord(): SetupRecord {
-  const text = textOf(RECORD_PATH);
-  if (text === undefined) return { segments: [], has_token: false };
+/** @throws PoolError if the file is damaged, or from a newer version */
+export function readRecord(path = RECORD_PATH): SetupRecord {
+  if (!existsSync(path)) return { segments: [], has_token: false, has_service: false };
+  const { version = VERSION, segments, has_token, has_service } = fieldsOf(path);
+  if (typeof version === 'number' && version > VERSION)
+    throw new PoolError(
+      'data_mismatch',
+      `${path} has version ${version}, which is from a newer ippool. Install that one`,
+    );
+  if (version !== VERSION || !Array.isArray(segments) || !segments.every(isSegment))
+    throw refusal(`${path} is damaged. Restore it from a backup of /etc`);
+  return { segments, has_token: has_token === true, has_service: has_service === true };
+}
+
+function fieldsOf(path: string): Readonly<Record<string, unknown>> {
   try {
-    const record = JSON.parse(text) as SetupRecord;
-    if (Array.isArray(record.segments)) return record;
+    return { ...(JSON.parse(readSettingsText(path, 'setup.json')) as object) };
   } catch {
-    // The message below covers it.
+    return {};
   }
-  throw refusal(`${RECORD_PATH} is damaged. Restore it from a backup of /etc`);
 }
 
-export function recordSteps(record: SetupRecord): Step[] {
-  const text = jsonText(record);
+function isSegment(value: unknown): value is Segment {
+  const { bridge, vrf, networks, created } = (value ?? {}) as Record<string, unknown>;
+  return typeof bridge === 'string' && typeof vrf === 'string' && Array.isArray(networks) && Array.isArray(created);
+}
+
+export function recordText(record: SetupRecord): string {
+  return jsonText({ version: VERSION, ...record });
+}
+
+export function recordSteps(record: SetupRecord, subject = 'this setup'): Step[] {
+  const text = recordText(record);
   if (textOf(RECORD_PATH) === text) return [];
-  return [{ text: `Record this setup in ${RECORD_PATH}`, run: () => writeFile(RECORD_PATH, text) }];
+  return [{ text: `Record ${subject} in ${RECORD_PATH}`, run: () => writeFile(RECORD_PATH, text) }];
 }
 
 /** Such as `the libvirt network default` or `the bridge br0`. It also identifies the segment. */

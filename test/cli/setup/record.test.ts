@@ -1,0 +1,32 @@
+// Setup wrote the fixtures on a host with a new network, an adopted one, and a bridge. Never rewrite them.
+// fixture-v0 is from release 568267cc, which wrote no version.
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { readRecord, recordText } from '../../../src/cli/setup/record.ts';
+
+describe('setup.json', () => {
+  for (const name of ['fixture-v0/setup.json', 'fixture-v1/setup.json']) {
+    it(`keeps all of ${name}`, () => {
+      const path = fileURLToPath(new URL(name, import.meta.url));
+      const stored = JSON.parse(readFileSync(path, 'utf8'));
+      assert.equal(stored.segments.length, 3);
+      assert.deepEqual(JSON.parse(recordText(readRecord(path))), { version: 1, has_service: false, ...stored });
+    });
+  }
+
+  it('is refused if it is damaged or newer', (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-record-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const read = (text: string) => () => {
+      writeFileSync(join(folder, 'setup.json'), text);
+      readRecord(join(folder, 'setup.json'));
+    };
+    for (const text of ['', 'null', '{"segments":[', '{"segments":[null]}', '{"version":"1","segments":[]}'])
+      assert.throws(read(text), { code: 'precondition_failed' });
+    assert.throws(read('{"version":2}'), { code: 'data_mismatch' });
+  });
+});
