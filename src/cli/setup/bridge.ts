@@ -87,6 +87,7 @@ export function bridgeNotes(segment: Segment, ...more: readonly string[]): strin
   if (readRecord().segments.some((each) => labelOf(each) === labelOf(segment))) return [];
   return [
     `Any other DHCP server on ${bridge} must ignore the MACs of your VMs, or a guest may accept its offer instead.`,
+    `If this host has a firewall, let it accept UDP ports 67 and 547 (DHCP) and port 53 (DNS) from ${bridge}.`,
     `dnsmasq resolves names for anyone who can reach ${bridge}. If its address is public, let only the VMs' subnet reach port 53.`,
     ...more,
   ];

@@ -1,4 +1,14 @@
-import { chmodSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Step } from './steps.ts';
 
@@ -16,10 +26,28 @@ export function jsonText(value: object): string {
 export function writeFile(path: string, text: string, mode = 0o644): void {
   const folder = dirname(path);
   if (mkdirSync(folder, { recursive: true }) !== undefined) chmodSync(folder, 0o755);
-  const temporary = join(folder, `.${basename(path)}.tmp`);
+  const temporary = temporaryFor(path);
   writeFileSync(temporary, text, { mode: 0o600, flush: true });
   chmodSync(temporary, mode);
   renameSync(temporary, path);
+}
+
+/** As {@link writeFile}, for a file that the user may have written. It keeps its mode. */
+export function rewriteFile(path: string, text: string): void {
+  writeFile(path, text, statSync(path, { throwIfNoEntry: false })?.mode);
+}
+
+export function replaceLink(path: string, target: string): void {
+  const temporary = temporaryFor(path);
+  symlinkSync(target, temporary);
+  renameSync(temporary, path);
+}
+
+/** An unused name beside a file. */
+function temporaryFor(path: string): string {
+  const temporary = join(dirname(path), `.${basename(path)}.tmp`);
+  rmSync(temporary, { force: true });
+  return temporary;
 }
 
 export function isWritten(path: string, text: string, mode = 0o644): boolean {

@@ -4,12 +4,21 @@ import { type ProgramResult, runProgram } from '../../provider/program.ts';
 import { refusal } from './steps.ts';
 
 const PACKAGES = {
+  apparmor_parser: 'apparmor',
+  cp: 'coreutils',
   curl: 'curl',
   dnsmasq: 'dnsmasq-base',
   ip: 'iproute2',
+  iptables: 'iptables',
+  journalctl: 'systemd',
+  nsenter: 'util-linux',
   pvesm: 'proxmox-ve',
   qm: 'proxmox-ve',
+  ss: 'iproute2',
+  stat: 'coreutils',
+  sync: 'coreutils',
   systemctl: 'systemd',
+  'systemd-run': 'systemd',
   virsh: 'libvirt-clients',
 } as const;
 type Program = keyof typeof PACKAGES;
@@ -26,10 +35,15 @@ export class Programs {
     this.environment = { PATH: `${PATH}:/usr/sbin:/sbin` };
   }
 
+  /** @returns its path; undefined if it is not installed */
+  find(program: Program): string | undefined {
+    const paths = this.environment.PATH.split(delimiter).map((folder) => join(folder, program));
+    return paths.find((each) => existsSync(each));
+  }
+
   /** @returns its path @throws PoolError if it is not installed */
   require(program: Program): string {
-    const paths = this.environment.PATH.split(delimiter).map((folder) => join(folder, program));
-    const path = paths.find((each) => existsSync(each));
+    const path = this.find(program);
     if (path === undefined) throw refusal(`${program} is not installed. Install the package ${PACKAGES[program]}`);
     return path;
   }

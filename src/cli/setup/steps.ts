@@ -15,6 +15,14 @@ export interface Plan {
   readonly notes: readonly string[];
 }
 
+export function planOf(steps: readonly Step[]): Plan {
+  return { steps, notes: [] };
+}
+
+export function joined(...plans: readonly Plan[]): Plan {
+  return { steps: plans.flatMap(({ steps }) => steps), notes: plans.flatMap(({ notes }) => notes) };
+}
+
 /** The error for a host that cannot be set up as it is. @param message the cause and the remedy */
 export function refusal(message: string): PoolError {
   return new PoolError('precondition_failed', message);

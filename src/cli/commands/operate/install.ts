@@ -18,6 +18,10 @@ The unit starts ${PROGRAM}, with node in /usr/local/bin or /usr/bin. The data is
 docs/operate/production.md continues with TLS, tokens, and backups.
 `;
 
+const PACKAGED = `
+The package has installed this unit already. docs/operate/production.md shows how to start it.
+`;
+
 export const install: Command = {
   words: 'install',
   group: 'Service',
@@ -30,8 +34,9 @@ export const install: Command = {
       throw new PoolError('usage', 'Specify the service manager: ippool install --systemd', { field: '--systemd' });
     }
     const { default: unit } = await import('../../../../config/ippool.service');
-    await out.write(unit);
-    out.stderr.write(STEPS); // not in the file that the unit is written to
+    const { isPackaged, withPackagePaths } = await import('../../setup/installation.ts');
+    await out.write(isPackaged() ? withPackagePaths(unit) : unit);
+    out.stderr.write(isPackaged() ? PACKAGED : STEPS); // not in the file that the unit is written to
     return 0;
   },
 };

@@ -1,0 +1,70 @@
+// Lets a dnsmasq that AppArmor or SELinux confines use the agent's files.
+import { existsSync, readFileSync } from 'node:fs';
+import { rewriteFile, textOf } from './files.ts';
+import type { Programs } from './programs.ts';
+import { DNSMASQ_FOLDER } from './record.ts';
+import type { Step } from './steps.ts';
+
+const PROFILE = '/etc/apparmor.d/usr.sbin.dnsmasq';
+/** The profile includes this file, and upgrades leave it alone. */
+const LOCAL_RULES = '/etc/apparmor.d/local/usr.sbin.dnsmasq';
+const RULES: readonly string[] = [`${DNSMASQ_FOLDER}/** r,`, `${DNSMASQ_FOLDER}/*/{pid,leases} rw,`];
+const BLOCK = `${['# Added by ippool setup.', ...RULES].join('\n')}\n`;
+
+/** The mode of dnsmasq's profile, such as `enforce` or `complain`; undefined: the kernel has not loaded it. */
+export function appArmorMode(): string | undefined {
+  return /^(?:\S*\/)?dnsmasq \((\w+)\)$/m.exec(kernelText('/sys/kernel/security/apparmor/profiles'))?.[1];
+}
+
+/** A profile that only complains gets the rules too, because somebody may enforce it later. */
+export function appArmorSteps(programs: Programs): Step[] {
+  const text = textOf(LOCAL_RULES) ?? '';
+  const lines = text.split('\n').map((line) => line.trim());
+  if (!existsSync(PROFILE) || !programs.find('apparmor_parser') || RULES.every((rule) => lines.includes(rule)))
+    return [];
+  const run = () => replaceRules(text, BLOCK + text, programs);
+  return [{ text: `Let AppArmor give dnsmasq access to ${DNSMASQ_FOLDER}, in ${LOCAL_RULES}`, run }];
+}
+
+/** The kernel keeps the rules until the profile is loaded again, which does no harm. */
+export function appArmorRemovalSteps(): Step[] {
+  const text = textOf(LOCAL_RULES) ?? '';
+  const run = () => rewriteFile(LOCAL_RULES, text.replace(BLOCK, ''));
+  return text.includes(BLOCK) ? [{ text: `Remove ippool's rules from ${LOCAL_RULES}`, run }] : [];
+}
+
+async function replaceRules(former: string, text: string, programs: Programs): Promise<void> {
+  rewriteFile(LOCAL_RULES, text);
+  try {
+    const action = appArmorMode() === undefined ? '--skip-kernel-load' : '--replace';
+    await programs.run('apparmor_parser', action, '--skip-cache', PROFILE);
+  } catch (error) {
+    rewriteFile(LOCAL_RULES, former);
+    throw error;
+  }
+}
+
+/** The commands that an enforcing SELinux still needs. They are untested, so setup does not run them. */
+export async function seLinuxCommands(programs: Programs): Promise<string[]> {
+  if (!kernelText('/sys/fs/selinux/enforce').startsWith('1')) return [];
+  const { stdout: context } = await programs.attempt('stat', '--format=%C', DNSMASQ_FOLDER);
+  const labeling = [
+    `semanage fcontext --add --type dnsmasq_etc_t '${DNSMASQ_FOLDER}(/.*)?'`,
+    `mkdir -p ${DNSMASQ_FOLDER}`,
+    `restorecon -R ${DNSMASQ_FOLDER}`,
+  ];
+  const confinesHooks = kernelText('/sys/fs/selinux/booleans/virt_hooks_unconfined').startsWith('0');
+  return [
+    ...(context.includes(':dnsmasq_') ? [] : labeling),
+    ...(confinesHooks ? ['setsebool -P virt_hooks_unconfined on'] : []),
+  ];
+}
+
+/** Empty if the kernel lacks the feature, or hides it from a container. */
+function kernelText(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,33 @@
+import { textOf } from './files.ts';
+import type { Programs } from './programs.ts';
+
+/** A process of this host that accepts connections. */
+interface Listener {
+  readonly pid: number;
+  readonly name: string;
+}
+
+/** The port of a server's URL, if that names this host's loopback interface. */
+export function loopbackPortOf(server: string): number | undefined {
+  const [, port] = /^https?:\/\/(?:127\.0\.0\.1|localhost):(\d+)\/?$/.exec(server) ?? [];
+  return port === undefined ? undefined : Number(port);
+}
+
+/** The process that has a TCP port of 127.0.0.1. Only root sees those of other users. */
+export async function listenerOn(port: number, programs: Programs): Promise<Listener | undefined> {
+  const { stdout } = await programs.attempt(
+    'ss',
+    '--listening',
+    '--tcp',
+    '--numeric',
+    '--processes',
+    `sport = :${port}`,
+  );
+  const [, name = '', pid] = /\s(?:127\.0\.0\.1|0\.0\.0\.0|\*):\d+\s.*?\(\("(.*?)",pid=(\d+)/.exec(stdout) ?? [];
+  return pid === undefined ? undefined : { pid: Number(pid), name };
+}
+
+/** Whether a process belongs to a system service or a container, and will therefore probably run again after a reboot. */
+export function isSupervised({ pid }: Listener): boolean {
+  return /^0::\/(?:system\.slice|machine\.slice|kubepods|docker)/m.test(textOf(`/proc/${pid}/cgroup`) ?? '');
+}
