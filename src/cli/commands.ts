@@ -48,6 +48,7 @@ import { resourceList } from './commands/cloud/resource.ts';
 import { restore } from './commands/operate/restore.ts';
 import { address, search } from './commands/search.ts';
 import { serve, server } from './commands/operate/serve.ts';
+import { setupUpgrade } from './commands/operate/setup-upgrade.ts';
 import { setupLibvirt, setupProxmox } from './commands/operate/setup.ts';
 import { stats } from './commands/stats.ts';
 import { status } from './commands/status.ts';
@@ -152,6 +153,7 @@ export const COMMANDS: readonly Command[] = [
   install,
   setupLibvirt,
   setupProxmox,
+  setupUpgrade,
   doctor,
   verify,
   jobList,

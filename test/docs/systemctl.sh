@@ -10,10 +10,11 @@ values() {
 }
 
 is_active() {
-  [ -e "$pidfile" ] && kill -0 "$(cat "$pidfile")" 2>/dev/null
+  [ -e "$pidfile.exited" ] || { [ -e "$pidfile" ] && kill -0 "$(cat "$pidfile")" 2>/dev/null; }
 }
 
 stop() {
+  if rm "$pidfile.exited" 2>/dev/null; then sh -c "$(values ExecStop | sed 's/^-//')"; fi
   ! is_active || kill "$(cat "$pidfile")"
   while is_active; do sleep 0.1; done
 }
@@ -52,11 +53,12 @@ start() {
   chmod 755 "$notify/systemd-notify"
 
   mapfile -t variables < <(values Environment && values EnvironmentFile | sed 's/^-//' | xargs -r cat 2>/dev/null)
-  read -ra program < <(values ExecStart)
+  read -ra program < <(values ExecStart | sed 's/^-//')
   command=(setpriv "${privileges[@]}" env -i "PATH=$notify:/usr/sbin:/usr/bin" "NOTIFY_SOCKET=$notify/socket" "${variables[@]}" "${program[@]}")
   mask=$(values UMask)
   umask "${mask:-0022}"
   cd /
+  [ "$(values RemainAfterExit)" != yes ] || touch "$pidfile.exited"
   [ "$(values Type)" != oneshot ] || exec "${command[@]}"
   if [ "$(values Type)" = forking ]; then
     "${command[@]}" >"$home/$unit.log" 2>&1 </dev/null || { cat "$home/$unit.log" >&2 && exit 1; }
@@ -71,6 +73,12 @@ start() {
     sleep 0.2
   done
 }
+
+# Linked as systemd-run, it only runs the command. test/real-host covers what the options do.
+if [ "${0##*/}" = systemd-run ]; then
+  while [[ $1 == --* ]]; do shift; done
+  exec "$@"
+fi
 
 # The folder of the machine, whose bin/ has a link to this file.
 home=${0%/bin/systemctl}
@@ -95,7 +103,7 @@ case $verb in
   start) start ;;
   stop) stop ;;
   restart) stop && start ;;
-  is-active) is_active ;;
+  is-active) if is_active; then echo active; else echo inactive && exit 3; fi ;;
   is-enabled) [ -L "$link" ] ;;
   *) echo "systemctl $verb is not supported here" >&2 && exit 1 ;;
 esac

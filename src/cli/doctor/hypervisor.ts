@@ -2,11 +2,11 @@ import { type AgentSettings, type Binding, hypervisorOf, readSettings, serversOf
 import { clientOf } from '../../agent/connect.ts';
 import { ApiError, type Client } from '../../client/client.ts';
 import { type AgentStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
-import { AGENT_UNIT_NAME } from '../setup/agent.ts';
+import { agentUnit } from '../setup/agent.ts';
 import { dnsmasqUnit, isRunning } from '../setup/dnsmasq.ts';
 import { Programs } from '../setup/programs.ts';
 import { ifPermitted } from '../setup/service.ts';
-import { hasSystemd, Unit } from '../setup/systemd.ts';
+import { hasSystemd } from '../setup/systemd.ts';
 import { repairOf } from './chain.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 import { checkLibvirt } from './libvirt.ts';
@@ -64,7 +64,7 @@ async function checkAgent(
       log,
     );
   if (watch.error) return warning(about, watch.error, log);
-  if (hasSystemd() && !(await new Unit(AGENT_UNIT_NAME, programs).isEnabled()))
+  if (hasSystemd() && !(await agentUnit(programs).isEnabled()))
     return warning(about, 'it does not start at boot, so VMs cannot autostart', 'systemctl enable ippool-agent');
   return ok(about, `running as the host ${host}; VMs: ${agent.vms}`);
 }

@@ -7,10 +7,14 @@ import type { Programs } from './programs.ts';
 import { AGENT_UNIT } from './shipped.ts';
 import type { Step } from './steps.ts';
 import { hasSystemd, Unit } from './systemd.ts';
+import { requireRunnable } from './unit-program.ts';
 
-export const AGENT_UNIT_NAME = 'ippool-agent.service';
 const WAIT_MS = 60_000;
 const POLL_MS = 200;
+
+export function agentUnit(programs: Programs): Unit {
+  return new Unit('ippool-agent.service', AGENT_UNIT, programs);
+}
 
 /** Writes the agent's settings and runs it with them. @param hasNewSecrets whether earlier steps change its token or CA */
 export async function agentSteps(settings: AgentSettings, hasNewSecrets: boolean, programs: Programs): Promise<Step[]> {
@@ -20,9 +24,10 @@ export async function agentSteps(settings: AgentSettings, hasNewSecrets: boolean
   const isOutdated = hasNewSettings || (status !== undefined && isOtherRelease(status));
   const starts: Step[] = [];
   if (hasSystemd()) {
-    const unit = new Unit(AGENT_UNIT_NAME, programs);
-    const installs = unit.installSteps(AGENT_UNIT);
+    const unit = agentUnit(programs);
+    const installs = unit.installSteps();
     starts.push(...installs, ...(await unit.startSteps(isOutdated || installs.length > 0)));
+    if (starts.length > 0) await requireRunnable(unit, programs);
   } else if (!status) {
     starts.push({
       text: 'Have your service manager run this as root, at every boot and before VMs start: ippool agent',

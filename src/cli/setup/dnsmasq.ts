@@ -11,14 +11,15 @@ import { hasSystemd, Unit } from './systemd.ts';
 // The dnsmasq of a plain bridge.
 
 export function dnsmasqUnit(bridge: string, programs: Programs): Unit {
-  return new Unit(`ippool-dnsmasq@${bridge}.service`, programs);
+  const text = DNSMASQ_UNIT.replace('/usr/sbin/dnsmasq', (path) => programs.find('dnsmasq') ?? path);
+  return new Unit(`ippool-dnsmasq@${bridge}.service`, text, programs);
 }
 
 export async function dnsmasqSteps(segment: Segment, programs: Programs): Promise<Step[]> {
   const folder = bindingOf(segment).dnsmasq;
   if (hasSystemd()) {
     const unit = dnsmasqUnit(segment.bridge, programs);
-    const installs = unit.installSteps(DNSMASQ_UNIT.replace('/usr/sbin/dnsmasq', () => programs.require('dnsmasq')));
+    const installs = unit.installSteps();
     return [...installs, ...(await unit.startSteps(installs.length > 0 || needsRestart(bindingOf(segment))))];
   }
   if (isRunning(bindingOf(segment))) return [];

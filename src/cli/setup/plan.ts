@@ -1,20 +1,21 @@
 import { existsSync } from 'node:fs';
-import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE, withDefaults } from '../../agent/settings.ts';
+import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE } from '../../agent/settings.ts';
 import { ApiError, type Network, Unreachable } from '../../client/client.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { flagError, type Input } from '../parse/input.ts';
 import { adoptionSteps } from './addresses.ts';
 import { agentSteps, confirmationStep } from './agent.ts';
+import { checksumSteps } from './checksums.ts';
+import { appArmorSteps } from './confinement.ts';
 import { dnsmasqSteps } from './dnsmasq.ts';
 import { writeSteps } from './files.ts';
 import type { Hypervisor } from './hypervisor.ts';
+import { isOurService, planServiceStart, planServiceUpkeep } from './local-service.ts';
 import { networkSteps, placeSegment } from './networks.ts';
 import type { Programs } from './programs.ts';
 import { bindingOf, labelOf, readRecord, recordSteps, type Segment, type SetupRecord } from './record.ts';
 import { CA_PATH, type Service } from './service.ts';
-import { SERVICE_UNIT } from './shipped.ts';
 import { type Plan, refusal, type Step } from './steps.ts';
-import { hasSystemd, Unit } from './systemd.ts';
 import { planToken } from './token.ts';
 
 export interface Setup {
@@ -27,8 +28,8 @@ export interface Setup {
 }
 
 export interface SetupPlan extends Plan {
-  /** The steps that start a service on this host. The other steps assume an empty one, so plan again after these have run. */
-  readonly first: readonly Step[];
+  /** Starts or upgrades the service on this host. The other steps assume that a stopped one is empty, so plan again afterwards. */
+  readonly first: Plan;
   readonly segments: readonly Segment[];
 }
 
@@ -37,10 +38,13 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
   const { input, selected, hypervisor, service, programs } = setup;
   const listed = await service.networks();
   if (listed instanceof Unreachable && Array.isArray(service.settings.server)) throw listed;
-  const first = listed instanceof Unreachable ? await serviceSteps(listed, programs) : [];
+  const first =
+    listed instanceof Unreachable
+      ? await planServiceStart(listed, service.port, programs)
+      : await planServiceUpkeep(service, programs);
   const networks = listed instanceof Unreachable ? undefined : listed;
 
-  const record = readRecord();
+  const record = { ...readRecord(), has_service: isOurService(programs) };
   if (networks && !existsSync(DEFAULT_SETTINGS_FILE)) await requireUnusedName(service);
   const known = selected ? record.segments.find((each) => labelOf(each) === labelOf(selected)) : record.segments[0];
   const segments = [...record.segments];
@@ -88,23 +92,14 @@ export async function planSegments(
     ...adoptions,
     ...secrets,
     ...(await agentSteps(settings, secrets.length > 0, programs)),
+    ...appArmorSteps(programs),
     ...connections,
+    ...(await checksumSteps(record.segments, programs)),
     ...hooks.steps,
   ];
   const folders = record.segments.map((segment) => bindingOf(segment).dnsmasq);
   if (steps.length > 0) steps.push(confirmationStep(settings, folders));
   return { steps, notes: [...notes, ...hooks.notes] };
-}
-
-export function serviceUnit(programs: Programs): Unit {
-  return new Unit('ippool.service', programs);
-}
-
-/** Starts a service on this host, if the default address is meant and nothing else should answer there. */
-async function serviceSteps(error: Unreachable, programs: Programs): Promise<Step[]> {
-  const unit = serviceUnit(programs);
-  if (error.server !== withDefaults({ bindings: [] }).server || !hasSystemd() || (await unit.isActive())) throw error;
-  return [...unit.installSteps(SERVICE_UNIT), ...(await unit.startSteps(false))];
 }
 
 /** Two agents with one name, as on cloned hosts, would serve each other's VMs. */

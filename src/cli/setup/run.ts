@@ -2,16 +2,16 @@ import { hypervisorOf } from '../../agent/settings.ts';
 import { ApiError } from '../../client/errors.ts';
 import { ProviderError } from '../../provider/error.ts';
 import type { Context } from '../command.ts';
-import { EXIT_TRY_AGAIN } from '../exit.ts';
-import { wrap } from '../help/wrap.ts';
-import { printable } from '../output/printable.ts';
+import { seLinuxCommands } from './confinement.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { planSetup, type Setup } from './plan.ts';
 import { Programs } from './programs.ts';
+import { Progress } from './progress.ts';
 import { labelOf, readRecord, type Segment } from './record.ts';
 import { Service } from './service.ts';
-import { refusal, runSteps, type Step } from './steps.ts';
+import { refusal } from './steps.ts';
 import { planUndo } from './undo.ts';
+import { planUpgrade } from './upgrade.ts';
 
 /** Sets up a hypervisor, or undoes that, and prints each step. Returns the exit code. */
 export async function runSetup(
@@ -20,7 +20,7 @@ export async function runSetup(
   open: (programs: Programs) => Hypervisor | Promise<Hypervisor>,
 ): Promise<number> {
   const { input, env, out } = context;
-  if (process.getuid?.() !== 0) throw refusal('Setup reads and changes system files. Run it as root');
+  requireRoot();
   const programs = new Programs(env);
   const setup = { input, selected, programs, service: new Service(input, env), hypervisor: await open(programs) };
   for (const node of await setup.service.chooseNode())
@@ -40,39 +40,37 @@ export async function runSetup(
   }
 }
 
-async function carryOut(setup: Setup, { input, out }: Context): Promise<number> {
-  const [isUndo, isDryRun] = [input.on('undo'), input.on('dry-run')];
-  const print = async (text: string, indent = 0) => {
-    if (!out.isJson) await out.line(wrap(printable(text), indent, out.columns));
-  };
-  const steps: string[] = [];
-  const announce = ({ text }: Step) => print(`${steps.push(text)}. ${text}`, 3);
+/** Moves this host to the installed version, and prints each step. Returns the exit code. */
+export async function runUpgrade(context: Context): Promise<number> {
+  requireRoot();
+  const progress = new Progress(context);
+  await progress.run(await planUpgrade(new Programs(context.env)));
+  return progress.finish([]);
+}
 
-  let plan = isUndo ? { ...(await planUndo(setup)), first: [], segments: [] } : await planSetup(setup);
-  let pending: Step | undefined;
-  if (isDryRun) for (const step of [...plan.first, ...plan.steps]) await announce(step);
-  else {
-    if (plan.first.length > 0) {
-      await runSteps(plan.first, announce);
-      plan = await planSetup(setup);
-    }
-    pending = await runSteps(plan.steps, announce);
+function requireRoot(): void {
+  if (process.getuid?.() !== 0) throw refusal('Setup reads and changes system files. Run it as root');
+}
+
+async function carryOut(setup: Setup, context: Context): Promise<number> {
+  const { input, out } = context;
+  const progress = new Progress(context);
+  if (input.on('undo')) {
+    const plan = await planUndo(setup);
+    await progress.run(plan);
+    return progress.finish(plan.steps.length > 0 ? ['The setup has been undone.'] : []);
   }
 
-  const { notes, segments } = plan;
-  if (out.isJson) await out.json({ dry_run: isDryRun, steps, pending: pending?.text ?? null, notes });
-  if (steps.length > 0) await print('');
-  if (pending) {
-    await print('This host does not run systemd, so the next step is yours. Afterwards, repeat this command.');
-    await print(`  ${pending.text}`, 2);
-    return EXIT_TRY_AGAIN;
-  }
-  for (const note of notes) await print(`Note: ${note}`, 6);
-  if (steps.length === 0) await print('Nothing to do.');
-  else if (isDryRun) await print('Dry run: nothing has been changed.');
-  else if (isUndo) await print('The setup has been undone.');
-  if (!isDryRun) for (const segment of segments) await print(summaryOf(segment));
-  return 0;
+  const commands = await seLinuxCommands(setup.programs);
+  if (commands.length > 0)
+    out.warn(
+      `SELinux may block dnsmasq and the hooks. These commands should help, but are untested: ${commands.join('; ')}`,
+    );
+  let plan = await planSetup(setup);
+  await progress.run(plan.first);
+  if (plan.first.steps.length > 0 && !input.on('dry-run')) plan = await planSetup(setup);
+  await progress.run(plan);
+  return progress.finish(plan.segments.map(summaryOf));
 }
 
 function summaryOf(segment: Segment): string {

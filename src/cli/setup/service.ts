@@ -31,13 +31,19 @@ export class Service {
   readonly ca: string | undefined;
   /** The secret of `--token-file`. */
   readonly hostSecret: string | undefined;
+  /** The port that the user has chosen for a service on this host. */
+  readonly port: number | undefined;
   readonly #token: string | undefined;
   #options: ConstructorParameters<typeof Client>[0];
 
   /** @throws PoolError `usage` */
   constructor(input: Input, env: NodeJS.ProcessEnv) {
     const former = existsSync(DEFAULT_SETTINGS_FILE) ? readSettings() : undefined;
-    const named = input.flags.server ?? setIn(env, 'IPPOOL_SERVER') ?? former?.server;
+    this.port = input.whole('port', 1024, 65_535);
+    if (this.port !== undefined && input.flags.server !== undefined)
+      throw flagError('port', 'cannot be combined with --server');
+    const named =
+      (this.port && `127.0.0.1:${this.port}`) ?? input.flags.server ?? setIn(env, 'IPPOOL_SERVER') ?? former?.server;
     const texts = [named ?? []].flat().map(String).flatMap(splitServers);
     const targetAt = (server: string | undefined) => targetOf(defined({ ...input.flags, server }), env);
     const { server, token, actor } = targetAt(texts[0]);
@@ -106,12 +112,14 @@ export class Service {
     return new Client({ ...this.#options, token });
   }
 
-  /** The networks that the user can see. @returns the error if nothing responds */
+  /** The networks that the user can see. @returns the error if no ippool responds */
   async networks(): Promise<Network[] | Unreachable> {
     try {
       return await this.client.networks.list();
     } catch (error) {
       if (error instanceof Unreachable) return error;
+      if (error instanceof ApiError && error.code === 'unknown')
+        return new Unreachable(this.client.server, `another web server answers there, with the status ${error.status}`);
       throw error;
     }
   }

@@ -1,95 +1,185 @@
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { textOf, writeFile } from './files.ts';
+import { rewriteFile, textOf } from './files.ts';
+import { installedProgram, isPackaged, LOCAL, withPackagePaths } from './installation.ts';
 import type { Programs } from './programs.ts';
 import { refusal, type Step } from './steps.ts';
 
 const FOLDER = '/etc/systemd/system';
+const PACKAGE_FOLDER = '/usr/lib/systemd/system';
 const HEADER = '# Installed by ippool setup, which overwrites and removes this file. Change it with systemctl edit.\n';
-const PROGRAMS = ['/usr/local/bin/ippool', '/usr/bin/ippool'] as const;
 
 /** Whether systemd manages this host; see sd_booted(3). */
 export function hasSystemd(): boolean {
   return existsSync('/run/systemd/system');
 }
 
-/** A service of systemd, such as `ippool-dnsmasq@br0.service`. A unit file that setup did not write is used as it is. */
+/**
+ * A service of systemd, such as `ippool-dnsmasq@br0.service`. Its file comes from the package, from setup, or from the user. In a
+ * user's file, only the path of ippool is ever changed.
+ */
 export class Unit {
   readonly name: string;
+  /** The file of setup or of the user, which hides that of the package. */
   readonly path: string;
+  readonly #packagePath: string;
+  readonly #shipped: string;
   readonly #programs: Programs;
 
-  constructor(name: string, programs: Programs) {
+  /** @param shipped the text of the unit in config/ */
+  constructor(name: string, shipped: string, programs: Programs) {
+    const file = name.replace(/@.*\./, '@.');
     this.name = name;
-    this.path = join(FOLDER, name.replace(/@.*\./, '@.'));
+    this.path = join(FOLDER, file);
+    this.#packagePath = join(PACKAGE_FOLDER, file);
+    this.#shipped = shipped;
     this.#programs = programs;
   }
 
+  /** Whether setup has written its file. */
   get isOurs(): boolean {
     return textOf(this.path)?.startsWith(HEADER) === true;
   }
 
-  isActive(): Promise<boolean> {
-    return this.#is('is-active');
+  get isUsers(): boolean {
+    return existsSync(this.path) && !this.isOurs;
   }
 
-  isEnabled(): Promise<boolean> {
-    return this.#is('is-enabled');
+  /** The text of its file with its drop-ins, now or after {@link installSteps}. */
+  text(when: 'now' | 'planned'): string {
+    const folder = `${this.path}.d`;
+    const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith('.conf')) : [];
+    const main = (when === 'now' ? textOf(this.path) : this.#wantedFile()) ?? textOf(this.#packagePath);
+    return [main, ...names.sort().map((name) => textOf(join(folder, name)))].join('\n');
   }
 
-  /** @param shipped the text of the unit in config/ */
-  installSteps(shipped: string): Step[] {
-    if (existsSync(this.path) && !this.isOurs) return [];
-    const text = HEADER + shipped.replace(`ExecStart=${PROGRAMS[0]}`, () => `ExecStart=${installedProgram()}`);
-    if (textOf(this.path) === text) return [];
+  /** As `systemctl is-active` prints it. A unit that keeps restarting is `activating`. */
+  async state(): Promise<string> {
+    return (await this.#programs.attempt('systemctl', 'is-active', this.name)).stdout.trim();
+  }
+
+  async isActive(): Promise<boolean> {
+    return (await this.state()) === 'active';
+  }
+
+  /** Whether it runs or tries to, as opposed to having been stopped. */
+  async shouldRun(): Promise<boolean> {
+    const state = await this.state();
+    return state === 'active' || state === 'activating' || (state === 'failed' && (await this.isEnabled()));
+  }
+
+  async isEnabled(): Promise<boolean> {
+    return (await this.#programs.attempt('systemctl', 'is-enabled', '--quiet', this.name)).isSuccess;
+  }
+
+  /** The last line that its program has logged since the boot; empty if there is none. */
+  async lastMessage(): Promise<string> {
+    const flags = ['--boot', '--quiet', '--lines=30', '--all', '--output=json', `--unit=${this.name}`];
+    const lines = (await this.#programs.attempt('journalctl', ...flags)).stdout.split('\n').filter(Boolean);
+    const entries = lines.map((line) => JSON.parse(line) as { _PID?: string; MESSAGE?: unknown });
+    const messages = entries.flatMap(({ _PID, MESSAGE }) =>
+      _PID !== '1' && typeof MESSAGE === 'string' ? MESSAGE : [],
+    );
+    // The lines of a stack trace are indented.
+    return messages.findLast((message) => /^\S/.test(message)) ?? '';
+  }
+
+  installSteps(): Step[] {
+    const wanted = this.#wantedFile();
+    if (textOf(this.path) === wanted) return [];
+    if (wanted === undefined)
+      return [{ text: `Replace ${this.path} with the unit of the package`, run: () => this.#yieldToPackage() }];
     const run = async () => {
-      writeFile(this.path, text);
-      await this.#programs.run('systemctl', 'daemon-reload');
+      rewriteFile(this.path, wanted);
+      await this.#systemctl('daemon-reload');
     };
-    return [{ text: `Install ${this.path}`, run }];
+    return [{ text: this.isUsers ? `Point ${this.path} to the package` : `Install ${this.path}`, run }];
   }
 
-  /** @param isOutdated whether a running process must be replaced */
+  /** As {@link installSteps}, but only for a unit that has a file of its own already. */
+  updateSteps(): Step[] {
+    return existsSync(this.path) ? this.installSteps() : [];
+  }
+
+  /**
+   * A unit is enabled only once it has started.
+   *
+   * @param isOutdated whether a running process must be replaced
+   */
   async startSteps(isOutdated: boolean): Promise<Step[]> {
     const [isActive, isEnabled] = [await this.isActive(), await this.isEnabled()];
+    const enable = { text: `Enable ${this.name} at boot`, run: () => this.#systemctl('enable', this.name) };
     return [
-      ...(isEnabled ? [] : [this.#step('enable', `Enable ${this.name} at boot`)]),
-      ...(isActive ? [] : [this.#step('start', `Start ${this.name}`)]),
-      ...(isActive && isOutdated ? [this.#step('restart', `Restart ${this.name}`)] : []),
+      ...(isActive && !isOutdated ? [] : [this.launchStep(isActive ? 'Restart' : 'Start')]),
+      ...(isEnabled ? [] : [enable]),
     ];
   }
 
+  /** If the unit fails to start, the step stops it, because systemd would otherwise keep trying. */
+  launchStep(verb: 'Start' | 'Restart'): Step {
+    const command = verb.toLowerCase();
+    const run = async () => {
+      const { isSuccess, stderr } = await this.#programs.attempt('systemctl', command, this.name);
+      if (isSuccess) return;
+      await this.#programs.attempt('systemctl', 'stop', this.name);
+      const reason = (await this.lastMessage()) || stderr;
+      throw new Error(`Cannot ${command} ${this.name}; see journalctl -u ${this.name}. ${reason}`);
+    };
+    return { text: `${verb} ${this.name}`, run };
+  }
+
+  /** Stops the unit, but leaves it enabled. */
+  pauseStep(): Step {
+    return { text: `Stop ${this.name}`, run: () => this.#systemctl('stop', this.name) };
+  }
+
   async stopSteps(): Promise<Step[]> {
-    if (!(await this.isActive()) && !(await this.isEnabled())) return [];
-    const run = () => this.#programs.run('systemctl', 'disable', '--now', this.name);
-    return [{ text: `Stop and disable ${this.name}`, run }];
+    if (!(await this.shouldRun()) && !(await this.isEnabled())) return [];
+    return [{ text: `Stop and disable ${this.name}`, run: () => this.#systemctl('disable', '--now', this.name) }];
   }
 
   uninstallSteps(): Step[] {
     const run = async () => {
       rmSync(this.path);
-      await this.#programs.run('systemctl', 'daemon-reload');
+      await this.#systemctl('daemon-reload');
     };
     return this.isOurs ? [{ text: `Remove ${this.path}`, run }] : [];
   }
 
-  async #is(verb: string): Promise<boolean> {
-    return (await this.#programs.attempt('systemctl', verb, '--quiet', this.name)).isSuccess;
+  /** What {@link path} should contain; undefined: the package has the right file. */
+  #wantedFile(): string | undefined {
+    const installed = textOf(this.path) ?? '';
+    if (this.isUsers) return isPackaged() ? withPackagePaths(installed) : installed;
+    const text = this.#shipped.replaceAll(LOCAL.program, requireProgram);
+    return textOf(this.#packagePath) === text ? undefined : HEADER + text;
   }
 
-  #step(verb: string, text: string): Step {
-    const run = async () => {
-      const { isSuccess, stderr } = await this.#programs.attempt('systemctl', verb, this.name);
-      if (!isSuccess) throw new Error(`Cannot ${verb} ${this.name}; see journalctl -u ${this.name}. ${stderr}`);
-    };
-    return { text, run };
+  async #yieldToPackage(): Promise<void> {
+    const wants = join(FOLDER, 'multi-user.target.wants');
+    const links = existsSync(wants) ? readdirSync(wants, { withFileTypes: true }) : [];
+    const enabled = links.filter((link) => link.isSymbolicLink() && readlinkSync(join(wants, link.name)) === this.path);
+    rmSync(this.path, { force: true });
+    await this.#systemctl('daemon-reload');
+    for (const { name } of enabled) await this.#systemctl('reenable', name);
+  }
+
+  #systemctl(...args: readonly string[]): Promise<string> {
+    return this.#programs.run('systemctl', ...args);
   }
 }
 
-/** A checkout will not do: it may move, and the sandbox of the service hides home folders. */
-function installedProgram(): string {
-  const program = PROGRAMS.find((path) => existsSync(path));
+/** The values of a setting in the text of a unit. An empty one discards those before it. */
+export function valuesIn(text: string, key: string): string[] {
+  const lines = text.replaceAll('\\\n', ' ').matchAll(new RegExp(`^[ \\t]*${key}[ \\t]*=(.*)$`, 'gm'));
+  const values = Array.from(lines, ([, value = '']) => value.trim().replaceAll('%S', '/var/lib'));
+  return values.slice(values.lastIndexOf('') + 1);
+}
+
+function requireProgram(): string {
+  const program = installedProgram();
   if (program !== undefined) return program;
   const command = 'npm install --global --prefix /usr/local "$(npm pack --silent)"';
-  throw refusal(`The systemd units need ippool as ${PROGRAMS[0]}. Install it from the checkout with: ${command}`);
+  throw refusal(
+    `The systemd units need an installed ippool. Install its package, or run this in the checkout: ${command}`,
+  );
 }

@@ -3,15 +3,18 @@ import { join } from 'node:path';
 import { DEFAULT_SETTINGS_FILE } from '../../agent/settings.ts';
 import { type Network, Unreachable } from '../../client/client.ts';
 import { readAgentStatus } from './agent-status.ts';
-import { AGENT_UNIT_NAME } from './agent.ts';
+import { agentUnit } from './agent.ts';
+import { checksumRemovalSteps, checksumUnit } from './checksums.ts';
+import { appArmorRemovalSteps } from './confinement.ts';
 import { dnsmasqRemovalSteps, dnsmasqUnit } from './dnsmasq.ts';
 import { removeSteps } from './files.ts';
+import { planServiceRemoval } from './local-service.ts';
 import { findNetwork } from './networks.ts';
-import { planSegments, serviceUnit, type Setup } from './plan.ts';
+import { planSegments, type Setup } from './plan.ts';
 import { bindingOf, labelOf, readRecord, RECORD_PATH, type Segment } from './record.ts';
 import { CA_PATH, ifPermitted, type Service, TOKEN_PATH } from './service.ts';
-import { type Plan, refusal, type Step } from './steps.ts';
-import { hasSystemd, Unit } from './systemd.ts';
+import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
+import { hasSystemd } from './systemd.ts';
 
 /** Removes the selected segment, or all. With the last one go the hooks and the agent. @throws PoolError, ApiError */
 export async function planUndo(setup: Setup): Promise<Plan> {
@@ -20,7 +23,7 @@ export async function planUndo(setup: Setup): Promise<Plan> {
   const removed = record.segments.filter((each) => !selected || labelOf(each) === labelOf(selected));
   if (selected && removed.length === 0) throw refusal(`Cannot undo ${labelOf(selected)}: setup has not bound it`);
   // Without a record, an agent and its files are the user's own.
-  if (removed.length === 0) return planServiceRemoval(setup);
+  if (removed.length === 0) return joined(await planServiceRemoval(programs), planOf(removeSteps(RECORD_PATH)));
   const segments = record.segments.filter((each) => !removed.includes(each));
   const bindings = service.settings.bindings.filter((each) => !removed.map(labelOf).includes(labelOf(each)));
 
@@ -29,6 +32,7 @@ export async function planUndo(setup: Setup): Promise<Plan> {
     disconnections.push(await hypervisor.planRemoval(segment));
     if (segment.libvirt_network === undefined)
       disconnections.push(planOf(await dnsmasqRemovalSteps(segment, programs)));
+    disconnections.push(planOf(await checksumRemovalSteps(segment, programs)));
   }
   const folders = planOf(removeSteps(...removed.map((segment) => bindingOf(segment).dnsmasq)));
   const networks = await service.networks();
@@ -51,7 +55,8 @@ export async function planUndo(setup: Setup): Promise<Plan> {
     ...disconnections,
     planOf(await agentRemovalSteps(setup)),
     inService,
-    await planServiceRemoval(setup),
+    await planServiceRemoval(programs),
+    planOf(appArmorRemovalSteps()),
     folders,
     planOf(stateRemovalSteps(service.settings.state_dir)),
     planOf(removeSteps(TOKEN_PATH, CA_PATH, DEFAULT_SETTINGS_FILE, RECORD_PATH)),
@@ -63,8 +68,9 @@ async function agentRemovalSteps({ service, programs }: Setup): Promise<Step[]> 
     const isRunning = (await readAgentStatus(service.settings.socket)) !== undefined;
     return isRunning ? [{ text: 'Stop ippool agent, and remove it from your service manager' }] : [];
   }
-  const agent = new Unit(AGENT_UNIT_NAME, programs);
-  return [...(await agent.stopSteps()), ...agent.uninstallSteps(), ...dnsmasqUnit('', programs).uninstallSteps()];
+  const agent = agentUnit(programs);
+  const units = [agent, dnsmasqUnit('', programs), checksumUnit('', programs)];
+  return [...(await agent.stopSteps()), ...units.flatMap((unit) => unit.uninstallSteps())];
 }
 
 /** The user may have chosen a folder that has other content too. */
@@ -125,22 +131,4 @@ async function planRevocation(hasToken: boolean, { client, settings: { host } }:
   if (!tokens) return { steps: [], notes: [`Revoke this host's token as an admin: ippool token revoke ${host}`] };
   const step = { text: `Revoke the token ${host}`, run: () => client.tokens.revoke(host) };
   return planOf(tokens.some(({ name }) => name === host) ? [step] : []);
-}
-
-/** A service with settings of its own may serve other hosts. */
-async function planServiceRemoval({ programs }: Setup): Promise<Plan> {
-  const unit = serviceUnit(programs);
-  if (!hasSystemd() || !unit.isOurs) return planOf([]);
-  if (existsSync('/etc/default/ippool') || existsSync(`${unit.path}.d`))
-    return { steps: [], notes: [`${unit.name} keeps running, because you have configured it.`] };
-  const steps = [...(await unit.stopSteps()), ...unit.uninstallSteps()];
-  return { steps, notes: ["The service's data remains in /var/lib/ippool."] };
-}
-
-function planOf(steps: readonly Step[]): Plan {
-  return { steps, notes: [] };
-}
-
-function joined(...plans: readonly Plan[]): Plan {
-  return { steps: plans.flatMap(({ steps }) => steps), notes: plans.flatMap(({ notes }) => notes) };
 }

@@ -217,5 +217,5 @@ exec /usr/libexec/qemu-system-x86_64 "$@"`;
     touch /usr/local/lib/node; mount --bind ${quoted(process.execPath)} /usr/local/lib/node
     ${linkTo(PACKAGE)}
     chmod 755 /usr/local/bin/ippool /usr/bin/qemu-system-x86_64
-    ln -s ${PACKAGE}/test/docs/systemctl.sh bin/systemctl`;
+    for name in systemctl systemd-run; do ln -s ${PACKAGE}/test/docs/systemctl.sh bin/$name; done`;
 }

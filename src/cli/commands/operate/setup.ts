@@ -11,6 +11,7 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   domain: ['undo'],
   'dns-servers': ['undo'],
   vrf: ['undo'],
+  port: ['undo'],
 };
 
 const HOST_FLAGS = [
@@ -20,6 +21,7 @@ const HOST_FLAGS = [
 ] as const;
 
 const SERVICE_FLAGS = [
+  { name: 'port', kind: 'text', help: 'Port of the service that setup starts on this host (default: 8080)' },
   SERVERS_FLAG,
   ...CONNECTION_FLAGS.filter(({ name }) => name !== 'db' && name !== 'server'),
 ] as const;

@@ -1,0 +1,136 @@
+// The ippool service on this host, as a unit of systemd.
+import { existsSync } from 'node:fs';
+import { Unreachable } from '../../client/errors.ts';
+import { packageVersion } from '../../host/version.ts';
+import { flagError } from '../parse/input.ts';
+import { removeSteps, rewriteFile, textOf } from './files.ts';
+import { isSupervised, listenerOn, loopbackPortOf } from './listener.ts';
+import type { Programs } from './programs.ts';
+import { readRecord, recordSteps } from './record.ts';
+import { environmentOf, planDataCopy } from './service-data.ts';
+import type { Service } from './service.ts';
+import { SERVICE_UNIT } from './shipped.ts';
+import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
+import { hasSystemd, Unit } from './systemd.ts';
+import { requireRunnable } from './unit-program.ts';
+
+const SETTINGS = '/etc/default/ippool';
+const PORT_LINES = '# From ippool setup --port.\nIPPOOL_PORT=';
+const DEFAULT_PORT = 8080;
+
+export function serviceUnit(programs: Programs): Unit {
+  return new Unit('ippool.service', SERVICE_UNIT, programs);
+}
+
+/** Whether setup has started the service. Before setup.json had a version, only the unit's file showed that. */
+export function isOurService(programs: Programs): boolean {
+  return readRecord().has_service || serviceUnit(programs).isOurs;
+}
+
+/**
+ * Starts the service. Any other address than its own may be that of a tunnel or a proxy which is only down, and an empty service
+ * there would give out addresses that are in use.
+ *
+ * @param error says where ippool does not answer
+ * @param chosenPort from `--port`
+ * @throws the error, unless that is the address of this host's stopped service; PoolError
+ */
+export async function planServiceStart(
+  error: Unreachable,
+  chosenPort: number | undefined,
+  programs: Programs,
+): Promise<Plan> {
+  const { server } = error;
+  const unit = serviceUnit(programs);
+  const port = loopbackPortOf(server);
+  if (port === undefined || server !== `http://127.0.0.1:${port}` || !hasSystemd()) throw error;
+  const configured = Number(environmentOf(unit).IPPOOL_PORT ?? DEFAULT_PORT);
+  if (await unit.isActive()) {
+    if (chosenPort === undefined || chosenPort === configured) throw error;
+    throw flagError('port', `differs from the port ${configured} of the running ${unit.name}. Stop that first`);
+  }
+  const listener = await listenerOn(port, programs);
+  if (listener)
+    throw refusal(
+      `Port ${port} belongs to ${listener.name} (process ${listener.pid}), which does not answer as ippool. Stop it, or choose another port with --port`,
+    );
+  if (port !== (chosenPort ?? configured))
+    throw new Unreachable(
+      server,
+      `nothing listens there, and setup starts a service on that port only with --port ${port}`,
+    );
+  await requireRunnable(unit, programs);
+
+  // A service that the user has enabled stays the user's.
+  const has_service = isOurService(programs) || (!unit.isUsers && !(await unit.isEnabled()));
+  const preparations = [
+    ...recordSteps({ ...readRecord(), has_service }, 'the service'),
+    ...(port === configured ? [] : [portStep(port)]),
+    ...unit.installSteps(),
+  ];
+  const notes =
+    port === DEFAULT_PORT ? [] : [`Other ippool commands find the service after: export IPPOOL_PORT=${port}`];
+  return joined(planOf(preparations), await planDataCopy(unit, programs), {
+    steps: await unit.startSteps(false),
+    notes,
+  });
+}
+
+function portStep(port: number): Step {
+  const run = () => rewriteFile(SETTINGS, `${usersSettings().replace(/(?<=[^\n])$/, '\n')}${PORT_LINES}${port}\n`);
+  return { text: `Set the port ${port} in ${SETTINGS}`, run };
+}
+
+function usersSettings(): string {
+  return (textOf(SETTINGS) ?? '').replace(new RegExp(`${PORT_LINES}\\d+\\n`), '');
+}
+
+/** Updates the unit, and restarts the service if it runs. */
+export async function planServiceUpgrade(programs: Programs): Promise<Plan> {
+  const unit = serviceUnit(programs);
+  const isRunning = await unit.shouldRun();
+  if (isRunning) await requireRunnable(unit, programs);
+  const copy = await planDataCopy(unit, programs);
+  if (!isRunning) {
+    const notes = (await unit.isEnabled()) ? [`${unit.name} is stopped. Start it with: systemctl start ippool`] : [];
+    return joined(copy, { steps: unit.updateSteps(), notes });
+  }
+  const restart =
+    copy.steps.length === 0
+      ? [unit.launchStep('Restart')]
+      : [unit.pauseStep(), ...copy.steps, unit.launchStep('Start')];
+  return { steps: [...unit.updateSteps(), ...restart], notes: copy.notes };
+}
+
+/** For a service that answers: upgrades one that setup has started, and warns of one that somebody has started by hand. */
+export async function planServiceUpkeep(service: Service, programs: Programs): Promise<Plan> {
+  if (!hasSystemd()) return planOf([]);
+  const unit = serviceUnit(programs);
+  if (!(await unit.isActive())) {
+    const trial = await trialServerAt(service.client.server, programs);
+    const remedy = 'Stop it and repeat this command, which then starts a permanent service with data of its own.';
+    return { steps: [], notes: trial === undefined ? [] : [`${trial}. ${remedy}`] };
+  }
+  if (!isOurService(programs)) return planOf([]);
+  const isOtherVersion = !service.isRemote && (await service.client.health()).version !== packageVersion();
+  const upgrade = isOtherVersion || unit.updateSteps().length > 0 ? await planServiceUpgrade(programs) : planOf([]);
+  return joined(upgrade, planOf(await unit.startSteps(false)));
+}
+
+/** @returns a warning, if the server at a URL was started by hand on this host */
+export async function trialServerAt(server: string, programs: Programs): Promise<string | undefined> {
+  const port = loopbackPortOf(server);
+  const listener = port === undefined ? undefined : await listenerOn(port, programs);
+  if (!listener || isSupervised(listener)) return undefined;
+  return `${server} is process ${listener.pid}, which was started by hand and will be gone after a reboot`;
+}
+
+/** A service with settings of its own may serve other hosts. */
+export async function planServiceRemoval(programs: Programs): Promise<Plan> {
+  const unit = serviceUnit(programs);
+  if (!hasSystemd() || !isOurService(programs)) return planOf([]);
+  if (usersSettings() !== '' || unit.isUsers || existsSync(`${unit.path}.d`))
+    return { steps: [], notes: [`${unit.name} keeps running, because you have configured it.`] };
+  const steps = [...(await unit.stopSteps()), ...unit.uninstallSteps(), ...removeSteps(SETTINGS)];
+  return { steps, notes: ["The service's data remains in /var/lib/ippool."] };
+}

@@ -1,0 +1,51 @@
+import type { Context } from '../command.ts';
+import { EXIT_TRY_AGAIN } from '../exit.ts';
+import { wrap } from '../help/wrap.ts';
+import { printable } from '../output/printable.ts';
+import { type Plan, runSteps, type Step } from './steps.ts';
+
+/** Runs plans, unless it is a dry run, and tells the user about them. */
+export class Progress {
+  readonly #out: Context['out'];
+  readonly #isDryRun: boolean;
+  readonly #steps: string[] = [];
+  readonly #notes: string[] = [];
+  /** The step at which the user must take over. */
+  #pending: Step | undefined;
+
+  constructor({ input, out }: Context) {
+    this.#out = out;
+    this.#isDryRun = input.on('dry-run');
+  }
+
+  async run({ steps, notes }: Plan): Promise<void> {
+    const announce = ({ text }: Step) => this.#print(`${this.#steps.push(text)}. ${text}`, 3);
+    this.#notes.push(...notes);
+    if (this.#isDryRun) for (const step of steps) await announce(step);
+    else this.#pending = await runSteps(steps, announce);
+  }
+
+  /**
+   * @param summary the last lines, if all steps have run
+   * @returns the exit code
+   */
+  async finish(summary: readonly string[]): Promise<number> {
+    const [steps, pending, notes] = [this.#steps, this.#pending?.text ?? null, this.#notes];
+    if (this.#out.isJson) await this.#out.json({ dry_run: this.#isDryRun, steps, pending, notes });
+    if (steps.length > 0) await this.#print('');
+    if (pending !== null) {
+      await this.#print('This host does not run systemd, so the next step is yours. Afterwards, repeat this command.');
+      await this.#print(`  ${pending}`, 2);
+      return EXIT_TRY_AGAIN;
+    }
+    for (const note of notes) await this.#print(`Note: ${note}`, 6);
+    if (steps.length === 0) await this.#print('Nothing to do.');
+    else if (this.#isDryRun) await this.#print('Dry run: nothing has been changed.');
+    if (!this.#isDryRun) for (const line of summary) await this.#print(line);
+    return 0;
+  }
+
+  async #print(text: string, indent = 0): Promise<void> {
+    if (!this.#out.isJson) await this.#out.line(wrap(printable(text), indent, this.#out.columns));
+  }
+}

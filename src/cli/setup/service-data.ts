@@ -1,0 +1,84 @@
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseEnv } from 'node:util';
+import { loadConfig } from '../../config/load.ts';
+import { packageVersion } from '../../host/version.ts';
+import { serveFlags } from '../serve-flags.ts';
+import { textOf } from './files.ts';
+import type { Programs } from './programs.ts';
+import { type Plan, refusal } from './steps.ts';
+import { type Unit, valuesIn } from './systemd.ts';
+
+const BACKUPS = '/var/backups/ippool';
+
+/** The variables that systemd gives a unit. Those in files win. */
+export function environmentOf(unit: Unit): NodeJS.ProcessEnv {
+  const text = unit.text('planned');
+  const words = valuesIn(text, 'Environment').flatMap((value) => value.match(/(?:"[^"]*"|\S)+/g) ?? []);
+  const files = valuesIn(text, 'EnvironmentFile').map((path) => textOf(path.replace(/^-/, '')) ?? '');
+  return parseEnv([...words.map((word) => word.replaceAll('"', '')), ...files].join('\n')) as NodeJS.ProcessEnv;
+}
+
+/**
+ * Copies the data folder of the stopped service, if its next start will convert the data. Unlike a backup that this version writes, the
+ * copy can be read by the version before.
+ *
+ * @throws PoolError if there is no room for it, or if the data is newer than this version
+ */
+export async function planDataCopy(unit: Unit, programs: Programs): Promise<Plan> {
+  const folder = dataFolderOf(unit);
+  if (folder === undefined) {
+    const note = `${unit.name} uses a database or has flags of its own, so its data has not been copied. See docs/operate/upgrade.md.`;
+    return { steps: [], notes: [note] };
+  }
+  if (!existsSync(folder) || !readdirSync(folder).some((name) => name.startsWith('journal-')))
+    return { steps: [], notes: [] };
+  const { offline } = await import('../../compose/offline.ts');
+  const { version, newest } = await offline.format(folder);
+  if (version === newest) return { steps: [], notes: [] };
+  if (version > newest)
+    throw refusal(
+      `A newer ippool has written ${folder}. Install that version, or see "Go back" in docs/operate/upgrade.md`,
+    );
+
+  requireRoomFor(folder);
+  const copy = join(BACKUPS, `before-${packageVersion()}-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}`);
+  const run = async () => {
+    const partial = join(BACKUPS, '.partial');
+    mkdirSync(BACKUPS, { recursive: true, mode: 0o700 });
+    try {
+      rmSync(partial, { recursive: true, force: true });
+      await programs.run('cp', '--recursive', '--reflink=auto', `${folder}/.`, partial);
+      await programs.run('sync', '--file-system', partial);
+      renameSync(partial, copy);
+    } finally {
+      rmSync(partial, { recursive: true, force: true });
+    }
+  };
+  return {
+    steps: [{ text: `Copy ${folder} to ${copy}, because this version converts the data`, run }],
+    notes: [`Delete ${copy} once you are sure that you will not go back.`],
+  };
+}
+
+/** Undefined unless the settings show that the service keeps its data in a folder. */
+function dataFolderOf(unit: Unit): string | undefined {
+  if (valuesIn(unit.text('planned'), 'ExecStart').some((command) => command.includes(' -'))) return undefined;
+  const env = environmentOf(unit);
+  const { config: file, ...flags } = serveFlags({}, env);
+  const { data, memory, etcd, postgres } = loadConfig(flags, file, env);
+  return memory || (etcd ?? postgres) !== undefined ? undefined : data;
+}
+
+function requireRoomFor(folder: string): void {
+  const sizeOf = (name: string) => statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
+  const needed = readdirSync(folder, { recursive: true, encoding: 'utf8' }).reduce(
+    (sum, name) => sum + sizeOf(name),
+    0,
+  );
+  const { bavail, bsize } = statfsSync([BACKUPS, '/var/backups'].find((path) => existsSync(path)) ?? '/var');
+  if (bavail * bsize < needed)
+    throw refusal(
+      `${BACKUPS} has no room for a copy of ${folder}. Free ${Math.ceil(needed / 1e6)} MB there, and try again`,
+    );
+}

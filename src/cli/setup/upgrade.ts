@@ -1,0 +1,50 @@
+import { existsSync } from 'node:fs';
+import { DEFAULT_SETTINGS_FILE, readSettings } from '../../agent/settings.ts';
+import { agentUnit } from './agent.ts';
+import { checksumSteps } from './checksums.ts';
+import { dnsmasqUnit } from './dnsmasq.ts';
+import { isPackaged, shadowingProgram } from './installation.ts';
+import { planHooks, repointingSteps } from './libvirt/hooks.ts';
+import { isOurService, planServiceUpgrade } from './local-service.ts';
+import type { Programs } from './programs.ts';
+import { Proxmox } from './proxmox/proxmox.ts';
+import { readRecord, recordSteps } from './record.ts';
+import { BACKUP_UNIT } from './shipped.ts';
+import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
+import { hasSystemd, Unit } from './systemd.ts';
+import { requireRunnable } from './unit-program.ts';
+
+/**
+ * Moves this host to the installed version. It needs neither a token nor the service, starts no stopped service or agent, and leaves
+ * dnsmasq and the hypervisor running, so the package can run it unattended.
+ */
+export async function planUpgrade(programs: Programs): Promise<Plan> {
+  if (!hasSystemd())
+    throw refusal('This host does not run systemd. Upgrade it by hand, as docs/operate/upgrade.md says');
+  const record = { ...readRecord(), has_service: isOurService(programs) };
+  const isBound = record.segments.length > 0;
+  const others = [new Unit('ippool-backup.service', BACKUP_UNIT, programs), dnsmasqUnit('', programs)];
+  const shadow = shadowingProgram();
+  return joined(
+    planOf(isBound || record.has_service ? recordSteps(record) : []),
+    await planServiceUpgrade(programs),
+    planOf(await agentUpgradeSteps(programs)),
+    planOf(others.flatMap((unit) => unit.updateSteps())),
+    planOf(await checksumSteps(record.segments, programs)),
+    planOf(isPackaged() ? repointingSteps() : []),
+    isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planHookUpgrade(programs) : planOf([]),
+    { steps: [], notes: shadow ? [shadow.join('. Remove it with: ')] : [] },
+  );
+}
+
+async function agentUpgradeSteps(programs: Programs): Promise<Step[]> {
+  const unit = agentUnit(programs);
+  if (!(await unit.shouldRun())) return unit.updateSteps();
+  await requireRunnable(unit, programs);
+  return [...unit.updateSteps(), unit.launchStep('Restart')];
+}
+
+async function planHookUpgrade(programs: Programs): Promise<Plan> {
+  const settings = readSettings();
+  return settings.hypervisor === 'proxmox' ? (await Proxmox.read(programs)).planHooks(settings) : planHooks(settings);
+}
