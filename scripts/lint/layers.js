@@ -187,7 +187,7 @@ export const LAYERS = {
         '../config/',
       ],
       // `ippool setup` and `ippool doctor` work with the libvirt and dnsmasq of their own host.
-      ...['provider/libvirt/', 'provider/program.ts', 'provider/error.ts', 'dnsmasq/process.ts'],
+      ...['provider/libvirt/', 'provider/program.ts', 'provider/error.ts', 'dnsmasq/process.ts', 'dnsmasq/discover.ts'],
     ],
     packages: [
       '@rgrove/parse-xml',

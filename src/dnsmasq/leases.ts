@@ -69,14 +69,20 @@ export function releaseOf(lease: Lease, serverIp: string): { readonly port: numb
     : { port: 547, message: ipv6Release(lease) };
 }
 
-/** DHCPRELEASE; RFC 2131, section 2. */
-function ipv4Release({ ip, mac }: Ipv4Lease, serverIp: string): Buffer {
+/** A DHCP message from a client; RFC 2131, section 2. @param options those besides the type, encoded */
+export function ipv4Message(type: number, mac: string, options: readonly number[] = []): Buffer {
   const message = Buffer.alloc(300);
   message.set([1, 1, 6]); // a request, from Ethernet, with an address of 6 bytes
-  message.set(addressBytes(ip), 12);
   message.set(octets(mac), 28);
-  const [cookie, typeRelease, serverId, end] = [[99, 130, 83, 99], [53, 1, 7], [54, 4, ...addressBytes(serverIp)], 255];
-  message.set([...cookie, ...typeRelease, ...serverId, end], 236);
+  const [cookie, typeOption, end] = [[99, 130, 83, 99], [53, 1, type], 255];
+  message.set([...cookie, ...typeOption, ...options, end], 236);
+  return message;
+}
+
+function ipv4Release({ ip, mac }: Ipv4Lease, serverIp: string): Buffer {
+  const [release, serverId] = [7, [54, 4, ...addressBytes(serverIp)]];
+  const message = ipv4Message(release, mac, serverId);
+  message.set(addressBytes(ip), 12);
   return message;
 }
 

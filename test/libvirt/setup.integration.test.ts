@@ -83,7 +83,6 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     ],
     ['rm /etc/ippool/hook.conf', /^Hooks: .*hook\.conf does not match/],
     ['systemctl stop ippool-agent', /^Agent: nothing answers/],
-    ['systemctl disable ippool-agent', /^Agent: it does not start at boot/],
     ['virsh net-destroy lab', /^libvirt: the network lab is not active$/],
     [`virsh net-dumpxml lab | sed /conf-file/d > lab.xml; virsh net-define lab.xml`, /^libvirt: after its next start/],
     ['kill -9 $(cat /run/libvirt/network/lab.pid)', /^dnsmasq: lab: .*not running/],

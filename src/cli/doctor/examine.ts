@@ -62,6 +62,9 @@ export async function examine(
     ...(isShared ? await checkDatabase(config, now) : []),
     ...checkCertificates(config, now()),
     ...checkServed(served, config, now()),
+    ...(isHypervisor || (findings.length > 0 && variables === undefined)
+      ? await (await import('./units.ts')).checkUnits(ownEnv, isHypervisor ? client.server : undefined)
+      : []),
     ...service,
     ...(service[0]?.level === 'ok' ? await checkSiteDns(client, config.siteDns !== undefined) : []),
     ...(typeof backups === 'string' ? [await checkBackups(backups, now())] : []),

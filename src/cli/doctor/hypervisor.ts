@@ -2,48 +2,61 @@ import { type AgentSettings, type Binding, hypervisorOf, readSettings, serversOf
 import { clientOf } from '../../agent/connect.ts';
 import { ApiError, type Client } from '../../client/client.ts';
 import { type AgentStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
-import { agentUnit } from '../setup/agent.ts';
 import { dnsmasqUnit, isRunning } from '../setup/dnsmasq.ts';
 import { Programs } from '../setup/programs.ts';
+import { readRecord, type Segment } from '../setup/record.ts';
 import { ifPermitted } from '../setup/service.ts';
 import { hasSystemd } from '../setup/systemd.ts';
 import { repairOf } from './chain.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
+import { checkChecksums, checkConfinement, checkOffer } from './guests.ts';
 import { checkLibvirt } from './libvirt.ts';
 import { checkProxmox } from './proxmox.ts';
+import { checkUnit } from './units.ts';
 
-/** Follows the start of a VM: from the hypervisor to its hooks, the agent, the service, and dnsmasq. */
+/** Follows the start of a VM: from the hypervisor to its hooks, the agent, the service, dnsmasq, and the guest. */
 export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   if (process.getuid?.() !== 0)
     return [unknown('Agent', 'checking the hypervisor requires root', 'run ippool doctor as root')];
   let settings: AgentSettings;
+  let segments: readonly Segment[];
   try {
     settings = readSettings();
+    ({ segments } = readRecord());
   } catch (error) {
     return [problem('Agent', (error as Error).message, 'correct the file')];
   }
   const programs = new Programs(env);
   const status = await readAgentStatus(settings.socket);
   const service = await checkNodes(settings);
-  const dnsmasqs = [];
-  for (const binding of settings.bindings)
-    dnsmasqs.push(await checkDnsmasq(binding, status, programs, repairOf(settings)));
+  const repair = repairOf(settings);
+  const dnsmasqs = await checkConfinement(programs, repair);
+  for (const binding of settings.bindings) {
+    const { libvirt_network, bridge } = binding;
+    const unit =
+      hasSystemd() &&
+      libvirt_network === undefined &&
+      bridge !== undefined &&
+      (await checkUnit(dnsmasqUnit(bridge, programs), programs));
+    const finding = checkDnsmasq(binding, status, repair);
+    dnsmasqs.push(
+      ...(unit ? [unit] : []),
+      finding,
+      ...(finding.level === 'ok' ? await checkOffer(binding, programs) : []),
+    );
+  }
+  for (const segment of segments) dnsmasqs.push(...(await checkChecksums(segment, programs, repair)));
   const isServiceFine = service.every(({ level }) => level !== 'problem');
   return [
     ...(await (settings.hypervisor === 'proxmox' ? checkProxmox : checkLibvirt)(settings, programs)),
-    await checkAgent(settings, status, isServiceFine, programs),
+    checkAgent(settings, status, isServiceFine),
     ...service,
     ...dnsmasqs,
   ];
 }
 
 /** @param isServiceFine false: the agent's own complaints would only repeat that */
-async function checkAgent(
-  settings: AgentSettings,
-  status: AgentStatus | undefined,
-  isServiceFine: boolean,
-  programs: Programs,
-): Promise<Diagnosis> {
+function checkAgent(settings: AgentSettings, status: AgentStatus | undefined, isServiceFine: boolean): Diagnosis {
   const about = 'Agent';
   const { socket, host } = settings;
   const [start, log] = hasSystemd()
@@ -64,8 +77,6 @@ async function checkAgent(
       log,
     );
   if (watch.error) return warning(about, watch.error, log);
-  if (hasSystemd() && !(await agentUnit(programs).isEnabled()))
-    return warning(about, 'it does not start at boot, so VMs cannot autostart', 'systemctl enable ippool-agent');
   return ok(about, `running as the host ${host}; VMs: ${agent.vms}`);
 }
 
@@ -145,12 +156,7 @@ async function checkNetwork(client: Client, name: string, vrf: string, repair: s
   }
 }
 
-async function checkDnsmasq(
-  binding: Binding,
-  status: AgentStatus | undefined,
-  programs: Programs,
-  repair: string,
-): Promise<Diagnosis> {
+function checkDnsmasq(binding: Binding, status: AgentStatus | undefined, repair: string): Diagnosis {
   const about = 'dnsmasq';
   const { dnsmasq: folder, libvirt_network, bridge } = binding;
   const name = libvirt_network ?? bridge ?? folder;
@@ -160,8 +166,5 @@ async function checkDnsmasq(
   if (served.problem !== null) return problem(about, `${name}: ${served.problem}`, repair);
   // The agent notices a crash only at its next change or repair.
   if (!isRunning(binding)) return problem(about, `${name}: it is not running`, repair);
-  const unit = libvirt_network === undefined && bridge !== undefined ? dnsmasqUnit(bridge, programs) : undefined;
-  if (unit?.isOurs === true && !(await unit.isEnabled()))
-    return warning(about, `${name}: it does not start at boot`, `systemctl enable ${unit.name}`);
   return ok(about, `${name}: it serves ${served.networks.join(' and ')}`);
 }

@@ -1,7 +1,8 @@
-import type { AgentSettings } from '../../agent/settings.ts';
+import type { AgentSettings, Binding } from '../../agent/settings.ts';
+import { parseNetwork } from '../../provider/libvirt/definition.ts';
 import { HOOK_PATHS, isCurrentHook, oldHooks } from '../setup/libvirt/hooks.ts';
 import { Libvirtd, type LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
-import { factsOf, includeOption } from '../setup/libvirt/network-xml.ts';
+import { ANNOUNCE_DHCPV6, factsOf, includeOption } from '../setup/libvirt/network-xml.ts';
 import type { Programs } from '../setup/programs.ts';
 import { checkBridge, checkHookSettings } from './chain.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
@@ -19,17 +20,22 @@ export async function checkLibvirt(settings: AgentSettings, programs: Programs):
   } catch (error) {
     return [problem('libvirt', (error as Error).message, 'start libvirtd, or virtqemud and virtnetworkd'), hooks];
   }
-  const findings = bindings.map(({ libvirt_network: name, bridge = '', dnsmasq }) => {
+  const findings = bindings.map((binding) => {
+    const { libvirt_network: name, bridge = '' } = binding;
     if (name !== undefined) {
       const network = networks.find((each) => each.name === name);
-      return checkNetwork(name, network, dnsmasq);
+      return checkNetwork(name, network, binding);
     }
     return checkBridge('libvirt', bridge);
   });
   return [...findings, hooks];
 }
 
-function checkNetwork(name: string, network: LibvirtNetwork | undefined, folder: string): Diagnosis {
+function checkNetwork(
+  name: string,
+  network: LibvirtNetwork | undefined,
+  { dnsmasq: folder, networks = [] }: Binding,
+): Diagnosis {
   const [about, label] = ['libvirt', `the network ${name}`];
   if (!network) return problem(about, `${label} does not exist`, REPAIR);
   if (network.live === undefined) return problem(about, `${label} is not active`, REPAIR);
@@ -42,6 +48,15 @@ function checkNetwork(name: string, network: LibvirtNetwork | undefined, folder:
       return problem(about, `${when}the dnsmasq of ${label} does not read ${folder}`, REPAIR);
     if (ranges.length > 0)
       return problem(about, `${when}${label} hands out ${ranges.join(', ')} without asking ippool`, REPAIR);
+    const hosts = parseNetwork(xml).hosts.map(({ ip }) => ip);
+    if (hosts.length > 0)
+      return problem(
+        about,
+        `${when}${label} has static hosts that bypass ippool: ${hosts.join(', ')}`,
+        `to move them into ippool, ${REPAIR}`,
+      );
+    if (networks.some((cidr) => cidr.includes(':')) && !options.includes(ANNOUNCE_DHCPV6))
+      return problem(about, `${when}${label} does not tell guests to ask DHCP for their IPv6 addresses`, REPAIR);
   }
   if (!network.isAutostarted) return warning(about, `${label} does not start at boot`, `virsh net-autostart ${name}`);
   return ok(about, `${label} is active and bound to ippool`);

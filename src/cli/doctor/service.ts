@@ -30,6 +30,10 @@ export async function checkService({ client, dir, hasHandshake, now }: Installat
       status === 'healthy' ? ok(about, text) : problem(about, `${text}: ${status} ${reason}`.trim(), 'see its log');
     return [service, ...(await checkTokens(client, now))];
   } catch (error) {
+    if (error instanceof ApiError && error.code === 'unknown') {
+      const what = `another web server answers at ${client.server}, with the status ${error.status}`;
+      return [problem(about, what, "give ippool another port, or pass ippool's address with --server")];
+    }
     if (error instanceof ApiError) return [problem(about, `${client.server}: ${error.message}`, 'see its log')];
     if (hasHandshake)
       return [

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 import type { Raw } from '../../config/load.ts';
@@ -7,6 +7,11 @@ import { type Diagnosis, ok } from './diagnosis.ts';
 
 /** As in config/ippool.service. */
 const UNIT = '/etc/systemd/system/ippool.service';
+/** The package always has the unit, so only these show that it is enabled or running. */
+const LINKS = [
+  '/etc/systemd/system/multi-user.target.wants/ippool.service',
+  '/run/systemd/units/invocation:ippool.service',
+] as const;
 const FILE = '/etc/default/ippool';
 const DATA = '/var/lib/ippool';
 /** Each of these flags describes a service of its own. */
@@ -25,10 +30,14 @@ export function withServiceSettings(
 ): { env: NodeJS.ProcessEnv; findings: Diagnosis[] } {
   const read = (path: string) => parseEnv(readText(path, '--settings')) as NodeJS.ProcessEnv;
   if (file !== undefined) return { env: { ...read(file), ...env }, findings: [ok('Settings', `from ${file}`)] };
-  if (!existsSync(UNIT) || OTHER_SERVICE.some((flag) => flags[flag] !== undefined)) return { env, findings: [] };
+  const hasUnit = [UNIT, ...LINKS].some((path) => lstatSync(path, { throwIfNoEntry: false }));
+  if (!hasUnit || OTHER_SERVICE.some((flag) => flags[flag] !== undefined)) return { env, findings: [] };
   const hasFile = existsSync(FILE);
   const service = { IPPOOL_DATA: DATA, ...(hasFile && read(FILE)) };
   const data = flags.data ?? env.IPPOOL_DATA;
   if (typeof data === 'string' && resolve(data) !== resolve(service.IPPOOL_DATA)) return { env, findings: [] };
-  return { env: { ...service, ...env }, findings: [ok('Settings', `from ${hasFile ? FILE : UNIT}`)] };
+  return {
+    env: { ...service, ...env },
+    findings: [ok('Settings', `from ${[FILE, UNIT].find((path) => existsSync(path)) ?? 'the unit of the package'}`)],
+  };
 }

@@ -1,0 +1,83 @@
+// Plugs a temporary network namespace into a bridge, as if it were a guest.
+import { spawn } from 'node:child_process';
+import type { Socket } from 'node:dgram';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
+import { waitWhile } from '../../retry.ts';
+import { textOf } from '../setup/files.ts';
+import type { Programs } from '../setup/programs.ts';
+
+/** With STP, a new port waits twice the bridge's forward delay, which sysfs states in hundredths of a second. */
+const MAX_DELAY = 400;
+const FORWARDING = '3';
+const WAIT_MS = 12_000;
+const POLL_MS = 50;
+/** A bridge without a fixed MAC takes the lowest one of its ports. */
+const HIGHEST_MAC = 'fe:ff:ff:ff:ff:ff';
+
+/** Runs in the namespace. It hands over a DHCP client's socket, and ends with its parent, so that nothing stays behind. */
+const CHILD = `
+  const socket = require('node:dgram').createSocket('udp4');
+  socket.bind(68, () => process.send('', socket, () => socket.close()));
+  process.on('message', () => {});`;
+
+/** Whether a bridge is one of Linux, and lets a new port pass within seconds. */
+export function canPlugInto(bridge: string): boolean {
+  const stp = attribute(bridge, 'bridge/stp_state');
+  return stp === '0' || (stp === '1' && Number(attribute(bridge, 'bridge/forward_delay')) <= MAX_DELAY);
+}
+
+/**
+ * Calls a function with a socket on UDP port 68 behind a new port of a bridge. Its broadcasts are addressed to the bridge itself, so they
+ * pass this host's firewall, but no switch sees them.
+ */
+export async function withBridgePort<T>(
+  bridge: string,
+  programs: Programs,
+  use: (socket: Socket) => Promise<T>,
+): Promise<T> {
+  const child = spawn('unshare', ['--net', process.execPath, '--eval', CHILD], {
+    env: programs.environment,
+    stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+  });
+  const failure = async () => Promise.reject(new Error(child.stderr ? (await text(child.stderr)).trim() : ''));
+  const [, socket] = (await Promise.race([once(child, 'message'), failure()])) as [string, Socket];
+  const [pid, port] = [String(child.pid), `ippool-d${process.pid}`];
+  const outside = (...args: string[]) => programs.run('ip', ...args);
+  const inside = (...args: string[]) => programs.run('nsenter', '--target', pid, '--net', 'ip', ...args);
+  try {
+    const mtu = attribute(bridge, 'mtu');
+    await outside(
+      'link',
+      'add',
+      port,
+      'address',
+      HIGHEST_MAC,
+      'mtu',
+      mtu,
+      'type',
+      'veth',
+      'peer',
+      'name',
+      'guest',
+      'netns',
+      pid,
+    );
+    await outside('link', 'set', port, 'master', bridge, 'up');
+    // Below an MTU of 1280, Linux sends no IPv6.
+    await inside('link', 'set', 'guest', 'mtu', '1279', 'broadcast', attribute(bridge, 'address'));
+    await inside('link', 'set', 'guest', 'up');
+    await inside('route', 'add', 'default', 'dev', 'guest');
+    await waitWhile(() => attribute(port, 'brport/state') !== FORWARDING, WAIT_MS, POLL_MS);
+    socket.setBroadcast(true);
+    return await use(socket);
+  } finally {
+    await programs.attempt('ip', 'link', 'delete', port);
+    socket.close();
+    child.kill();
+  }
+}
+
+function attribute(link: string, name: string): string {
+  return textOf(`/sys/class/net/${link}/${name}`)?.trim() ?? '';
+}

@@ -1,0 +1,65 @@
+// What lies between a working dnsmasq and its guests.
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Binding } from '../../agent/settings.ts';
+import { discover } from '../../dnsmasq/discover.ts';
+import { checksumUnit, hasChecksumRule, needsChecksums } from '../setup/checksums.ts';
+import { appArmorMode, appArmorSteps, seLinuxCommands } from '../setup/confinement.ts';
+import { textOf } from '../setup/files.ts';
+import type { Programs } from '../setup/programs.ts';
+import { DNSMASQ_FOLDER, type Segment } from '../setup/record.ts';
+import { canPlugInto, withBridgePort } from './bridge-port.ts';
+import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
+
+const ABOUT = 'DHCP';
+
+/** Asks for an offer as one of the VMs on a bridge would. */
+export async function checkOffer({ bridge, dnsmasq }: Binding, programs: Programs): Promise<Diagnosis[]> {
+  if (bridge === undefined) return [];
+  const [, mac, ip] = firstIpv4Line(join(dnsmasq, 'dhcp')) ?? [];
+  if (mac === undefined) return [unknown(ABOUT, `${bridge}: no VM has an IPv4 address to ask for`)];
+  if (!canPlugInto(bridge))
+    return [unknown(ABOUT, `${bridge}: asking for an offer needs a Linux bridge without a long STP delay`)];
+  let offered: string | undefined;
+  try {
+    offered = await withBridgePort(bridge, programs, (socket) => discover(socket, mac));
+  } catch (error) {
+    return [unknown(ABOUT, `${bridge}: cannot ask for an offer: ${(error as Error).message}`)];
+  }
+  if (offered === undefined) {
+    const remedy = `let this host's firewall accept UDP port 67 from ${bridge}, and ports 53 and 547 for DNS and IPv6`;
+    return [problem(ABOUT, `${bridge}: ${mac} gets no offer, although dnsmasq runs`, remedy)];
+  }
+  const what = `${bridge}: ${mac} is offered ${offered}`;
+  if (offered === ip) return [ok(ABOUT, what)];
+  return [problem(ABOUT, `${what} instead of ${ip}`, `stop any other DHCP server that this host runs on ${bridge}`)];
+}
+
+function firstIpv4Line(folder: string): RegExpExecArray | undefined {
+  for (const name of readdirSync(folder).filter((each) => !each.startsWith('.'))) {
+    const line = /^([\da-f:]+),id:\*,([\d.]+)/.exec(textOf(join(folder, name)) ?? '');
+    if (line) return line;
+  }
+  return undefined;
+}
+
+export async function checkChecksums(segment: Segment, programs: Programs, repair: string): Promise<Diagnosis[]> {
+  const { bridge } = segment;
+  if (!needsChecksums(segment)) return [];
+  const what = `${bridge}: no iptables rule completes the checksums of replies, so guests such as FreeBSD may drop them`;
+  // The nftables backend of libvirt has a remedy of its own.
+  if (!programs.find('iptables')) return [unknown(ABOUT, what, `if they do, install iptables and ${repair}`)];
+  if (await hasChecksumRule(bridge, programs)) return [];
+  const unit = checksumUnit(bridge, programs);
+  return [warning(ABOUT, what, (await unit.isActive()) ? `systemctl restart ${unit.name}` : repair)];
+}
+
+export async function checkConfinement(programs: Programs, repair: string): Promise<Diagnosis[]> {
+  if (appArmorMode() === 'enforce' && appArmorSteps(programs).length > 0)
+    return [problem('AppArmor', `its profile keeps dnsmasq from reading ${DNSMASQ_FOLDER}`, repair)];
+  const commands = await seLinuxCommands(programs);
+  if (commands.length === 0) return [];
+  return [
+    warning('SELinux', 'it may block dnsmasq or the hooks', `try these untested commands: ${commands.join('; ')}`),
+  ];
+}
