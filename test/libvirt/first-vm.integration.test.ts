@@ -1,7 +1,6 @@
-// Runs the commands of docs/start/first-vm.md with real libvirtd, dnsmasq, and a QEMU guest. Each test continues from the one before.
+// The life of a VM with real libvirtd, dnsmasq, and a small guest that boots quickly. Each test continues from the one before.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { pageText } from '../support/page.ts';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
 
 const [GATEWAY, IP] = ['10.20.0.1', '10.20.0.2'];
@@ -24,19 +23,10 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
     );
   }
 
-  it('answers a ping after the commands of the guide', async () => {
-    const blocks = pageText('docs/start/first-vm.md').matchAll(/^```shell\n([^]*?)\n```$/gm);
-    const commands = [...blocks].flatMap(([, block = '']) => block.split(/\n(?!# >)/));
-    assert.ok(commands.length <= 10);
-    const ping = commands.pop() ?? '';
-    assert.match(ping, /^ping /);
-    await host.run('truncate --size 1M /var/lib/libvirt/images/web1.qcow2');
-
-    for (const [command = '', ...expected] of commands.map((text) => text.split('\n# > '))) {
-      const output = await host.run(command);
-      for (const line of expected) assert.ok(output.includes(line), `${command}\n${output}`);
-    }
-    await host.machine.until(ping);
+  it('answers a ping after the setup', async () => {
+    await host.run(`ippool setup libvirt; truncate --size 1M web1.raw
+      virt-install --name web1 --memory 1024 --osinfo linux2020 --import --noautoconsole --disk web1.raw --network network=ippool`);
+    await host.ping(IP);
   });
 
   it('is served by an agent that can only signal dnsmasq, beside a service that cannot', async () => {

@@ -8,6 +8,7 @@ export type Kind = 'guest' | 'browser' | 'cluster';
 /** A test has the kind of a module that it imports, directly or through other test code. */
 export const MODULES: Readonly<Record<string, Kind>> = {
   'test/support/programs/guest.ts': 'guest',
+  'test/real-host/host.ts': 'guest',
   'test/support/programs/chromium.ts': 'browser',
   'test/support/programs/own-members.ts': 'cluster',
   'test/config-files/compose-project.ts': 'cluster',

@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict';
+import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { machine, tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Finished } from '../support/cli.ts';
+import { LIMIT_MS } from '../support/limit.ts';
+import { cached } from '../support/programs/cache.ts';
+import { missingMachine, quoted } from '../support/programs/machine.ts';
+import { missingProgram } from '../support/programs/tools.ts';
+
+const CGROUPS = existsSync('/sys/fs/cgroup/unified') ? '/sys/fs/cgroup/unified' : '/sys/fs/cgroup';
+const ENVIRONMENT = ['HOME=/root', 'USER=root', 'LANG=C.UTF-8', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin'];
+
+/** For `skip`: why a host cannot be booted, or false. */
+export function missingRealHost(): string | false {
+  return missingMachine() || missingProgram(() => ['real-host-tools', 'real-host', 'real-guest'].map(cached));
+}
+
+/**
+ * Debian 13 with systemd as process 1 and libvirt, but without Node.js, in systemd-nspawn. Its network has no way out. All its
+ * changes go to a temporary folder, and survive a reboot. scripts/test-host.sh builds it.
+ */
+export class RealHost {
+  readonly #folder = mkdtempSync(join(tmpdir(), 'host-'));
+  readonly #cgroup = join(CGROUPS, `ippool-test-${process.pid}-${basename(this.#folder)}`);
+  readonly #shared: Readonly<Record<string, string>>;
+  #nspawn!: ChildProcess;
+  #exited!: Promise<unknown>;
+
+  private constructor(shared: Readonly<Record<string, string>>) {
+    this.#shared = shared;
+  }
+
+  /** @param shared files and folders of this machine that the host can read, by their names in its /srv */
+  static async make(shared: Readonly<Record<string, string>>): Promise<RealHost> {
+    removeAbandonedCgroups();
+    const host = new RealHost(shared);
+    await host.#boot().catch(async (error: unknown) => {
+      await host.stop();
+      throw error;
+    });
+    return host;
+  }
+
+  /** Runs lines of shell as root, up to the first failure. */
+  attempt(lines: string): Promise<Finished> {
+    const pid = this.#init();
+    if (pid === undefined) return Promise.resolve({ code: 1, stdout: '', stderr: 'The host is not running' });
+    const args = [
+      '--target',
+      pid,
+      '--all',
+      '--root',
+      '--wdns=/root',
+      'env',
+      '-i',
+      ...ENVIRONMENT,
+      'bash',
+      '-ec',
+      lines,
+    ];
+    return new Promise((resolve) => {
+      execFile('nsenter', args, { timeout: 3 * LIMIT_MS }, (error, stdout, stderr) => {
+        resolve({ code: error === null ? 0 : Number(error.code ?? 1), stdout, stderr });
+      }).stdin?.end();
+    });
+  }
+
+  /** Runs lines of shell, which must succeed, and resolves with their output. */
+  run(lines: string): Promise<string> {
+    return this.until(lines, 0);
+  }
+
+  /** Repeats lines of shell until they succeed. */
+  async until(lines: string, limitMs = LIMIT_MS): Promise<string> {
+    for (const end = Date.now() + limitMs; ; await sleep(500)) {
+      const { code, stdout, stderr } = await this.attempt(lines);
+      if (code === 0) return stdout;
+      if (Date.now() < end) continue;
+      const log = await this.attempt('journalctl --lines 25');
+      assert.fail(`${lines}\n${stdout}${stderr}\n${log.stdout || readFileSync(join(this.#folder, 'console'), 'utf8')}`);
+    }
+  }
+
+  async write(path: string, text: string): Promise<void> {
+    await this.run(`printf %s ${quoted(text)} > ${path}`);
+  }
+
+  async reboot(): Promise<void> {
+    await this.attempt('systemctl poweroff');
+    await this.#exited;
+    removeCgroup(this.#cgroup);
+    await this.#boot();
+  }
+
+  async stop(): Promise<void> {
+    const pid = this.#init();
+    if (pid === undefined) this.#nspawn.kill();
+    else process.kill(Number(pid), 'SIGKILL');
+    await this.#exited;
+    removeCgroup(this.#cgroup);
+    rmSync(this.#folder, { recursive: true, maxRetries: 10 });
+  }
+
+  async #boot(): Promise<void> {
+    const tools = cached('real-host-tools');
+    const binds = Object.entries(this.#shared).map(([name, path]) => quoted(`--bind-ro=${path}:/srv/${name}`));
+    mkdirSync(this.#cgroup);
+    // The second mount hides a hierarchy of cgroup v1, on which systemd refuses to boot.
+    const script = `exec > console 2>&1
+      echo $$ > ${this.#cgroup}/cgroup.procs
+      mount -t tmpfs none /run
+      mount -t cgroup2 none /sys/fs/cgroup
+      mkdir -p upper work root
+      mount -t overlay none -o lowerdir=${cached('real-host')}/root,upperdir=upper,workdir=work root
+      LD_LIBRARY_PATH=${tools}/usr/lib/${machine()}-linux-gnu/systemd exec ${tools}/usr/bin/systemd-nspawn --quiet --boot \\
+        --directory root --machine hv1 --register=no --keep-unit --private-network --resolv-conf=off --timezone=off \\
+        --link-journal=no --console=read-only --system-call-filter=bpf ${binds.join(' ')}`;
+    this.#nspawn = spawn('unshare', ['--mount', '--net', 'sh', '-ec', script], { cwd: this.#folder, stdio: 'ignore' });
+    this.#exited = once(this.#nspawn, 'exit');
+    await this.until(`systemctl is-system-running | grep -E 'running|degraded'`, 2 * LIMIT_MS);
+  }
+
+  /** The host's process 1, as seen from outside. Until it runs systemd, it may still see the files of this machine. */
+  #init(): string | undefined {
+    const { pid } = this.#nspawn;
+    try {
+      const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g);
+      return children?.find((child) => readFileSync(`/proc/${child}/comm`, 'utf8') === 'systemd\n');
+    } catch {
+      return undefined;
+    }
+  }
+}
+
+function removeCgroup(path: string): void {
+  execFileSync('find', [path, '-type', 'd', '-delete']);
+}
+
+/** A test that is killed cannot remove its own. */
+function removeAbandonedCgroups(): void {
+  for (const name of readdirSync(CGROUPS)) {
+    const [, pid] = /^ippool-test-(\d+)-/.exec(name) ?? [];
+    if (pid !== undefined && !existsSync(`/proc/${pid}`)) removeCgroup(join(CGROUPS, name));
+  }
+}

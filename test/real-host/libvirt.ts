@@ -1,0 +1,66 @@
+// What the tests do on a real host. Most domains run no system, and a DHCP client with the same MAC stands in for the guest.
+import assert from 'node:assert/strict';
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { mac } from '../libvirt/checks.ts';
+import { buildPackage } from '../package/build.ts';
+import { nicXml } from '../support/programs/hypervisor.ts';
+import type { RealHost } from './host.ts';
+
+/** These depend on the machine that runs the tests. */
+const UNCONTROLLED = /^(?:Clock|Kernel|Free space|Sync time)/;
+
+/** Builds the package in the folder that the runner removes. */
+export function newPackage(): Promise<string> {
+  return buildPackage(mkdtempSync(join(tmpdir(), 'package-')));
+}
+
+/** Defines the domain `vmN`. */
+export async function define(
+  host: RealHost,
+  number: number,
+  type: 'network' | 'bridge',
+  source: string,
+): Promise<void> {
+  await host.write(
+    'domain.xml',
+    `<domain type="qemu"><name>vm${number}</name><memory unit="MiB">16</memory><os><type arch="x86_64" machine="pc">hvm</type></os>
+      <devices>${nicXml(type, source, mac(number))}<controller type="usb" model="none"/><memballoon model="none"/></devices></domain>`,
+  );
+  await host.run('virsh define domain.xml');
+}
+
+/** The address that the guest of `vmN` gets. */
+export async function lease(host: RealHost, number: number, bridge: string): Promise<string> {
+  await host.write('print-lease', '#!/bin/sh\n[ "$1" != bound ] || echo "$ip"\n');
+  const output = await host.run(`chmod +x print-lease; unshare --net sh -ec '
+    ip link add client address ${mac(number)} up type veth peer name port netns 1
+    nsenter --target 1 --net ip link set port master ${bridge} up
+    busybox udhcpc -q -n -f -t 30 -T 1 -i client -s ./print-lease; ip link delete client'`);
+  return output.trim();
+}
+
+/** The problems and warnings of `ippool doctor`, each as a line `ABOUT: WHAT → REMEDY`. @param prefix lines of shell before it */
+export async function complaints(host: RealHost, prefix = ''): Promise<string> {
+  const { stdout, stderr } = await host.attempt(`${prefix}\nippool doctor --json`);
+  assert.ok(stdout, stderr);
+  return JSON.parse(stdout)
+    .findings.filter(({ about, level }) => (level === 'problem' || level === 'warning') && !UNCONTROLLED.test(about))
+    .map(({ about, what, remedy }) => `${about}: ${what} → ${remedy}`)
+    .join('\n');
+}
+
+/** The output of lines of shell that must fail. */
+export async function failure(host: RealHost, lines: string): Promise<string> {
+  const { code, stdout, stderr } = await host.attempt(lines);
+  assert.notEqual(code, 0, stdout);
+  return stdout + stderr;
+}
+
+/** The units of ippool that run or are enabled, and the files that setup has added to systemd. */
+export function unitsInUse(host: RealHost): Promise<string> {
+  return host.run(
+    `systemctl list-units --no-legend --state active,activating 'ippool*'; find /etc/systemd/system -name 'ippool*'`,
+  );
+}

@@ -1,0 +1,182 @@
+// The life of the Debian package under real systemd. In each suite, a test continues from the one before.
+import assert from 'node:assert/strict';
+import { basename } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { mac } from '../libvirt/checks.ts';
+import { LIMIT_MS } from '../support/limit.ts';
+import { pageText } from '../support/page.ts';
+import { cached } from '../support/programs/cache.ts';
+import { missingRealHost, RealHost } from './host.ts';
+import { complaints, define, failure, lease, newPackage, unitsInUse } from './libvirt.ts';
+
+const skip = missingRealHost();
+const deb = skip === false ? await newPackage() : '';
+
+/** The commands in a page's blocks of a kind, each with the lines of its output that the page shows. */
+function commandsIn(text: string, kind: 'sh' | 'shell'): string[][] {
+  const blocks = text.matchAll(new RegExp(`^\`\`\`${kind}\\n([^]*?)\\n\`\`\`$`, 'gm'));
+  return [...blocks].flatMap(([, block = '']) => block.split(/\n(?!# >)/)).map((command) => command.split('\n# > '));
+}
+
+/** br0 gets its address by DHCP from a router in a namespace, whose link comes up five seconds after the agent. */
+const LATE_BRIDGE = String.raw`cd /etc/systemd
+  echo 'ip link add router type veth peer name lan0 netns 1; sleep 5; ip address add 10.1.0.1/24 dev router; ip link set router up
+    exec dnsmasq -k -C /dev/null -p 0 -F 10.1.0.0,static -G 02:00:00:00:00:05,10.1.0.5 -l /run/router.leases -x /run/router.pid' > /root/router
+  printf '[Unit]\nAfter=ippool-agent.service\n[Service]\nExecStart=unshare --net sh /root/router\n[Install]\nWantedBy=multi-user.target\n' > system/router.service
+  printf '[NetDev]\nName=br0\nKind=bridge\nMACAddress=02:00:00:00:00:05\n' > network/br0.netdev
+  printf '[Match]\nName=br0\n[Network]\nDHCP=ipv4\n' > network/br0.network
+  printf '[Match]\nName=lan0\n[Network]\nBridge=br0\n' > network/lan0.network
+  systemctl enable --now router systemd-networkd`;
+
+describe('the package on a fresh Debian 13', { skip }, () => {
+  let host: RealHost;
+  before(async () => {
+    host = await RealHost.make({ 'ippool.deb': deb, guest: cached('real-guest') });
+    await host.run(`cp /srv/ippool.deb ${basename(deb)}
+      qemu-img create -f qcow2 -F raw -b /srv/guest/disk.raw /var/lib/libvirt/images/web1.qcow2`);
+  });
+  after(() => host.stop());
+
+  it('leads to a Debian guest that answers over IPv4 and IPv6, with the commands of the guide', async () => {
+    await failure(host, 'command -v node');
+    const commands = commandsIn(pageText('docs/start/first-vm.md'), 'shell');
+    assert.deepEqual(commands[3], ['ping -c 1 10.20.0.2']);
+    assert.deepEqual(commands.at(-1), ['ping -c 1 fd00:21::2']);
+    for (const [command = '', ...expected] of commands) {
+      const output = await host.until(command, command.startsWith('ping') ? 5 * LIMIT_MS : 0);
+      for (const line of expected) assert.ok(output.includes(line), `${command}\n${output}`);
+      if (command.startsWith('apt')) assert.equal(await unitsInUse(host), '');
+    }
+    assert.equal(await complaints(host), '');
+    await host.run('virsh destroy web1');
+  });
+
+  it('runs the units of the package, which systemd finds correct', async () => {
+    assert.equal(await host.run(`find /etc/systemd/system -type f -name 'ippool*'`), '');
+    assert.equal(await host.run('systemd-analyze verify /usr/lib/systemd/system/ippool* 2>&1'), '');
+  });
+
+  it('adopts a network, whose VM keeps its address', async () => {
+    await define(host, 1, 'network', 'default');
+    await host.run('virsh net-start default; virsh net-autostart default; virsh start --paused vm1');
+    const ip = await lease(host, 1, 'virbr0');
+    await host.until(`virsh net-dhcp-leases default | grep ${mac(1)}`);
+    await host.run('ippool setup libvirt --adopt default');
+    assert.equal(await lease(host, 1, 'virbr0'), ip);
+  });
+
+  it('serves a bridge', async () => {
+    await host.run(LATE_BRIDGE);
+    await host.until('ip route | grep "default via 10.1.0.1"');
+    assert.match(await host.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199'), /firewall.* 67/);
+    await define(host, 2, 'bridge', 'br0');
+    await host.run('virsh start --paused vm2');
+    assert.equal(await lease(host, 2, 'br0'), '10.1.0.100');
+  });
+
+  it('starts autostart VMs after a reboot without a warning, although the bridge gets its address late', async () => {
+    await define(host, 3, 'network', 'ippool');
+    await host.run('virsh autostart vm2; virsh autostart vm3');
+    await host.reboot();
+    for (const name of ['vm2', 'vm3']) await host.until(`virsh domstate ${name} | grep running; virsh suspend ${name}`);
+    assert.deepEqual([await lease(host, 2, 'br0'), await lease(host, 3, 'ippool0')], ['10.1.0.100', '10.20.0.3']);
+    assert.equal(await host.run('journalctl --quiet --boot --priority warning --identifier ippool'), '');
+    assert.equal(await complaints(host), '');
+  });
+
+  it('completes the checksums of the replies on each kind of bridge', async () => {
+    await lease(host, 1, 'virbr0');
+    const rules = await host.run('iptables --table mangle --list POSTROUTING --verbose --numeric');
+    for (const bridge of ['ippool0', 'virbr0', 'br0'])
+      assert.match(rules, new RegExp(`^ *[1-9].* CHECKSUM .* ${bridge} `, 'm'));
+  });
+
+  it('cannot be removed until the setup is undone, and then leaves only the data', async () => {
+    assert.match(await failure(host, 'apt remove --yes ippool'), /ippool setup libvirt --undo/);
+    await host.run('ippool status; virsh destroy vm2; virsh destroy vm3; ippool setup libvirt --undo');
+    assert.equal(await unitsInUse(host), '');
+    assert.doesNotMatch(await host.run('iptables --table mangle --list-rules POSTROUTING'), /CHECKSUM/);
+    await host.run(
+      'apt purge --yes ippool; test ! -e /usr/lib/ippool; ls /var/lib/ippool/journal-*; virsh start --paused vm1',
+    );
+    assert.match(await lease(host, 4, 'virbr0'), /^192\.168\.122\./);
+  });
+});
+
+describe('the package over an npm installation of release 568267cc', { skip }, () => {
+  const DAEMONS = 'cat /run/libvirtd.pid /run/libvirt/network/ippool.pid /var/lib/ippool-dnsmasq/bridge-br0/pid';
+  const ADMIN = 'export IPPOOL_TOKEN=$(cat /etc/ippool/admin.token)';
+  let host: RealHost;
+  before(async () => {
+    host = await RealHost.make({ 'ippool.deb': deb, old: cached('npm-568267cc'), node: process.execPath });
+    await host.run(`cp -a /srv/old/{bin,lib} /usr/local; ln -s /srv/node /usr/local/bin/node
+      ip link add br0 up address 02:00:00:00:00:05 type bridge; ip address add 10.1.0.5/24 dev br0
+      ippool setup libvirt --cidr 10.20.0.0/24,fd00:20::/64
+      ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1
+      cp /usr/local/lib/node_modules/ippool/config/ippool-backup.* /etc/systemd/system
+      ln -s /usr/local/lib/node_modules/ippool/config/vm-hook.sh /etc/libvirt/hooks/lxc`);
+    await define(host, 1, 'network', 'ippool');
+    await host.run('virsh start --paused vm1');
+  });
+  after(() => host.stop());
+
+  it('changes nothing without room for a copy of the data', async () => {
+    await host.run('mount -t tmpfs -o size=4k none /var/backups; echo > /var/backups/full');
+    assert.match(await failure(host, 'apt install --yes /srv/ippool.deb'), /no room for a copy of \/var\/lib\/ippool/);
+    assert.match(await host.run('umount /var/backups; ippool status'), /0\.1\.0/);
+  });
+
+  it('restarts the service and the agent, but neither dnsmasq nor libvirt', async () => {
+    const daemons = await host.run(DAEMONS);
+    assert.match(await host.run('dpkg --configure ippool'), /npm uninstall/);
+    for (const unit of ['ippool', 'ippool-agent'])
+      assert.equal(await host.run(`readlink /proc/$(systemctl show -P MainPID ${unit})/exe`), '/usr/lib/ippool/node\n');
+    assert.equal(await host.run(DAEMONS), daemons);
+    assert.equal(await lease(host, 1, 'ippool0'), '10.20.0.2');
+  });
+
+  it('has made a copy of the data that the old release can read', async () => {
+    assert.match(await host.run('/usr/local/bin/ippool list --db /var/backups/ippool/before-*'), /10\.20\.0\.2 /);
+  });
+
+  it('leaves no unit or hook that needs the old installation', async () => {
+    await host.run('rm -r /usr/local/bin/* /usr/local/lib/node_modules');
+    assert.equal(await host.run('find /etc/systemd/system /etc/libvirt/hooks -xtype l'), '');
+    await failure(host, `grep -r ^ExecStart=/usr/local /etc/systemd/system`);
+    await host.run('cmp /etc/libvirt/hooks/qemu.d/ippool /usr/lib/ippool/config/libvirt/hook.sh');
+  });
+
+  it('lets doctor name the network that needs a restart for IPv6', async () => {
+    assert.match(await complaints(host), /^libvirt: .* ask DHCP for their IPv6 addresses → run: ippool setup libvirt$/);
+    await host.run('ippool setup libvirt');
+    assert.equal(await complaints(host), '');
+  });
+
+  it('follows the production checklist, and starts a VM over TLS with a token', async () => {
+    const page = pageText('docs/operate/production.md');
+    const [reconnect = ''] = /ippool setup libvirt --server [^`]+/.exec(page) ?? [];
+    // The page says to skip the units and step 1.
+    const lines = commandsIn(page.replace(/The Debian package has[^]*?## 2\./, ''), 'sh').flat();
+    assert.match(lines.pop() ?? '', /^ippool doctor/);
+    await host.run(['echo 127.0.0.1 ippool.example.com >> /etc/hosts', ...lines, reconnect].join('\n'));
+    await define(host, 2, 'bridge', 'br0');
+    await host.run('virsh start --paused vm2');
+    assert.equal(await lease(host, 2, 'br0'), '10.1.0.100');
+    assert.equal(await complaints(host, ADMIN), '');
+  });
+
+  it('is upgraded again without a token, and starts nothing that was stopped', async () => {
+    const invocation = await host.run('systemctl stop ippool-agent; systemctl show -P InvocationID ippool');
+    await host.run('dpkg --install /srv/ippool.deb; systemctl is-active ippool');
+    assert.notEqual(await host.run('systemctl show -P InvocationID ippool'), invocation);
+    await failure(host, 'systemctl is-active ippool-agent');
+  });
+
+  it('stops the configured service when it is removed', async () => {
+    await host.run(
+      `${ADMIN}; virsh destroy vm1; virsh destroy vm2; ippool setup libvirt --undo; systemctl is-active ippool`,
+    );
+    await host.run('apt remove --yes ippool; ls /var/lib/ippool/journal-*');
+    assert.equal(await host.run(`systemctl list-units --no-legend --state active,activating 'ippool*'`), '');
+  });
+});

@@ -1,0 +1,173 @@
+// What goes wrong on real hosts, with ippool laid out as npm installs it. Each test continues from the one before.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { mac } from '../libvirt/checks.ts';
+import { SOURCE } from '../setup/checkout.ts';
+import { cached } from '../support/programs/cache.ts';
+import { missingRealHost, RealHost } from './host.ts';
+import { complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
+
+const FOLDER = '/usr/local/lib/node_modules/ippool';
+const NVM = 'PATH=/root/.nvm:$PATH';
+const SETUP = 'ippool setup libvirt';
+const CONNECTED = 'ippool doctor | grep -E "^ok +Agent +running"';
+
+describe('setup and doctor under real systemd', { skip: missingRealHost() }, () => {
+  let host: RealHost;
+  before(async () => {
+    host = await RealHost.make({
+      checkout: SOURCE,
+      modules: `${SOURCE}/node_modules`,
+      node: process.execPath,
+      old: cached('nodejs-conda-18'),
+    });
+    await host.run(`mkdir -p .nvm ${FOLDER}; cp /srv/node .nvm; cd /srv/checkout; cp -r --parents dist config package.json scripts src/bin.cjs ${FOLDER}
+      mkdir ${FOLDER}/node_modules; mount --bind /srv/modules ${FOLDER}/node_modules; ln -s ${FOLDER}/src/bin.cjs /usr/local/bin/ippool`);
+  });
+  after(() => host.stop());
+
+  const addStaticHost = (number: number, ip: string) =>
+    host.run(`virsh net-update default add ip-dhcp-host '<host mac="${mac(number)}" ip="${ip}"/>' --live --config`);
+
+  const UNRUNNABLE = [
+    ['Node.js is only in a home folder', '', /finds no Node\.js/],
+    ['Node.js is a link into a home folder', 'ln -s /root/.nvm/node /usr/bin', /finds no Node\.js/],
+    ["the system's Node.js is too old", 'ln -sf /srv/old/bin/node /usr/bin', /needs Node\.js .* is 18\./],
+    ['only root can read ippool', `ln -sf /srv/node /usr/bin; chmod 750 ${FOLDER}`, /only root can read.*chmod/],
+  ] as const;
+  for (const [title, command, message] of UNRUNNABLE) {
+    it(`refuses before its first change if ${title}`, async () => {
+      await host.run(command);
+      assert.match(await failure(host, `${NVM}; ${SETUP}`), message);
+      assert.equal(await unitsInUse(host), '');
+      await host.run(`test ! -e /etc/ippool; chmod 755 ${FOLDER}`);
+    });
+  }
+
+  it('leaves nothing that loops if the service fails to start, and says why', async () => {
+    await host.run('echo IPPOOL_HOST=192.0.2.1 IPPOOL_INSECURE_NO_AUTH=true | xargs -n 1 > /etc/default/ippool');
+    assert.match(await failure(host, SETUP), /Cannot start ippool\.service.*192\.0\.2\.1/);
+    assert.equal(await unitsInUse(host), '/etc/systemd/system/ippool.service\n');
+    await host.run(`rm /etc/default/ippool; ${SETUP} --undo`);
+    assert.equal(await unitsInUse(host), '');
+  });
+
+  it('names the web server that has port 8080, and takes another port', async () => {
+    await host.run('systemd-run --unit web busybox httpd -f -p 127.0.0.1:8080 -h /mnt');
+    await host.until('curl --silent 127.0.0.1:8080');
+    assert.match(await failure(host, SETUP), /^ippool: Port 8080 belongs to busybox .* --port\n$/);
+    await host.until('ippool doctor | grep -E "^problem +Service +another web server answers"');
+    assert.match(await failure(host, `${SETUP} --server 127.0.0.1:8081`), /--port 8081/);
+    assert.match(await host.run(`${SETUP} --port 8081`), /export IPPOOL_PORT=8081/);
+    assert.equal(await complaints(host), '');
+    await host.run(`${SETUP} --undo; test ! -e /etc/default/ippool; systemctl stop web`);
+    assert.equal(await unitsInUse(host), '');
+  });
+
+  it('warns of a trial server, and a running VM keeps its name when a permanent one takes over', async () => {
+    await host.run('systemd-run --unit trial --slice user ippool serve --memory');
+    await host.until('ippool status');
+    assert.match(await host.run(SETUP), /started by hand/);
+    assert.match(await complaints(host), /^systemd: .*started by hand/);
+    await define(host, 1, 'network', 'ippool');
+    // The agent may reach the new service before setup has created the network there.
+    await host.run('virsh start --paused vm1; systemctl restart trial');
+    await host.until('! grep -r vm1 /var/lib/ippool-dnsmasq/*/hosts');
+    await host.run(`systemctl stop trial; ${SETUP}`);
+    await host.until('nslookup vm1.vm.internal 10.20.0.1 | grep "Address: 10.20.0.2"');
+    await host.until(CONNECTED);
+  });
+
+  it('logs warnings with their priority', async () => {
+    const lines = (await host.run(`journalctl --output cat --priority warning --unit ippool-agent`)).trim().split('\n');
+    assert.deepEqual(new Set(lines.map((line) => JSON.parse(line).level)), new Set([40]));
+  });
+
+  const FAULTS = [
+    ['echo "# older" >> /etc/systemd/system/ippool.service', /^systemd: .*ippool\.service is outdated/, SETUP],
+    ['systemctl disable ippool-agent', /^systemd: ippool-agent\.service does not start at boot/, SETUP],
+    ['rm /usr/bin/node', /^systemd: ippool\.service cannot start again: .* no Node\.js/, 'ln -s /srv/node /usr/bin'],
+    [
+      'iptables --table mangle --flush POSTROUTING',
+      /^DHCP: .*checksums.* → systemctl restart ippool-checksum@ippool0/,
+      'systemctl restart ippool-checksum@ippool0',
+    ],
+    [
+      'iptables --insert INPUT --protocol udp --dport 67 --jump DROP',
+      /^DHCP: .*gets no offer.* → .*UDP port 67/,
+      'iptables --delete INPUT 1',
+    ],
+  ] as const;
+  for (const [fault, complaint, repair] of FAULTS) {
+    it(`names the cause and the remedy after: ${fault}`, async () => {
+      await host.run(fault);
+      assert.match(await complaints(host, NVM), complaint);
+      await host.run(repair);
+      await host.until(CONNECTED);
+      assert.equal(await complaints(host), '');
+    });
+  }
+
+  it('shows what a guest is offered, and leaves no link behind', async () => {
+    assert.match((await host.attempt('ippool doctor')).stdout, /^ok +DHCP +ippool0: .* is offered 10\.20\.0\.2$/m);
+    assert.equal(await host.run('ip link show type veth'), '');
+  });
+
+  it('lets libvirt stay stopped, and follows it again afterwards', async () => {
+    await host.run('systemctl stop libvirtd');
+    await host.until('journalctl --unit ippool-agent | grep "libvirt has been stopped"');
+    await failure(host, 'systemctl is-active libvirtd');
+    await host.run('systemctl start libvirtd');
+    await host.until(CONNECTED);
+  });
+
+  it("adds its rules to dnsmasq's AppArmor profile, unless the parser refuses the result", async () => {
+    const local = '/etc/apparmor.d/local/usr.sbin.dnsmasq';
+    await host.run(`echo nonsense > ${local}`);
+    assert.match(await failure(host, SETUP), /apparmor_parser .* failed/);
+    assert.equal(await host.run(`cat ${local}; echo '/opt/own r,' > ${local}`), 'nonsense\n');
+    // A test cannot load a profile, so it only pretends that the kernel enforces one.
+    await host.run(`mount -t tmpfs none /sys/kernel; mkdir -p /sys/kernel/security/apparmor
+      echo 'dnsmasq (enforce)' > /sys/kernel/security/apparmor/profiles`);
+    assert.match(await complaints(host), /^AppArmor: .* → run: ippool setup libvirt$/);
+    const profile = await host.run(
+      `umount /sys/kernel; ${SETUP}; apparmor_parser --preprocess /etc/apparmor.d/usr.sbin.dnsmasq`,
+    );
+    for (const rule of ['/var/lib/ippool-dnsmasq/** r,', '/var/lib/ippool-dnsmasq/*/{pid,leases} rw,', '/opt/own r,'])
+      assert.ok(profile.includes(rule), rule);
+  });
+
+  it('only prints the commands for SELinux', async () => {
+    const output =
+      await host.run(`unshare --mount sh -ec 'mount -t tmpfs none /sys/fs; mkdir -p /sys/fs/selinux/booleans
+      cd /sys/fs/selinux; echo 1 > enforce; echo 0 0 > booleans/virt_hooks_unconfined; ${SETUP} 2>&1'`);
+    assert.match(output, /untested: semanage .*dnsmasq_etc_t.*setsebool -P virt_hooks_unconfined on\nNothing to do/);
+  });
+
+  it('refuses a start that a static host would keep from its lease', async () => {
+    await host.run(`virsh net-start default; virsh net-autostart default; ${SETUP} --adopt default`);
+    await addStaticHost(9, '192.168.122.2');
+    await define(host, 2, 'network', 'default');
+    assert.match(await failure(host, 'virsh start --paused vm2'), /static host 52:54:00:00:00:09,192\.168\.122\.2/);
+    assert.match(await complaints(host), /^libvirt: .* static hosts that bypass ippool: 192\.168\.122\.2 /);
+    await host.run(
+      `virsh net-update default delete ip-dhcp-host '<host mac="${mac(9)}"/>' --live --config; virsh start --paused vm2`,
+    );
+  });
+
+  it('moves a static host into ippool', async () => {
+    await define(host, 3, 'network', 'default');
+    await addStaticHost(3, '192.168.122.33');
+    await host.run(`${SETUP}; virsh start --paused vm3`);
+    assert.equal(await lease(host, 3, 'virbr0'), '192.168.122.33');
+    assert.equal(await complaints(host), '');
+  });
+
+  it('gives a network its range back beside a static host, and takes its AppArmor rules away', async () => {
+    await addStaticHost(4, '192.168.122.44');
+    await host.run(`virsh destroy vm1; ${SETUP} --undo`);
+    assert.equal(await lease(host, 4, 'virbr0'), '192.168.122.44');
+    assert.match(await lease(host, 5, 'virbr0'), /^192\.168\.122\./);
+    assert.equal(await host.run('cat /etc/apparmor.d/local/usr.sbin.dnsmasq'), '/opt/own r,\n');
+  });
+});
