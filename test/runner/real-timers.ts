@@ -13,7 +13,11 @@ export function keepRealTimersClearable(): void {
   const sample = setTimeout(() => undefined);
   clearReal(sample);
 
+  // Node 20 would warn in every test process that mock timers are experimental.
+  mock.method(process, 'emitWarning', () => undefined);
   const prototype = Object.getPrototypeOf(mock.timers) as { enable: MockTimers['enable'] };
+  mock.reset();
+
   const { enable } = prototype;
   prototype.enable = function (options) {
     const before = { clearTimeout, clearInterval };
