@@ -25,10 +25,10 @@ refuse_if_bound() {
 refuse_if_bound /etc/ippool/setup.json segments
 refuse_if_bound /etc/ippool/agent.json bindings
 
-if [ -d /run/systemd/system ]; then
-  systemctl stop ippool-backup.timer ippool-backup.service 'ippool-dnsmasq@*.service' ippool-agent.service ippool.service
-fi
-# This only deletes links, so systemd need not be running. Disabling a template disables all its instances.
-if command -v systemctl >/dev/null; then
-  systemctl --no-reload disable ippool-backup.timer ippool-dnsmasq@.service ippool-agent.service ippool.service
-fi
+command -v systemctl >/dev/null || exit 0
+for unit in $(dpkg-query --listfiles ippool | sed -n 's|^/usr/lib/systemd/system/||p'); do
+  # To stop the instances of a template, systemctl needs a pattern such as ippool-dnsmasq@*.service.
+  if [ -d /run/systemd/system ]; then systemctl stop "$(echo "$unit" | sed 's/@/@*/')"; fi
+  # This only deletes links, including those of instances, so systemd need not be running.
+  systemctl --no-reload --quiet disable "$unit"
+done
