@@ -6,11 +6,16 @@ import { filesBelow, ROOT, write } from './files.ts';
 import { run } from './run.ts';
 import type { Runtime } from './runtime.ts';
 
+/** Type declarations, source maps, and the settings of tools. They are half of the dependencies' files, and Node loads none of them. */
+const FOR_DEVELOPERS = /\.d\.[cm]?ts$|\.[cm]?[jt]s\.map$|\/\.(eslint|git|npmignore)[^/]*$/;
+
 /** @param prefix the folder that becomes /usr */
 export function layOut(prefix: string, runtime: Runtime): void {
   const home = join(prefix, 'lib/ippool');
   installDependencies(home);
   copyProgram(home);
+  // Their `#!` lines ask for a node on the PATH, which the host may not have.
+  for (const path of filesBelow(home)) chmodSync(path, 0o644);
   copyManualAndConfig(home);
   cpSync(runtime.path, join(home, 'node'));
   cpSync(join(ROOT, 'scripts/package/ippool.sh'), join(prefix, 'bin/ippool'));
@@ -31,8 +36,9 @@ function installDependencies(home: string): void {
   const flags = ['--omit=dev', '--ignore-scripts', '--no-bin-links', '--prefer-offline', '--no-audit', '--no-fund'];
   run('npm', ['ci', '--prefix', home, ...flags], { cwd: home });
   for (const name of inputs) rmSync(join(home, name));
-  // ippool runs none of their scripts, and the host may have no interpreter for them.
-  for (const path of filesBelow(join(home, 'node_modules'))) chmodSync(path, 0o644);
+  for (const path of filesBelow(join(home, 'node_modules'))) {
+    if (FOR_DEVELOPERS.test(path)) rmSync(path);
+  }
 }
 
 function copyProgram(home: string): void {

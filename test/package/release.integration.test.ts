@@ -1,0 +1,151 @@
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { gunzipSync } from 'node:zlib';
+import { packageVersion } from '../../src/host/version.ts';
+import { brokenReferences } from '../docs/references.ts';
+import { SOURCE } from '../setup/checkout.ts';
+import { assertLockedDependencies } from '../setup/locked.ts';
+import { spawnRun } from '../setup/run.ts';
+import { allocate, assertConsoleLoads, stop } from '../setup/serving.ts';
+import { cached } from '../support/programs/cache.ts';
+import { missingTools } from '../support/programs/tools.ts';
+import { BUILD } from './build.ts';
+
+const output = (program: string, ...args: string[]) =>
+  execFileSync(program, args, { cwd: SOURCE, encoding: 'utf8', maxBuffer: 2 ** 24 });
+
+const skip = missingTools({ 'dpkg-deb': 'dpkg', lintian: 'lintian' });
+
+describe('the files of a release, built with Node 24 under umask 077', { skip }, () => {
+  let folder: string;
+  let deb: string;
+  let tarball: string;
+  /** Where the tarball is unpacked. */
+  let prefix: string;
+
+  const read = (path: string) => readFileSync(join(prefix, path), 'utf8');
+
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), 'ippool-release-'));
+    // The cache has only the binary.
+    writeFileSync(join(folder, 'LICENSE'), 'The license of Node.js\n');
+    const node = join(cached('nodejs-org-24'), 'package/bin/node');
+    const flags = ['--node', node, '--node-license', join(folder, 'LICENSE'), '--out', folder];
+    const printed = output('sh', '-c', 'umask 077 && exec "$@"', 'sh', process.execPath, ...BUILD, ...flags);
+    [deb = '', tarball = ''] = printed.split('\n');
+
+    const parent = join(folder, 'other programs');
+    mkdirSync(parent);
+    output('tar', '-xf', tarball, '-C', parent);
+    prefix = join(parent, 'ippool');
+    symlinkSync(join(prefix, 'bin/ippool'), join(folder, 'link'));
+  });
+  after(() => rmSync(folder, { recursive: true, force: true }));
+
+  it('are named after the version and the architecture', () => {
+    const name = join(folder, `ippool_${packageVersion()}_${output('dpkg', '--print-architecture').trim()}`);
+    assert.deepEqual([deb, tarball], [`${name}.deb`, `${name}.tar.gz`]);
+  });
+
+  it('contain the same files, which root owns and everybody can read', () => {
+    const entries = (listing: string) =>
+      Array.from(listing.matchAll(/^(\S+ \S+) +(\d+) \S+ \S+ (?:\.\/usr|ippool)(\/.*)$/gm), (match) =>
+        match.slice(1).join(' '),
+      ).sort();
+    const packaged = entries(output('dpkg-deb', '--contents', deb));
+    assert.deepEqual(entries(output('tar', '-tvf', tarball)), packaged);
+    assert.deepEqual(
+      [...new Set(packaged.map((entry) => entry.split(' ', 2).join(' ')))],
+      ['-rw-r--r-- root/root', '-rwxr-xr-x root/root', 'drwxr-xr-x root/root', 'lrwxrwxrwx root/root'],
+    );
+  });
+
+  it('depend on the programs and libraries that ippool uses', () => {
+    assert.equal(
+      output('dpkg-deb', '--field', deb, 'Depends', 'Recommends'),
+      'Depends: curl, iproute2, libc6 (>= 2.28), libgcc-s1, libstdc++6\nRecommends: dnsmasq-base\n',
+    );
+  });
+
+  it('have exactly the locked dependencies, and each of them loads', () => {
+    const home = join(prefix, 'lib/ippool');
+    assertLockedDependencies(home);
+    const { dependencies } = JSON.parse(read('lib/ippool/package.json')) as { dependencies: object };
+    // This package has no main module.
+    const names = Object.keys(dependencies).map((name) => name.replace('read-excel-file', '$&/node'));
+    const script = names.map((name) => `import '${name}';`).join('');
+    execFileSync(join(home, 'node'), ['--input-type=module', '--eval', script], { cwd: home });
+  });
+
+  it('have every unit, with the packaged command', () => {
+    const names = readdirSync(join(prefix, 'lib/systemd/system'));
+    assert.deepEqual(
+      names,
+      readdirSync(join(SOURCE, 'config')).filter((name) => name.startsWith('ippool')),
+    );
+    for (const name of names) assert.doesNotMatch(read(`lib/systemd/system/${name}`), /^Exec.*\/usr\/local/m);
+    assert.match(read('lib/systemd/system/ippool.service'), /^ExecStart=\/usr\/bin\/ippool\b/m);
+  });
+
+  it('have the licenses', () => {
+    assert.match(read('share/doc/ippool/copyright'), /the ippool authors[^]*Node\.js 24\.[^]*\/koa 3\S+ \(MIT\)/);
+    const ofNode = gunzipSync(readFileSync(join(prefix, 'share/doc/ippool/LICENSE.node.gz')));
+    assert.equal(ofNode.toString(), 'The license of Node.js\n');
+    assert.match(read('lib/ippool/node_modules/koa/LICENSE'), /MIT/);
+    assert.match(read('lib/ippool/dist/LICENSES.txt'), /^preact /m);
+  });
+
+  it('have the pages of the manual that messages and alerts name', () => {
+    assert.deepEqual(brokenReferences(join(prefix, 'lib/ippool'), ['dist', 'config']), []);
+    assert.match(read('lib/ippool/config/monitoring/alerts.yaml'), /file:\/\/\/usr\/lib\/ippool\/docs\/operate\//);
+    assert.ok(existsSync(join(prefix, 'share/doc/ippool/manual/start/install.md')));
+  });
+
+  it('serve through a link, with their own Node.js in the process that was started', async (t) => {
+    const run = spawnRun('sh', ['-c', 'echo "shell $$"; exec ./link --port 0'], { cwd: folder, env: {} });
+    t.after(() => run.end('SIGKILL'));
+    assert.deepEqual(await allocate(run), { status: 201, ip: '172.16.0.2' });
+    await assertConsoleLoads(run);
+    assert.equal(readlinkSync(`/proc/${await run.printed(/shell (\d+)/)}/exe`), join(prefix, 'lib/ippool/node'));
+    await stop(run);
+  });
+
+  it('find an optional package where `npm install --global --prefix` puts it', async (t) => {
+    const collector = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
+    t.after(() => collector.close());
+    await once(collector, 'listening');
+    const { port } = collector.address() as AddressInfo;
+    const start = () => {
+      const args = ['--memory', '--port', '0', '--otlp', `http://127.0.0.1:${port}`];
+      const run = spawnRun(join(folder, 'link'), args, { cwd: folder, env: {} });
+      t.after(() => run.end('SIGKILL'));
+      return run.printed(/ready on|is not installed/);
+    };
+    assert.equal(await start(), 'is not installed');
+    symlinkSync(join(SOURCE, 'node_modules'), join(prefix, 'lib/node_modules'));
+    assert.equal(await start(), 'ready on');
+  });
+
+  it('get no error from lintian, and explain each override', () => {
+    const { status, stdout, stderr } = spawnSync('lintian', ['--fail-on', 'error', deb], { encoding: 'utf8' });
+    assert.equal(status, 0, stdout + stderr);
+    for (const group of read('share/lintian/overrides/ippool').split('\n\n')) assert.match(group, /^# /);
+  });
+});
