@@ -131,7 +131,8 @@ describe('npm ci --omit=dev', () => {
   const hasTools = () => existsSync(join(checkout.dir, 'node_modules', 'esbuild'));
 
   it('installs no devDependency, and npm start serves from the dist/ that is there', async () => {
-    await checkout.succeed('npm', ['ci', '--omit=dev']);
+    // Also fails if a dependency asks for a newer Node.js.
+    await checkout.succeed('npm', ['ci', '--omit=dev', '--engine-strict']);
     const run = npmStart();
     assert.equal((await allocate(run)).status, 200);
     await stop(run);
