@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import ts from 'typescript';
 import { type Checkout, cloneCheckout } from './checkout.ts';
+import { assertLockedDependencies } from './locked.ts';
 import { allocate, assertConsoleLoads, stop } from './serving.ts';
 
 describe('a git URL, installed as a dependency', () => {
@@ -29,6 +30,10 @@ describe('a git URL, installed as a dependency', () => {
 
   it('shows koa to `npm ls`', async () => {
     assert.match(await checkout.succeed('npm', ['ls', 'koa'], project), /ippool@[^]* koa@3\./);
+  });
+
+  it('has exactly the locked dependencies', () => {
+    assertLockedDependencies(join(project, 'node_modules/ippool'));
   });
 
   it('exports ippool/client', async () => {

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { brokenReferences } from '../docs/references.ts';
 import { type Checkout, cloneCheckout, SOURCE } from './checkout.ts';
+import { assertLockedDependencies } from './locked.ts';
 import { allocate, assertConsoleLoads, stop } from './serving.ts';
 
 describe('the tarball of `npm pack`, installed globally', () => {
@@ -13,12 +14,18 @@ describe('the tarball of `npm pack`, installed globally', () => {
   before(async () => {
     checkout = cloneCheckout();
     prefix = join(checkout.beside, 'prefix');
-    // Saves installing the tools that pack it.
-    symlinkSync(join(SOURCE, 'node_modules'), join(checkout.dir, 'node_modules'));
+    // Saves an installation. npm does not bundle the right files through a symbolic link.
+    await checkout.succeed('cp', ['--archive', join(SOURCE, 'node_modules'), checkout.dir]);
     await checkout.succeed('npm', ['pack', '--pack-destination', checkout.beside]);
     rmSync(checkout.dir, { recursive: true });
     const [tarball = ''] = readdirSync(checkout.beside);
-    await checkout.succeed('npm', ['install', '--global', '--prefix', prefix, `./${tarball}`], checkout.beside);
+    // Fails if it needs a registry, or would warn about the version of Node.js.
+    const strict = ['--offline', '--cache', join(checkout.beside, 'empty-cache'), '--engine-strict'];
+    await checkout.succeed(
+      'npm',
+      ['install', '--global', '--prefix', prefix, ...strict, `./${tarball}`],
+      checkout.beside,
+    );
   });
   after(() => checkout.remove());
 
@@ -77,9 +84,7 @@ describe('the tarball of `npm pack`, installed globally', () => {
     assert.match(listed, /ippool@[^]* koa@3\./);
   });
 
-  it('brings no tool and no optional peer along', () => {
-    const names = ['koa', 'esbuild', 'typescript', 'preact', '@aws-sdk/client-ec2', 'google-auth-library'];
-    const installed = names.filter((name) => existsSync(join(prefix, 'lib/node_modules/ippool/node_modules', name)));
-    assert.deepEqual(installed, ['koa']);
+  it('has exactly the locked dependencies, without tools and optional peers', () => {
+    assertLockedDependencies(join(prefix, 'lib/node_modules/ippool'));
   });
 });
