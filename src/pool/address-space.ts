@@ -9,6 +9,7 @@ import { DueNetworks, nextCoolingEnd, nextExpiry } from './due-networks.ts';
 import type { NetworkPart, NetworksReshaped, PoolEvent } from './events.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 import { allocationAt, allocationOf, coolingSpanOf, gatewayOf, reservationOf } from './event-records.ts';
+import { isOfGuest } from './link.ts';
 import { settingsOf } from './network-settings.ts';
 import type { MetadataFilter } from './tree/metadata-index.ts';
 import { Network } from './network.ts';
@@ -149,15 +150,27 @@ export class AddressSpace {
     return undefined;
   }
 
-  /** The allocations of a VM in all networks, in the order in which the networks were added. */
+  /** The allocations of a VM in all networks, in the order in which the networks were added. A linked UUID finds them too. */
   ofVm(vmId: string): LocatedAllocation[] {
     const ids = this.#records.vms?.networksOf(vmId);
     const networks = ids?.flatMap((id) => this.#networks.get(id) ?? []).sort((a, b) => a.sequence - b.sequence);
     const spellings = spellingsOf(vmId);
     const found: LocatedAllocation[] = [];
-    for (const network of networks ?? this.networks)
+    for (const network of networks ?? this.networks) {
       for (const each of spellings) for (const allocation of network.ofVm(each)) found.push({ network, allocation });
+      for (const allocation of network.linkedTo(vmId)) found.push({ network, allocation });
+    }
     return found;
+  }
+
+  /** The allocations that hosts know under an ID; see {@link ./link.ts}. */
+  ofGuest(guestId: string): LocatedAllocation[] {
+    return this.ofVm(guestId).filter(({ allocation }) => isOfGuest(allocation, guestId));
+  }
+
+  /** False only if no allocation is linked. */
+  get mayHaveLinks(): boolean {
+    return this.#records.hasLinks;
   }
 
   /** Whether an allocation of a VRF has a MAC. */

@@ -21,6 +21,8 @@ export interface Attributes {
   readonly migrating_to?: string;
   /** Rises with each start and move of the VM, so that a late request of an agent can be recognized. Users never see or set it. */
   readonly epoch?: number;
+  /** The UUID by which hosts know a VM that a user has given another ID, in lower case. */
+  readonly linked_uuid?: string;
   /** The name of the token that allocated it, if that has a quota. */
   readonly allocated_by?: string;
   /** Other VMs may take it over for the same NIC. */

@@ -182,6 +182,10 @@ export class Network {
     return this.#allocations.ofVm(vmId);
   }
 
+  linkedTo(uuid: string): readonly Allocation[] {
+    return this.#allocations.linkedTo(uuid);
+  }
+
   /** What the allocations that begin in a span amount to. */
   contentsOf(span: Span): Contents {
     return this.#allocations.contentsOf(span);

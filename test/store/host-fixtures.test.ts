@@ -84,9 +84,25 @@ function assertFormat6({ pool, reducers }: State): void {
   assert.equal(network.reservations.get('res-gimhq4qf')?.reason, 'mail');
 }
 
+/** `web1` and `web2` were imported, and linked to domains on `hv1`. The domain of `web2` was then deleted. */
+function assertFormat7({ pool }: State): void {
+  const [first, second] = ['abcdef00-0000-4000-8000-000000000001', 'abcdef00-0000-4000-8000-000000000002'];
+  assert.deepEqual(
+    [first, second].map((uuid) => pool.ofVm(uuid)[0]?.allocation.vm_id),
+    ['web1', undefined],
+  );
+  assert.ok(pool.ofVm('web2')[0]?.allocation.attributes.missing_since);
+  assert.deepEqual(
+    heldIn(pool.network('default')).map(({ owner }) => owner.vm_id),
+    [second],
+  );
+}
+
 describe('stored hosts and their held addresses', () => {
   it('are read from a journal of format 5', async (t) => assertFormat5(await fromJournal(t, 'fixture-v5-hosts')));
   it('are read from a backup of format 5', async () => assertFormat5(await fromBackup('fixture-v1-hosts.gz')));
   it('are read from a journal of format 6', async (t) => assertFormat6(await fromJournal(t, 'fixture-v6')));
   it('are read from a backup of format 6', async () => assertFormat6(await fromBackup('fixture-v6.gz')));
+  it('are read from a journal of format 7', async (t) => assertFormat7(await fromJournal(t, 'fixture-v7')));
+  it('are read from a backup of format 7', async () => assertFormat7(await fromBackup('fixture-v7.gz')));
 });

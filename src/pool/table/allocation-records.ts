@@ -40,6 +40,8 @@ export class AllocationRecords implements Bounds<number> {
   readonly tally = new Tally();
   /** Undefined while there are few networks; from then on, the tables maintain it. */
   vms: VmIndex | undefined;
+  /** Whether an allocation has been linked since the start. The tables set it. */
+  hasLinks = false;
   readonly #slabs = new SlabAllocator();
   /** Shared by all lists, because a test of a record is synchronous. */
   readonly cursor = new RecordCursor(this.#slabs, this);
@@ -175,6 +177,10 @@ export class AllocationRecords implements Bounds<number> {
 
   isOfVm(record: number, vmId: string): boolean {
     return this.vmId(record) === vmId;
+  }
+
+  linkedUuid(record: number): string | undefined {
+    return this.#fact(record, 'linked_uuid');
   }
 
   mac(record: number): string | undefined {

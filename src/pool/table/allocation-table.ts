@@ -7,7 +7,7 @@ import { makeIntervals, resizeIntervals } from '../../collections/make-intervals
 import type { Interval, Intervals } from '../../collections/intervals.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
 import type { RecordPredicate } from './record-cursor.ts';
-import { isInBothCases } from '../uuid.ts';
+import { foldVm, isInBothCases } from '../uuid.ts';
 import { MacIndex } from './mac-index.ts';
 import { scan, type Scan } from './scan.ts';
 import type { AllocationRecords } from './allocation-records.ts';
@@ -48,6 +48,7 @@ export class AllocationTable {
   #byOwner: HashIndex | undefined;
   /** The allocations for a named NIC, by VM. `#byOwner` finds the others. */
   #byVm: HashIndex | undefined;
+  #byLink: HashIndex | undefined;
   #macs: MacIndex | undefined;
   #leases: LeaseExpiry | undefined;
   readonly #seed: number;
@@ -134,6 +135,11 @@ export class AllocationTable {
     return first ? [first, ...others] : others;
   }
 
+  /** The allocations that are linked to a domain. */
+  linkedTo(uuid: string): readonly Allocation[] {
+    return this.#byLink?.all(foldVm(uuid)).map((record) => this.#records.read(record)) ?? NONE;
+  }
+
   /** Takes some nanoseconds for each allocation, because it reads only the sizes. */
   contentsOf({ first, last }: Span): Contents {
     const records = this.#records;
@@ -169,8 +175,11 @@ export class AllocationTable {
   indexIn(vms: VmIndex): void {
     if (this.#vms === vms) return;
     this.#vms = vms;
-    for (const record of this.#byAddress?.from(this.#space.first) ?? NONE)
+    for (const record of this.#byAddress?.from(this.#space.first) ?? NONE) {
       vms.add(this.#records.vmId(record), this.#macs && this.#records.mac(record), this.#network);
+      const uuid = this.#byLink && this.#records.linkedUuid(record);
+      if (uuid !== undefined) vms.add(uuid, undefined, this.#network);
+    }
   }
 
   /**
@@ -251,6 +260,7 @@ export class AllocationTable {
       (this.#macs ??= new MacIndex(this.#records, this.#seed)).add(attributes.mac, allocation.vm_id, after);
     if (allocation.nic !== '') (this.#byVm ??= this.#makeByVm()).add(allocation.vm_id, after);
     this.#vms?.add(allocation.vm_id, attributes.mac, this.#network);
+    if (attributes.linked_uuid !== undefined) this.#indexLink(attributes.linked_uuid, after);
     this.hasOddSpelling ||= isInBothCases(allocation.vm_id);
     this.#count(allocation, size);
     return !before;
@@ -299,6 +309,14 @@ export class AllocationTable {
     return new HashIndex((record, vmId) => records.isOfVm(record, vmId), this.#seed);
   }
 
+  #indexLink(uuid: string, record: number): void {
+    const records = this.#records;
+    this.#byLink ??= new HashIndex((each, wanted) => records.linkedUuid(each) === wanted, this.#seed);
+    this.#byLink.add(uuid, record);
+    this.#vms?.add(uuid, undefined, this.#network);
+    records.hasLinks = true;
+  }
+
   #makeLeases(): LeaseExpiry {
     return new LeaseExpiry(
       (offset) => this.#expiryAt(offset),
@@ -326,12 +344,16 @@ export class AllocationTable {
 
   /** Removes a record and its entries in all indexes but the one by address. */
   #unlink(record: number, allocation: Allocation): void {
-    const { mac } = allocation.attributes;
+    const { mac, linked_uuid } = allocation.attributes;
     const key = ownerKey(allocation);
     if (key !== undefined) this.#byOwner?.delete(key, record);
     if (mac !== undefined) this.#macs?.delete(mac, record);
     if (allocation.nic !== '') this.#byVm?.delete(allocation.vm_id, record);
     this.#vms?.delete(allocation.vm_id, mac, this.#network);
+    if (linked_uuid !== undefined) {
+      this.#byLink?.delete(linked_uuid, record);
+      this.#vms?.delete(linked_uuid, undefined, this.#network);
+    }
     this.#count(allocation, -allocation.size);
     this.#records.delete(record);
   }

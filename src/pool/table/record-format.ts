@@ -21,6 +21,7 @@ export const FACTS = [
   'floating',
   'meta',
   'epoch',
+  'linked_uuid',
 ] as const;
 export type Fact = (typeof FACTS)[number];
 

@@ -12,8 +12,9 @@ import type { Document } from './engine.ts';
  *   5  the same; events of proposals, their policies, and their calls
  *   6  the same; events of hosts
  *   7  the same; allocations may have `epoch`. Every node holds a served address that expires, names no host, or is reserved
+ *   8  the same; allocations may have `linked_uuid`
  */
-export const FORMAT = 7;
+export const FORMAT = 8;
 
 /** The value of the document that begins a segment. @param word of the process that put it */
 export function segmentText(word: string, format: number): string {

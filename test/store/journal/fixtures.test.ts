@@ -15,7 +15,7 @@ import { Place, type Session } from './place.ts';
  * four IPv4 and IPv6 networks, ranges, exclusions, reservations, leases, delegated prefixes, a key instead of a VM, tags,
  * MACs, cooling and sticky addresses, a removed network, and three generations; fixture-v3/ in format 3, with two VRFs;
  * fixture-v4/ in format 4, with an import, an adoption, and a live migration; fixture-v5/ in format 5, with networks whose MACs
- * are unique, before and after a snapshot; fixture-v6/ in format 6, see ../host-fixtures.test.ts. They must never be regenerated.
+ * are unique, before and after a snapshot; for fixture-v6/ and later, see ../host-fixtures.test.ts. They must never be regenerated.
  *
  * The checksums were computed by the release before the next format, from its own reading of the folders. Each is the SHA-256 of
  * lines joined by newlines, a line being the JSON of the entries of an event, sorted by name: for the state, the sorted
@@ -70,6 +70,13 @@ const EXPECTED: Readonly<Record<string, Readonly<Record<keyof typeof TYPES | 'hi
     allocations: '8085c5c3fa756fdf17b6732a2681afc9778dbc313c8742aac5cf95e23dde3b00',
     cooling: NOTHING,
     history: 'eb646a64b691278e982b8763be41767cbca420a264877a210c323e323333d10e',
+  },
+  'fixture-v7': {
+    networks: '8bfc169ae75dafbd428132b691bfbc223ccc530b68b9995c7fe741c5010642da',
+    reservations: 'e4036dc6c9a498275cb6c3b659a99baf3c8214c863f0ae63f6449e3851ba575f',
+    allocations: 'd4f51c8fae392eda102bd4bf98ba2ef92d3db05818a5d7fb2d1c84032cc37a35',
+    cooling: NOTHING,
+    history: '9ae99f0137a505d296eac54c36b6d2ebace2cf141217c55bd978474e58f03477',
   },
 };
 
