@@ -277,7 +277,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     search: new SearchService({ pool, transactions, visibility }),
     vms: new VmAddresses({ pool, transactions, visibility, tenants: tokens.tenants }),
     ...vms,
-    ...hostUseCases(hosting),
+    ...hostUseCases({ ...hosting, history: store.history }),
     bulk: new Bulk({ ...allocating, allocations, atOnce, batch: batchSize }),
     networks,
     containers,

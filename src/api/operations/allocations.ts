@@ -125,7 +125,17 @@ export const ALLOCATION_OPERATIONS = {
     },
     patch: {
       isTolerant: true,
-      refusedMembers: ['pool', 'end_ip', 'prefix', 'host', 'migrating_to', 'floating', 'status', 'expires_at'],
+      refusedMembers: [
+        'pool',
+        'end_ip',
+        'prefix',
+        'host',
+        'migrating_to',
+        'linked_uuid',
+        'floating',
+        'status',
+        'expires_at',
+      ],
       summary: 'Change attributes; null clears an attribute',
       permission: 'operate',
       rateClass: 'allocate',

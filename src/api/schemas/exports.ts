@@ -108,6 +108,9 @@ export const AllocationRecord = record(
     missing_since: Type.Optional(Time),
     host: Type.Optional(Text),
     migrating_to: Type.Optional(Text),
+    linked_uuid: Type.Optional(
+      Type.String({ pattern: '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$', description: 'a UUID in lower case' }),
+    ),
     floating: Type.Optional(Type.Literal(true, { description: 'true, or absent' })),
   },
   'an allocation in the export format',

@@ -141,9 +141,15 @@ export type RegisteredHost = Static<typeof RegisteredHost>;
 export const HostVmRequest = Type.Object(
   {
     reason: Type.Union(
-      [Type.Literal('start'), Type.Literal('migrate'), Type.Literal('attach'), Type.Literal('recover')],
+      [
+        Type.Literal('start'),
+        Type.Literal('migrate'),
+        Type.Literal('attach'),
+        Type.Literal('recover'),
+        Type.Literal('link'),
+      ],
       {
-        description: 'one of start, migrate, attach, recover',
+        description: 'one of start, migrate, attach, recover, link',
       },
     ),
     nics: Type.Array(

@@ -79,6 +79,7 @@ const VmAddress = Type.Object({
 
 export const Vm = Type.Object({
   vm_id: Type.String(),
+  linked_uuid: Type.Optional(Type.String({ description: 'the UUID of the domain to which the VM is linked' })),
   hostname: OptionalText,
   host: OptionalText,
   migrating_to: OptionalText,

@@ -169,9 +169,10 @@ const vmConfig: Command = {
 
 export const VM_COMMANDS: readonly Command[] = [vmSet, vmShow, vmList, vmConfig, vmDelete];
 
-function factsOf({ hostname, host, migrating_to, nics }: Vm): [string, string | undefined][] {
+function factsOf({ hostname, linked_uuid, host, migrating_to, nics }: Vm): [string, string | undefined][] {
   return [
     ['Hostname', hostname ?? undefined],
+    ['Linked to', linked_uuid],
     ['Host', host ?? undefined],
     ['Migrating to', migrating_to ?? undefined],
     ...nics.map(({ name, mac, addresses }): [string, string] => [

@@ -18,6 +18,7 @@ const ADDRESS = [
   'tags',
   'host',
   'migrating_to',
+  'linked_uuid',
 ] as const;
 const ALLOCATION = [...ADDRESS, 'floating', 'prefix_length', 'allocated_at', 'expires_at'] as const;
 const SETTINGS = [

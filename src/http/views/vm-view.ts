@@ -9,8 +9,9 @@ type AddressResponse = VmResponse['nics'][number]['addresses'][number];
 export class VmViews {
   readonly #ids = new AllocationIds();
 
-  readonly vm = ({ id, hostname, host, migratingTo, nics }: Vm): VmResponse => ({
+  readonly vm = ({ id, linkedUuid, hostname, host, migratingTo, nics }: Vm): VmResponse => ({
     vm_id: id,
+    ...(linkedUuid !== undefined && { linked_uuid: linkedUuid }),
     hostname: hostname ?? null,
     host: host ?? null,
     migrating_to: migratingTo ?? null,

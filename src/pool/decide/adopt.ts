@@ -56,8 +56,10 @@ export function decideAdopt(
   if (!force || attributes.floating) refuseReserved(network, allocation, owner);
   // The declaration that listed it was for its previous owner, so one for the new owner must not release it.
   const undeclared = merge(allocation.attributes, { meta: unmarkDeclared(allocation.attributes) });
-  // Its attachments and its epoch describe the previous VM.
-  const detached = isSameVm(vm_id, owner.vm_id) ? {} : { epoch: null, meta: { labels: labelsDetached(undeclared) } };
+  // Its attachments, its epoch, and its link describe the previous VM.
+  const detached = isSameVm(vm_id, owner.vm_id)
+    ? {}
+    : { epoch: null, linked_uuid: null, meta: { labels: labelsDetached(undeclared) } };
   // The new owner exists, even if the previous one was missing from a list of live VMs.
   const change = { ...attributes, missing_since: null, host: report?.host ?? null, migrating_to: null };
   const after = merge(merge(undeclared, detached), change);

@@ -82,7 +82,15 @@ export function decideAllocate(
   };
   const place = findPlace(
     network,
-    { owner, ip, size, isPrefix, pool: from, isFloating: spec.attributes.floating === true, standsFor },
+    {
+      owner: claimantOf(network, spec),
+      ip,
+      size,
+      isPrefix,
+      pool: from,
+      isFloating: spec.attributes.floating === true,
+      standsFor,
+    },
     strategy,
     origin.at,
   );
@@ -115,6 +123,15 @@ export function decideAllocate(
   );
   refuseSameMac(network, event);
   return [event];
+}
+
+/** The owner for which a place is found. The holds of a linked VM name its domain, so it gets a held address back under that UUID. */
+function claimantOf(network: Network, { owner, ip, attributes: { linked_uuid } }: AllocationSpec): Owner {
+  if (!linked_uuid) return owner;
+  const isHeld = network.reservationIndex
+    .holdsOfVm(linked_uuid)
+    .some((hold) => (ip === undefined ? hold.owner?.nic === owner.nic : hold.first === network.offsetOf(ip)));
+  return isHeld ? { ...owner, vm_id: linked_uuid } : owner;
 }
 
 /**

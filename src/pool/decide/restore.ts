@@ -19,6 +19,7 @@ import { hostOf } from '../reservation.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import type { Network } from '../network.ts';
 import { settingsOf } from '../network-settings.ts';
+import { isSameVm } from '../normalize.ts';
 import { placeOf } from './release.ts';
 
 // Turns the records of an export into events with the same outcome: the same owner, time, and end of a lease. The rules for
@@ -156,7 +157,11 @@ export function restoreAllocation(
     const text = `ip ${spec.ip} is or includes the network, broadcast, or gateway address of ${network.cidrText}`;
     throw new PoolError('invalid_address', text, { field: 'ip', ip: spec.ip });
   }
-  const { prefix_length } = spec;
+  const { prefix_length, linked_uuid } = spec;
+  if (linked_uuid !== undefined && (spec.vm_id === '' || isSameVm(spec.vm_id, linked_uuid))) {
+    const text = `linked_uuid ${linked_uuid} requires a vm_id that differs from it: remove linked_uuid`;
+    throw new PoolError('invalid_request', text, { field: 'linked_uuid' });
+  }
   if (
     prefix_length !== undefined &&
     1n << BigInt(BITS[network.cidr.family] - prefix_length) !== span.last - span.first + 1n

@@ -82,6 +82,8 @@ class Draft {
     }
     // Two declarations of one VM may name different networks, so that no other claim makes them conflict.
     if (isDeclared(event)) this.#change(`vm/${foldVm(event.vm_id)}`);
+    // Two VMs must not be linked to one domain at the same time.
+    if ('linked_uuid' in event) this.#change(`vm/${event.linked_uuid}`);
     switch (event.type) {
       case 'ip_allocated':
         this.#allocate(event);

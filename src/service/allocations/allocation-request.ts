@@ -4,13 +4,12 @@ export type { HostReport };
 import { PoolError } from '../../errors.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { decideAdopt } from '../../pool/decide/adopt.ts';
-import { ownerForHook } from '../../pool/declared-owner.ts';
+import { linkedOwner, ownerForHook } from '../../pool/declared-owner.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
 import { type AddressSpace } from '../../pool/address-space.ts';
 import { allocationOf } from '../../pool/event-records.ts';
-import { storedOwner } from '../../pool/normalize.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
 import { leaseWithin } from '../../pool/decide/lease.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
@@ -70,7 +69,7 @@ export function partOf(forwarding: Forwarding, scope: Scope, request: Allocation
 
 /** A request for any single address may come from a hook. */
 function ownerIn(network: Network, { owner, attributes, ip, count, prefixLength }: AllocationRequest): Owner {
-  if ((ip ?? count ?? prefixLength) !== undefined || attributes.floating) return storedOwner(network, owner);
+  if ((ip ?? count ?? prefixLength) !== undefined || attributes.floating) return linkedOwner(network, owner);
   return ownerForHook(network, owner, attributes.mac === 'auto' ? undefined : (attributes.mac ?? undefined));
 }
 

@@ -13,6 +13,7 @@ import { type AllocationsOptions, invalidAddressError, notFoundError } from './a
 import { mentions } from '../core/mentions.ts';
 import type { Forwarding } from './forwarding.ts';
 import { ownerForHook } from '../../pool/declared-owner.ts';
+import { isOfGuest } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { type ListPosition, listPositionOf, parseListPosition } from './list-position.ts';
 import { type ContentFilter, predicateOf } from './list-predicate.ts';
@@ -177,7 +178,7 @@ export class Listing {
     const { vm_id, attributes } = allocation;
     const { expires_at = Infinity, missing_since } = attributes;
     if (!this.#visibility.canSeeAllocation(scope, attributes)) return false;
-    if (vmId !== undefined && !isSameVm(vm_id, vmId)) return false;
+    if (vmId !== undefined && !isSameVm(vm_id, vmId) && !isOfGuest(allocation, vmId)) return false;
     if (!vm_id.startsWith(vmIdPrefix)) return false;
     if (hostname !== undefined && !isSameHost(attributes.hostname, hostname)) return false;
     if (tag !== undefined && !attributes.tags?.includes(tag)) return false;
@@ -198,7 +199,8 @@ export class Listing {
 function indexed(network: Network, span: Span, filter: ListFilter, now: number): Iterable<Allocation> | undefined {
   const { mac, vmId = '', expiresWithin } = filter;
   if (mac !== undefined) return sorted(network.byMac(mac));
-  if (vmId !== '' && !network.hasOddSpelling) return sorted(spellingsOf(vmId).flatMap((each) => network.ofVm(each)));
+  if (vmId !== '' && !network.hasOddSpelling)
+    return sorted([...spellingsOf(vmId).flatMap((each) => network.ofVm(each)), ...network.linkedTo(vmId)]);
   if (expiresWithin === undefined) return undefined;
   const offsets = network.leases.offsetsUntil(now + expiresWithin * 1000, MAX_LEASES);
   return offsets && beginningAt(network, offsets, span);

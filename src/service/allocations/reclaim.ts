@@ -7,6 +7,7 @@ import { foldVm } from '../../pool/uuid.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import { guestIdOf } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { describeRelease, type Destructions, type Permit } from '../core/destructions.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
@@ -156,7 +157,8 @@ export class Reclaim {
         if (tag !== undefined && !attributes.tags?.includes(tag)) continue;
         if (!isOnHosts(allocation, hosts)) continue;
         checked++;
-        if (!known.has(foldVm(vm_id))) missing.push({ network, allocation });
+        const isLive = known.has(foldVm(vm_id)) || known.has(guestIdOf(allocation));
+        if (!isLive) missing.push({ network, allocation });
         else if (attributes.missing_since !== undefined) back.push({ network, allocation });
       }
     }

@@ -11,10 +11,13 @@ import { CommitHolds } from './commit-holds.ts';
 import type { Assurances } from './decision.ts';
 import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
 import { decideExposed, withoutExposed } from './host-addresses.ts';
+import { withInheritedLinks } from './inherited-links.ts';
 import { isHostless, ServingHosts, type ServingHostsOptions } from './serving-hosts.ts';
 
 /** From this format of a cluster's log on, all nodes keep epochs and make the same holds. */
 const GUARDED_FORMAT = 7;
+/** From this format on, all nodes keep links. */
+const LINKED_FORMAT = 8;
 
 export interface AgentGuardOptions extends ServingHostsOptions {
   readonly store: Pick<Store, 'sharedFormat'>;
@@ -29,17 +32,24 @@ export class AgentGuard {
   readonly #hosts: HostTable;
   readonly #store: AgentGuardOptions['store'];
   readonly #serving: ServingHosts;
+  readonly #realms: AgentGuardOptions['realms'];
 
   constructor(options: AgentGuardOptions) {
     this.#pool = options.pool;
     this.#hosts = options.hosts;
     this.#store = options.store;
+    this.#realms = options.realms;
     this.#serving = new ServingHosts(options);
   }
 
   /** Whether the store can keep epochs. It cannot while a cluster has a node of an earlier release, which would drop them. */
   get hasEpochs(): boolean {
     return !this.hasEarlierNode;
+  }
+
+  /** Whether the store can keep links, which a node of an earlier release would drop. */
+  get #canLink(): boolean {
+    return (this.#store.sharedFormat ?? Infinity) >= LINKED_FORMAT;
   }
 
   /** Whether a cluster has a node of an earlier release. */
@@ -55,11 +65,17 @@ export class AgentGuard {
 
   /**
    * The events, followed by a hold on each address that they take from an agent, and a reservation of each address of a host that
-   * they make assignable.
+   * they make assignable. A new address of a linked VM gets its link.
    *
    * @throws PoolError `agents_pending`, `address_taken`, `address_reserved`, `network_in_use`
    */
-  protect(events: readonly PoolEvent[], origin: Origin, assurances: Assurances = {}): readonly PoolEvent[] {
+  protect(decided: readonly PoolEvent[], origin: Origin, assurances: Assurances = {}): readonly PoolEvent[] {
+    if (!this.#canLink && decided.some((event) => 'linked_uuid' in event)) {
+      const text =
+        'A VM cannot be linked to a domain while the cluster has a node of an earlier release: upgrade all nodes, and wait a minute';
+      throw new PoolError('store_unavailable', text);
+    }
+    const events = withInheritedLinks({ pool: this.#pool, realms: this.#realms }, decided);
     if (this.#hosts.all.size === 0) return events;
     // A large network is emptied in several commits, so the first of them must already be refused.
     const emptying = events.find((event) => event.type === 'ip_released' && event.reason === 'network_removed');

@@ -3,6 +3,7 @@ import type { Allocation } from '../../pool/allocation.ts';
 import { updateOf } from '../../pool/decide/update.ts';
 import { allocationAt, allocationOf, reservationOf } from '../../pool/event-records.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, Origin, PoolEvent } from '../../pool/events.ts';
+import { guestIdOf, isOfGuest } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
@@ -22,6 +23,8 @@ interface Change {
 /** An address that a commit takes from some hosts. */
 interface Loss extends LocatedAllocation {
   readonly hosts: Set<string>;
+  /** The domain to which it was linked before the commit. */
+  readonly uuid: string | undefined;
 }
 
 export interface CommitHoldsOptions {
@@ -136,6 +139,7 @@ export class CommitHolds {
   /** The hosts that go on serving an address to the same interface. */
   #staying(before: Allocation, after: Allocation, serving: readonly string[]): readonly string[] {
     if (!isGuardable(after) || after.attributes.mac !== before.attributes.mac) return [];
+    if (before.attributes.linked_uuid !== undefined && !isOfGuest(after, guestIdOf(before))) return [];
     // An agent that is offline serves an address until the end that it has heard of.
     if (!this.#options.hasEpochs && endOf(after) < endOf(before)) return [];
     return isHostless(before) && isHostless(after) ? serving : placedOn(after.attributes);
@@ -149,7 +153,7 @@ export class CommitHolds {
     const departed = hostsOnlyOf(before, after);
     if (!before || departed.length === 0) return;
     const { serving } = this.#options;
-    for (const sibling of serving.siblingsOf(network, before.vm_id)) {
+    for (const sibling of serving.siblingsOf(network, guestIdOf(before))) {
       if (!isHostless(sibling.allocation)) continue;
       const allocation = this.#changeOf(sibling)?.after ?? sibling.allocation;
       this.#lose({ network: sibling.network, allocation }, serving.among(departed, sibling.network));
@@ -167,7 +171,7 @@ export class CommitHolds {
     const wasHostless = before !== undefined && isHostless(before) && isSameVm(before.vm_id, after.vm_id);
     const becomesHostless = !wasHostless && isHostless(after) && serving.isServed(network);
     if (arrived.length === 0 && !becomesHostless) return;
-    for (const sibling of serving.siblingsOf(network, after.vm_id)) {
+    for (const sibling of serving.siblingsOf(network, guestIdOf(after))) {
       const hosts = isHostless(sibling.allocation)
         ? serving.among(arrived, sibling.network)
         : serving.among(becomesHostless ? placedOn(sibling.allocation.attributes) : [], network);
@@ -181,15 +185,18 @@ export class CommitHolds {
     if (leaving.length === 0) return;
     const key = keyOf(network, allocation.offset);
     const earlier = this.#losses.get(key)?.hosts ?? [];
-    this.#losses.set(key, { network, allocation, hosts: new Set([...earlier, ...leaving]) });
+    const uuid = network.byOffset(allocation.offset)?.attributes.linked_uuid;
+    this.#losses.set(key, { network, allocation, uuid, hosts: new Set([...earlier, ...leaving]) });
   }
 
   /** An existing hold is replaced even if it has these hosts, so that a confirmation which is under way cannot end it. */
-  #hold({ network, allocation, hosts }: Loss, origin: Origin): PoolEvent[] {
+  #hold({ network, allocation, uuid, hosts }: Loss, origin: Origin): PoolEvent[] {
     const { offset } = allocation;
     const held = this.#heldAt(network, offset);
     const all = [...new Set([...(held?.hosts ?? []), ...hosts])];
-    const events = decideHold({ network, offset, owner: allocation, id: held?.id }, all, origin);
+    // A hold that outlasts a link goes on naming the domain, because only that guest can have the address.
+    const owner = { vm_id: uuid ?? held?.owner.vm_id ?? guestIdOf(allocation), nic: allocation.nic };
+    const events = decideHold({ network, offset, owner, id: held?.id }, all, origin);
     for (const event of events) this.add(network, event);
     return events;
   }
@@ -197,7 +204,7 @@ export class CommitHolds {
   #refuseHandOver({ network, offset, before, after }: Change): void {
     if (!before || !after || isSameVm(before.vm_id, after.vm_id)) return;
     const held = this.#heldAt(network, offset);
-    const holding = held && !isSameVm(held.owner.vm_id, after.vm_id) ? held.hosts : [];
+    const holding = held && !isOfGuest(after, held.owner.vm_id) ? held.hosts : [];
     const [host] = [...this.#options.serving.of(network, before), ...holding];
     if (host === undefined) return;
     const ip = network.ipAt(offset);
@@ -210,7 +217,7 @@ export class CommitHolds {
     if (!after || (before && before.last >= after.last)) return;
     for (const held of after.size === 1n ? [this.#heldAt(network, offset)] : this.#heldIn(network)) {
       if (!held || held.offset < offset || held.offset > after.last) continue;
-      if (isSameVm(held.owner.vm_id, after.vm_id)) continue;
+      if (isOfGuest(after, held.owner.vm_id)) continue;
       const ip = network.ipAt(held.offset);
       const text = `${ip} is held for another VM: wait until ${held.hosts.join(' and ')} no longer serves it. See ippool host list`;
       throw new PoolError('address_reserved', text, { ip, network: network.id });

@@ -36,8 +36,8 @@ export function mentions(allocation: Allocation, folded: string): boolean {
 }
 
 function textsOf({ vm_id, nic, attributes }: Allocation): (string | undefined)[] {
-  const { hostname, description, mac, host, tags = [], meta } = attributes;
-  const plain = [vm_id, nic, hostname, description, mac, host, ...tags];
+  const { hostname, description, mac, host, linked_uuid, tags = [], meta } = attributes;
+  const plain = [vm_id, nic, hostname, description, mac, host, linked_uuid, ...tags];
   return meta ? [...plain, ...textsOfMetadata(meta)] : plain;
 }
 

@@ -1,6 +1,7 @@
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import type { Attributes } from '../../pool/events.ts';
+import { guestIdOf } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
@@ -23,10 +24,12 @@ export class ServingHosts {
   /** The hosts that serve an address by DHCP. One that names no host is served wherever the other addresses of its VM are. */
   of(network: Network, allocation: Allocation): string[] {
     if (!isGuardable(allocation)) return [];
-    const { vm_id, attributes } = allocation;
+    const { attributes } = allocation;
     if (attributes.host !== undefined) return this.among(placedOn(attributes), network);
     if (!this.isServed(network)) return [];
-    const names = this.siblingsOf(network, vm_id).flatMap((sibling) => placedOn(sibling.allocation.attributes));
+    const names = this.siblingsOf(network, guestIdOf(allocation)).flatMap((sibling) =>
+      placedOn(sibling.allocation.attributes),
+    );
     return this.among([...new Set(names)], network);
   }
 
@@ -40,12 +43,12 @@ export class ServingHosts {
     return this.#options.hosts.isServed(network.id);
   }
 
-  /** The allocations of a VM in the realm of a network. */
-  siblingsOf(network: Network, vmId: string): LocatedAllocation[] {
+  /** The allocations of a guest in the realm of a network. */
+  siblingsOf(network: Network, guestId: string): LocatedAllocation[] {
     const { pool, realms } = this.#options;
     const realm = realms.keyOf(network);
     // A guest uses an address whether or not the caller may see it.
-    return pool.ofVm(vmId).filter((sibling) => realms.keyOf(sibling.network) === realm);
+    return pool.ofGuest(guestId).filter((sibling) => realms.keyOf(sibling.network) === realm);
   }
 }
 

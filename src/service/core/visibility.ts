@@ -283,7 +283,8 @@ export class Visibility {
   conceal(scope: Scope, error: unknown): unknown {
     if (!(error instanceof PoolError)) return error;
     const { network, field, index } = error.details;
-    const held = scope.host === undefined ? undefined : TAKEN[error.code];
+    // The refusal of a link already omits what the token of a host must not learn.
+    const held = scope.host === undefined || error.details.link_refused ? undefined : TAKEN[error.code];
     if (held !== undefined) return new PoolError(error.code, held, { field, ...(index !== undefined && { index }) });
     const message = CONCEALED[error.code];
     if (message === undefined) return error;

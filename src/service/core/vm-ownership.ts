@@ -1,8 +1,10 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import { allocationAt } from '../../pool/event-records.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
-import type { IpAdopted, IpAllocated } from '../../pool/events.ts';
+import type { IpAdopted, IpAllocated, PoolEvent } from '../../pool/events.ts';
+import { outlivesDomain } from '../../pool/link.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Decision } from './decision.ts';
 import { heldOfVm } from './held-addresses.ts';
@@ -19,13 +21,14 @@ export interface VmOwnershipOptions {
  * A host counts as having a VM once it has one of the VM's addresses. Its token may therefore give an address only to a new VM, or
  * to one that is already on that host.
  *
- * @throws PoolError `host_mismatch`
+ * @throws PoolError `host_mismatch`, `forbidden`
  */
 export function refuseForeignVms(options: VmOwnershipOptions, scope: Scope, decision: Decision<unknown>): void {
   const { host } = scope;
   // Only the routes of agents give assurances. They have their own test, which lets a host take over a VM whose MAC it knows.
   if (host === undefined || decision.assurances) return;
   for (const event of decision.events) {
+    refuseLinked(options.pool, event);
     if ((event.type !== 'ip_allocated' && event.type !== 'ip_adopted') || event.vm_id === '') continue;
     const existing = allocationsOf(options, scope, event);
     if (existing.some(({ allocation }) => isOnHost(allocation.attributes, host))) continue;
@@ -35,6 +38,16 @@ export function refuseForeignVms(options: VmOwnershipOptions, scope: Scope, deci
       'or a token that is not limited to a host must assign it';
     throw new PoolError('host_mismatch', text, { field: 'vm_id' });
   }
+}
+
+/** Knowing a MAC is enough to link a VM, so a link does not let the token of a host change or release what a user has entered. */
+function refuseLinked(pool: AddressSpace, event: PoolEvent): void {
+  if (event.type !== 'ip_updated' && event.type !== 'ip_adopted' && event.type !== 'ip_released') return;
+  const network = pool.find(event.network);
+  const allocation = network && allocationAt(network, event);
+  if (!allocation || allocation.attributes.floating || !outlivesDomain(allocation.attributes)) return;
+  const text = `${allocation.vm_id} was entered by a user, and is only linked to a domain on this host: use a token that is not limited to a host`;
+  throw new PoolError('forbidden', text, { field: 'vm_id' });
 }
 
 /** Whether the VM of an event was released in that network, and another host may still be running it. */

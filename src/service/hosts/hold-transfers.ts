@@ -1,7 +1,7 @@
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Attributes, Origin, PoolEvent } from '../../pool/events.ts';
+import { isOfGuest } from '../../pool/link.ts';
 import type { Network } from '../../pool/network.ts';
-import { isSameVm } from '../../pool/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { decideHold, type HeldAddress, heldOfVm } from '../core/held-addresses.ts';
 import type { Realms } from '../vms/realms.ts';
@@ -46,7 +46,7 @@ export class HoldTransfers {
     const { hosts } = this.#options;
     const { network, offset, owner } = held;
     const allocation = network.byOffset(offset);
-    if (allocation && isSameVm(allocation.vm_id, owner.vm_id)) return [];
+    if (allocation && isOfGuest(allocation, owner.vm_id)) return [];
     // An agent that sends no version does not know what a guest has brought along, and would confirm at once.
     return this.#guestHostsOf(held).filter(
       (host) => host !== this.#host && hosts.serves(host, network.id) && hosts.all.get(host)?.report.version,
@@ -64,7 +64,7 @@ export class HoldTransfers {
   /** The allocations of the VM that name a host. If the VM has lost all NICs in the realm of the hold, those in its tenant's other VRFs. */
   #placesOf({ network, owner }: HeldAddress): Attributes[] {
     const { pool, realms } = this.#options;
-    const placed = pool.ofVm(owner.vm_id).filter(({ allocation }) => allocation.attributes.host !== undefined);
+    const placed = pool.ofGuest(owner.vm_id).filter(({ allocation }) => allocation.attributes.host !== undefined);
     const ofTenant = placed.filter((each) => realms.tenantOf(each.network) === realms.tenantOf(network));
     const inRealm = ofTenant.filter((each) => each.network.vrf === network.vrf);
     return (inRealm.length > 0 ? inRealm : ofTenant).map(({ allocation }) => allocation.attributes);

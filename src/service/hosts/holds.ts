@@ -1,3 +1,4 @@
+import { isOfGuest } from '../../pool/link.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import type { KeptHold } from '../../system/hosts/events.ts';
@@ -27,7 +28,7 @@ export function formerHostsOf(hosts: HostTable, vmId: string, networks: readonly
     .flatMap((network) => heldOfVm(vmId, network))
     .filter(({ network, offset }) => {
       const allocation = network.byOffset(offset);
-      return !allocation || allocation.attributes.epoch === 0;
+      return !allocation || !isOfGuest(allocation, vmId) || allocation.attributes.epoch === 0;
     });
   return [...new Set(held.flatMap((each) => possiblyRunningOn(hosts, each)))];
 }

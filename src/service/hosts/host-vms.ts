@@ -5,14 +5,17 @@ import { leaseWithin } from '../../pool/decide/lease.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
+import { outlivesDomain } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Assurances } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
 import { affectedOf, type VmChanges } from '../vms/changes.ts';
+import { isLinked, isSameAllocation } from '../vms/vm.ts';
 import { requireHost, requireRegistered } from './access.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { type Agent, type IdentityOptions, recordingConflicts } from './identity.ts';
-import { declarationFor, type LocalDeclarationOptions, type LocalRequest } from './local-declaration.ts';
+import { matchesOf, refuseFormerId, refuseUnchecked } from './linking.ts';
+import { declarationFor, domainOf, type LocalDeclarationOptions, type LocalRequest } from './local-declaration.ts';
 import { type LocalVm, LocalVms, renewalOf } from './local-vm.ts';
 import { decideLostHolds, type RequestedAddress } from './lost-holds.ts';
 
@@ -60,9 +63,22 @@ export class HostVms {
 
   /** Gives the NICs of a VM their addresses, and releases nothing. @throws PoolError as {@link declarationFor} and {@link VmChanges.add} */
   declare(scope: Scope, agent: Agent, request: LocalRequest): Promise<LocalVm> {
-    const declaration = () => declarationFor(this.#options, scope, this.#local(scope, agent), request);
+    const options = this.#options;
+    const domainNow = () => domainOf(options, scope, this.#local(scope, agent), request);
+    const prepare = async () => {
+      // A decision cannot wait for the history, so that is searched first.
+      const domain = domainNow();
+      const checked = matchesOf(scope, domain);
+      for (const match of checked) await refuseFormerId(options, domain, match);
+      return () => {
+        const current = domainNow();
+        const decided = declarationFor(options, scope, current, request);
+        refuseUnchecked(scope, current, checked);
+        return decided;
+      };
+    };
     return this.#respond(scope, agent, request.vmId, () =>
-      this.#options.vmChanges.add(scope, declaration, { isRecovery: request.reason === 'recover' }),
+      options.vmChanges.add(scope, prepare, { isRecovery: request.reason === 'recover' }),
     );
   }
 
@@ -83,7 +99,7 @@ export class HostVms {
 
   /**
    * Releases the addresses that a VM has on a host. Addresses on other hosts stay. If the VM is migrating away, the target gets it
-   * instead, and nothing is released.
+   * instead, and nothing is released. An address that a user has entered for a linked VM is only unlinked, and becomes a leak suspect.
    *
    * A request with an epoch leaves holds, which the agent then confirms, so it frees nothing even if it arrives after the VM has
    * started again from the agent's cache. A request without one vouches that the host has stopped serving the addresses.
@@ -93,8 +109,22 @@ export class HostVms {
   release(scope: Scope, agent: Agent, release: LocalRelease): Promise<LocalVm> {
     const assurances = release.epoch === undefined ? { withdrawnOn: agent.host } : {};
     return this.#respond(scope, agent, release.vmId, () =>
-      this.#change(scope, agent, release, assurances, (all, origin) => decideRemoval(agent.host, all, release, origin)),
+      this.#change(scope, agent, release, assurances, (all, origin) =>
+        decideRemoval(agent.host, [...all, ...this.#unservedBeside(scope, all)], release, origin),
+      ),
     );
+  }
+
+  /** The addresses that are linked to the same domain as these, but that no host serves. Their link ends with that domain too. */
+  #unservedBeside(scope: Scope, local: readonly LocatedAllocation[]): LocatedAllocation[] {
+    const uuid = local.find(isLinked)?.allocation.attributes.linked_uuid;
+    if (uuid === undefined) return [];
+    const { finder, realms } = this.#options;
+    return finder
+      .ofGuest(scope, uuid)
+      .filter((each) => isLinked(each) && each.allocation.attributes.host === undefined)
+      .filter(({ network }) => realms.of(local).includes(realms.keyOf(network)))
+      .filter((each) => !local.some((other) => isSameAllocation(each, other)));
   }
 
   /** Runs a request, and returns the VM as it is afterwards. */
@@ -150,7 +180,7 @@ function decideChange(
   return all.flatMap(({ network, allocation }) => {
     const { attributes } = allocation;
     const change: AttributesSpec = {
-      hostname: attributes.floating ? undefined : hostname,
+      hostname: attributes.floating || attributes.linked_uuid !== undefined ? undefined : hostname,
       epoch: attributes.host === undefined ? undefined : epoch,
       ...(migration && attributes.migrating_to === host && { migrating_to: null, ...(hasArrived && { host }) }),
       ...(renew && renewed({ network, allocation }, origin.at)),
@@ -175,7 +205,10 @@ function decideRemoval(
   return all.flatMap(({ network, allocation }) => {
     const { attributes } = allocation;
     const isReleased = mac === undefined || (attributes.mac === mac && !attributes.floating);
-    return isReleased ? decideRelease(network, allocation, 'released', origin) : [];
+    if (!isReleased) return [];
+    if (!outlivesDomain(attributes)) return decideRelease(network, allocation, 'released', origin);
+    const unlinked = { linked_uuid: null, host: null, epoch: null, missing_since: origin.at };
+    return decideUpdate(network, allocation, unlinked, origin);
   });
 }
 

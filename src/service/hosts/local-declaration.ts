@@ -1,19 +1,22 @@
 import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
+import { guestIdOf, isOfGuest } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { isSameVm } from '../../pool/normalize.ts';
+import { foldVm } from '../../pool/uuid.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { heldAt, isReservedByUser } from '../core/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { placementOf } from '../vms/placement.ts';
-import { epochOf } from '../vms/vm.ts';
+import { epochOf, isLinked } from '../vms/vm.ts';
 import { hasUniqueMacs, sharedMacsError } from './bindings.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { formerHostsOf } from './holds.ts';
-import { belongsTo, type LocalVms, type LocalVmsOptions } from './local-vm.ts';
+import { allocationsToLink, type Domain, type LinkingOptions, refuseUserId } from './linking.ts';
+import { belongsTo, type LocalVms } from './local-vm.ts';
 import { type LocalNic, named, type ResolvedNic } from './nic-names.ts';
 
 /** What an agent reports about a VM. */
@@ -23,15 +26,15 @@ export interface LocalRequest {
   readonly nics: readonly LocalNic[];
   /**
    * `start` and `migrate` list all NICs of the host's networks, and `attach` some. `recover` lists addresses that the host serves
-   * and the pool has lost.
+   * and the pool has lost. `link` lists the NICs of a stopped domain, and only links it.
    */
-  readonly reason: 'start' | 'migrate' | 'attach' | 'recover';
+  readonly reason: 'start' | 'migrate' | 'attach' | 'recover' | 'link';
   readonly force: boolean;
   /** The epoch that the agent has seen last. Older agents and other programs send none. */
   readonly epoch: number | undefined;
 }
 
-export interface LocalDeclarationOptions extends LocalVmsOptions {
+export interface LocalDeclarationOptions extends LinkingOptions {
   readonly transactions: Transactions;
 }
 
@@ -53,23 +56,30 @@ interface Situation {
 /** What the reason of a request adds to its declaration. */
 type Terms = Pick<Declaration, 'report' | 'source' | 'force' | 'epoch'>;
 
-/**
- * Turns the report of an agent into a declaration, on the current state.
- *
- * @throws PoolError `agents_pending`, `host_mismatch`, `stale_request`, `address_reserved`, `invalid_request`, `network_not_found`
- */
-export function declarationFor(
-  options: LocalDeclarationOptions,
-  scope: Scope,
-  local: LocalVms,
-  request: LocalRequest,
-): Declaration {
-  const { hosts, agents, finder, realms, visibility } = options;
-  const { vmId, hostname, reason } = request;
+/** @throws PoolError `network_not_found` */
+export function domainOf({ visibility }: LinkingOptions, scope: Scope, local: LocalVms, request: LocalRequest): Domain {
   const nics = request.nics.map((nic) => {
     const vrf = nic.vrf ?? DEFAULT_VRF;
     return { ...nic, vrf, resolved: nic.networks.map((text) => visibility.resolveNetwork(scope, text, vrf)) };
   });
+  const isRestored = request.reason === 'recover' && local.awaited === 'this_host';
+  return { id: request.vmId, local, nics, force: request.force, isRestored };
+}
+
+/**
+ * Turns the report of an agent into a declaration, on the current state.
+ *
+ * @throws PoolError `agents_pending`, `host_mismatch`, `stale_request`, `address_reserved`, `invalid_request`, `mac_taken`
+ */
+export function declarationFor(
+  options: LocalDeclarationOptions,
+  scope: Scope,
+  domain: Domain,
+  request: LocalRequest,
+): Declaration {
+  const { hosts, agents, finder, realms } = options;
+  const { vmId, hostname, reason } = request;
+  const { local, nics } = domain;
   const networks = nics.flatMap(({ resolved }) => resolved);
   const lax = networks.find((network) => !hasUniqueMacs(network));
   if (lax) throw sharedMacsError(lax);
@@ -77,8 +87,18 @@ export function declarationFor(
   // The same ID in another tenant's networks is another VM, unless this host already serves those addresses as part of this one.
   const here = local.allocationsOf(vmId);
   const tenants = [...networks, ...here.map(({ network }) => network)].map((network) => realms.tenantOf(network));
-  const all = finder.onAnyHost(scope, { vmId }).filter(({ network }) => tenants.includes(realms.tenantOf(network)));
-  const existing = all.filter(({ network }) => networks.some((each) => realms.keyOf(each) === realms.keyOf(network)));
+  const isNear = ({ network }: LocatedAllocation) =>
+    networks.some((each) => realms.keyOf(each) === realms.keyOf(network));
+  const found = finder.onAnyHost(scope, { vmId }).filter(({ network }) => tenants.includes(realms.tenantOf(network)));
+  refuseUserId(domain, found.filter(isNear));
+  const own = found.filter(({ allocation }) => isOfGuest(allocation, vmId));
+  const joining = allocationsToLink(options, scope, domain, own);
+  const all = [...own, ...joining];
+  const userId = (joining[0] ?? own.find(isLinked))?.allocation.vm_id;
+  const subject = userId === undefined ? { vmId } : { vmId: userId, link: { uuid: foldVm(vmId), allocations: all } };
+  // A stopped domain may be a forgotten copy of a guest on another host, so it is linked only if a user has named this host.
+  if (reason === 'link') return { ...(belongsHere(local, joining) ? subject : { vmId }), nics: [] };
+  const existing = all.filter(isNear);
   const holders = existing.flatMap(({ allocation: { attributes } }) =>
     attributes.host === undefined || isOnHost(attributes, local.name) ? [] : [attributes.host],
   );
@@ -86,9 +106,14 @@ export function declarationFor(
   const known = here.length > 0 ? (local.epochOf(vmId) ?? 0) : 0;
   const stored = agents.hasEpochs ? Math.max(epochOf(existing), known) : undefined;
   const situation = { local, request, nics, existing, holders, isOrphan, stored };
-  if (scope.host !== undefined) refuseStranger(hosts, situation);
+  if (scope.host !== undefined && own.length > 0) refuseStranger(hosts, situation);
   const terms = reason === 'recover' ? termsOfRecovery(hosts, situation) : termsOfStart(options, scope, situation);
-  return { vmId, hostname, nics: named(nics, all, reason === 'start'), ...terms };
+  const entered = userId === undefined ? [] : finder.onAnyHost(scope, { vmId: userId }).filter(isNear);
+  return { ...subject, hostname, nics: named(nics, all, reason === 'start', entered), ...terms };
+}
+
+function belongsHere({ name }: LocalVms, all: readonly LocatedAllocation[]): boolean {
+  return all.some(({ allocation }) => allocation.attributes.host === name);
 }
 
 /** For a start, a migration, and a new NIC. */
@@ -221,8 +246,9 @@ function refuseReserved(vmId: string, { resolved, ips = [] }: ResolvedNic): void
     for (const ip of ips) {
       const offset = network.offsetOf(ip);
       if (offset === undefined || !isReservedByUser(network, offset)) continue;
-      const owner = network.byOffset(offset) ?? heldAt(network, offset)?.owner;
-      if (owner && isSameVm(owner.vm_id, vmId)) continue;
+      const allocation = network.byOffset(offset);
+      const guestId = allocation ? guestIdOf(allocation) : heldAt(network, offset)?.owner.vm_id;
+      if (guestId !== undefined && isSameVm(guestId, vmId)) continue;
       throw new PoolError('address_reserved', `${ip} was released, and is reserved`, { ip, network: network.id });
     }
   }

@@ -71,7 +71,7 @@ export class LocalVms {
 
   /** The allocations of a VM on this host, and those that name no host, such as a floating address, in a served network beside them. */
   allocationsOf(vmId: string): LocatedAllocation[] {
-    return this.#localAmong(vmId, this.#options.finder.onAnyHost(this.#scope, { vmId }));
+    return this.#localAmong(vmId, this.#options.finder.ofGuest(this.#scope, vmId));
   }
 
   /**
@@ -79,13 +79,13 @@ export class LocalVms {
    * undefined while the store cannot keep epochs.
    */
   epochOf(vmId: string): number | undefined {
-    const all = this.#options.finder.onAnyHost(this.#scope, { vmId });
+    const all = this.#options.finder.ofGuest(this.#scope, vmId);
     return this.#epochAmong(vmId, all, this.#localAmong(vmId, all));
   }
 
   get(vmId: string): LocalVm {
     const { agents, finder } = this.#options;
-    const all = finder.onAnyHost(this.#scope, { vmId });
+    const all = finder.ofGuest(this.#scope, vmId);
     const allocations = this.#localAmong(vmId, all);
     const dhcp = allocations.flatMap(({ network, allocation }) => {
       const address = this.served.all.includes(network) ? this.served.addressOf(network, allocation) : undefined;
@@ -101,7 +101,7 @@ export class LocalVms {
     const vm = finder.assemble(vmId, allocations);
     const { host = this.#rivalOf(vmId, allocations) ?? vm.host, migrating_to } = moving?.allocation.attributes ?? {};
     return {
-      vm: { ...vm, host, migratingTo: migrating_to },
+      vm: { ...vm, id: vm.linkedUuid ?? vm.id, host, migratingTo: migrating_to },
       dhcp: dhcp.sort(byPrecedence),
       held: this.#heldOf(vmId),
       epoch: this.#epochAmong(vmId, all, allocations),
@@ -186,7 +186,7 @@ export function belongsTo(host: string, all: readonly LocatedAllocation[]): bool
   const others = allocations.filter(({ attributes }) => !isOnHost(attributes, host));
   return allocations.some(({ attributes, allocated_at }) => {
     if (!isOnHost(attributes, host)) return false;
-    const isDeclared = attributes.epoch !== undefined || declaredPosition(attributes) !== undefined;
+    const isDeclared = (attributes.epoch ?? attributes.linked_uuid ?? declaredPosition(attributes)) !== undefined;
     return isDeclared || others.every((other) => other.allocated_at > allocated_at);
   });
 }

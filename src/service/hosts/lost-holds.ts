@@ -1,6 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
+import { isOfGuest } from '../../pool/link.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm, storedOwner } from '../../pool/normalize.ts';
 import { decideHold, heldAt } from '../core/held-addresses.ts';
@@ -53,7 +54,7 @@ function decideLostHold({ network, offset }: Place, vm_id: string, host: string,
   const ip = network.ipAt(offset);
   const details = { field: 'hold', ip, network: network.id };
   const allocation = network.within({ first: offset, last: offset });
-  if (allocation && (allocation.size > 1n || !isSameVm(allocation.vm_id, vm_id))) {
+  if (allocation && (allocation.size > 1n || !isOfGuest(allocation, vm_id))) {
     const text = `${ip} cannot be held for ${vm_id}, because it is allocated to another owner: release that allocation if it is outdated, or else stop one of the two guests`;
     throw new PoolError('address_taken', text, details);
   }
@@ -63,6 +64,6 @@ function decideLostHold({ network, offset }: Place, vm_id: string, host: string,
     throw new PoolError('address_reserved', text, details);
   }
   if (held?.hosts.includes(host)) return [];
-  const owner = held?.owner ?? allocation ?? storedOwner(network, { vm_id, nic: '' });
+  const owner = held?.owner ?? storedOwner(network, { vm_id, nic: allocation?.nic ?? '' });
   return decideHold({ network, offset, owner, id: held?.id }, [...(held?.hosts ?? []), host], origin);
 }

@@ -1,3 +1,4 @@
+import type { Allocation } from '../../pool/allocation.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
@@ -21,14 +22,16 @@ export type ResolvedNic = LocalNic & { readonly resolved: readonly Network[] };
  * has no MAC, or whose MAC the VM has lost; or else it gets the first free name.
  *
  * @param isComplete whether the VM has no other NICs in these networks
+ * @param entered all allocations of a linked VM. Their NICs keep any name, even an empty one, so that a repeated import finds them
  */
 export function named(
   nics: readonly ResolvedNic[],
   all: readonly LocatedAllocation[],
   isComplete: boolean,
+  entered: readonly LocatedAllocation[] = [],
 ): DeclaredNic[] {
   const fixed = all.filter(({ allocation: { nic, size, attributes } }) => {
-    return nic !== '' && !nic.includes('#') && size === 1n && !attributes.floating;
+    return (nic !== '' || entered.length > 0) && !nic.includes('#') && size === 1n && !attributes.floating;
   });
   const used = new Set<string>();
   const take = (matches: (located: LocatedAllocation) => boolean) => {
@@ -36,8 +39,13 @@ export function named(
     if (found) used.add(found.nic);
     return found;
   };
-  const byMac = nics.map(({ mac }) => take(({ allocation }) => allocation.attributes.mac === mac));
-  const isFree = (name: string) => !used.has(name) && !all.some(({ allocation }) => allocation.nic === name);
+  const kept = nics.map((nic) => enteredAs(nic, entered));
+  for (const allocation of kept) if (allocation) used.add(allocation.nic);
+  const byMac = nics.map(
+    ({ mac }, index) => kept[index] ?? take(({ allocation }) => allocation.attributes.mac === mac),
+  );
+  const isFree = (name: string) =>
+    !used.has(name) && ![...all, ...entered].some(({ allocation }) => allocation.nic === name);
   return nics.map(({ resolved, name: wish, ...nic }, index) => {
     const known =
       byMac[index] ??
@@ -51,4 +59,11 @@ export function named(
     const position = isComplete ? index : ((known && declaredPosition(known.attributes)) ?? number);
     return { ...nic, name, position };
   });
+}
+
+/** The address that has the MAC of a NIC, unless another NIC has the same name in one of its networks. */
+function enteredAs({ mac, resolved }: ResolvedNic, entered: readonly LocatedAllocation[]): Allocation | undefined {
+  const near = entered.filter(({ network }) => resolved.includes(network)).map(({ allocation }) => allocation);
+  const own = near.find(({ size, attributes }) => attributes.mac === mac && size === 1n && !attributes.floating);
+  return near.some(({ nic, attributes }) => nic === own?.nic && (attributes.mac ?? mac) !== mac) ? undefined : own;
 }

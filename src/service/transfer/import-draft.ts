@@ -108,11 +108,14 @@ export class ImportDraft {
     if (row.expires_at !== undefined && row.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
     const { pool, network } = this.#networkOf(row);
     const owner = row.keepsSpelling ? row.owner : storedOwner(network, row.owner);
-    const isNew = network.byOwner(owner) === undefined;
+    const current = network.byOwner(owner);
+    const isNew = current === undefined;
     const isInUse = row.ip !== undefined;
     // A lease that exists stays as it is.
     const lease = isNew || row.expires_at === undefined ? {} : { expires_at: undefined, ttl: undefined };
-    const spec = withoutOwnLength(network, { ...row, owner, isInUse, ...lease });
+    // A linked VM may have migrated since the file was written, and its agents report where it runs.
+    const report = current?.attributes.linked_uuid === undefined ? row.report : undefined;
+    const spec = withoutOwnLength(network, { ...row, owner, isInUse, report, ...lease });
     const existing = isNew ? anonymousAt(network, spec) : undefined;
     const own = row.keepsSpelling ? spelledKey(network, owner) : ownerLockKey(network, owner, existing?.offset);
     // The allocation that a VM adopts is a subject too, because only one row can adopt it.

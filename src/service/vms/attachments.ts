@@ -56,7 +56,7 @@ export class Attachments {
     });
     this.#attaching.add(attachment);
     const { vm } = await this.#options.vmChanges
-      .add(scope, declaration, {})
+      .add(scope, () => Promise.resolve(declaration), {})
       .finally(() => this.#attaching.delete(attachment));
     return addressesOf(vm, key).filter(({ replacedBy }) => replacedBy === undefined);
   }

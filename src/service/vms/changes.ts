@@ -95,25 +95,26 @@ export class VmChanges {
   /**
    * Allocates what a declaration lists and the VM lacks, and releases nothing. It ignores that a token is limited to a host.
    *
-   * @param declarationNow called for each attempt; it refuses what the token of a host may not do
+   * @param prepare called once, on the latest state. Its result is called for each attempt, and refuses what the token of a host may not do
    * @throws PoolError as {@link declare}
    */
-  add(scope: Scope, declarationNow: () => Declaration, assurances: Assurances): Promise<Declared> {
+  add(scope: Scope, prepare: () => Promise<() => Declaration>, assurances: Assurances): Promise<Declared> {
+    return this.#counted(this.#add(scope, prepare, assurances), 1);
+  }
+
+  async #add(scope: Scope, prepare: () => Promise<() => Declaration>, assurances: Assurances): Promise<Declared> {
+    const { transactions } = this.#options;
+    await transactions.latest();
+    const declarationNow = await prepare();
     const anyHost = { ...scope, host: undefined };
     const affected = () => {
       const declaration = declarationNow();
       return { ...this.#adding(anyHost, declaration), declaration };
     };
-    const declared = this.#commit(
-      scope,
-      affected,
-      (origin, earmark, subject) => ({
-        ...this.#decide(anyHost, subject.declaration, subject, origin, earmark),
-        assurances,
-      }),
-      {},
-    );
-    return this.#counted(declared, 1);
+    return transactions.commit(scope, affected, (origin, earmark, subject) => ({
+      ...this.#decide(anyHost, subject.declaration, subject, origin, earmark),
+      assurances,
+    }));
   }
 
   /** @param wanted how many addresses a failure counts as */
@@ -172,11 +173,12 @@ export class VmChanges {
 
   #adding(scope: Scope, declaration: Declaration): Subject {
     const { finder, matcher, realms } = this.#options;
-    const all = finder.visible(scope, declaration);
+    const { link } = declaration;
+    const all = link?.allocations ?? finder.visible(scope, declaration);
     const slots = matcher.match(scope, declaration, all);
-    const own = realms.of(slots);
+    const own = realms.of(link && slots.length === 0 ? all : slots);
     const existing = all.filter(({ network }) => own.includes(realms.keyOf(network)));
-    return { ...affectedOf(declaration.vmId, existing, slots), slots, existing, releasable: [] };
+    return { ...affectedOf(link?.uuid ?? declaration.vmId, existing, slots), slots, existing, releasable: [] };
   }
 
   #replacing(scope: Scope, declaration: Declaration): Subject {

@@ -18,12 +18,21 @@ export interface Declaration extends VmReference {
   readonly force?: boolean | undefined;
   /** The new epoch of all addresses that name a host. Only the requests of agents set it. */
   readonly epoch?: number | undefined;
+  /** Links the VM to a domain, or keeps it linked. Only the requests of agents set it. */
+  readonly link?: Link | undefined;
   /** Starts or renews a lease for each address; seconds. Undefined: unchanged, or the default of the pool. */
   readonly ttl?: number | undefined;
   /** The labels of a listed address, given its attributes unless it is new. It may throw to refuse. Undefined: unchanged. */
   readonly labelsOf?: (current: Attributes | undefined) => Readonly<Record<string, string>>;
   /** Sees each listed address as it would be committed. It throws to refuse the declaration. */
   readonly check?: (address: LocatedAllocation) => void;
+}
+
+interface Link {
+  /** In lower case. */
+  readonly uuid: string;
+  /** The allocations of the VM that belong to the domain from now on. The declaration concerns no others. */
+  readonly allocations: readonly LocatedAllocation[];
 }
 
 export interface DeclaredNic {

@@ -1,5 +1,6 @@
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import type { Allocation } from '../../pool/allocation.ts';
 import { attachmentKeysOf, labelsDeclared } from '../../pool/attachment.ts';
 import { decideRename } from '../../pool/decide/adopt.ts';
 import { decideAllocate, leaseOf, macFor } from '../../pool/decide/allocate.ts';
@@ -9,6 +10,7 @@ import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
 import { instanceOf, markDeclared, withInstance } from '../../pool/declaration.ts';
 import { allocationOf } from '../../pool/event-records.ts';
 import type { Attributes, Origin, PoolEvent } from '../../pool/events.ts';
+import { AGENT_LABELS, isOfGuest } from '../../pool/link.ts';
 import type { MetadataChange } from '../../pool/metadata.ts';
 import { storedOwner } from '../../pool/normalize.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
@@ -77,6 +79,7 @@ export class Draft {
   leave({ network, allocation }: LocatedAllocation): void {
     const { attributes } = allocation;
     const change = {
+      ...this.#linkChange(allocation),
       ...(attributes.host !== undefined && this.#hostChange()),
       ...(instanceOf(attributes) !== undefined && this.#instanceChange(attributes)),
     };
@@ -86,11 +89,14 @@ export class Draft {
 
   #allocate({ nic, position, network, ip }: Slot, mac: string | undefined): AllocationResult {
     const { pool, random, origin, declaration, before, placement } = this.#options;
-    const { hostname = before.hostname, ttl } = declaration;
+    const { link, ttl } = declaration;
+    const { hostname = before.hostname } = link && before.hostname !== undefined ? before : declaration;
+    const linked_uuid = link?.uuid ?? before.linkedUuid;
+    const meta = link ? { labels: AGENT_LABELS } : this.#metaOf(undefined, nic.position ?? position);
     const { host, migrating_to, epoch } = placement;
     const spec = {
-      owner: storedOwner(network, { vm_id: before.id, nic: nic.name }),
-      attributes: { hostname, mac, host, migrating_to, epoch, meta: this.#metaOf(undefined, nic.position ?? position) },
+      owner: storedOwner(network, { vm_id: link ? declaration.vmId : before.id, nic: nic.name }),
+      attributes: { hostname, mac, host, migrating_to, epoch, linked_uuid, meta },
       pool: nic.pool !== undefined && network.pools?.named(nic.pool) ? nic.pool : undefined,
       ip,
       ttl,
@@ -106,9 +112,10 @@ export class Draft {
     const { origin } = this.#options;
     refuseOtherAddress(slot, current);
     // A floating address belongs to a service, so it keeps its own name, MAC, and lease.
-    const change = allocation.attributes.floating
+    const own = allocation.attributes.floating
       ? { ...this.#hostChange(), ...this.#instanceChange(allocation.attributes) }
       : this.#changeOf(slot, current, mac);
+    const change = { ...own, ...this.#linkChange(allocation) };
     const [event] = this.#add(
       allocation.nic === slot.nic.name
         ? decideUpdate(network, allocation, change, origin)
@@ -122,12 +129,14 @@ export class Draft {
     { network, allocation }: LocatedAllocation,
     mac: string | undefined,
   ): AttributesSpec {
-    const { pool, origin, declaration } = this.#options;
+    const { pool, origin, declaration, before } = this.#options;
     const { offset, attributes } = allocation;
+    // An agent changes neither the name nor the labels that a user has given a linked VM.
+    const { link, hostname } = declaration;
     return {
-      hostname: declaration.hostname,
+      hostname: link ? (attributes.hostname ?? before.hostname ?? hostname) : hostname,
       mac: macFor(pool, network, offset, { attributes: { mac } }) ?? mac,
-      meta: this.#metaOf(attributes, nic.position ?? position),
+      meta: link ? undefined : this.#metaOf(attributes, nic.position ?? position),
       missing_since: null,
       ...leaseWithin(network, offset, leaseOf(declaration, allocation, origin.at), origin.at, false),
       ...this.#hostChange(),
@@ -143,6 +152,11 @@ export class Draft {
   #instanceChange({ meta }: Attributes): AttributesSpec {
     const { instance } = this.#options.declaration;
     return instance === undefined ? {} : { meta: { labels: withInstance(meta?.labels, instance) } };
+  }
+
+  #linkChange(allocation: Allocation): AttributesSpec {
+    const { link } = this.#options.declaration;
+    return link && !isOfGuest(allocation, link.uuid) ? { linked_uuid: link.uuid, missing_since: null } : {};
   }
 
   #hostChange(): AttributesSpec {

@@ -3,6 +3,7 @@ import { findTwin } from '../../plan/renumbering/addresses.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
+import { guestIdOf, isOfGuest } from '../../pool/link.ts';
 import { byPosition } from '../../pool/tree/network-order.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
@@ -12,6 +13,8 @@ import type { Realms } from './realms.ts';
 /** A view of the allocations that have the same `vm_id`. It is never stored. */
 export interface Vm {
   readonly id: string;
+  /** The UUID of the domain to which it is linked. */
+  readonly linkedUuid: string | undefined;
   readonly hostname: string | undefined;
   readonly host: string | undefined;
   readonly migratingTo: string | undefined;
@@ -69,9 +72,16 @@ export class VmFinder {
 
   /** As {@link visible}, including what a token that is limited to a host must not see. */
   onAnyHost(scope: Scope, { vmId, vrf }: VmReference): LocatedAllocation[] {
-    return this.#pool
-      .ofVm(vmId)
+    return this.#withOtherId(vmId, this.#pool.ofVm(vmId))
       .filter(({ network }) => (vrf ?? network.vrf) === network.vrf && this.#visibility.canSee(scope, network))
+      .sort(byAddress);
+  }
+
+  /** As {@link onAnyHost}, for the allocations that hosts know under an ID. */
+  ofGuest(scope: Scope, guestId: string): LocatedAllocation[] {
+    return this.#pool
+      .ofGuest(guestId)
+      .filter(({ network }) => this.#visibility.canSee(scope, network))
       .sort(byAddress);
   }
 
@@ -103,11 +113,30 @@ export class VmFinder {
       const address = { network, allocation, isDeclared, replacedBy: this.#replacementOf(located, sorted) };
       nics.set(key, [...(nics.get(key) ?? []), address]);
     }
+    const linked = sorted.find(isLinked)?.allocation;
     return {
-      id: sorted[0]?.allocation.vm_id ?? vmId,
+      id: (linked ?? sorted[0]?.allocation)?.vm_id ?? vmId,
+      linkedUuid: linked?.attributes.linked_uuid,
       ...factsOf(sorted),
       nics: [...nics.values()].map(nicOf),
     };
+  }
+
+  /** Adds the allocations that a linked VM has only under its other ID, so that both IDs find the same ones. */
+  #withOtherId(vmId: string, found: LocatedAllocation[]): LocatedAllocation[] {
+    if (!this.#pool.mayHaveLinks) return found;
+    const all = [...found];
+    const byRealm = new Map(
+      found.filter(isLinked).map(({ network, allocation }) => [this.#realms.keyOf(network), allocation]),
+    );
+    for (const [realm, allocation] of byRealm) {
+      const otherId = isOfGuest(allocation, vmId) ? allocation.vm_id : guestIdOf(allocation);
+      const isNew = (other: LocatedAllocation) => !all.some((each) => isSameAllocation(each, other));
+      all.push(
+        ...this.#pool.ofVm(otherId).filter((other) => isNew(other) && this.#realms.keyOf(other.network) === realm),
+      );
+    }
+    return all;
   }
 
   /**
@@ -164,6 +193,10 @@ function inOrderOfNics(allocations: readonly LocatedAllocation[]): readonly Loca
 
 export function vmNotFoundError(vm_id: string): PoolError {
   return new PoolError('allocation_not_found', `VM ${vm_id} not found: it has no address`, { vm_id });
+}
+
+export function isLinked({ allocation }: LocatedAllocation): boolean {
+  return allocation.attributes.linked_uuid !== undefined;
 }
 
 export function isSameAllocation(a: LocatedAllocation, b: LocatedAllocation): boolean {

@@ -3,6 +3,7 @@ import { SetMap } from '../../../collections/set-map.ts';
 import type { Steps } from '../../../collections/steps.ts';
 import { type Allocation, ownerOf } from '../../../pool/allocation.ts';
 import type { Owner } from '../../../pool/events.ts';
+import { guestIdOf } from '../../../pool/link.ts';
 import type { Network } from '../../../pool/network.ts';
 import { storedOwner } from '../../../pool/normalize.ts';
 import { placedOn } from '../../core/serving-hosts.ts';
@@ -131,7 +132,7 @@ export class Directory {
     }
     if (!allocation?.vm_id) return;
     for (const host of placedOn(allocation.attributes)) {
-      const placement = { vmId: allocation.vm_id, host };
+      const placement = { vmId: guestIdOf(allocation), host };
       this.#placementsByIp.add(ip, placement);
       this.#placementsByHost.add(host, placement);
     }

@@ -1,6 +1,7 @@
 import { SetMap } from '../../../collections/set-map.ts';
 import type { Steps } from '../../../collections/steps.ts';
 import { PoolError } from '../../../errors.ts';
+import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { PoolEvent } from '../../../pool/events.ts';
 import { heldForOf } from '../../../pool/hold.ts';
 import { isPoolEvent } from '../../../pool/reducer.ts';
@@ -32,6 +33,7 @@ const END_APART_MS = 4;
 const ROUTE = 8;
 
 export interface HostFeedOptions extends LocalVmsOptions {
+  readonly pool: AddressSpace;
   readonly feed: Feed;
   readonly transactions: Transactions;
 }
@@ -155,10 +157,22 @@ export class HostFeeds {
     directories.note(event);
     const { network, vm_id, from }: DomainEvent = event;
     const local = hostsOf(event).flatMap((host) => this.#byHost.get(host));
-    for (const id of [vm_id, from?.vm_id]) {
+    const uuid = 'linked_uuid' in event ? event.linked_uuid : undefined;
+    for (const id of [uuid, vm_id, from?.vm_id, ...this.#formerLinksOf(event)]) {
       if (!id) continue;
-      for (const reader of [...local, ...watches.feedsOf(id)]) if (reader.local.served.find(network)) reader.noteVm(id);
+      // The other ID of a linked VM concerns only the agents that knew the VM before it was linked.
+      const readers = uuid === undefined || id === uuid ? [...local, ...watches.feedsOf(id)] : watches.feedsOf(id);
+      for (const reader of readers) if (reader.local.served.find(network)) reader.noteVm(id);
     }
+  }
+
+  /** The domains from which an event may have taken an address. */
+  #formerLinksOf(event: PoolEvent): string[] {
+    if (event.type === 'ip_updated') return event.before?.linked_uuid ? [event.before.linked_uuid] : [];
+    if (event.type !== 'ip_adopted') return [];
+    return this.#options.pool
+      .ofVm(event.from.vm_id)
+      .flatMap(({ allocation }) => allocation.attributes.linked_uuid ?? []);
   }
 }
 

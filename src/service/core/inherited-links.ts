@@ -1,0 +1,22 @@
+import type { PoolEvent } from '../../pool/events.ts';
+import { isSameVm } from '../../pool/normalize.ts';
+import type { ServingHostsOptions } from './serving-hosts.ts';
+
+/** Links each address that a linked VM gets, whichever use case gives it one, so that the VM's host serves that address too. */
+export function withInheritedLinks(
+  { pool, realms }: Pick<ServingHostsOptions, 'pool' | 'realms'>,
+  events: readonly PoolEvent[],
+): readonly PoolEvent[] {
+  if (!pool.mayHaveLinks) return events;
+  return events.map((event) => {
+    if (event.type !== 'ip_allocated' && event.type !== 'ip_adopted') return event;
+    const network = pool.find(event.network);
+    if (!network || event.vm_id === '' || event.linked_uuid !== undefined) return event;
+    const [linked_uuid] = pool
+      .ofVm(event.vm_id)
+      .filter((each) => isSameVm(each.allocation.vm_id, event.vm_id))
+      .filter((each) => realms.keyOf(each.network) === realms.keyOf(network))
+      .flatMap(({ allocation }) => allocation.attributes.linked_uuid ?? []);
+    return linked_uuid === undefined ? event : { ...event, linked_uuid };
+  });
+}

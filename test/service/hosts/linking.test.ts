@@ -1,0 +1,282 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import type { HostVm, HostVmRequest } from '../../../src/api/schemas/hosts.ts';
+import { MemoryStore } from '../../../src/store/memory.ts';
+import { machineOf, macOf, nicOf, startSite } from './site.ts';
+
+const [UUID, OTHER] = ['abcdef00-0000-4000-8000-000000000001', 'abcdef00-0000-4000-8000-000000000002'];
+const IP = '10.9.0.5';
+const ROW = { vm_id: 'web1', ip: IP, mac: macOf(1), hostname: 'www', labels: { owner: 'shop' } };
+const REFUSED = { code: 'mac_taken' };
+const GONE = { code: 'allocation_not_found' };
+
+const ipsOf = ({ dhcp }: HostVm) => dhcp.map(({ ip }) => ip).sort();
+
+/** Two hosts that serve `lan` and `dmz` with tokens of their own, and these imported rows. */
+async function start(t: TestContext, rows: object[] = [ROW], options = {}) {
+  const site = await startSite(t, options);
+  const { admin } = site;
+  await admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/24', unique_mac: true });
+  const hostOf = async (number: number) => {
+    const [name, identity] = [`hv${number}`, machineOf(number)];
+    const { client, report } = await site.register(number, { identity, networks: ['lan', 'dmz'] });
+    const hosts = client.hosts.as(identity);
+    const get = (id = UUID) => hosts.getVm(name, id);
+    return {
+      client,
+      get,
+      start: (more: Partial<HostVmRequest> = {}, id = UUID) =>
+        hosts.declareVm(name, id, { reason: 'start', hostname: 'domain', nics: [nicOf(1)], ...more }),
+      update: (change: object) => hosts.updateVm(name, UUID, change),
+      remove: async (mac?: string) => hosts.releaseVm(name, UUID, mac, { epoch: (await get()).epoch }),
+      confirm: async () => report({ confirmed: (await get()).held.map(({ id }) => id) }),
+    };
+  };
+  const [hv1, hv2] = [await hostOf(1), await hostOf(2)];
+  const enter = (...allocations: object[]) => admin.import({ allocations });
+  if (rows.length > 0) await enter(...rows);
+  const list = async (filter = {}) => {
+    const all = [];
+    for await (const allocation of admin.allocations.list(filter)) all.push(allocation);
+    return all;
+  };
+  return { ...site, hv1, hv2, enter, list };
+}
+
+describe('a VM that a user has entered', () => {
+  for (const [reason, more] of [
+    ['start', {}],
+    ['attach', { nic: 'ens3', host: 'hv1' }],
+    ['migrate', {}],
+    ['link', { host: 'hv1' }],
+  ] as const) {
+    it(`is linked by "${reason}", and keeps its address, NIC, name, and labels`, async (t) => {
+      const { admin, hv1, list, holds } = await start(t, [{ ...ROW, ...more }]);
+      const [before] = await list();
+      const { vm, dhcp } = await hv1.start({ reason }, UUID.toUpperCase());
+      assert.deepEqual([vm.vm_id, dhcp.map(({ ip, name }) => `${ip} ${name}`)], [UUID, [`${IP} www`]]);
+      await hv1.update({ hostname: 'renamed' });
+      assert.deepEqual(await list(), [{ ...before, host: 'hv1', linked_uuid: UUID }]);
+      assert.deepEqual(await admin.vms.get(UUID), await admin.vms.get('web1'));
+      assert.deepEqual([await holds(), ipsOf(await hv1.get('web1'))], [[], []]);
+    });
+  }
+
+  it('is found by its UUID in lists, searches, and the calls of a hook, also among many networks', async (t) => {
+    const { admin, hv1, list } = await start(t);
+    await hv1.start();
+    await admin.import({ networks: Array.from({ length: 9 }, (_, index) => ({ cidr: `10.7.${index}.0/24` })) });
+    const { vm_id, linked_uuid } = await admin.vms.get(UUID);
+    assert.deepEqual([vm_id, linked_uuid], ['web1', UUID]);
+    assert.equal((await list({ vm_id: UUID }))[0]?.ip, IP);
+    assert.match(JSON.stringify(await admin.search(UUID)), /web1/);
+    assert.equal((await admin.allocations.create({ network: 'lan', vm_id: UUID })).ip, IP);
+  });
+
+  it('keeps its link and its host when its rows are imported again after a migration', async (t) => {
+    const rows = [ROW, { ...ROW, ip: '10.8.0.9', mac: macOf(2) }].map((row) => ({ ...row, host: 'hv1' }));
+    const { hv1, hv2, enter, list } = await start(t, rows);
+    const nics = [nicOf(1), nicOf(2, 'dmz')];
+    await hv1.start({ nics });
+    await hv2.start({ nics, reason: 'migrate' });
+    assert.deepEqual(ipsOf(await hv2.update({ migration: 'completed' })), ['10.8.0.9', IP]);
+    await hv1.remove();
+    const before = await list();
+    await enter(...rows);
+    assert.deepEqual(await list(), before);
+    assert.deepEqual(ipsOf(await hv2.get()), ['10.8.0.9', IP]);
+  });
+
+  it('keeps its link when it is declared again under either ID, even in another network', async (t) => {
+    const { admin, hv1 } = await start(t, []);
+    const declare = (id: string, network: string, ip: string) =>
+      admin.vms.set(id, { nics: [{ name: 'net0', ...nicOf(1, network), ips: [ip] }] });
+    await declare('web1', 'lan', IP);
+    await hv1.start();
+    for (const [id, network, ip] of [
+      ['web1', 'lan', IP],
+      [UUID, 'dmz', '10.8.0.9'],
+      ['web1', 'lan', IP],
+    ] as const) {
+      const { vm_id, linked_uuid } = await declare(id, network, ip);
+      assert.deepEqual([vm_id, linked_uuid, ipsOf(await hv1.get())], ['web1', UUID, [ip]]);
+    }
+  });
+
+  it('passes its link to a new address, but a floating address leaves it behind', async (t) => {
+    const { admin, hv1, list } = await start(t);
+    await hv1.start();
+    const floating = { network: 'dmz', ip: '10.8.0.9', nic: 'vip', floating: true };
+    await admin.allocations.create({ ...floating, vm_id: 'web1' });
+    assert.equal((await hv1.get()).vm.nics.length, 2);
+    await admin.allocations.create({ ...floating, vm_id: 'web2' });
+    assert.equal((await list({ vm_id: UUID })).length, 1);
+  });
+
+  it('keeps its link through an export and an import', async (t) => {
+    const { admin, hv1 } = await start(t, [{ ...ROW, ip: '10.8.0.9' }]);
+    await hv1.start({ nics: [nicOf(1, 'dmz')] });
+    const exported = await new Response(await admin.export({ network: 'dmz' })).text();
+    const { admin: other } = await startSite(t);
+    for (const damaged of [exported.replace(UUID, 'x'), exported.replace('web1', UUID)])
+      await assert.rejects(other.import(JSON.parse(damaged)), { code: 'import_refused' });
+    await other.import(JSON.parse(exported));
+    assert.equal((await other.vms.get(UUID)).vm_id, 'web1');
+  });
+
+  it('is linked again after the restore of an older backup, whichever host that names', async (t) => {
+    const { admin, hv2, restore } = await start(t, [{ ...ROW, host: 'hv1' }]);
+    restore();
+    await hv2.start({ reason: 'recover', nics: [{ ...nicOf(1), ips: [IP] }] });
+    const { linked_uuid, host } = await admin.vms.get('web1');
+    assert.deepEqual([linked_uuid, host], [UUID, 'hv2']);
+  });
+
+  it('counts as live for reconcile if the list has its UUID', async (t) => {
+    const { admin, hv1 } = await start(t);
+    await hv1.start();
+    const missing = async (id: string) => (await admin.reconcile({ live: [id], force: true })).missing.length;
+    assert.deepEqual([await missing(UUID), await missing('web1'), await missing(OTHER)], [0, 0, 1]);
+  });
+
+  it('is held for its domain when a user deletes it', async (t) => {
+    const { admin, hv1 } = await start(t);
+    await hv1.start();
+    await admin.vms.delete('web1');
+    assert.equal((await hv1.get()).held[0]?.ip, IP);
+    await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'db', ip: IP }), {
+      code: 'address_reserved',
+    });
+  });
+
+  it('cannot be released, or reported under its own ID, with the token of its host', async (t) => {
+    const { hv1 } = await start(t);
+    await hv1.start();
+    await assert.rejects(hv1.client.vms.delete(UUID), { code: 'forbidden' });
+    await assert.rejects(hv1.start({ reason: 'recover' }, 'web1'), { code: 'host_mismatch' });
+    await hv1.client.hosts.releaseVm('hv1', 'web1');
+    assert.deepEqual(ipsOf(await hv1.get()), [IP]);
+  });
+
+  it("does not share its link with another tenant's VM of the same ID", async (t) => {
+    const { admin, hv1, list } = await start(t, [ROW, { vm_id: 'web1', ip: '10.8.0.9', mac: macOf(2) }]);
+    await admin.tokens.setTenant({ name: 'a', networks: ['lan'] });
+    await admin.tokens.setTenant({ name: 'b', networks: ['dmz'] });
+    await assert.rejects(hv1.start({ nics: [nicOf(1), nicOf(2, 'dmz')] }), REFUSED);
+    await hv1.start();
+    await admin.allocations.create({ network: 'dmz', vm_id: 'web1', nic: 'more' });
+    await admin.vms.delete(UUID);
+    assert.deepEqual(
+      (await list()).map(({ linked_uuid }) => linked_uuid),
+      [undefined, undefined],
+    );
+  });
+});
+
+describe('deleting a linked domain', () => {
+  it('releases only what the agent has added, and leaves the rest as a leak suspect', async (t) => {
+    const { admin, hv1, list } = await start(t);
+    assert.equal((await hv1.start({ nics: [nicOf(1), nicOf(2)] })).dhcp.length, 2);
+    assert.equal((await admin.vms.get('web1')).nics.length, 2);
+    assert.equal((await hv1.remove()).held.length, 2);
+    assert.deepEqual(
+      (await list()).map(({ ip, host }) => [ip, host]),
+      [[IP, undefined]],
+    );
+    assert.equal((await list({ missing: true })).length, 1);
+  });
+
+  it('lets a new domain have the VM, once the former host has confirmed', async (t) => {
+    const { admin, hv1, hv2, list } = await start(t);
+    await admin.networks.add({ name: 'unserved', cidr: '10.7.0.0/24' });
+    await admin.allocations.create({ network: 'unserved', vm_id: 'web1' });
+    await hv1.start();
+    await hv1.remove();
+    await assert.rejects(hv2.start({}, OTHER), REFUSED);
+    await hv1.confirm();
+    assert.deepEqual(ipsOf(await hv2.start({}, OTHER)), [IP]);
+    assert.deepEqual(await list({ missing: true }), []);
+  });
+
+  it('or one of its NICs keeps the address until that NIC returns', async (t) => {
+    const { hv1 } = await start(t, [ROW, { ...ROW, nic: 'eth0', ip: '10.9.0.6', mac: macOf(2) }]);
+    await hv1.start({ nics: [nicOf(1), nicOf(2)] });
+    assert.deepEqual(ipsOf(await hv1.remove(macOf(2))), [IP]);
+    assert.deepEqual(ipsOf(await hv1.start({ nics: [nicOf(1), nicOf(3)] })), ['10.9.0.2', IP]);
+    assert.deepEqual(ipsOf(await hv1.start({ reason: 'attach', nics: [nicOf(2)] })), ['10.9.0.2', IP, '10.9.0.6']);
+  });
+
+  it('differs from deleting a domain whose VM was entered under its UUID, which is released', async (t) => {
+    const { admin, hv1 } = await start(t, [{ ...ROW, vm_id: UUID }]);
+    await hv1.start();
+    await hv1.remove();
+    await assert.rejects(admin.vms.get(UUID), GONE);
+  });
+});
+
+describe('a domain is not linked', () => {
+  for (const [when, rows, message] of [
+    ['to a VM of another host', [{ ...ROW, host: 'hv2' }], /web1 .* on host hv2/],
+    ['to two VMs', [ROW, { vm_id: 'db', ip: '10.9.0.6', mac: macOf(2) }], /web1 .* db /],
+    ['by a floating address', [{ ...ROW, nic: 'vip', floating: true }], /mac/i],
+    ['to a VM that is on a host under a UUID', [{ ...ROW, vm_id: OTHER, host: 'hv1' }], /www .* on host hv1/],
+  ] as const) {
+    it(`${when}, even by force`, async (t) => {
+      const { hv1, list } = await start(t, [...rows]);
+      const before = await list();
+      await assert.rejects(hv1.start({ nics: [nicOf(1), nicOf(2)], force: true }), { ...REFUSED, message });
+      assert.deepEqual(await list(), before);
+    });
+  }
+
+  it('by its name, outside the bindings of its host, or while it is stopped and the VM names no host', async (t) => {
+    const { admin, hv1, register } = await start(t);
+    const { client } = await register(3, { networks: ['dmz'] });
+    await assert.rejects(client.hosts.declareVm('hv3', UUID, { reason: 'start', nics: [nicOf(1)] }), REFUSED);
+    assert.deepEqual(ipsOf(await hv1.start({ reason: 'link' })), []);
+    assert.deepEqual(ipsOf(await hv1.start({ hostname: 'web1', nics: [nicOf(2)] })), ['10.9.0.2']);
+    assert.equal((await admin.vms.get('web1')).linked_uuid, undefined);
+  });
+
+  it('if another domain is linked at the same time', async (t) => {
+    const { hv1 } = await start(t);
+    const outcomes = [UUID, OTHER].map((id) =>
+      hv1.start({}, id).then(
+        () => 'linked',
+        ({ code }) => code,
+      ),
+    );
+    assert.deepEqual((await Promise.all(outcomes)).sort(), ['linked', 'mac_taken']);
+  });
+
+  for (const former of ['web1', UUID]) {
+    it(`if it has had the ID ${former}, and a new VM has got its MAC`, async (t) => {
+      const { admin, hv1, hv2 } = await start(t, []);
+      const declare = async (id: string) =>
+        (await admin.vms.set(id, { nics: [{ name: 'eth0', networks: ['lan'], mac: 'auto' }] })).nics[0].mac;
+      const nics = [{ mac: await declare(former), networks: ['lan'] }];
+      await hv1.start({ nics });
+      await admin.vms.delete(former);
+      await hv1.confirm();
+      assert.equal(await declare('db'), nics[0].mac);
+      await assert.rejects(hv2.start({ nics, force: true }), REFUSED);
+      assert.equal((await hv2.start({ nics }, OTHER)).dhcp.length, 1);
+    });
+  }
+
+  it('while a cluster has a node that would drop the link', async (t) => {
+    const store = Object.assign(new MemoryStore(), { sharedFormat: 7 });
+    const { hv1 } = await start(t, [ROW], { store });
+    await assert.rejects(hv1.start(), { code: 'store_unavailable' });
+    store.sharedFormat = 8;
+    assert.deepEqual(ipsOf(await hv1.start()), [IP]);
+  });
+
+  it('to a running VM, whose UUID the token of a host does not learn from the refusal', async (t) => {
+    const { hv1, hv2 } = await start(t, []);
+    await hv1.start();
+    const { code, message, details } = await hv2.start({}, OTHER).catch((error) => error);
+    assert.deepEqual([code, details.host], ['mac_taken', 'hv1']);
+    assert.ok(!JSON.stringify([message, details]).includes(UUID));
+  });
+});
