@@ -108,13 +108,12 @@ export class ImportDraft {
     if (row.expires_at !== undefined && row.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
     const { pool, network } = this.#networkOf(row);
     const owner = row.keepsSpelling ? row.owner : storedOwner(network, row.owner);
-    const current = network.byOwner(owner);
-    const isNew = current === undefined;
+    const isNew = network.byOwner(owner) === undefined;
     const isInUse = row.ip !== undefined;
     // A lease that exists stays as it is.
     const lease = isNew || row.expires_at === undefined ? {} : { expires_at: undefined, ttl: undefined };
     // A linked VM may have migrated since the file was written, and its agents report where it runs.
-    const report = current?.attributes.linked_uuid === undefined ? row.report : undefined;
+    const report = this.#isLinked(network, owner) ? undefined : row.report;
     const spec = withoutOwnLength(network, { ...row, owner, isInUse, report, ...lease });
     const existing = isNew ? anonymousAt(network, spec) : undefined;
     const own = row.keepsSpelling ? spelledKey(network, owner) : ownerLockKey(network, owner, existing?.offset);
@@ -140,6 +139,16 @@ export class ImportDraft {
     this.events.push(...events);
     if (events.length === 0) return 'unchanged';
     return events.some(({ type }) => type === 'ip_allocated') ? 'new' : 'changed';
+  }
+
+  #isLinked({ vrf }: Network, { vm_id }: Owner): boolean {
+    const { pool, visibility, scope } = this.#options;
+    if (!pool.mayHaveLinks) return false;
+    return pool.ofVm(vm_id).some(({ network, allocation }) => {
+      return (
+        allocation.attributes.linked_uuid !== undefined && network.vrf === vrf && visibility.canSee(scope, network)
+      );
+    });
   }
 
   #decide({ ip, attributes }: AllocationRow, decide: () => PoolEvent[]): PoolEvent[] {

@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { TenantTable } from '../../../src/access/tenant-table.ts';
 import type { HostVm, HostVmRequest } from '../../../src/api/schemas/hosts.ts';
+import { Visibility } from '../../../src/service/core/visibility.ts';
+import { allocationsToLink } from '../../../src/service/hosts/linking.ts';
+import { Realms } from '../../../src/service/vms/realms.ts';
+import { VmFinder } from '../../../src/service/vms/vm.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { machineOf, macOf, nicOf, startSite } from './site.ts';
 
@@ -83,8 +88,10 @@ describe('a VM that a user has entered', () => {
     await hv1.remove();
     const before = await list();
     await enter(...rows);
+    await enter(...before);
     assert.deepEqual(await list(), before);
-    assert.deepEqual(ipsOf(await hv2.get()), ['10.8.0.9', IP]);
+    await enter({ ...rows[0], nic: 'new', ip: '10.9.0.6', mac: macOf(3) });
+    assert.deepEqual(ipsOf(await hv2.get()), ['10.8.0.9', IP, '10.9.0.6']);
   });
 
   it('keeps its link when it is declared again under either ID, even in another network', async (t) => {
@@ -263,6 +270,25 @@ describe('a domain is not linked', () => {
       assert.equal((await hv2.start({ nics }, OTHER)).dhcp.length, 1);
     });
   }
+
+  it('if its MAC was last seen on another host, unless the start is forced', async (t) => {
+    const { pool } = (await start(t)).app;
+    const resolved = pool.ofVm('web1').map(({ network }) => network);
+    const realms = new Realms(new TenantTable());
+    const finder = new VmFinder({ pool, realms, visibility: new Visibility(pool) });
+    const link = (seenOn: string | undefined, force = false) => {
+      const lastHostOf = (_: unknown, mac: string) => (mac === macOf(1) ? seenOn : undefined);
+      const domain = {
+        id: UUID,
+        local: { name: 'hv1', served: { all: resolved } },
+        nics: [{ ...nicOf(1), resolved }],
+        force,
+      };
+      return allocationsToLink({ finder, realms, lastHostOf }, {}, domain, []).length;
+    };
+    assert.throws(() => link('hv2'), { ...REFUSED, message: /web1 .* last seen on host hv2/ });
+    assert.deepEqual([link('hv2', true), link('hv1'), link(undefined)], [1, 1, 1]);
+  });
 
   it('while a cluster has a node that would drop the link', async (t) => {
     const store = Object.assign(new MemoryStore(), { sharedFormat: 7 });
