@@ -188,6 +188,11 @@ export class Agent {
     return this.#starts.serve(vm, { reason: 'attach' });
   }
 
+  /** Links a stopped domain to the VM that a user has entered for this host with one of its MACs. It allocates nothing. */
+  async link(vm: LocalVm): Promise<void> {
+    if (this.#follower.isConnected) await this.#starts.link(vm);
+  }
+
   /** Releases the addresses of a NIC that the VM has lost for good. */
   async removeNic(id: string, mac: string): Promise<void> {
     await this.#change(id, ({ news }) => ({

@@ -106,6 +106,18 @@ export class Starts {
     return { vm: record.view.vm, isCached, failure, warnings: [...warnings].filter((each) => each !== undefined) };
   }
 
+  /** Asks the service to link a stopped domain. A refusal is ignored, because the next start asks again and shows it. */
+  async link(vm: LocalVm): Promise<void> {
+    const { hosts, host, reconciler } = this.#options;
+    try {
+      await hosts.declareVm(host, vm.id, { reason: 'link', nics: this.#nicsOf(vm) });
+    } catch (error) {
+      if (error instanceof ApiError || error instanceof Unreachable) return;
+      throw error;
+    }
+    await reconciler.reconcile(vm.id);
+  }
+
   async #admit(stored: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {
     const { book, records } = this.#options;
     const { reason, resumes, force } = intent;

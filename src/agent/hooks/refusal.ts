@@ -27,6 +27,8 @@ export function refusalOf(error: unknown, { force, remove }: Commands): unknown 
       `If you are sure that it does not run there, run "${force}" and start it again`;
     return new Error(text, { cause: error });
   }
+  if (error.code === 'mac_taken' && error.details.seen_on !== undefined)
+    return new Error(`${error.message} with "${force}"`, { cause: error });
   if (error.code === 'pool_exhausted' && typeof cidr === 'string') {
     const remedy =
       typeof retry_after === 'number'

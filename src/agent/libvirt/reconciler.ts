@@ -1,4 +1,5 @@
 import type { Agent, Inspection, KnownVm, LocalNic } from '../agent.ts';
+import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { hasNic } from '../hooks/nics.ts';
 import type { ImageName } from '../record.ts';
 import type { Deletions } from './deletions.ts';
@@ -87,6 +88,10 @@ export class Reconciler {
       }
       if (touched.has(uuid)) skipped.add(uuid);
     };
+    const defined = [...observed.values()].flatMap(({ definitions }) =>
+      definitions ? localVmOf(definitions.live, agent.settings.bindings) : [],
+    );
+    for (const vm of linkable(agent, defined)) if (!this.#active.has(vm.id)) await take(vm.id, [() => agent.link(vm)]);
     for (const uuid of new Set([...agent.list().map(({ id }) => id), ...observed.keys()])) {
       const domain = observed.get(uuid);
       await take(uuid, domain ? this.#steps(uuid, domain, inspection) : this.#absenceSteps(uuid, inspection));
@@ -107,9 +112,11 @@ export class Reconciler {
     this.#active = new Set([...listed].flatMap(([uuid, { isActive }]) => (isActive ? [uuid] : [])));
     const select = (test: (domain: ListedDomain, known: KnownVm | undefined, uuid: string) => boolean) =>
       [...listed].flatMap(([uuid, domain]) => (test(domain, this.#agent.get(uuid), uuid) ? [uuid] : []));
+    const mayLink =
+      unlinkedMacs(this.#agent).size > 0 && select(({ name }, known) => !known && hasChanged(name)).length > 0;
     const definitions = await domains.definitions(
       select(({ name, isActive }, known) => {
-        if (!known) return isActive && hasChanged(name);
+        if (!known) return mayLink || (isActive && hasChanged(name));
         return hasChanged(name) || known.needsCheck || known.state !== (isActive ? 'running' : 'stopped');
       }),
     );

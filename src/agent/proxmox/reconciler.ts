@@ -2,6 +2,7 @@ import { Mutex } from 'async-mutex';
 import type { MissingVm } from '../../api/schemas/hosts.ts';
 import { ApiError } from '../../client/client.ts';
 import type { Agent, Inspection, KnownVm } from '../agent.ts';
+import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { hasNic } from '../hooks/nics.ts';
 import { hasStaticAddress } from './cloud-init.ts';
 import type { Cluster, Process, ProxmoxFiles } from './cluster.ts';
@@ -52,6 +53,7 @@ export class Reconciler {
       for (const uuid of new Set([config.options, ...config.otherSections].map(uuidOf)))
         byUuid.set(uuid, [...(byUuid.get(uuid) ?? []), config]);
 
+    await this.#linkStopped(cluster, running);
     await this.#noteMissing((id) => byUuid.has(id) || running.some(({ uuid }) => uuid === id));
     const problems: string[] = [];
     for (const id of new Set([
@@ -81,6 +83,20 @@ export class Reconciler {
         .map(missingVmOf),
     );
     return problems;
+  }
+
+  async #linkStopped({ vms, node }: Cluster, running: readonly Process[]): Promise<void> {
+    const agent = this.#agent;
+    if (unlinkedMacs(agent).size === 0) return;
+    const domains = vms.flatMap((config) => {
+      const { options } = config;
+      const id = options.template === '1' ? undefined : uuidOf(options);
+      return id === undefined ? [] : { id, nics: boundNics(options, agent.settings.bindings), config };
+    });
+    for (const { config, ...vm } of linkable(agent, domains)) {
+      const isOurs = config.node === node && config.options.hookscript === HOOKSCRIPT;
+      if (isOurs && !running.some(({ vmid }) => vmid === config.vmid)) await agent.link(vm);
+    }
   }
 
   /**

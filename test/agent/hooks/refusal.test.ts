@@ -27,3 +27,13 @@ describe('what virsh shows of a full network', () => {
     assert.match(textOf({ network: 'net-1', vrf: 'default', retry_after: 40 }), /cool-down in 40 seconds/);
   });
 });
+
+describe('what virsh shows of a refused link', () => {
+  it('names the force command only if that would help', () => {
+    const namesForce = (details: Record<string, unknown>) => {
+      const error = new ApiError({ error: 'In use', code: 'mac_taken', status: 409, request_id: 'r1', details });
+      return String(refusalOf(error, { force: 'hook force vm1', remove: 'undefine' })).includes('hook force vm1');
+    };
+    assert.deepEqual([namesForce({ seen_on: 'hv2' }), namesForce({ host: 'hv2' })], [true, false]);
+  });
+});

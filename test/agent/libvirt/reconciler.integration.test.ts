@@ -15,6 +15,7 @@ import { Reconciler } from '../../../src/agent/libvirt/reconciler.ts';
 import { withDefaults } from '../../../src/agent/settings.ts';
 import { parseDomain, parsePort } from '../../../src/provider/libvirt/definition.ts';
 import { createTestApp } from '../../support/app.ts';
+import { eventually } from '../site.ts';
 import { domainXml, interfaceXml, macOf, portXml, uuidOf } from './xml.ts';
 
 const ignore = () => undefined;
@@ -76,6 +77,33 @@ describe('reconciling with libvirt', () => {
     await agent.close();
     server.close().closeAllConnections();
     rmSync(folder, { recursive: true });
+  });
+
+  it('links running and stopped domains to imported VMs, but not two stopped ones with the same MAC', async () => {
+    const ids = ['running', 'stopped', 'copied'];
+    await client.import({
+      allocations: ids.map((vm_id, index) => ({ network: 'default', vm_id, mac: macOf(71 + index), host: 'hv1' })),
+    });
+    await eventually(() => assert.ok(ids.every((id) => agent.get(id))));
+    const all = [domainOf(71), domainOf(72), domainOf(73), domainOf(74, [73])];
+    const libvirt: Domains = {
+      ...libvirtWith(),
+      list: async () => new Map(all.map(({ uuid, name }) => [uuid, { name, isActive: name === 'vm71' }])),
+      definitions: (uuids) => libvirtWith(...all.filter(({ uuid }) => uuids.includes(uuid))).definitions(uuids),
+    };
+    await pass(libvirt);
+    const links = () => Promise.all(ids.map(async (id) => (await client.vms.get(id)).linked_uuid));
+    assert.deepEqual(await links(), [uuidOf(71), uuidOf(72), undefined]);
+    await eventually(async () => {
+      await pass(libvirt);
+      assert.deepEqual(
+        ids.filter((id) => agent.get(id)),
+        ['copied'],
+      );
+    });
+    await pass(libvirtWith());
+    assert.deepEqual(await links(), [undefined, undefined, undefined]);
+    for (const id of ids) await client.vms.delete(id);
   });
 
   it('releases nothing after a failed query, and catches up later', async () => {

@@ -93,6 +93,25 @@ describe('a Proxmox VM with an image of its memory', () => {
   }
 });
 
+describe('a Proxmox VM that was imported by name', () => {
+  for (const host of ['pve1', undefined]) {
+    it(`is linked ${host ? 'while it is stopped' : 'at its start'}, and keeps its address when it is destroyed`, async (t) => {
+      const { pve1, admin, addresses } = await start(t);
+      await admin.import({ allocations: [{ vm_id: 'web1', ip: '10.9.0.5', mac: macOf(2), host }] });
+      pve1.root.define(101, configOf({ uuid: 2, mac: 2 }));
+      if (!host) assert.match(await pve1.ipconfig('101'), /10\.9\.0\.5/);
+      await eventually(async () => {
+        await pve1.pass();
+        assert.deepEqual(await addresses(2), [`${macOf(2)} 10.9.0.5`]);
+      });
+      pve1.root.destroy(101);
+      await pve1.pass();
+      const { linked_uuid, nics } = await admin.vms.get('web1');
+      assert.deepEqual([linked_uuid, nics[0]?.addresses[0]?.ip], [undefined, '10.9.0.5']);
+    });
+  }
+});
+
 describe('a Proxmox VM whose file has vanished', () => {
   const GONE = { code: 'allocation_not_found' };
 

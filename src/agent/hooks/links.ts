@@ -1,0 +1,15 @@
+import { isUuid } from '../../pool/uuid.ts';
+import type { Agent, LocalVm } from '../agent.ts';
+
+/** The MACs of the VMs that users have entered for this host, and that no domain is linked to. */
+export function unlinkedMacs(agent: Agent): Set<string> {
+  const entered = agent.list().filter(({ id, state }) => state === 'unknown' && !isUuid(id));
+  return new Set(entered.flatMap(({ nics }) => nics.map(({ mac }) => mac)));
+}
+
+/** The domains that can be linked without a start. If several have the same MAC, the one that starts first is linked instead. */
+export function linkable<Vm extends LocalVm>(agent: Agent, domains: readonly Vm[]): Vm[] {
+  const macs = unlinkedMacs(agent);
+  const isUnique = (mac: string) => domains.filter(({ nics }) => nics.some((nic) => nic.mac === mac)).length === 1;
+  return domains.filter(({ id, nics }) => !agent.get(id) && nics.some(({ mac }) => macs.has(mac) && isUnique(mac)));
+}
