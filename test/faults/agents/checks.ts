@@ -1,6 +1,6 @@
 import { entryAt, type Guest, type Lease } from './guest.ts';
 import type { Image } from './libvirt/domain.ts';
-import type { Nic } from './profile.ts';
+import { enteredIdOf, type Nic } from './profile.ts';
 import type { Site, Spot } from './site.ts';
 
 /** The checks that hold at every moment. */
@@ -36,7 +36,8 @@ export class Checks {
     for (const { machine, domain } of spots) {
       if (machine.isGone || (!domain.managed && !domain.file && domain.snapshots.length === 0)) continue;
       for (const image of domain.images) {
-        const isLost = (ip: string) => (service.ledger.grants.get(ip)?.vmId ?? domain.vm.uuid) !== domain.vm.uuid;
+        const isLost = (ip: string) =>
+          ![undefined, domain.vm.uuid, enteredIdOf(domain.vm)].includes(service.ledger.grants.get(ip)?.vmId);
         const ip = image.guest.addresses.find((each) => isLost(each) && !exceptions.mayShare(each));
         if (ip !== undefined) outdated.push({ machine, domain, image, ip });
       }

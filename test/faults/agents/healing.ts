@@ -4,7 +4,7 @@ import { entryAt } from './guest.ts';
 import { runHook } from './host/hook.ts';
 import type { Machine } from './host/machine.ts';
 import * as lifecycle from './libvirt/lifecycle.ts';
-import type { Vm } from './profile.ts';
+import { enteredIdOf, type Vm } from './profile.ts';
 import type { Site, Spot } from './site.ts';
 import { call, nicsOf } from './steps/operator.ts';
 import { type Action, perform } from './steps/step.ts';
@@ -261,6 +261,13 @@ async function startAnywhere(site: Site, vm: Vm): Promise<void> {
         site,
         'remedy assign',
         call(vm.name, () => site.admin.vms.set(vm.uuid, { nics: nicsOf(vm), host: machine.host, force: true })),
+      );
+    // The sheet names another host, or was imported after the domain had run under its UUID.
+    if (/declare it again with the host|has had the VM ID/.test(outcome))
+      await act(
+        site,
+        'remedy vm delete',
+        call(vm.name, () => site.admin.vms.delete(enteredIdOf(vm))),
       );
     return outcome === 'done';
   };

@@ -39,6 +39,9 @@ export interface Profile {
 
 export const UUID_PREFIX = '00000000-0000-4000-8000-00000000000';
 
+/** The ID under which an operator imports a VM. */
+export const enteredIdOf = ({ name }: Vm) => `sheet-${name}`;
+
 export function drawProfile(stage: Stage): Profile {
   const { random } = stage;
   const networks = ['lan', 'dmz']

@@ -5,7 +5,7 @@ import type { Guest } from './guest.ts';
 import { SERVER } from './host/agent-run.ts';
 import { Machine } from './host/machine.ts';
 import type { Domain } from './libvirt/domain.ts';
-import { drawProfile, type Profile, type Vm } from './profile.ts';
+import { drawProfile, enteredIdOf, type Profile, type Vm } from './profile.ts';
 import { Link } from './service/link.ts';
 import type { Routes } from './service/routes.ts';
 import { Service } from './service/service.ts';
@@ -92,8 +92,24 @@ export class Site {
     for (const vm of vms)
       if (!vm.isTransient) stage.random.pick(this.machines).libvirt.domainOf(vm).persistent = vm.nics;
     await stage.until(() => this.machines.every(({ run }) => run?.routes), 10_000, 200);
+    for (const vm of stage.chance(0.4) ? vms : []) {
+      const home = this.spots.find(({ domain }) => domain.vm === vm && domain.persistent)?.machine.host;
+      await this.enter(vm, stage.chance(0.5) ? home : undefined);
+    }
     service.hasSlowReaders = stage.chance(0.2);
     this.backup = service.backUp();
+  }
+
+  /** Imports a VM as a sheet has it: by name, and without a name for its first NIC. */
+  enter(vm: Vm, host: string | undefined): Promise<unknown> {
+    const row = { vm_id: enteredIdOf(vm), hostname: vm.name, description: 'imported', host };
+    const allocations = vm.nics.map(({ mac, network }, index) => ({
+      ...row,
+      mac,
+      network: network.name,
+      nic: index === 0 ? '' : 'second',
+    }));
+    return this.admin.import({ allocations });
   }
 
   add(host: string, name: string, token: string | undefined): Machine {

@@ -1,5 +1,6 @@
 import { reducersWithStates } from '../../../../src/compose/reducers.ts';
 import { AddressSpace } from '../../../../src/pool/address-space.ts';
+import type { PoolEvent } from '../../../../src/pool/events.ts';
 import { hostOf } from '../../../../src/pool/reservation.ts';
 import { heldIn } from '../../../../src/service/core/held-addresses.ts';
 import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
@@ -7,6 +8,7 @@ import type { Stage } from '../stage.ts';
 
 export interface Grant {
   readonly ip: string;
+  /** The ID by which hosts know the VM. */
   readonly vmId: string;
   readonly name: string | undefined;
   readonly mac: string | undefined;
@@ -37,10 +39,15 @@ export class Ledger {
   get grants(): ReadonlyMap<string, Grant> {
     this.#grants ??= new Map(
       [...this.#pool.networks].flatMap((network) =>
-        [...network.allocations()].map(({ offset, vm_id, attributes: { hostname, mac, host, migrating_to } }) => {
-          const ip = network.ipAt(offset);
-          return [ip, { ip, vmId: vm_id, name: hostname, mac, host, migratingTo: migrating_to }] as const;
-        }),
+        [...network.allocations()].map(
+          ({ offset, vm_id, attributes: { hostname, mac, host, migrating_to, linked_uuid } }) => {
+            const ip = network.ipAt(offset);
+            return [
+              ip,
+              { ip, vmId: linked_uuid ?? vm_id, name: hostname, mac, host, migratingTo: migrating_to },
+            ] as const;
+          },
+        ),
       ),
     );
     return this.#grants;
@@ -75,6 +82,13 @@ export class Ledger {
     for (const { type, ip = '' } of events) {
       const [host] = type === 'ip_allocated' ? this.hostsAt(ip) : [];
       if (host !== undefined) this.#stage.fail('address of a host', `${ip} of ${host} is allocated`, ip);
+    }
+    for (const event of events as readonly PoolEvent[]) {
+      if (event.type === 'ip_updated' && event.before && 'linked_uuid' in event.before)
+        this.#stage.count(event.linked_uuid ? 'link: made' : 'link: ended');
+      // The token of an agent has the name of its host.
+      if (event.type === 'ip_released' && event.description === 'imported' && event.actor.startsWith('hv'))
+        this.#stage.fail('entered address released', `${event.actor} has released ${event.ip}`, event.ip);
     }
     this.#replay(events);
   }

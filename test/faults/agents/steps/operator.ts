@@ -80,6 +80,15 @@ function edit(network: string, { stage, admin }: Site): Action {
 export const OPERATOR: readonly Step[] = [
   step('vm delete', 6, vmsInPool, ({ name, uuid }, { admin }) => call(name, () => admin.vms.delete(uuid))),
   step('change addresses', 4, vmsInPool, readdress),
+  step(
+    'import',
+    3,
+    ({ profile }) => profile.vms,
+    (vm, site) => {
+      const host = site.stage.any([undefined, undefined, ...site.profile.hosts]);
+      return call(`${vm.name} on ${host ?? 'no host'}`, () => site.enter(vm, host));
+    },
+  ),
   step('move by api', 1, vmsInPool, move),
   step('reconcile', 2, networks, ({ name }, site) => reconcile(name, site)),
   step('edit a network', 2, networks, ({ name }, site) => edit(name, site)),
