@@ -20,6 +20,8 @@ export interface Profile {
   /** Virtual milliseconds in a turn of the event loop. */
   readonly turnMs: number;
   readonly vms: readonly string[];
+  /** Whether agents usually report VMs under the UUIDs of domains. */
+  readonly hasDomains?: boolean;
   /** How many addresses at the start of a network the requests name. */
   readonly addresses: number;
   /** Whether users sign in with OpenID Connect. */
@@ -60,6 +62,14 @@ const THEMES: readonly Theme[] = [
     turnMs: 150,
     odds: { lease: 0.8, mac: 0.9, host: 0.7, nic: 0.3, ownerless: 0, token: 0 },
     favorites: /v1\/allocations(?:\/\{id\})?$|PUT .*(?:vms|hosts)|reservations/,
+  },
+  // Domains are linked to VMs that users declare, change, and delete meanwhile.
+  {
+    hasAgents: true,
+    hasDomains: true,
+    vms: VMS.filter((id) => id.toLowerCase() !== UUID),
+    odds: { mac: 1, host: 0.1, lease: 0.1, ownerless: 0, token: 0 },
+    favorites: /(?:PUT|DELETE) .*vms|PUT .*hosts/,
   },
   // Imports meet changes of their networks, and reserved networks expire.
   { favorites: /import|split|merge|move|restore|(?:DELETE|PATCH) .*\{network\}$|v1\/networks$/ },

@@ -23,6 +23,7 @@ export class Holds {
       if (event.type === 'ip_released' && event.reason === 'expired') this.#checkExpiry(event, index);
       if (event.type === 'ip_allocated') this.#checkGrant(event);
       if (event.type === 'ip_adopted' && !isSameVm(event.from.vm_id, event.vm_id)) this.#checkGrant(event);
+      if (event.before?.linked_uuid === null) this.#checkGrant(event);
       this.#follow(event, index);
     }
   }
@@ -57,7 +58,12 @@ export class Holds {
   #checkGrant(event: Json): void {
     const { network, ip, vm_id, request_id, at } = event;
     for (const hold of this.#open) {
-      if (hold.network !== network || !overlaps({ ip: hold.range }, event) || isSameVm(hold.vm_id, vm_id)) continue;
+      if (
+        hold.network !== network ||
+        !overlaps({ ip: hold.range }, event) ||
+        isSameVm(hold.vm_id, event.linked_uuid ?? vm_id)
+      )
+        continue;
       if (!hold.held_for.some((host: string) => this.#served.get(host)?.has(network))) continue;
       const problem = `${ip} went to "${vm_id}" while it was held for "${hold.vm_id}"`;
       this.failures.push({ kind: 'not held', problem, requests: [hold.request_id, request_id], ip, at });

@@ -16,6 +16,10 @@ export interface Tenure {
 export const isSameVm = (a: string | null, b: string | null): boolean =>
   (a ?? '').toLowerCase() === (b ?? '').toLowerCase();
 
+/** Whether an ID names the owner of an event, or the domain to which it is linked. */
+export const isOfVm = ({ vm_id, linked_uuid = vm_id }: Json, id: string | null): boolean =>
+  isSameVm(vm_id, id) || isSameVm(linked_uuid, id);
+
 /** Whether the address or range of an event includes that of another, at least in part. */
 export function overlaps(a: Json, b: Json): boolean {
   if (a.end_ip === undefined && b.end_ip === undefined) return a.ip === b.ip;

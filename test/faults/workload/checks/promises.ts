@@ -2,7 +2,7 @@ import type { Failure } from '../failure.ts';
 import { type Exchange, isSuccess } from '../history.ts';
 import type { Json } from '../node.ts';
 import type { Told } from '../operations/operation.ts';
-import { isSameVm, Ledger, overlaps, type Tenure } from './ledger.ts';
+import { isOfVm, isSameVm, Ledger, overlaps, type Tenure } from './ledger.ts';
 import type { Stored } from './stored.ts';
 
 const CHANGES_OWNER = ['ip_allocated', 'ip_adopted', 'ip_released'];
@@ -53,7 +53,7 @@ function matches({ ip, vrf, vm_id, expires_at }: Told, { event, ...tenure }: Ten
   return (
     overlaps({ ip }, event) &&
     (vrf === undefined || vrf === tenure.vrf) &&
-    (vm_id === undefined || isSameVm(vm_id, event.vm_id)) &&
+    (vm_id === undefined || isOfVm(event, vm_id)) &&
     (expires_at === undefined || (expires_at === null ? undefined : Date.parse(expires_at)) === event.expires_at)
   );
 }
@@ -65,11 +65,12 @@ function checkEffects({ id, status, released, onlyOf }: Exchange, events: readon
     failures.push({ kind, problem, requests: [id], ip });
   const releases = events.filter(({ type }) => type === 'ip_released');
   for (const { ip, vm_id = null } of released) {
-    if (!releases.some((event) => overlaps({ ip }, event) && isSameVm(event.vm_id, vm_id)))
+    if (!releases.some((event) => overlaps({ ip }, event) && isOfVm(event, vm_id)))
       fail('lost', ip, `the release of ${ip} was acknowledged, but is not in the log`);
   }
-  for (const { ip, vm_id, reason } of releases) {
-    if (onlyOf !== undefined && reason === undefined && !isSameVm(vm_id, onlyOf))
+  for (const event of releases) {
+    const { ip, vm_id, reason } = event;
+    if (onlyOf !== undefined && reason === undefined && !isOfVm(event, onlyOf))
       fail('lost', ip, `a request for "${onlyOf}" released ${ip} of "${vm_id}"`);
   }
   const change = events.find(({ type, reason }) => CHANGES_OWNER.includes(type) && reason !== 'expired');

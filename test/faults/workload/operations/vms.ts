@@ -62,11 +62,25 @@ async function headersOf(draw: Draw, host: string, vm: string): Promise<Record<s
   return { ...identity(draw), 'x-epoch': String(view?.epoch ?? 0) };
 }
 
+/** The ID under which an agent reports a VM. If that is the UUID of a domain, the service may link the two. */
+function guestId(draw: Draw, vm = draw.vm()): string {
+  const { vms, hasDomains } = draw.world.profile;
+  if (!draw.chance(hasDomains ? 0.95 : 0.1)) return vm;
+  return `d0000000-0000-4000-8000-00000000000${draw.chance(0.9) ? vms.indexOf(vm) : 9}`;
+}
+
+/** The NICs that a user has entered for a VM, or any if there are none. */
+async function enteredNics(draw: Draw, vm: string) {
+  const entered: Json[] = (await draw.read(`/api/v1/vms/${vm}`))?.nics.filter(({ mac }: Json) => mac) ?? [];
+  if (entered.length === 0) return nics(draw, vm);
+  return entered.map(({ mac, addresses }) => ({ mac, networks: [addresses[0].network_id] }));
+}
+
 /** What agents send. An agent has a token with the name of its host. */
 export const HOSTS: readonly Operation[] = [
   api('PUT /hosts/{host}', 4, async (draw) => {
     const host = draw.host();
-    const vm = await draw.read(`/api/v1/hosts/${host}/vms/${draw.vm()}`);
+    const vm = await draw.read(`/api/v1/hosts/${host}/vms/${guestId(draw)}`);
     const bindings = draw.world.networks.slice(0, draw.pick([1, 2, 2, 3])).map(({ id }) => ({ networks: [id] }));
     const ids: string[] = vm?.held.map(({ id }: Json) => id) ?? [];
     const kept = ids.map((id) => ({ id, by: draw.pick(['running', 'saved', 'snapshot']) }));
@@ -76,18 +90,23 @@ export const HOSTS: readonly Operation[] = [
     return { path: [host], token: host, headers: identity(draw), body };
   }),
   api('PUT /hosts/{host}/vms/{vm_id}', 8, async (draw) => {
-    const [host, vm] = [draw.host(), draw.vm()];
-    const reason = draw.pick(['start', 'start', 'migrate', 'attach', 'recover']);
+    const [host, entered] = [draw.host(), draw.vm()];
+    const vm = guestId(draw, entered);
+    const reason = draw.pick(['start', 'start', 'migrate', 'attach', 'recover', 'link']);
     return {
       path: [host, vm],
       token: draw.maybe(0.5, host),
       headers: await headersOf(draw, host, vm),
-      body: { reason, nics: nics(draw, vm), force: draw.maybe(0.3, true) },
+      body: {
+        reason,
+        nics: vm === entered ? nics(draw, vm) : await enteredNics(draw, entered),
+        force: draw.maybe(0.3, true),
+      },
       granted: (body) => addressesOf(body.vm),
     };
   }),
   api('PATCH /hosts/{host}/vms/{vm_id}', 3, async (draw) => {
-    const [host, vm] = [draw.host(), draw.vm()];
+    const [host, vm] = [draw.host(), guestId(draw)];
     const network = draw.network();
     const body = draw.pick([
       { migration: 'completed' },
@@ -100,9 +119,10 @@ export const HOSTS: readonly Operation[] = [
     return { path: [host, vm], headers: await headersOf(draw, host, vm), body };
   }),
   api('DELETE /hosts/{host}/vms/{vm_id}', 3, async (draw) => {
-    const [host, vm] = [draw.host(), draw.vm()];
+    const [host, entered] = [draw.host(), draw.vm()];
+    const vm = guestId(draw, entered);
     const headers = await headersOf(draw, host, vm);
-    return { path: [host, vm], token: host, headers, query: { mac: draw.maybe(0.3, draw.mac(vm)) }, onlyOf: vm };
+    return { path: [host, vm], token: host, headers, query: { mac: draw.maybe(0.3, draw.mac(entered)) }, onlyOf: vm };
   }),
   api('POST /hosts/{host}/declare-dead', 0.7, (draw) => ({ path: [draw.host()], query: { force: draw.chance(0.8) } })),
   api('POST /hosts/{host}/replace', 2, async (draw) => {
