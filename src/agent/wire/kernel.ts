@@ -1,0 +1,58 @@
+// What the kernel knows about the devices on this host's segments. Reading it needs no capability.
+import { execFile } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
+import { promisify } from 'node:util';
+import { parseMac } from '../../net/mac.ts';
+
+const DEFAULT_GC_THRESH3 = 1024;
+const RUN = { env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' }, timeout: 20_000, maxBuffer: 64 * 2 ** 20 } as const;
+/** The states of an entry that was learned from the wire (RFC 4861, section 7.3.2). The others have failed, or were configured. */
+const LEARNED: ReadonlySet<string> = new Set(['REACHABLE', 'STALE', 'DELAY', 'PROBE']);
+
+/** An entry of the neighbor table. */
+export interface Neighbor {
+  readonly ip: string;
+  readonly device: string;
+  /** Undefined unless a device has answered. */
+  readonly mac: string | undefined;
+  /** As in ip-neighbour(8), such as `REACHABLE`. */
+  readonly state: string;
+  /** Seconds since its last answer. The kernel backdates an entry that it has only overheard by about a minute. */
+  readonly age: number;
+}
+
+/** All entries of both families, including the failed ones. @throws Error if `ip` fails */
+export async function readNeighbors(): Promise<Neighbor[]> {
+  type Row = { dst: string; dev: string; lladdr?: string; state?: string[]; confirmed?: number };
+  const rows = await list<Row>('ip', '-statistics', 'neighbor', 'show', 'nud', 'all');
+  return rows.map(({ dst, dev, lladdr = '', state: [state = 'NONE'] = [], confirmed = 0 }) => ({
+    ip: dst,
+    device: dev,
+    mac: LEARNED.has(state) ? parseMac(lladdr) : undefined,
+    state,
+    age: confirmed,
+  }));
+}
+
+/**
+ * How many entries can be added to a neighbor table while it stays below half of `gc_thresh3`. A full table drops the host's own
+ * packets. All network namespaces share it, but only the first one can read its size and its limit.
+ */
+export async function readRoom(family: 4 | 6, neighbors: readonly Neighbor[]): Promise<number> {
+  const read = (path: string) => readFile(path, 'latin1').catch(() => '');
+  const limit = Number(await read(`/proc/sys/net/ipv${family}/neigh/default/gc_thresh3`)) || DEFAULT_GC_THRESH3;
+  // After a heading, each line begins with the number of entries, in hexadecimal.
+  const [, line = '0'] = (await read(`/proc/net/stat/${family === 4 ? 'arp' : 'ndisc'}_cache`)).split('\n');
+  const visible = neighbors.filter(({ ip }) => ip.includes(':') === (family === 6)).length;
+  // The rest of the half is for the entries that other programs add meanwhile.
+  return Math.max(0, Math.floor(limit * 0.45) - Math.max(visible, Number.parseInt(line, 16) || 0));
+}
+
+async function list<Row>(program: string, ...args: string[]): Promise<Row[]> {
+  try {
+    return JSON.parse((await promisify(execFile)(program, ['-json', ...args], RUN)).stdout) as Row[];
+  } catch (cause) {
+    const reason = (cause as Error).message.trim();
+    throw new Error(`Cannot run ${program} (${reason}): check that iproute2 is installed`, { cause });
+  }
+}

@@ -1,0 +1,53 @@
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import type { OwnAddress } from '../../dnsmasq/interfaces.ts';
+import { sleep } from '../../retry.ts';
+import { type Neighbor, readRoom } from './kernel.ts';
+
+/** The discard service; RFC 863. */
+const PORT = 9;
+/** A datagram occupies the buffer of its socket until its address is resolved, so each burst gets a socket of its own. */
+const BURST = 20;
+const PAUSE_MS = 200;
+
+/**
+ * Makes the kernel ask who has some addresses, by sending an empty datagram to each; sending ARP directly would need CAP_NET_RAW.
+ * The answers appear in the neighbor table, even those of devices whose firewall drops the datagram.
+ *
+ * @param from this host's address in their subnet
+ * @param neighbors the current table
+ * @returns the addresses that were probed. The table has no room for the others
+ */
+export async function probe(
+  from: OwnAddress,
+  ips: readonly string[],
+  neighbors: readonly Neighbor[],
+): Promise<string[]> {
+  const listed = new Set(neighbors.filter(({ device }) => from.devices.includes(device)).map(({ ip }) => ip));
+  const added = ips.filter((ip) => !listed.has(ip)).slice(0, await readRoom(from.family, neighbors));
+  const probed = [...ips.filter((ip) => listed.has(ip)), ...added];
+  for (let first = 0; first < probed.length; first += BURST) {
+    if (first > 0) await sleep(PAUSE_MS);
+    await send(from, probed.slice(first, first + BURST));
+  }
+  return probed;
+}
+
+async function send(from: OwnAddress, ips: readonly string[]): Promise<void> {
+  const socket = createSocket(from.family === 4 ? 'udp4' : 'udp6');
+  try {
+    await once(socket.bind(0, from.ip), 'listening');
+    // If a part of the subnet is routed, the datagram ends at the router.
+    socket.setTTL(1);
+    const sendTo = (ip: string) =>
+      new Promise<NodeJS.ErrnoException | null>((resolve) => socket.send('', PORT, ip, resolve));
+    // Other errors concern a single address, such as one without a route.
+    const cause = (await Promise.all(ips.map(sendTo))).find((error) => error?.code === 'EPERM');
+    if (cause)
+      throw new Error(`This host's firewall drops probes from ${from.ip}: allow outgoing UDP to port ${PORT}`, {
+        cause,
+      });
+  } finally {
+    socket.close();
+  }
+}

@@ -1,0 +1,82 @@
+import { type OwnAddress, readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import { PoolError } from '../../errors.ts';
+import { formatAddress } from '../../net/address.ts';
+import { type Cidr, contains, firstHost, formatCidr, lastHost } from '../../net/cidr.ts';
+import { sleep } from '../../retry.ts';
+import { type Neighbor, readNeighbors } from './kernel.ts';
+import { probe } from './probe.ts';
+
+const SHORTEST_PREFIX = 16;
+const BATCH = 256;
+const POLL_MS = 1000;
+/** By default, the kernel gives up on a new address after 3 s, and on a stale entry after 8 s. */
+const ANSWER_POLLS = 12;
+/** By default, the kernel drops a failed entry within 15 s, and an unused one within 75 s. */
+const ROOM_POLLS = 120;
+const UNDECIDED: ReadonlySet<string> = new Set(['INCOMPLETE', 'DELAY', 'PROBE']);
+
+/** A device that has answered. */
+export type Answer = Neighbor & { readonly mac: string };
+
+interface SweepOptions {
+  /** The interface on which the subnet is. Default: any on which this host has an address in it. */
+  readonly device?: string | undefined;
+  /** Receives the answers of each batch, because a large subnet takes minutes. */
+  readonly onAnswers?: (answers: readonly Answer[]) => Promise<void>;
+}
+
+/**
+ * Finds the devices in an IPv4 subnet to which this host is attached. A /24 takes about 6 s. In a larger subnet, the sweep waits for
+ * the kernel to drop old entries, so that the neighbor table stays below half of its limit.
+ *
+ * @throws PoolError `usage` if the subnet cannot be swept; Error if `ip` fails, or a firewall drops the probes
+ */
+export async function sweep(cidr: Cidr, { device, onAnswers }: SweepOptions = {}): Promise<Answer[]> {
+  if (cidr.family !== 4 || cidr.prefixLength < SHORTEST_PREFIX)
+    throw refusal(cidr, `choose an IPv4 subnet no larger than a /${SHORTEST_PREFIX}`);
+  const from = attachmentTo(cidr, readOwnAddresses(), device);
+  if (!from) throw refusal(cidr, `give this host an address in it${device === undefined ? '' : ` on ${device}`}`);
+  const waiting = new Set<string>();
+  for (let value = firstHost(cidr); value <= lastHost(cidr); value++) waiting.add(formatAddress(4, value));
+  const found: Answer[] = [];
+  for (let polls = 0; waiting.size > 0;) {
+    const before = await readNeighbors();
+    const probed = new Set(await probe(from, [...waiting].slice(0, BATCH), before));
+    polls = probed.size === 0 ? polls + 1 : 0;
+    if (polls > ROOM_POLLS)
+      throw refusal(cidr, 'the neighbor table stays half full. Raise the sysctl net.ipv4.neigh.default.gc_thresh3');
+    const entries = await settled(from, probed);
+    for (const ip of probed) waiting.delete(ip);
+    // The kernel asks only the MAC that it remembers. Once that has failed, another probe asks everybody.
+    const remembered = new Set(
+      before.filter((each) => each.mac && from.devices.includes(each.device)).map(({ ip }) => ip),
+    );
+    const answers = entries.filter((each): each is Answer => each.mac !== undefined);
+    for (const { ip } of answers) remembered.delete(ip);
+    for (const ip of remembered) if (probed.has(ip)) waiting.add(ip);
+    found.push(...answers);
+    if (answers.length > 0) await onAnswers?.(answers);
+  }
+  return found;
+}
+
+/** This host's address in a subnet, with the interfaces on which its neighbors are. */
+function attachmentTo(cidr: Cidr, own: readonly OwnAddress[], device?: string): OwnAddress | undefined {
+  return own
+    .filter((address) => contains(cidr, address))
+    .map((address) => ({ ...address, devices: address.devices.filter((each) => each === (device ?? each)) }))
+    .find(({ devices }) => devices.length > 0);
+}
+
+/** The entries of some addresses, once each has answered or failed. */
+async function settled({ devices }: OwnAddress, ips: ReadonlySet<string>): Promise<Neighbor[]> {
+  for (let polls = 1; ; polls++) {
+    await sleep(POLL_MS);
+    const entries = (await readNeighbors()).filter(({ ip, device }) => ips.has(ip) && devices.includes(device));
+    if (polls === ANSWER_POLLS || !entries.some(({ state }) => UNDECIDED.has(state))) return entries;
+  }
+}
+
+function refusal(cidr: Cidr, remedy: string): PoolError {
+  return new PoolError('usage', `Cannot sweep ${formatCidr(cidr)}: ${remedy}`);
+}
