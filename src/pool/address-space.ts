@@ -19,6 +19,7 @@ import { cursorAt } from './space/network-pools.ts';
 import { NetworkIndex } from './tree/network-index.ts';
 import { Replacement } from './replacement.ts';
 import { copyCursors, findSharedOwner } from './reshape.ts';
+import type { Strangers } from './strangers.ts';
 import { AllocationRecords } from './table/allocation-records.ts';
 import type { Amount } from './table/amount.ts';
 import type { TallyFact } from './table/tally.ts';
@@ -37,6 +38,8 @@ export class AddressSpace {
   readonly tree = new Tree(this.#networks);
   readonly deleted = new DeletedBlocks();
   readonly timed = new DueNetworks(nextExpiry);
+  /** Set by the service; not a part of the state. */
+  strangers: Strangers | undefined;
   readonly #records: AllocationRecords;
   readonly #cooling = new DueNetworks(nextCoolingEnd);
   readonly #views = new NetworkViews();

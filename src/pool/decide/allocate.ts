@@ -80,6 +80,8 @@ export function decideAllocate(
     const placed = { ...(mac !== undefined && { mac }), ...(spec.report && { host: spec.report.host }) };
     return standsForHost(host, owner.vm_id, { ...withoutNulls(spec.attributes), ...placed });
   };
+  const strangers = pool.strangers?.isEmpty ? undefined : pool.strangers;
+  const { floating, mac } = spec.attributes;
   const place = findPlace(
     network,
     {
@@ -88,8 +90,10 @@ export function decideAllocate(
       size,
       isPrefix,
       pool: from,
-      isFloating: spec.attributes.floating === true,
+      isFloating: floating === true,
       standsFor,
+      strangers,
+      mac,
     },
     strategy,
     origin.at,

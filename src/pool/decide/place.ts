@@ -8,9 +8,10 @@ import type { Network } from '../network.ts';
 import { isSameVm } from '../normalize.ts';
 import { hostOf, type ReservedSpan } from '../reservation.ts';
 import type { NetworkPool, Region } from '../space/network-pools.ts';
-import type { Offsets } from '../../collections/offsets.ts';
+import { type FindObstacle, skipping } from '../space/skipping.ts';
+import type { Strangers } from '../strangers.ts';
 import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
-import { pickOne, pickRun, pickWithin, type Strategy } from '../space/strategy.ts';
+import { lowest, pickOne, pickRun, pickWithin, type Searchable, type Strategy } from '../space/strategy.ts';
 
 /** What an owner needs. */
 interface Need {
@@ -26,6 +27,10 @@ interface Need {
   readonly isFloating?: boolean;
   /** Whether the owner stands for a host, and may therefore name that host's own address. */
   readonly standsFor: (host: string) => boolean;
+  /** Undefined: there are none. */
+  readonly strangers?: Strangers | undefined;
+  /** As in the request. */
+  readonly mac?: string | null | undefined;
 }
 
 /** A place in a network. */
@@ -44,24 +49,67 @@ export function findPlace(network: Network, need: Need, strategy: Strategy, now:
   const region = need.pool ?? network.pools?.usual;
   const previous = previousOf(network, assignable, need, now);
   const isNear = previous !== undefined && isIn(region, { first: previous, last: previous + size - 1n });
-  const own = reservedFor(network, assignable, need, previous) ?? (isNear ? previous : undefined);
+  const own =
+    reservedFor(network, assignable, need, previous) ??
+    (isNear && !isLost(network, need, previous) ? previous : undefined);
   if (own !== undefined) return { offset: own, last: own + size - 1n, requested: true };
-  const picked = pick(network, network.cooldown.sticky.preferred, need, strategy, region);
+  const place = need.strangers
+    ? chooseAround(need.strangers, network, need, strategy, region)
+    : choose(network, need, strategy, region);
+  if (!place) throw exhausted(network, need, now, region);
+  return place;
+}
+
+/** Whether another device has taken an owner's previous address. Without a MAC to compare, that device may be the owner. */
+function isLost(network: Network, { strangers, mac }: Need, previous: bigint): boolean {
+  return (
+    strangers !== undefined &&
+    typeof mac === 'string' &&
+    mac !== 'auto' &&
+    strangers.hasOtherMac(network, previous, mac)
+  );
+}
+
+/** An address with a doubtful sighting comes last, and one with a credible sighting is never chosen. */
+function chooseAround(
+  strangers: Strangers,
+  network: Network,
+  need: Need,
+  strategy: Strategy,
+  region: Region | undefined,
+): Placement | undefined {
+  return (
+    choose(network, need, strategy, region, (span) => strangers.findSuspected(network, span)) ??
+    choose(network, need, strategy, region, (span) => strangers.findWithheld(network, span, need.mac ?? undefined))
+  );
+}
+
+function choose(
+  network: Network,
+  need: Need,
+  strategy: Strategy,
+  region: Region | undefined,
+  findObstacle?: FindObstacle,
+): Placement | undefined {
+  const { size } = need;
+  const { sticky } = network.cooldown;
+  const picked = pick(network, skipping(sticky.preferred, findObstacle), need, strategy, region);
   if (picked !== undefined) return { offset: picked, last: picked + size - 1n, requested: false };
   // Nothing else is left: first what is sticky for other owners, then what is cooling.
-  const sticky =
-    (size === 1n && !region ? network.cooldown.sticky.next() : undefined) ??
-    pick(network, network.free, need, strategy, region);
-  const first = sticky ?? (size === 1n ? oldestCooling(network, region) : undefined);
-  if (first === undefined) throw exhausted(network, need, now, region);
-  return { offset: first, last: first + size - 1n, requested: true };
+  const isClear = (offset: bigint) => findObstacle?.({ first: offset, last: offset }) === undefined;
+  const yielding = size === 1n && !region ? sticky.next() : undefined;
+  const first =
+    (yielding !== undefined && isClear(yielding) ? yielding : undefined) ??
+    pick(network, skipping(network.free, findObstacle), need, strategy, region) ??
+    (size === 1n ? oldestCooling(network, region, isClear) : undefined);
+  return first === undefined ? undefined : { offset: first, last: first + size - 1n, requested: true };
 }
 
 /** The choice of the strategy among free offsets; for a prefix, the first aligned run that fits. */
 function pick(
   network: Network,
-  free: Offsets,
-  { size, isPrefix }: Need,
+  free: Searchable,
+  { size, isPrefix }: Pick<Need, 'size' | 'isPrefix'>,
   strategy: Strategy,
   region: Region | undefined,
 ): bigint | undefined {
@@ -71,7 +119,8 @@ function pick(
     // The network address is never free, but it may be the first address of a delegated prefix.
     const { first } = space;
     const isOpen = size > 1n && isIn(region, { first, last: first + size - 1n });
-    const isRestFree = isOpen && free.gap(first + 1n, first + size) === first + size;
+    const isRestFree =
+      isOpen && free.next(first + 1n) === first + 1n && free.nextRun(first + 1n, size - 1n) === first + 1n;
     if (isRestFree && assignable.isSpareNetworkAddress && !isClaimed(network, { first, last: first })) return first;
     const fit = { count: size, aligned: size, origin };
     return region ? pickWithin(free, region.spans, first, fit) : pickRun(free, space, first, fit);
@@ -81,7 +130,7 @@ function pick(
   return size === 1n ? pickOne(free, space, start) : pickRun(free, space, start, { count: size, aligned: 1n, origin });
 }
 
-function pickIn(region: Region, free: Offsets, strategy: Strategy, fit: Parameters<typeof pickWithin>[3]) {
+function pickIn(region: Region, free: Searchable, strategy: Strategy, fit: Parameters<typeof pickWithin>[3]) {
   const { spans, cursor } = region;
   const [first, last] = [spans[0]?.first, spans.at(-1)?.last];
   if (first === undefined || last === undefined) return undefined;
@@ -237,12 +286,16 @@ function previousOf(
 }
 
 /** The first assignable address of the span that has been cooling longest. */
-function oldestCooling(network: Network, region: Region | undefined): bigint | undefined {
+function oldestCooling(
+  network: Network,
+  region: Region | undefined,
+  isClear: (offset: bigint) => boolean,
+): bigint | undefined {
   if (network.settings.cooldown_policy !== 'oldest') return undefined;
   const firstAssignableIn = ({ offset, last }: CoolingSpan) => {
     for (const span of clipSpans(region?.spans ?? [network.assignable.space], offset, last)) {
       const at = network.assignable.nextAssignable(span.first);
-      if (at !== undefined && at <= span.last) return at;
+      if (at !== undefined && at <= span.last && isClear(at)) return at;
     }
     return undefined;
   };
@@ -256,7 +309,7 @@ function oldestCooling(network: Network, region: Region | undefined): bigint | u
 /** The message begins as that of other products, whose clients compare it. */
 function exhausted(
   network: Network,
-  { owner, size, isPrefix, pool }: Need,
+  { owner, size, isPrefix, pool, strangers }: Need,
   now: number,
   region: Region | undefined,
 ): PoolError {
@@ -264,9 +317,13 @@ function exhausted(
   const isHere = ({ offset }: CoolingSpan) => isIn(region, { first: offset, last: offset });
   const next = cooling > 0n ? network.cooldown.oldest(isHere)?.cooling_until : undefined;
   const hasRoomElsewhere = !pool && region !== undefined && size === 1n && network.free.count > 0n;
-  const advice = hasRoomElsewhere
-    ? ': the free addresses are in pools that a request must name; set pool, or change the pools'
-    : '';
+  const isWithheld =
+    strangers && size === 1n && pick(network, network.free, { size, isPrefix }, lowest, region) !== undefined;
+  const advice = isWithheld
+    ? ': unknown devices use the free addresses; see ippool drift list'
+    : hasRoomElsewhere
+      ? ': the free addresses are in pools that a request must name; set pool, or change the pools'
+      : '';
   const text = `No available IPs in pool${advice}`;
   return new PoolError(
     'pool_exhausted',

@@ -1,6 +1,9 @@
 import type { Offsets } from '../../collections/offsets.ts';
 import { clipSpans, type Span } from '../../collections/span.ts';
 
+/** What a search needs of the free offsets. */
+export type Searchable = Pick<Offsets, 'next' | 'nextRun'>;
+
 /** Chooses where the search for a free offset begins. Stateless: the cursor belongs to the network, so the strategy may change. */
 export interface Strategy {
   /**
@@ -47,7 +50,7 @@ export function strategyNamed(name: StrategyName, random: () => number): Strateg
 }
 
 /** The first free offset from a start on, wrapping around once. */
-export function pickOne(free: Offsets, space: Span, start: bigint): bigint | undefined {
+export function pickOne(free: Searchable, space: Span, start: bigint): bigint | undefined {
   return free.next(start) ?? free.next(space.first);
 }
 
@@ -59,7 +62,7 @@ export function pickOne(free: Offsets, space: Span, start: bigint): bigint | und
  * @param origin   the address of offset 0
  */
 export function pickRun(
-  free: Offsets,
+  free: Searchable,
   space: Span,
   start: bigint,
   fit: { count: bigint; aligned: bigint; origin: bigint },
@@ -74,7 +77,7 @@ export function pickRun(
  * @param fit as for {@link pickRun}
  */
 export function pickWithin(
-  free: Offsets,
+  free: Searchable,
   spans: readonly Span[],
   start: bigint,
   fit: { count: bigint; aligned: bigint; origin: bigint },
@@ -83,7 +86,7 @@ export function pickWithin(
 }
 
 function fitWithin(
-  free: Offsets,
+  free: Searchable,
   spans: readonly Span[],
   from: bigint,
   fit: { count: bigint; aligned: bigint; origin: bigint },
@@ -101,7 +104,7 @@ function fitWithin(
 
 /** The start of a run that fits. Runs are searched from `begin` to `end`, before alignment. */
 function runWithin(
-  free: Offsets,
+  free: Searchable,
   begin: bigint,
   end: bigint,
   { count, aligned, origin }: { count: bigint; aligned: bigint; origin: bigint },
