@@ -10,7 +10,7 @@ import { heldFor } from '../core/held-addresses.ts';
 import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '../core/host-addresses.ts';
 import { ALL } from '../core/inflight.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
-import { requireAccess, requireHost } from './access.ts';
+import { requireAccess, requireHost, requireRegistered } from './access.ts';
 import { type BindingOptions, networksOf, resolveBinding, type ResolvedBinding } from './bindings.ts';
 import { HoldTransfers, type HoldTransfersOptions } from './hold-transfers.ts';
 import {
@@ -76,6 +76,13 @@ export class Hosts {
       await this.#confirm(scope, agent, report.confirmed);
       return { host: this.#statusOf(scope, requireHost(hosts, scope, agent.host)), bindings };
     });
+  }
+
+  /** The networks about which an agent may report. @throws PoolError as {@link requireRegistered} */
+  async servedBy(scope: Scope, agent: Agent): Promise<Network[]> {
+    const { hosts, transactions, visibility } = this.#options;
+    await transactions.latest();
+    return networksOf(visibility, scope, requireRegistered(hosts, scope, agent));
   }
 
   /**
