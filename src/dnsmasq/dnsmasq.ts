@@ -144,6 +144,15 @@ export class Dnsmasq {
     return parseExpiries(this.#readLeases());
   }
 
+  /** The IPv4 leases. Those of IPv6 have no MAC. */
+  leases(): { ip: string; mac: string; expiry: string }[] {
+    const text = this.#readLeases();
+    const expiries = parseExpiries(text);
+    return parseLeases(text).flatMap((lease) =>
+      'mac' in lease ? { ...lease, expiry: expiries.get(lease.ip) ?? '' } : [],
+    );
+  }
+
   /** Makes the next {@link sync} repair the files, and check all leases. */
   repair(): void {
     this.#files.distrust();
