@@ -26,7 +26,7 @@ import { SERVICE_OPERATIONS } from './operations/service.ts';
 import { SUMMARY_OPERATIONS } from './operations/summary.ts';
 import { TOKEN_OPERATIONS } from './operations/tokens.ts';
 import { USAGE_OPERATIONS } from './operations/usage.ts';
-import { HOST_OPERATIONS } from './operations/hosts.ts';
+import { HOST_OPERATIONS, SIGHTING_OPERATIONS } from './operations/hosts.ts';
 import { VM_OPERATIONS } from './operations/vms.ts';
 import { WEBHOOK_OPERATIONS } from './operations/webhooks.ts';
 
@@ -48,6 +48,7 @@ export const NODE_ENDPOINTS = {
   ...ALLOCATION_OPERATIONS,
   ...VM_OPERATIONS,
   ...HOST_OPERATIONS,
+  ...SIGHTING_OPERATIONS,
   ...HISTORY_OPERATIONS,
   ...SUMMARY_OPERATIONS,
   ...USAGE_OPERATIONS,

@@ -7,6 +7,7 @@ import type {
   HostVmRequest,
   RegisteredHost,
 } from '../api/schemas/hosts.ts';
+import type { SightingChecks, SightingReport } from '../api/schemas/sightings.ts';
 import { ApiError } from './errors.ts';
 import type { Transport } from './transport.ts';
 
@@ -83,6 +84,14 @@ export class HostsClient {
       if (epoch === undefined) throw error;
       return send({ epoch });
     }
+  }
+
+  reportSightings(host: string, report: SightingReport): Promise<SightingChecks> {
+    return this.#transport.json('POST /api/v1/hosts/{host}/sightings', {
+      params: { host },
+      body: report,
+      headers: this.#headers,
+    });
   }
 
   /** Yields the host's VMs and the names of its networks, and then their changes. When it ends, report and open it again. */

@@ -63,6 +63,7 @@ export function backgroundWorkers({ cases, system, store, cluster, config, log, 
   const work = () => {
     if (store.health().writable) watch(jobs.runDue(), 'warn', 'a background job failed');
     if (isLeader()) watch(cases.proposalCleanup.run(), 'debug', 'could not expire proposals; will retry');
+    watch(cases.sightingReports.expire(isLeader()), 'debug', 'could not remove old sightings; will retry');
   };
   const renumber = () => {
     // Any node could, but they would only conflict with each other.

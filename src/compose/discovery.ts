@@ -1,6 +1,7 @@
 import { Histogram } from '../collections/histogram.ts';
 import type { Config } from '../config/config.ts';
 import { environment } from '../config/environment.ts';
+import { AGENTS } from '../drift/observed/agents.ts';
 import type { Observed } from '../drift/observed/observed.ts';
 import { lastSuccess, type Source } from '../drift/observed/source.ts';
 import { samplesOf } from '../http/metrics/histograms.ts';
@@ -69,8 +70,11 @@ function callMetrics(calls: () => readonly Measured[]): Metric[] {
 }
 
 function syncMetrics({ sources }: Observed, now: () => number): Metric[] {
+  // Agents never sync, so their lag would grow for ever.
   const ofEach = (read: (source: Source) => number) => () =>
-    [...sources].map(([provider, source]) => ({ labels: { provider }, value: read(source) }));
+    [...sources]
+      .filter(([provider]) => provider !== AGENTS)
+      .map(([provider, source]) => ({ labels: { provider }, value: read(source) }));
   return [
     {
       name: 'ippool_provider_lag_seconds',

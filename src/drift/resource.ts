@@ -87,10 +87,10 @@ export interface Observation<R extends Resource = Resource> extends Location {
 
 /** All that is known of the real network. */
 export interface ObservedState {
-  /** Rises with every change, so that what follows from the state can be cached. */
+  /** Rises with every change, so that what follows from the state can be cached. The expected sightings of agents do not raise it. */
   readonly version: number;
   find(key: string): Observation | undefined;
-  /** Including those that are stale. */
+  /** Including those that are stale, but not the sightings of agents. */
   all(): Iterable<Observation>;
   /** When its provider last reported it; milliseconds since 1970. */
   lastSeen(observation: Observation): number;

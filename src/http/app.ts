@@ -51,6 +51,7 @@ import { tokenHandlers } from './routes/tokens.ts';
 import { checkHandlers } from './routes/checks.ts';
 import { usageHandlers } from './routes/usage.ts';
 import { hostHandlers } from './routes/hosts.ts';
+import { sightingHandlers } from './routes/sightings.ts';
 import { vmHandlers } from './routes/vms.ts';
 import { webhookHandlers } from './routes/webhooks.ts';
 import { type Refuse, refusal } from './send.ts';
@@ -145,6 +146,7 @@ function nodeHandlers({
     ...allocationHandlers(useCases, log, callerIds),
     ...vmHandlers(useCases, log),
     ...hostHandlers(useCases, health),
+    ...sightingHandlers(useCases),
     ...historyHandlers(useCases, callerIds),
     ...summaryHandlers(useCases, health, cluster),
     ...usageHandlers(useCases),

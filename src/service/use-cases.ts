@@ -31,6 +31,7 @@ import {
 import { type DriftTasks, type DriftUseCases, driftUseCases } from './cloud/drift/use-cases.ts';
 import { type ExecutionTasks, type ExecutionUseCases, executionUseCases } from './cloud/execution/use-cases.ts';
 import { endsKeptBy } from './cloud/realization/provider-ends.ts';
+import { type SightingUseCases, sightingUseCases } from './cloud/sightings/use-cases.ts';
 import { withoutCommit } from './core/dry-run.ts';
 import { Exports } from './transfer/exports.ts';
 import { AddressList } from './search/address-list.ts';
@@ -87,6 +88,7 @@ export interface UseCases
     ExecutionUseCases,
     ProposalUseCases,
     RealizationUseCases,
+    SightingUseCases,
     VmUseCases,
     HostUseCases {
   readonly allocations: Allocations;
@@ -257,8 +259,14 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     hasSignIn: options.hasSignIn ?? true,
     findWait: (proposal) => executing.executor.findWait(proposal),
   });
+  const seeing = sightingUseCases({ pool, observed, records, changes, now: () => transactions.now() }, feed);
+  pool.strangers = seeing.strangers;
   const comparing = { ...allocating, observed, records, changes, checks, destructions, keepDeletedMs, position };
-  const { options: drift, occupancy, ...drifting } = driftUseCases({ ...comparing, realizations: table.realizations });
+  const {
+    options: drift,
+    occupancy,
+    ...drifting
+  } = driftUseCases({ ...comparing, realizations: table.realizations, wire: seeing.sightings });
   const realizing = realizationUseCases(
     { ...drift, ...proposing, observed, table, renumberings, connections, guard },
     drifting.drifts,
@@ -273,7 +281,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     allocations,
     dryAllocations: new Allocations({ ...allocating, transactions: withoutCommit(transactions) }),
     listing,
-    addressList: new AddressList({ transactions }),
+    addressList: new AddressList({ transactions, strangersIn: (network) => seeing.sightings.strangersIn(network) }),
     search: new SearchService({ pool, transactions, visibility }),
     vms: new VmAddresses({ pool, transactions, visibility, tenants: tokens.tenants }),
     ...vms,
@@ -314,6 +322,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     checks: healthChecks,
     recommendations: new Recommendations({ ...renumbering, ...advising, system, checks: healthChecks, changes }),
     ...drifting,
+    ...seeing,
     ...realizing,
     verification,
     reports,

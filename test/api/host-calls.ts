@@ -11,6 +11,7 @@ const reported = { type: 'host_reported', networks: ['net-dhcp'], problems: [], 
 const bindings = [{ networks: ['net-dhcp'] }];
 const declared = (reason: string) => ({ reason, nics: [{ mac: '52:54:00:00:77:01', networks: ['net-dhcp'] }] });
 const CLONE = { 'X-Machine': 'dmi:22222222' };
+const seen = [{ vrf: 'default', ip: '10.230.0.5', mac: '52:54:00:00:77:05', source: 'neighbor', age: 0 }];
 const guest = { network: 'net-dhcp', ip: '10.230.0.6', vm_id: 'resident', nic: '', host: 'hv-7' };
 
 export const HOST_STATE: readonly (HostEvent | PoolEvent)[] = [
@@ -42,6 +43,9 @@ export const HOST_CALLS: readonly Call[] = [
   [`get ${VM}`, 404, 'nobody guest'],
   [`delete ${VM}`, 200, 'hv-8 guest'],
   [`delete ${VM}`, 404, 'nobody guest'],
+  [`post ${HOST}/sightings`, 200, '', { seen }],
+  [`post ${HOST}/sightings`, 404, 'nobody', {}],
+  [`post ${HOST}/sightings`, 409, '', {}, CLONE],
   [`put ${HOST}`, 409, '', { bindings }, CLONE],
   [`get ${VM}`, 409, 'guest', undefined, CLONE],
   [`patch ${VM}`, 409, 'guest', {}, CLONE],
@@ -58,6 +62,7 @@ export const HOST_CALLS: readonly Call[] = [
 
 export const HOST_CALLS_WHEN_FULL: readonly Call[] = [
   [`put ${HOST}`, 507, 'hv-10', { bindings }],
+  [`post ${HOST}/sightings`, 507, '', { seen }],
   [`put ${VM}`, 507, 'guest', declared('start')],
   [`patch ${VM}`, 507, 'resident', { hostname: 'other' }],
   [`delete ${VM}`, 507, 'resident'],

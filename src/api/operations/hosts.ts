@@ -11,6 +11,7 @@ import {
   HostVmRequest,
   RegisteredHost,
 } from '../schemas/hosts.ts';
+import { SightingChecks, SightingReport } from '../schemas/sightings.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { FLAG, header, NAME, type ParameterType, path, query, VM_ID } from './parameter.ts';
 
@@ -160,6 +161,21 @@ export const HOST_OPERATIONS = {
       ],
       responses: { 200: HostVm },
       errors: [400, 404, 409, ...CHANGE],
+    },
+  },
+} as const satisfies Operations;
+
+/** What agents see on their segments. */
+export const SIGHTING_OPERATIONS = {
+  '/api/v1/hosts/{host}/sightings': {
+    post: {
+      summary: "For agents: report the addresses that are in use on the host's segments",
+      ...FOR_AGENTS,
+      parameters: [host, ...AGENT, ACTOR],
+      body: SightingReport,
+      bodyLimit: 2 ** 20,
+      responses: { 200: SightingChecks },
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
     },
   },
 } as const satisfies Operations;

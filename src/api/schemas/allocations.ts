@@ -3,6 +3,7 @@ import * as Type from 'typebox';
 import { BULK_LIMIT, COUNT_LIMIT } from '../limits.ts';
 import { ALLOCATION_METADATA, GUEST_METADATA, METADATA, REQUESTED_ALLOCATION_METADATA } from './metadata.ts';
 import { Description, Nic, RequestedTags, TagValue, Vrf } from './networks.ts';
+import { LastSeen } from './sightings.ts';
 import {
   ErrorBody,
   HOST_REPORT,
@@ -212,6 +213,7 @@ export const NetworkAllocation = Type.Object({
     Type.Integer({ description: 'the granted lease in seconds, if the pool does not permit the requested duration' }),
   ),
   released_at: Type.Union([Time, Type.Null()]),
+  last_seen: Type.Optional(LastSeen),
 });
 export type NetworkAllocation = Static<typeof NetworkAllocation>;
 export const NetworkAllocationList = Type.Array(NetworkAllocation);

@@ -4,6 +4,7 @@ import { NetworkAllocation } from './allocations.ts';
 import { Tenure } from './history.ts';
 import { Count, Network, Time } from './networks.ts';
 import { Reservation } from './reservations.ts';
+import { LastSeen } from './sightings.ts';
 
 // Finding things, and what an address is.
 
@@ -32,6 +33,7 @@ export const AddressReport = Type.Object({
   reason: Type.Union([Type.String(), Type.Null()], { description: 'why it is not available' }),
   allocation: Type.Union([NetworkAllocation, Type.Null()]),
   reservation: Type.Union([Reservation, Type.Null()]),
+  last_seen: Type.Optional(LastSeen),
   alternatives: Type.Array(Type.String(), { description: 'up to five free addresses, if this one is not available' }),
   history: Type.Optional(
     Type.Array(Tenure, { description: 'the last three owners; only for roles that may read the history' }),
@@ -46,6 +48,7 @@ export const ListedAddress = Type.Object({
   state: AddressReport.properties.state,
   allocation: Type.Optional(NetworkAllocation),
   reservation: Type.Optional(Reservation),
+  last_seen: Type.Optional(LastSeen),
   cooling: Type.Optional(
     Type.Object(
       { vm_id: Type.Union([Type.String(), Type.Null()]), until: Time },

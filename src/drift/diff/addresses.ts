@@ -1,4 +1,5 @@
 import { type Address, parseAddress } from '../../net/address.ts';
+import { isSighted } from '../observed/agents.ts';
 import type { Link } from '../records/events.ts';
 import { findEffect } from '../records/rules.ts';
 import type { Observation, ObservedAddress } from '../resource.ts';
@@ -75,6 +76,7 @@ export class AddressDiff {
   /** Call it after all domains were collected. */
   *compare(): Steps {
     const { desired, records } = this.#input;
+    yield* this.#collectWire();
     const shown = new Set<Use | undefined>();
     for (const declined of records.declined) {
       const [block, address] = [desired.find(declined.block), parseAddress(declined.address)];
@@ -102,6 +104,22 @@ export class AddressDiff {
       for (const use of uses.values()) yield shown.has(use) ? undefined : this.#finish(use);
     }
     yield* this.#findUnseen();
+  }
+
+  *#collectWire(): Steps {
+    const { desired, wire } = this.#input;
+    for (const { observation, block, isDoubted, isOwnerSeen } of wire?.findings() ?? []) {
+      yield;
+      const { ip: subject } = observation.resource;
+      const address = parseAddress(subject);
+      const allocation = address && desired.findAllocation(block, address);
+      const use = this.#useOf(block, subject);
+      use.isOwnerSeen ||= isOwnerSeen;
+      const rival = use.difference?.isDoubted ? undefined : use.difference?.observation;
+      if (isDoubted ? (allocation ?? rival) : rival && !tellsMore(observation, rival)) continue;
+      const [kind, link] = [allocation ? 'mac_mismatch' : 'in_use_but_free', use.difference?.link] as const;
+      use.difference = { kind, vrf: block.vrf, subject, remedies: [], observation, block, allocation, link, isDoubted };
+    }
   }
 
   #noteLoose({ resource: { ip }, stale_since = Infinity }: Observation<ObservedAddress>): void {
@@ -142,8 +160,12 @@ export class AddressDiff {
     const address = difference && parseAddress(difference.subject);
     if (!difference?.block || !address) return undefined;
     const { desired } = this.#input;
-    if (!difference.allocation)
-      return desired.isFree(difference.block, address) ? { ...difference, remedies: ['import', 'decline'] } : undefined;
+    if (!difference.allocation) {
+      // A sighting of an agent is known to be later than the release, so it also counts during the cool-down.
+      const isOpen =
+        desired.isFree(difference.block, address) || (difference.observation && isSighted(difference.observation));
+      return isOpen ? { ...difference, remedies: ['import', 'decline'] } : undefined;
+    }
     // While the owner responds too, two machines have the address, and the other one must not get it.
     const adopt = isOwnerSeen ? [] : (['adopt'] as const);
     return { ...difference, remedies: desired.isExcluded(difference.block, address) ? adopt : [...adopt, 'decline'] };
@@ -166,6 +188,7 @@ export class AddressDiff {
           allocated_at,
           uses?.get(subject)?.unseenSince ?? 0,
           this.#loose.get(subject) ?? 0,
+          this.#input.wire?.lastSeen(block, subject) ?? 0,
         );
         // Providers report no ranges or prefixes, and seldom an address that moves between VMs.
         const isUnseen =

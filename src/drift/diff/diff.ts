@@ -58,7 +58,8 @@ function* findDifferences(input: DiffInput): Steps<Omit<Diff, 'drifts'>> {
 function toDrift({ records }: DiffInput, difference: Difference): Drift {
   const { kind, observation, link, block, declined } = difference;
   const subject = observation ?? link ?? declined ?? block?.settings.meta ?? {};
-  const severity = findEffect(records.rules, 'severity', subject, kind) ?? DEFAULT_SEVERITIES[kind];
+  const usual = difference.isDoubted ? 'info' : DEFAULT_SEVERITIES[kind];
+  const severity = findEffect(records.rules, 'severity', subject, kind) ?? usual;
   // Joined, because a concatenation keeps its parts, which take several times the RAM.
   const id = ['drift-', digestOf(`${kind} ${identityOf(difference)}`)].join('');
   return Object.assign(difference, { id, severity });

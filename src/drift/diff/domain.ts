@@ -1,6 +1,8 @@
 import { compareVrfs, DEFAULT_VRF } from '../../net/vrf.ts';
+import { observationKey } from '../observed/key.ts';
 import { findEffect } from '../records/rules.ts';
 import type { Location, Observation, ObservedAddress, ObservedNetwork, ObservedSubnet } from '../resource.ts';
+import type { DesiredBlock } from './desired.ts';
 import type { DiffInput, Steps } from './drift.ts';
 import { toName } from './naming.ts';
 
@@ -53,7 +55,11 @@ export function* findDomains(input: DiffInput): Steps<Iterable<Domain>> {
  *
  * @param vrfs those of the blocks that its network and subnets are linked to
  */
-export function mapDomain({ records }: DiffInput, domain: Domain, vrfs: Iterable<string>): MappedDomain {
+export function mapDomain(
+  { records }: Pick<DiffInput, 'records'>,
+  domain: Domain,
+  vrfs: Iterable<string>,
+): MappedDomain {
   const { network, provider, account, region, id } = domain;
   const linkedVrfs = [...vrfs];
   const mapped = (vrf: string, mappedBy: MappedDomain['mappedBy']) =>
@@ -65,6 +71,32 @@ export function mapDomain({ records }: DiffInput, domain: Domain, vrfs: Iterable
   if (network?.resource.is_default) return mapped(expandVrf(OWN_VRF, { provider, account, region, id }), 'default');
   const template = findEffect(records.rules, 'to_vrf', { provider, account, region, resource: network?.resource });
   return template === undefined ? mapped(DEFAULT_VRF, 'default') : mapped(expandVrf(template, domain), 'rule');
+}
+
+/** Whether a reported address belongs to a network that includes it, and not to another VRF. It takes a few lookups instead of a diff. */
+export function isObservedIn(
+  { observed, records }: Pick<DiffInput, 'observed' | 'records'>,
+  { provider, region, resource, account: own }: Observation<ObservedAddress>,
+  block: DesiredBlock,
+): boolean {
+  const { network: id = '', network_account: account = own } = resource;
+  const linked = (records.links.get(block.id) ?? []).flatMap(
+    (link) => (link.provider === provider && observed.find(link.observation)) || [],
+  );
+  if (id !== '' && linked.length > 0)
+    return linked.some(
+      (each) => each.account === account && each.resource.kind === 'subnet' && each.resource.network === id,
+    );
+  const find = (kind: 'network' | 'subnet', name = '') =>
+    name === ''
+      ? undefined
+      : (observed.find(observationKey(provider, { account, region }, kind, name)) ??
+        observed.find(observationKey(provider, { account, region: '' }, kind, name)));
+  // Its subnet is another network of ippool.
+  if (records.linksOf(find('subnet', resource.subnet)?.key ?? '').length > 0 && linked.length === 0) return false;
+  const network = find('network', id) as Observation<ObservedNetwork> | undefined;
+  const domain = { provider, account, region: network?.region ?? region, id, network, subnets: [], addresses: [] };
+  return mapDomain({ records }, domain, []).vrf === block.vrf;
 }
 
 function expandVrf(template: string, values: Pick<Domain, 'provider' | 'account' | 'region' | 'id'>): string {

@@ -2,7 +2,7 @@ import type { DriftKind, Remedy, Severity } from '../kind.ts';
 import type { RealizationTable } from '../realizations/table.ts';
 import type { AddressDeclined, Link } from '../records/events.ts';
 import type { DriftRecords } from '../records/records.ts';
-import type { Observation, ObservedState } from '../resource.ts';
+import type { Observation, ObservedAddress, ObservedState } from '../resource.ts';
 import type { DesiredAllocation, DesiredBlock, DesiredState } from './desired.ts';
 
 /** What is compared. */
@@ -12,6 +12,25 @@ export interface DiffInput {
   readonly records: DriftRecords;
   /** Absent: ippool creates nothing. */
   readonly realizations?: Pick<RealizationTable, 'all' | 'expected'>;
+  /** Absent: no agent reports what it sees. */
+  readonly wire?: WireState;
+}
+
+/** What agents have seen since each address last changed its owner. */
+export interface WireState {
+  findings(): Iterable<WireFinding>;
+  /** Milliseconds since 1970, or 0 if the address was not seen. */
+  lastSeen(network: DesiredBlock, ip: string): number;
+}
+
+/** A device at an address that ippool could give out, or has given to another MAC. */
+export interface WireFinding {
+  readonly observation: Observation<ObservedAddress>;
+  readonly block: DesiredBlock;
+  /** Whether it probably comes from proxy ARP or from a faulty host. */
+  readonly isDoubted: boolean;
+  /** Whether the owner of the address answers too. */
+  readonly isOwnerSeen: boolean;
 }
 
 /** A difference between the real network and the plan, before rules apply to it. */
@@ -36,6 +55,8 @@ export interface Difference {
   /** Of `default_network`: all that an import adds. */
   readonly prefixes?: readonly Prefix[];
   readonly declined?: AddressDeclined;
+  /** Of `in_use_but_free`: see {@link WireFinding.isDoubted}. */
+  readonly isDoubted?: boolean;
   /** Of `unseen`: since when; milliseconds since 1970. */
   readonly since?: number;
 }

@@ -2,6 +2,8 @@ import type { DriftKind } from '../kind.ts';
 import type { Location, Observation } from '../resource.ts';
 import type { Drift } from './drift.ts';
 
+const DOUBT = '. This MAC or its host claims so many addresses that ippool gives them out when no other is left';
+
 const PROBLEMS: Readonly<Record<DriftKind, (drift: Drift) => string>> = {
   overlap: (drift) => {
     const { other, movable } = drift;
@@ -14,7 +16,8 @@ const PROBLEMS: Readonly<Record<DriftKind, (drift: Drift) => string>> = {
   cidr_mismatch: (drift) => `${observedOf(drift)} is planned as ${drift.block?.cidrText ?? ''}`,
   mac_mismatch: (drift) =>
     `${drift.subject} is used by ${userOf(drift)}, but allocated to ${ownerOf(drift)} with ${drift.allocation?.mac ?? ''}`,
-  in_use_but_free: (drift) => `${drift.subject} is used by ${userOf(drift)}, but free in ${blockOf(drift)}`,
+  in_use_but_free: (drift) =>
+    `${drift.subject} is used by ${userOf(drift)}, but free in ${blockOf(drift)}${drift.isDoubted ? DOUBT : ''}`,
   unmanaged: (drift) => `${observedOf(drift)} is not in the plan`,
   missing: (drift) => `The planned ${blockOf(drift)} is not in ${placeOf(drift.link ?? drift.block?.settings.meta)}`,
   moved: (drift) =>

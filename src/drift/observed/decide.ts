@@ -1,4 +1,5 @@
 import { PoolError } from '../../errors.ts';
+import { AGENTS } from './agents.ts';
 import type { Origin, ProviderEvent, ProviderSpec, SyncEvent, SyncProblem, SyncStatus } from './events.ts';
 import type { Observed } from './observed.ts';
 import { isSame } from './reading.ts';
@@ -29,6 +30,13 @@ export function decideSetProvider({ sources }: Observed, spec: ProviderSpec, ori
   }
   requireType(source, spec.provider_type);
   return isSame({ ...source.spec, ...origin }, event) ? [] : [...decideCancelSync(source, origin.at), event];
+}
+
+/** @throws PoolError `provider_conflict` */
+export function refuseReservedName(provider: string): void {
+  if (provider !== AGENTS) return;
+  const text = `The provider name ${provider} is reserved for what agents see: choose another name`;
+  throw new PoolError('provider_conflict', text, { provider });
 }
 
 /** @throws PoolError `provider_conflict` */

@@ -1,4 +1,6 @@
-import type { Location, Observation, ObservedState, ResourceKind } from '../resource.ts';
+import { SetMap } from '../../collections/set-map.ts';
+import type { Location, Observation, ObservedAddress, ObservedState, ResourceKind } from '../resource.ts';
+import { AGENTS, isSighted, type SightedAddress } from './agents.ts';
 import type {
   ListingAdvanced,
   ListingId,
@@ -14,10 +16,18 @@ import { type KnownListing, lastFullSync, lastSeenIn, lastSuccess, type Sighting
 /** How many syncs of a provider are kept, besides the last full one and the last success. */
 const MAX_SYNCS = 20;
 
+export type AgentSighting = Sighting & Observation<SightedAddress>;
+
 /** The providers, and what they have reported. */
 export class Observed implements ObservedState {
   readonly #sources = new Map<string, Source>();
   readonly #byKey = new Map<string, Sighting>();
+  /** Apart from the others, so that a comparison need not visit the many sightings that agree with ippool. */
+  readonly #ofAgents = new Map<string, Sighting>();
+  readonly #unexpected = new Set<AgentSighting>();
+  /** The addresses that are not stale, of all providers and VRFs. */
+  readonly #byIp = new SetMap<string, Sighting>();
+  #addresses = 0;
   #version = 0;
 
   get version(): number {
@@ -29,8 +39,28 @@ export class Observed implements ObservedState {
     return this.#sources;
   }
 
+  get hasAddresses(): boolean {
+    return this.#addresses > 0;
+  }
+
+  /** The sightings of agents that contradicted ippool's records when they arrived. */
+  get unexpected(): ReadonlySet<AgentSighting> {
+    return this.#unexpected;
+  }
+
+  /** All reports that an address is in use, in any VRF. */
+  addressesAt(ip: string): readonly Observation<ObservedAddress>[] {
+    return this.#byIp.get(ip) as readonly (Sighting & Observation<ObservedAddress>)[];
+  }
+
+  /** What agents have seen at an address, the oldest first. */
+  sightedAt(vrf: string, ip: string): AgentSighting[] {
+    const all = this.#byIp.get(ip).filter((each): each is AgentSighting => isSighted(each) && each.region === vrf);
+    return all.sort((a, b) => a.seen_at - b.seen_at || (a.key < b.key ? -1 : 1));
+  }
+
   find(key: string): Observation | undefined {
-    return this.#byKey.get(key);
+    return this.#byKey.get(key) ?? this.#ofAgents.get(key);
   }
 
   all(): Iterable<Observation> {
@@ -77,11 +107,11 @@ export class Observed implements ObservedState {
       default:
         this.#mark(source, event);
     }
-    this.#version++;
+    if (event.provider !== AGENTS) this.#version++;
   }
 
   #remove({ spec, listings }: Source): void {
-    for (const { sightings } of listings.values()) for (const { key } of sightings.values()) this.#byKey.delete(key);
+    for (const { sightings } of listings.values()) for (const each of sightings.values()) this.#drop(each);
     this.#sources.delete(spec.provider);
   }
 
@@ -108,7 +138,7 @@ export class Observed implements ObservedState {
       if (!known) continue;
       if (event.type === 'resources_forgotten') {
         listing.sightings.delete(id);
-        this.#byKey.delete(known.key);
+        this.#drop(known);
       } else if (known.stale_since !== undefined) continue;
       else if (event.type === 'resources_seen') this.#put(listing, { ...known, seen_at: event.at });
       else this.#put(listing, { ...known, seen_at: lastSeenIn(listing, known), stale_since: event.at });
@@ -118,8 +148,29 @@ export class Observed implements ObservedState {
   }
 
   #put(listing: KnownListing, sighting: Sighting): void {
+    const known = listing.sightings.get(sighting.resource.id);
+    if (known) this.#index('delete', known);
     listing.sightings.set(sighting.resource.id, sighting);
-    this.#byKey.set(sighting.key, sighting);
+    this.#keysOf(sighting).set(sighting.key, sighting);
+    this.#index('add', sighting);
+  }
+
+  #drop(sighting: Sighting): void {
+    this.#keysOf(sighting).delete(sighting.key);
+    this.#index('delete', sighting);
+  }
+
+  #keysOf({ provider }: Sighting): Map<string, Sighting> {
+    return provider === AGENTS ? this.#ofAgents : this.#byKey;
+  }
+
+  #index(method: 'add' | 'delete', sighting: Sighting): void {
+    if (sighting.resource.kind !== 'address' || sighting.stale_since !== undefined) return;
+    this.#byIp[method](sighting.resource.ip, sighting);
+    this.#addresses += method === 'add' ? 1 : -1;
+    if (!isSighted(sighting) || sighting.resource.tags.expected === 'yes') return;
+    this.#unexpected[method](sighting);
+    this.#version++;
   }
 }
 

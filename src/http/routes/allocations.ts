@@ -15,6 +15,7 @@ import { cooldownOf } from '../../service/core/dry-run.ts';
 import { withIndex } from '../../service/allocations/request-parts.ts';
 import { formatListPosition, parseListPosition } from '../../service/allocations/list-position.ts';
 import type { ListFilter, Listing } from '../../service/allocations/listing.ts';
+import type { SightingUseCases } from '../../service/cloud/sightings/use-cases.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Bulk } from '../../service/allocations/bulk.ts';
@@ -30,12 +31,13 @@ import { tagsAndLabels } from '../requests/own-names.ts';
 import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { respondEmpty, respondEntries, respondJson, respondParts } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
+import { warnOfStrangers } from '../stranger-warning.ts';
 import { scopeOf } from '../access.ts';
 import { keyOf } from '../requests/idempotency-key.ts';
 import { type Serializable, Views } from '../views/view.ts';
 import { waitOf } from '../wait.ts';
 
-interface Services {
+interface Services extends Pick<SightingUseCases, 'sightings' | 'strangers'> {
   readonly allocations: Allocations;
   readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'renew' | 'releaseById'>;
   readonly bulk: Bulk;
@@ -56,8 +58,8 @@ export function allocationHandlers(
   log: Log,
   callerIds: CallerIds,
 ): Handlers<typeof ALLOCATION_OPERATIONS> {
-  const { allocations, dryAllocations, bulk, listing, history, networkPicker, waitQueue } = services;
-  const view = new Views();
+  const { allocations, dryAllocations, bulk, listing, history, networkPicker, waitQueue, strangers } = services;
+  const view = new Views(services.sightings);
   const allocationsFor = ({ dry_run }: { readonly dry_run?: boolean | undefined }) =>
     dry_run ? dryAllocations : allocations;
 
@@ -107,6 +109,7 @@ export function allocationHandlers(
         const allocate = () => networkPicker.allocate(scope, select, request);
         const result = await waitQueue.allocate(scope, [request], select, wait, allocate);
         new SameMacs(log).add([result]).report(ctx);
+        warnOfStrangers(ctx, strangers, [result]);
         respondJson(ctx, statusOf([result]), view.allocation(result));
         return;
       }
@@ -114,6 +117,7 @@ export function allocationHandlers(
       const allocate = () => allocations.allocateAll(scope, requests);
       const results = await waitQueue.allocate(scope, requests, undefined, wait, allocate);
       new SameMacs(log).add(results).report(ctx);
+      warnOfStrangers(ctx, strangers, results);
       const isList = body.contiguous === false || Array.isArray(body.networks);
       if (isList) await respondEntries(ctx, statusOf(results), results, view.allocation);
       else respondJson(ctx, statusOf(results), results.map(view.allocation)[0] ?? {});
@@ -129,6 +133,7 @@ export function allocationHandlers(
       const add = (outcomes: readonly Outcome[]) => {
         response.add(outcomes);
         sameMacs.add(outcomes);
+        warnOfStrangers(ctx, strangers, outcomes);
       };
       for await (const outcomes of atomic ? allocateAll(scope, requests) : bulk.allocate(scope, requests))
         add(outcomes);

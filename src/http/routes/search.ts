@@ -1,6 +1,7 @@
 import { MAX_CELLS } from '../../api/schemas/map.ts';
 import type { SEARCH_OPERATIONS } from '../../api/operations/search.ts';
 import { PoolError } from '../../errors.ts';
+import type { SightingUseCases } from '../../service/cloud/sightings/use-cases.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { formatSortKey, parseSortKey } from '../../service/core/sorted-list.ts';
 import { type AddressList, isKeyOfRun } from '../../service/search/address-list.ts';
@@ -15,7 +16,7 @@ import { viewHistory } from '../views/history-view.ts';
 import { viewMap } from '../views/map-view.ts';
 import { Views } from '../views/view.ts';
 
-interface Services {
+interface Services extends Pick<SightingUseCases, 'sightings'> {
   readonly search: SearchService;
   readonly addressList: AddressList;
   readonly history: HistoryService;
@@ -26,8 +27,13 @@ const DEFAULT_LIMIT = 20;
 const OWNERS = 3;
 
 /** The handlers that find things. */
-export function searchHandlers({ search, addressList, history }: Services): Handlers<typeof SEARCH_OPERATIONS> {
-  const view = new Views();
+export function searchHandlers({
+  search,
+  addressList,
+  history,
+  sightings,
+}: Services): Handlers<typeof SEARCH_OPERATIONS> {
+  const view = new Views(sightings);
 
   const ownersOf = async (scope: Scope, { ip, network: { vrf } }: AddressReport) => {
     const owners = [];
@@ -72,7 +78,7 @@ export function searchHandlers({ search, addressList, history }: Services): Hand
     'GET /api/v1/networks/{network}/addresses/{ip}': async (ctx, { params, query }) => {
       const scope = scopeOf(ctx);
       const report = await search.address(scope, params.network, params.ip, query.vrf);
-      const { network, ip, state, reason, allocation, reservation, alternatives } = report;
+      const { network, offset, ip, state, reason, allocation, reservation, alternatives } = report;
       respondJson(ctx, 200, {
         network_id: network.id,
         vrf: network.vrf,
@@ -82,6 +88,7 @@ export function searchHandlers({ search, addressList, history }: Services): Hand
         reason: reason ?? null,
         allocation: allocation ? view.allocation({ network, allocation }) : null,
         reservation: reservation ? view.reservation({ network, reservation }) : null,
+        last_seen: view.lastSeen(network, offset),
         alternatives,
         ...(canCall(scope, 'GET /api/v1/history') && { history: await ownersOf(scope, report) }),
       });

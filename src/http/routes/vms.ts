@@ -2,6 +2,7 @@ import type { VM_OPERATIONS } from '../../api/operations/vms.ts';
 import type { DeclaredVm, DeletedVm } from '../../api/schemas/vms.ts';
 import { renderConfig } from '../../guest/render.ts';
 import { parseListPosition } from '../../service/allocations/list-position.ts';
+import type { SightingUseCases } from '../../service/cloud/sightings/use-cases.ts';
 import { parseSortKey } from '../../service/core/sorted-list.ts';
 import type { VmUseCases } from '../../service/vms/use-cases.ts';
 import { scopeOf } from '../access.ts';
@@ -11,6 +12,7 @@ import { pageRequestOf, parseCursor, respondList } from '../pagination.ts';
 import { declarationOf } from '../requests/vm-body.ts';
 import { respondJson } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
+import { warnOfStrangers } from '../stranger-warning.ts';
 import { VmViews } from '../views/vm-view.ts';
 import { warningOf } from '../warning.ts';
 
@@ -19,7 +21,10 @@ const TAKEN_OVER =
   'Nothing was released, because another instance has taken over this VM. To release it anyway, leave out instance';
 
 /** The handlers of VMs. */
-export function vmHandlers({ vmDirectory, vmChanges }: VmUseCases, log: Log): Handlers<typeof VM_OPERATIONS> {
+export function vmHandlers(
+  { vmDirectory, vmChanges, strangers }: VmUseCases & SightingUseCases,
+  log: Log,
+): Handlers<typeof VM_OPERATIONS> {
   const view = new VmViews();
 
   return {
@@ -58,6 +63,7 @@ export function vmHandlers({ vmDirectory, vmChanges }: VmUseCases, log: Log): Ha
       const { vm, created, declared, released } = await vmChanges.declare(scope, declaration, { dryRun: dry_run });
       // The warning names the other VM, which a host's token may not see.
       if (!dry_run && scope.host === undefined) new SameMacs(log).add(declared).report(ctx);
+      warnOfStrangers(ctx, strangers, declared);
       const response: DeclaredVm = { ...view.vm(vm), released: released.map(view.released), dry_run };
       respondJson(ctx, created && !dry_run ? 201 : 200, response);
     },

@@ -1,6 +1,7 @@
 import type { NetworkAllocation } from '../../api/schemas/allocations.ts';
 import type { ListedNetwork, Network as NetworkResponse } from '../../api/schemas/networks.ts';
 import type { Reservation as ReservationResponse } from '../../api/schemas/reservations.ts';
+import type { LastSeen } from '../../api/schemas/sightings.ts';
 import { formatRange } from '../../net/range.ts';
 import type { Allocation } from '../../api/schema.ts';
 import { parseAddress } from '../../net/address.ts';
@@ -10,6 +11,7 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { AllocationIds } from '../../pool/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { AllocationResult } from '../../service/allocations/allocations.ts';
+import type { Sightings } from '../../service/cloud/sightings/sightings.ts';
 import type { PastAllocation } from '../../service/history/history.ts';
 import { endOf } from '../../service/history/tenure.ts';
 import type { Block, TreeEntry } from '../../service/networks/containers.ts';
@@ -37,6 +39,25 @@ function guestMetadata({ dns_servers, domain, mtu, routes }: Metadata) {
 export class Views {
   readonly #ids = new AllocationIds();
   readonly #times = new TimeFormatter();
+  readonly #sightings: Sightings | undefined;
+
+  /** @param sightings without them, no view has `last_seen` */
+  constructor(sightings?: Sightings) {
+    this.#sightings = sightings;
+  }
+
+  lastSeen(network: Network, offset: bigint): LastSeen | undefined {
+    const sighting = this.#sightings?.last(network, offset);
+    if (!sighting) return undefined;
+    const { mac, source, tags } = sighting.resource;
+    return {
+      at: this.#times.format(sighting.seen_at),
+      mac,
+      host: tags.host,
+      source,
+      expected: tags.expected === 'yes',
+    };
+  }
 
   readonly id = (located: LocatedAllocation): string => this.#ids.of(located);
 
@@ -107,6 +128,7 @@ export class Views {
       expires_at: expires_at === undefined ? null : this.#times.format(expires_at),
       limited_ttl: located.limitedTtl,
       released_at: null,
+      last_seen: this.lastSeen(network, offset),
     };
   };
 

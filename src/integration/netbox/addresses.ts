@@ -136,12 +136,13 @@ export class Addresses {
   }
 }
 
-/** The first free offsets of a source. */
-export function freeIn({ network, pool }: Source, limit: number): bigint[] {
+/** The first free offsets of a source that no unknown device uses. */
+export function freeIn({ network, pool }: Source, limit: number, strangers: UseCases['strangers']): bigint[] {
   const free: bigint[] = [];
   for (const { first, last } of (pool ?? network.pools?.usual)?.spans ?? [network.assignable.space]) {
     for (let at = network.free.next(first); at !== undefined && at <= last && free.length < limit;) {
-      free.push(at);
+      if (strangers.isEmpty || strangers.findWithheld(network, { first: at, last: at }, undefined) === undefined)
+        free.push(at);
       at = network.free.next(at + 1n);
     }
   }

@@ -187,7 +187,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
       const { url, root } = call;
       refusePages(url.searchParams);
       const source = await sourceOf(call);
-      return showAll(freeIn(source, limitOf(url.searchParams)), (offset) =>
+      return showAll(freeIn(source, limitOf(url.searchParams), cases.strangers), (offset) =>
         availableView(root, source.network, offset),
       );
     });
@@ -201,7 +201,11 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
         // An error ends Proxmox's search, but after an empty response it tries its next range.
         const isFull = error instanceof PoolError && error.code === 'pool_exhausted';
         const isProxmox = !isList && source.pool !== undefined && items.some(macOf);
-        if (isFull && isProxmox && rangesOf(source.network).some((range) => freeIn(range, 1).length > 0))
+        if (
+          isFull &&
+          isProxmox &&
+          rangesOf(source.network).some((range) => freeIn(range, 1, cases.strangers).length > 0)
+        )
           return undefined;
         throw error;
       }

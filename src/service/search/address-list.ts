@@ -10,7 +10,7 @@ import { readMac, readPartOfAddress, readPartOfMac } from '../core/search-text.t
 import { type Keyed, type SortedPage, type SortKey, sortList } from '../core/sorted-list.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
-import { type AddressRun, type Runs, runsIn, runsMentioning } from './address-runs.ts';
+import { type AddressRun, type Runs, runsIn, runsMentioning, singlingOut } from './address-runs.ts';
 
 /** What the runs can be sorted by. */
 const VALUES = {
@@ -47,6 +47,12 @@ export interface ListedRun {
   readonly run: AddressRun;
 }
 
+interface AddressListOptions {
+  readonly transactions: Transactions;
+  /** The unallocated offsets at which agents see a device, in order. Each gets an entry of its own. */
+  readonly strangersIn: (network: Network) => readonly bigint[];
+}
+
 /** Steps of a {@link TimeSlicer} that a run takes. */
 const RUN = 16;
 /** Hexadecimal digits of an address in a key, so that keys compare as texts. */
@@ -55,8 +61,10 @@ const DIGITS = 32;
 /** Lists all addresses of a network, the free ones too. The cost depends on what is in use, not on the size of the network. */
 export class AddressList {
   readonly #transactions: Transactions;
+  readonly #strangersIn: AddressListOptions['strangersIn'];
 
-  constructor({ transactions }: { readonly transactions: Transactions }) {
+  constructor({ transactions, strangersIn }: AddressListOptions) {
+    this.#strangersIn = strangersIn;
     this.#transactions = transactions;
   }
 
@@ -72,7 +80,8 @@ export class AddressList {
     const { sort = 'ip', state, after } = query;
     const valueOf = VALUES[sort.replace('-', '') as Field];
     const slicer = new TimeSlicer(scope.isAbandoned);
-    const runsFrom = (first: bigint) => this.#find(scope, network, first, query.text);
+    const runsFrom = (first: bigint) =>
+      singlingOut(this.#strangersIn(network), this.#find(scope, network, first, query.text));
     const pool = this.#transactions.local();
     async function* slicesFrom(first: bigint): AsyncGenerator<Keyed<ListedRun>[]> {
       refuseReplaced(pool, network);

@@ -3,10 +3,12 @@ import type { Amount } from '../../pool/table/amount.ts';
 import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import type { Reservation } from '../../pool/reservation.ts';
+import { unsuspectedIn, type Strangers } from '../../pool/strangers.ts';
 
 /** What an address is now. */
 export interface AddressReport {
   readonly network: Network;
+  readonly offset: bigint;
   readonly ip: string;
   readonly state: 'free' | 'allocated' | 'cooling' | 'reserved' | 'excluded';
   /** Why nobody can get it; undefined: a VM can. */
@@ -22,19 +24,22 @@ export interface AddressReport {
 const ALTERNATIVES = 5;
 
 /** @param offset of an address of the network */
-export function reportAddress(network: Network, offset: bigint): AddressReport {
+export function reportAddress(network: Network, offset: bigint, strangers?: Strangers): AddressReport {
   const now = stateAt(network, offset);
+  const isWithheld = strangers?.findWithheld(network, { first: offset, last: offset }, undefined) !== undefined;
   const reason =
     now.reason ??
+    (isWithheld ? 'an unknown device uses it, so it is allocated only if requested explicitly' : undefined) ??
     (network.settings.drain ? `the network is ${statusOf(network.settings)} and allows no new allocations` : undefined);
   return {
     network,
+    offset,
     ip: network.ipAt(offset),
     allocation: undefined,
     reservation: undefined,
     ...now,
     reason,
-    alternatives: reason === undefined || network.settings.drain ? [] : alternativesTo(network, offset),
+    alternatives: reason === undefined || network.settings.drain ? [] : alternativesTo(network, offset, strangers),
   };
 }
 
@@ -71,8 +76,9 @@ const REASONS = {
   announced: 'it is a router or DNS server of the network, and is allocated only if requested explicitly',
 } as const;
 
-function alternativesTo(network: Network, offset: bigint): string[] {
-  const { free, assignable, pools, settings, amount } = network;
+function alternativesTo(network: Network, offset: bigint, strangers: Strangers | undefined): string[] {
+  const free = unsuspectedIn(network, strangers);
+  const { assignable, pools, settings, amount } = network;
   const found: string[] = [];
   if (isFull(settings, amount)) return found;
   for (const start of [offset, assignable.space.first]) {

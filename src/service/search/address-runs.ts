@@ -50,6 +50,25 @@ export function* runsMentioning(network: Network, span: Span, text: string, pred
   }
 }
 
+/** Divides the free runs, so that each of some offsets is a run of its own. @param offsets in order */
+export function* singlingOut(offsets: readonly bigint[], runs: Runs): Runs {
+  let next = 0;
+  for (const run of runs) {
+    if (typeof run === 'number' || run.state !== 'free') {
+      yield run;
+      continue;
+    }
+    let { first } = run;
+    for (let offset = offsets[next]; offset !== undefined && offset <= run.last; offset = offsets[++next]) {
+      if (offset < first) continue;
+      if (offset > first) yield { ...run, first, last: offset - 1n };
+      yield { ...run, first: offset, last: offset };
+      first = offset + 1n;
+    }
+    if (first <= run.last) yield { ...run, first };
+  }
+}
+
 /** The allocations of a scan, and what lies between them. */
 function* withGaps(scan: Iterable<Allocation | number>, span: Span, fill: (gap: Span) => Iterable<AddressRun>): Runs {
   let first = span.first;

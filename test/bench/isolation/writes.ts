@@ -1,6 +1,9 @@
 import { BULK_LIMIT, CARVE_LIMIT, MAX_NAMES, PLAN_LIMIT } from '../../../src/api/limits.ts';
 import { IMPORT_LIMIT, IMPORT_NETWORKS } from '../../../src/api/schemas/imports.ts';
+import { MAX_SIGHTINGS } from '../../../src/api/schemas/sightings.ts';
 import { formatAddress } from '../../../src/net/address.ts';
+import { parseCidr } from '../../../src/net/cidr.ts';
+import { macOf } from '../../../src/net/mac.ts';
 import type { Door } from '../connection.ts';
 import { call, list, type Part, until } from './calls.ts';
 import { startReceiver } from './loopback.ts';
@@ -236,6 +239,16 @@ function hostSamples(part: Part, makeNetwork: MakeNetwork): Samples {
     await call(door, 'POST', `/hosts/${values.host}/declare-dead?force=true`);
     return values;
   };
+  let strangers: object[] = [];
+  const observing = async (door: Door) => {
+    const values = await registered(door);
+    const { cidr, vrf } = await call<{ cidr: string; vrf: string }>(door, 'GET', `/networks/${network}`);
+    strangers = list(part(MAX_SIGHTINGS), (n) => {
+      const value = parseCidr(cidr)!.base + BigInt(2 + n);
+      return { vrf, ip: formatAddress(4, value), mac: macOf(4, value, 0), source: 'neighbor', age: 0 };
+    });
+    return values;
+  };
   const cloned = async (door: Door) => {
     const values = await started(door);
     const reportFrom = (machine: string) =>
@@ -246,6 +259,7 @@ function hostSamples(part: Part, makeNetwork: MakeNetwork): Samples {
   };
   return {
     'PUT /api/v1/hosts/{host}': [{ prepare: unknown, body: bindings }],
+    'POST /api/v1/hosts/{host}/sightings': [{ prepare: observing, body: () => ({ seen: strangers }) }],
     'POST /api/v1/hosts/{host}/declare-dead': [{ prepare: started, query: 'force=true' }],
     'POST /api/v1/hosts/{host}/replace': [{ prepare: cloned, query: 'force=true' }],
     'DELETE /api/v1/hosts/{host}': [{ prepare: dead }],

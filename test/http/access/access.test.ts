@@ -71,6 +71,7 @@ const OF_THE_WHOLE_SITE: readonly OperationId[] = [
   'POST /api/v1/hosts/{host}/declare-dead',
   'POST /api/v1/hosts/{host}/replace',
   'GET /api/v1/hosts/{host}/feed',
+  'POST /api/v1/hosts/{host}/sightings',
   'GET /api/v1/hosts/{host}/vms/{vm_id}',
   'PATCH /api/v1/hosts/{host}/vms/{vm_id}',
   'DELETE /api/v1/hosts/{host}/vms/{vm_id}',

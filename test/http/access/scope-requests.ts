@@ -385,6 +385,7 @@ export const SCOPED_REQUESTS: Table = {
   'DELETE /api/v1/hosts/{host}': one('/hosts/hv'),
   'POST /api/v1/hosts/{host}/declare-dead': one('/hosts/hv/declare-dead'),
   'POST /api/v1/hosts/{host}/replace': one('/hosts/hv/replace'),
+  'POST /api/v1/hosts/{host}/sightings': one('/hosts/hv/sightings', {}),
   'GET /api/v1/hosts/{host}/feed': one('/hosts/hv/feed'),
   'POST /api/v1/hosts/{host}/feed': one('/hosts/hv/feed', { known: [] }),
   'GET /api/v1/hosts/{host}/vms/{vm_id}': ({ vms }) => vms.map((vm) => at(`/hosts/hv/vms/${vm}`)),

@@ -1,5 +1,11 @@
 import { Mutex } from 'async-mutex';
-import { decideBeginSync, decideSetProvider, requireType, resolveSource } from '../../../drift/observed/decide.ts';
+import {
+  decideBeginSync,
+  decideSetProvider,
+  refuseReservedName,
+  requireType,
+  resolveSource,
+} from '../../../drift/observed/decide.ts';
 import { type ListingId, PUSH, type SyncEvent } from '../../../drift/observed/events.ts';
 import { groupsOf, inOrder } from '../../../drift/observed/parts.ts';
 import { listingKey } from '../../../drift/observed/key.ts';
@@ -86,6 +92,7 @@ export class Discovery {
    */
   async push(scope: Scope, provider: string, listings: readonly PushedListing[]): Promise<SyncEvent> {
     requireWholeSite(scope, 'providers');
+    refuseReservedName(provider);
     return this.#pushes.runExclusive(async () => {
       const recorder = await this.#begin(scope, provider, listings);
       const accounts = groupsOf(listings, ({ account }) => account).map((group) => {

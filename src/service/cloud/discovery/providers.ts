@@ -1,4 +1,10 @@
-import { decideBeginSync, decideCancelSync, decideSetProvider, resolveSource } from '../../../drift/observed/decide.ts';
+import {
+  decideBeginSync,
+  decideCancelSync,
+  decideSetProvider,
+  refuseReservedName,
+  resolveSource,
+} from '../../../drift/observed/decide.ts';
 import type { ProviderSpec, SyncEvent, SyncProblem } from '../../../drift/observed/events.ts';
 import type { Observed } from '../../../drift/observed/observed.ts';
 import { inOrder } from '../../../drift/observed/parts.ts';
@@ -63,6 +69,7 @@ export class Providers {
   async set(scope: Scope, spec: ProviderSpec): Promise<{ readonly source: Source; readonly isNew: boolean }> {
     requireWholeSite(scope, 'providers');
     const { observed, changes, connections, syncs } = this.#options;
+    refuseReservedName(spec.provider);
     await connections.check(spec);
     let isNew = false;
     await changes.run(scope, (origin) => {

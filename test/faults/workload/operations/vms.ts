@@ -124,6 +124,13 @@ export const HOSTS: readonly Operation[] = [
     const headers = await headersOf(draw, host, vm);
     return { path: [host, vm], token: host, headers, query: { mac: draw.maybe(0.3, draw.mac(entered)) }, onlyOf: vm };
   }),
+  api('POST /hosts/{host}/sightings', 2, (draw) => {
+    const [host, network] = [draw.host(), draw.network()];
+    const guest = () => ({ vrf: network.vrf, mac: `52:54:00:00:99:0${draw.pick([1, 2])}` });
+    const device = () => ({ ...guest(), ip: draw.ip(network) });
+    const body = { seen: [{ ...device(), source: 'neighbor', age: 0 }], gone: [device(), device()], guests: [guest()] };
+    return { path: [host], token: host, body };
+  }),
   api('POST /hosts/{host}/declare-dead', 0.7, (draw) => ({ path: [draw.host()], query: { force: draw.chance(0.8) } })),
   api('POST /hosts/{host}/replace', 2, async (draw) => {
     const cloned = await draw.listed('/api/v1/hosts', ({ problems }) => problems.length > 0);

@@ -1,0 +1,46 @@
+// How the sightings of agents are stored: as the resources of one push provider, with a region for each VRF. All hosts share it,
+// so a device on a shared segment is stored once.
+import type { Observation, ObservedAddress, ObservedState, ResourceKind } from '../resource.ts';
+import type { ListingId } from './events.ts';
+import { observationKey } from './key.ts';
+
+/** The name of the provider. */
+export const AGENTS = 'ippool-agents';
+/** A sighting that is not repeated stops counting after this time; milliseconds. */
+export const LAPSE_MS = 86_400_000;
+
+/** An address that has answered with a MAC. */
+export interface SightedAddress extends ObservedAddress {
+  readonly mac: string;
+  readonly tags: {
+    readonly host: string;
+    /** Identifies the owner that the address had in ippool. The sighting counts only while that is unchanged. */
+    readonly tenure: string;
+    /** `no` if that owner does not explain the MAC, or if there was none. */
+    readonly expected: 'yes' | 'no';
+  };
+}
+
+export function agentListing(vrf: string, kind: ResourceKind): ListingId {
+  return { account: 'onprem:agents', region: vrf, kind };
+}
+
+export function isSighted(observation: Observation): observation is Observation<SightedAddress> {
+  return observation.provider === AGENTS && observation.resource.tags?.tenure !== undefined;
+}
+
+/** A guest is stored as a VM whose ID is its MAC, with the tag `host`. */
+export function findGuest(observed: ObservedState, vrf: string, mac: string): Observation | undefined {
+  return observed.find(observationKey(AGENTS, agentListing(vrf, 'vm'), 'vm', mac));
+}
+
+/**
+ * The host on which a MAC was last seen as a local guest: on a port of its own, or with a lease. Being a neighbor does not count.
+ * Undefined if that sighting has lapsed, or if ippool already had the MAC on that host.
+ *
+ * @param now milliseconds since 1970
+ */
+export function hostOfGuest(observed: ObservedState, vrf: string, mac: string, now: number): string | undefined {
+  const guest = findGuest(observed, vrf, mac);
+  return guest && now - observed.lastSeen(guest) < LAPSE_MS ? guest.resource.tags?.host : undefined;
+}

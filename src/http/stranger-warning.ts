@@ -1,0 +1,22 @@
+import type { Context } from 'koa';
+import type { LocatedAllocation } from '../pool/located-allocation.ts';
+import type { Outcome } from '../service/allocations/allocations.ts';
+import type { ObservedStrangers } from '../service/cloud/sightings/strangers.ts';
+import { warningOf } from './warning.ts';
+
+const MAX_WARNINGS = 10;
+
+/** Warns of the allocations in a response whose addresses another device was using. */
+export function warnOfStrangers(
+  ctx: Context,
+  strangers: ObservedStrangers,
+  results: readonly (LocatedAllocation | Outcome)[],
+): void {
+  if (strangers.isEmpty) return;
+  for (const result of results) {
+    const text = 'allocation' in result ? strangers.warningFor(result) : undefined;
+    if (text === undefined) continue;
+    if ([ctx.res.getHeader('Warning')].flat().length >= MAX_WARNINGS) return;
+    ctx.append('Warning', warningOf(text));
+  }
+}

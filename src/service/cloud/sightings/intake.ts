@@ -1,0 +1,126 @@
+import { findGuest, type SightedAddress } from '../../../drift/observed/agents.ts';
+import type { AgentSighting } from '../../../drift/observed/observed.ts';
+import { isSame, SEEN_MS } from '../../../drift/observed/reading.ts';
+import type { Network } from '../../../pool/network.ts';
+import { placedOn } from '../../core/serving-hosts.ts';
+import { type Edit, forget } from './edits.ts';
+import type { SightingOptions } from './options.ts';
+import { Room } from './room.ts';
+import { findSpot, isExpected, type Spot } from './spot.ts';
+
+/** How many expected MACs, and how many others, are stored for one address. */
+const MAX_MACS = 4;
+/** Covers the rounding of an age, and the way of a report to the service; milliseconds. */
+const TRANSIT_MS = 5000;
+
+export interface Guest {
+  readonly vrf: string;
+  readonly mac: string;
+}
+
+export interface Device extends Guest {
+  readonly ip: string;
+}
+
+export interface Seen extends Device {
+  readonly source: 'neighbor' | 'lease' | 'interface';
+  /** Seconds before the report. */
+  readonly age: number;
+}
+
+/** The host that sends a report. */
+export interface Witness {
+  readonly host: string;
+  /** Those that it serves. Its sightings in other networks are ignored. */
+  readonly networks: ReadonlySet<Network>;
+  /** When the report arrived; milliseconds since 1970. */
+  readonly at: number;
+}
+
+/** Decides what a part of a report changes. Most sightings change nothing. */
+export class Intake {
+  readonly edits: Edit[] = [];
+  /** The sightings that may show a previous owner. They count only when the device answers again. */
+  readonly unsure: Device[] = [];
+  readonly #options: SightingOptions;
+  readonly #witness: Witness;
+  #room: Room | undefined;
+
+  constructor(options: SightingOptions, witness: Witness) {
+    this.#options = options;
+    this.#witness = witness;
+  }
+
+  seen(seen: Seen): void {
+    const { pool, observed } = this.#options;
+    const { host, networks, at } = this.#witness;
+    const { vrf, ip, mac, source } = seen;
+    const spot = findSpot(pool, vrf, ip);
+    // The owner of a range or prefix may use any number of addresses in it.
+    if (!spot || !networks.has(spot.network) || (spot.allocation && spot.allocation.offset !== spot.offset)) return;
+    const { tenure } = spot;
+    const expected = isExpected(pool, spot, mac) ? 'yes' : 'no';
+    const stored = observed.sightedAt(vrf, ip);
+    const peers = stored.filter(({ resource: { tags } }) => tags.tenure === tenure && tags.expected === expected);
+    const known = peers.find(({ resource }) => resource.mac === mac);
+    const isBack = spot.allocation?.attributes.floating && known !== peers.at(-1);
+    if (known && at - known.seen_at < SEEN_MS && !isBack) return;
+    if (!known && this.#mayBeOutdated(seen, spot)) {
+      this.unsure.push({ vrf, ip, mac });
+      return;
+    }
+    if (!known && expected === 'no' && (peers.length >= MAX_MACS || !this.#roomLeft.takeAddress(seen))) return;
+    const resource: SightedAddress = {
+      kind: 'address',
+      id: `${ip}/${mac}`,
+      ip,
+      source,
+      mac,
+      tags: { host, tenure, expected },
+    };
+    // A stranger from an earlier tenure stays until its host has looked for it again.
+    const isObsolete = ({ resource: { id, tags } }: AgentSighting) =>
+      id !== resource.id && tags.tenure !== tenure && tags.expected === 'yes';
+    const displaced = known ? [] : peers.slice(0, 1 - MAX_MACS);
+    this.edits.push(...[...stored.filter(isObsolete), ...displaced].map(forget));
+    this.edits.push({
+      type: isSame(known?.resource, resource) ? 'resources_seen' : 'resources_observed',
+      vrf,
+      resource,
+    });
+  }
+
+  /** Only the host that has seen a device can tell that it is gone. Another one may be on a segment of its own. */
+  gone({ vrf, ip, mac }: Device): void {
+    const known = this.#options.observed.sightedAt(vrf, ip).find(({ resource }) => resource.mac === mac);
+    const tags = known?.resource.tags;
+    if (known && tags?.host === this.#witness.host && tags.expected === 'no') this.edits.push(forget(known));
+  }
+
+  guest({ vrf, mac }: Guest): void {
+    const { observed } = this.#options;
+    const { host, networks, at } = this.#witness;
+    const inVrf = [...networks].filter((network) => network.vrf === vrf);
+    if (inVrf.length === 0) return;
+    const known = findGuest(observed, vrf, mac);
+    if (inVrf.some((network) => network.byMac(mac).some(({ attributes }) => placedOn(attributes).includes(host)))) {
+      if (known) this.edits.push(forget(known));
+      return;
+    }
+    const isNews =
+      known?.resource.tags?.host === host ? at - observed.lastSeen(known) >= SEEN_MS : this.#roomLeft.takeGuest();
+    if (isNews) this.edits.push({ type: 'resources_observed', vrf, resource: { kind: 'vm', id: mac, tags: { host } } });
+  }
+
+  get #roomLeft(): Room {
+    return (this.#room ??= new Room(this.#options.observed, this.#witness.host));
+  }
+
+  /** Just after a start, this node does not know the recent changes. It then withholds a free address, but raises no conflict. */
+  #mayBeOutdated({ vrf, ip, mac, age }: Seen, { allocation }: Spot): boolean {
+    if (allocation?.attributes.mac === mac) return false;
+    const { ownerChanges } = this.#options;
+    const since = allocation ? Math.max(allocation.allocated_at, ownerChanges.since) : 0;
+    return this.#witness.at - age * 1000 - TRANSIT_MS < Math.max(since, ownerChanges.lastAt(vrf, ip));
+  }
+}

@@ -1,0 +1,123 @@
+import { AGENTS, LAPSE_MS } from '../../../drift/observed/agents.ts';
+import { decideSetProvider } from '../../../drift/observed/decide.ts';
+import { PUSH } from '../../../drift/observed/events.ts';
+import { FORGET_MS, SEEN_MS } from '../../../drift/observed/reading.ts';
+import type { Sighting } from '../../../drift/observed/source.ts';
+import type { Network } from '../../../pool/network.ts';
+import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';
+import type { Scope } from '../../core/scope.ts';
+import { eventsOf, forget } from './edits.ts';
+import { type Device, type Guest, Intake, type Seen, type Witness } from './intake.ts';
+import type { SightingOptions } from './options.ts';
+import { findSpot, isManaged } from './spot.ts';
+
+const SELF: Scope = { actor: 'ippool', requestId: 'sightings' };
+const SPEC = { provider: AGENTS, provider_type: PUSH, settings: {} } as const;
+/** The sightings of one commit, which fit into a record of a cluster. */
+const BATCH = 200;
+/** How many stored devices a host is asked to look for at a time. */
+const MAX_CHECKS = 256;
+/** How often old sightings are removed; milliseconds. */
+const EXPIRY_MS = 300_000;
+
+interface Report {
+  readonly seen: readonly Seen[];
+  readonly gone: readonly Device[];
+  readonly guests: readonly Guest[];
+}
+
+/** Stores what is new in the reports of agents, and removes what is old. */
+export class SightingReports {
+  readonly #options: SightingOptions;
+  #expiredAt = 0;
+
+  constructor(options: SightingOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * It is safe to repeat. A large report takes several commits; if one fails, those before it stay.
+   *
+   * @param networks those that the host serves; the caller has checked that the scope may act for it
+   * @returns the devices that the host should look for
+   */
+  async record(
+    scope: Scope,
+    host: string,
+    networks: readonly Network[],
+    { seen, gone, guests }: Report,
+  ): Promise<Device[]> {
+    const { ownerChanges, now } = this.#options;
+    const witness = { host, networks: new Set(networks), at: now() };
+    ownerChanges.follow(witness.at);
+    await this.#take(scope, witness, gone, (intake, each) => intake.gone(each));
+    const unsure = await this.#take(scope, witness, seen, (intake, each) => intake.seen(each));
+    const leased = seen.filter(({ source }) => source === 'lease');
+    await this.#take(scope, witness, [...guests, ...leased], (intake, each) => intake.guest(each));
+    return [...unsure, ...this.#checksFor(witness)];
+  }
+
+  /** Call it every few seconds. @param isLeader whether this node removes the sightings that have lapsed */
+  async expire(isLeader: boolean): Promise<void> {
+    const { observed, changes, ownerChanges } = this.#options;
+    const now = this.#options.now();
+    if (observed.hasAddresses) ownerChanges.follow(now);
+    if (!isLeader || Math.abs(now - this.#expiredAt) < EXPIRY_MS) return;
+    this.#expiredAt = now;
+    const old: Sighting[] = [];
+    for (const { sightings } of observed.sources.get(AGENTS)?.listings.values() ?? []) {
+      await new TimeSlicer().each([...sightings.values()], (each) => {
+        if (now - each.seen_at >= (each.resource.tags?.expected === 'yes' ? FORGET_MS : LAPSE_MS)) old.push(each);
+      });
+    }
+    while (old.length > 0) {
+      const batch = old.splice(-BATCH);
+      await changes.run(SELF, ({ at }) =>
+        eventsOf(batch.filter((each) => observed.find(each.key) === each).map(forget), at),
+      );
+    }
+  }
+
+  /** @returns see {@link Intake.unsure} */
+  async #take<T>(
+    scope: Scope,
+    witness: Witness,
+    all: readonly T[],
+    add: (intake: Intake, each: T) => void,
+  ): Promise<Device[]> {
+    const { observed, changes } = this.#options;
+    const unsure: Device[] = [];
+    for (let first = 0; first < all.length; first += BATCH) {
+      await nextSlice();
+      const decide = () => {
+        const intake = new Intake(this.#options, witness);
+        for (const each of all.slice(first, first + BATCH)) add(intake, each);
+        return intake;
+      };
+      // A report without news waits for no other change.
+      let intake = decide();
+      if (intake.edits.length > 0) {
+        await changes.run(scope, (origin) => {
+          intake = decide();
+          return [...decideSetProvider(observed, SPEC, origin), ...eventsOf(intake.edits, origin.at)];
+        });
+      }
+      unsure.push(...intake.unsure);
+    }
+    return unsure;
+  }
+
+  /** The strangers that a host has reported or whose own host has fallen silent, the oldest first; and previous owners. */
+  #checksFor({ host, networks, at }: Witness): Device[] {
+    const { pool, observed, ownerChanges } = this.#options;
+    return [...observed.unexpected]
+      .filter(({ region, resource: { ip, tags }, seen_at }) => {
+        const spot = tags.host === host || at - seen_at > 2 * SEEN_MS ? findSpot(pool, region, ip) : undefined;
+        return spot && networks.has(spot.network) && isManaged(spot);
+      })
+      .sort((a, b) => a.seen_at - b.seen_at)
+      .slice(0, MAX_CHECKS)
+      .concat(ownerChanges.takeEvicted(host))
+      .map(({ region, resource: { ip, mac } }) => ({ vrf: region, ip, mac }));
+  }
+}

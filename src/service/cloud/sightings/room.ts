@@ -1,0 +1,39 @@
+import { AGENTS } from '../../../drift/observed/agents.ts';
+import type { Observed } from '../../../drift/observed/observed.ts';
+
+/** Of its unexpected addresses in each family, so that temporary IPv6 addresses displace no others, and of its guests. */
+const MAX_PER_HOST = 4096;
+/** A router that answers for a large subnet must not use up the room of its host. */
+const MAX_PER_MAC = 256;
+
+interface Address {
+  readonly ip: string;
+  readonly mac: string;
+}
+
+/** Limits what one host can store, so that it cannot fill the memory. */
+export class Room {
+  readonly #counts = new Map<string, number>();
+
+  constructor(observed: Observed, host: string) {
+    for (const { resource } of observed.unexpected) if (resource.tags.host === host) this.takeAddress(resource);
+    for (const { kind, sightings } of observed.sources.get(AGENTS)?.listings.values() ?? [])
+      for (const { resource } of kind === 'vm' ? sightings.values() : [])
+        if (resource.tags?.host === host) this.takeGuest();
+  }
+
+  /** @returns false if there is no room */
+  takeAddress({ ip, mac }: Address): boolean {
+    return this.#take(mac, MAX_PER_MAC) && this.#take(ip.includes(':') ? 'ipv6' : 'ipv4', MAX_PER_HOST);
+  }
+
+  takeGuest(): boolean {
+    return this.#take('guests', MAX_PER_HOST);
+  }
+
+  #take(key: string, limit: number): boolean {
+    const count = this.#counts.get(key) ?? 0;
+    this.#counts.set(key, count + 1);
+    return count < limit;
+  }
+}

@@ -1,0 +1,71 @@
+import type { DesiredBlock } from '../../../drift/diff/desired.ts';
+import type { WireFinding, WireState } from '../../../drift/diff/drift.ts';
+import { hostOfGuest, LAPSE_MS } from '../../../drift/observed/agents.ts';
+import type { AgentSighting } from '../../../drift/observed/observed.ts';
+import type { Network } from '../../../pool/network.ts';
+import { type Contradiction, findDoubted } from './doubt.ts';
+import type { SightingOptions } from './options.ts';
+import { findSpot, isManaged, spotAt } from './spot.ts';
+
+/** Reads what agents have seen. It knows no scope: a caller that may see an address may see its sightings. */
+export class Sightings implements WireState {
+  readonly #options: SightingOptions;
+
+  constructor(options: SightingOptions) {
+    this.#options = options;
+  }
+
+  /** The last sighting of an address since it changed its owner. */
+  last(network: Network, offset: bigint): AgentSighting | undefined {
+    if (!this.#options.observed.hasAddresses) return undefined;
+    return this.#sinceChange(network, offset).at(-1);
+  }
+
+  /** See {@link hostOfGuest}. */
+  readonly lastHostOf = ({ vrf }: Network, mac: string): string | undefined =>
+    hostOfGuest(this.#options.observed, vrf, mac, this.#options.now());
+
+  lastSeen({ id }: DesiredBlock, ip: string): number {
+    const network = this.#options.pool.find(id);
+    const offset = network?.offsetOf(ip);
+    return network && offset !== undefined ? (this.last(network, offset)?.seen_at ?? 0) : 0;
+  }
+
+  /** The strangers and conflicts that count now. @param network undefined: in all networks */
+  contradictions(network?: Network): Contradiction[] {
+    const { pool, observed, now } = this.#options;
+    const lapsed = now() - LAPSE_MS;
+    return [...observed.unexpected].flatMap((observation) => {
+      const { region, resource, seen_at } = observation;
+      const spot = seen_at > lapsed ? findSpot(pool, region, resource.ip) : undefined;
+      if (spot?.tenure !== resource.tags.tenure || spot.network !== (network ?? spot.network)) return [];
+      return isManaged(spot) ? [{ observation, spot }] : [];
+    });
+  }
+
+  /** The unallocated offsets at which a device is seen, in order. */
+  strangersIn(network: Network): bigint[] {
+    const offsets = this.contradictions(network).flatMap(({ spot }) => (spot.allocation ? [] : spot.offset));
+    return offsets.sort((a, b) => Number(a - b));
+  }
+
+  *findings(): Iterable<WireFinding> {
+    const all = this.contradictions();
+    const doubted = findDoubted(all);
+    const lapsed = this.#options.now() - LAPSE_MS;
+    for (const { observation, spot } of all) {
+      const isOwnerSeen = this.#sinceChange(spot.network, spot.offset).some(
+        ({ resource, seen_at }) => resource.tags.expected === 'yes' && seen_at > lapsed,
+      );
+      yield { observation, block: spot.network, isDoubted: doubted.has(observation.key), isOwnerSeen };
+    }
+  }
+
+  /** The oldest first. */
+  #sinceChange(network: Network, offset: bigint): AgentSighting[] {
+    const all = this.#options.observed.sightedAt(network.vrf, network.ipAt(offset));
+    if (all.length === 0) return all;
+    const { tenure } = spotAt(network, offset);
+    return all.filter(({ resource }) => resource.tags.tenure === tenure);
+  }
+}

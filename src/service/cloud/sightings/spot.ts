@@ -1,0 +1,49 @@
+import { spanAt } from '../../../collections/span.ts';
+import type { AddressSpace } from '../../../pool/address-space.ts';
+import type { Allocation } from '../../../pool/allocation.ts';
+import type { Network } from '../../../pool/network.ts';
+import { hostOf } from '../../../pool/reservation.ts';
+
+/** The tenure of an address that nobody has. */
+export const UNOWNED = 'none';
+
+/** An address, with what ippool knows about its use. */
+export interface Spot {
+  readonly network: Network;
+  readonly offset: bigint;
+  readonly allocation: Allocation | undefined;
+  /** Changes when another device becomes entitled to the address, and so not in a migration. It is stored with sightings. */
+  readonly tenure: string;
+}
+
+export function findSpot(pool: AddressSpace, vrf: string, ip: string): Spot | undefined {
+  const [network] = pool.networksAt(ip, vrf);
+  const offset = network?.offsetOf(ip);
+  return network && offset !== undefined ? spotAt(network, offset) : undefined;
+}
+
+export function spotAt(network: Network, offset: bigint): Spot {
+  const allocation = network.byOffset(offset);
+  if (allocation) {
+    const { allocated_at, attributes, vm_id } = allocation;
+    const user = attributes.floating ? vm_id : (attributes.mac ?? vm_id);
+    return { network, offset, allocation, tenure: `${allocated_at} ${user}` };
+  }
+  const reservation = network.assignable.reservedAt(offset)?.reservation;
+  const isKeptForHost = reservation && (reservation.held_for ?? hostOf(reservation)) !== undefined;
+  return { network, offset, allocation, tenure: isKeptForHost ? 'host' : UNOWNED };
+}
+
+/** Whether ippool's records explain that an address answers with a MAC. */
+export function isExpected(pool: AddressSpace, { allocation, tenure }: Spot, mac: string): boolean {
+  if (!allocation) return tenure !== UNOWNED;
+  const { vm_id, size, attributes } = allocation;
+  if ((attributes.mac ?? mac) === mac || attributes.floating || size > 1n) return true;
+  // Linux answers for all its addresses on each of its NICs.
+  return vm_id !== '' && pool.ofVm(vm_id).some((other) => other.allocation.attributes.mac === mac);
+}
+
+/** Whether an address is allocated, or could be given out. Any device may use an excluded or reserved one. */
+export function isManaged({ network, offset, allocation }: Spot): boolean {
+  return allocation !== undefined || spanAt(network.assignable.spans, offset) !== undefined;
+}

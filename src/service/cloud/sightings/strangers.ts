@@ -1,0 +1,139 @@
+import type { Offsets } from '../../../collections/offsets.ts';
+import type { Span } from '../../../collections/span.ts';
+import { SparseOffsets } from '../../../collections/sparse-offsets.ts';
+import { isObservedIn } from '../../../drift/diff/domain.ts';
+import { isSighted, LAPSE_MS } from '../../../drift/observed/agents.ts';
+import type { Observation, ObservedAddress } from '../../../drift/resource.ts';
+import type { LocatedAllocation } from '../../../pool/located-allocation.ts';
+import type { Network } from '../../../pool/network.ts';
+import type { Strangers } from '../../../pool/strangers.ts';
+import { type Contradiction, findDoubted } from './doubt.ts';
+import type { SightingOptions } from './options.ts';
+import type { Sightings } from './sightings.ts';
+import { isManaged, spotAt, UNOWNED } from './spot.ts';
+
+/** For how long a {@link Memo} lasts, because links, rules, and pools change without a sighting; milliseconds. */
+const MEMO_MS = 30_000;
+/** A longer range, or a prefix, is checked only for its first addresses. */
+const MAX_CHECKED = 1024n;
+
+/** What earlier searches in a network have found out. */
+interface Memo {
+  readonly version: number;
+  readonly until: number;
+  /** Lets the strategy `lowest` skip a run of strangers in one step. */
+  readonly suspected: Offsets;
+  doubted?: ReadonlySet<string>;
+}
+
+/** Finds the devices that agents or providers have seen at unallocated addresses. */
+export class ObservedStrangers implements Strangers {
+  readonly #options: SightingOptions;
+  readonly #sightings: Sightings;
+  /** By the CIDR object of a network, which a resize replaces. */
+  readonly #memos = new WeakMap<Network['cidr'], Memo>();
+
+  constructor(options: SightingOptions, sightings: Sightings) {
+    this.#options = options;
+    this.#sightings = sightings;
+  }
+
+  get isEmpty(): boolean {
+    return !this.#options.observed.hasAddresses;
+  }
+
+  findSuspected(network: Network, span: Span): bigint | undefined {
+    const { suspected } = this.#memoOf(network);
+    const found = findLast(span, (offset) => suspected.has(offset) || this.#at(network, offset).length > 0);
+    if (found === undefined) return undefined;
+    suspected.add(found, found);
+    return suspected.gap(found) - 1n;
+  }
+
+  findWithheld(network: Network, span: Span, mac: string | undefined): bigint | undefined {
+    return findLast(span, (offset) =>
+      this.#credibleAt(network, offset).some(({ resource }) => mac === undefined || resource.mac !== mac),
+    );
+  }
+
+  hasOtherMac(network: Network, offset: bigint, mac: string): boolean {
+    return this.#credibleAt(network, offset).some(({ resource }) => (resource.mac ?? mac) !== mac);
+  }
+
+  /** The warning for an allocation whose address another device was using while it was free. */
+  warningFor({
+    network,
+    allocation: { offset, last, attributes, allocated_at },
+  }: LocatedAllocation): string | undefined {
+    if (this.isEmpty) return undefined;
+    const { observed, now } = this.#options;
+    const isRival = (each: Observation<ObservedAddress>) =>
+      (attributes.mac === undefined || each.resource.mac !== attributes.mac) &&
+      observed.lastSeen(each) <= allocated_at &&
+      observed.lastSeen(each) > now() - LAPSE_MS;
+    const found = findLast({ first: offset, last }, (each) => this.#at(network, each).some(isRival));
+    const rival = found === undefined ? undefined : this.#at(network, found).find(isRival);
+    if (!rival) return undefined;
+    const { ip, mac = 'a device' } = rival.resource;
+    const time = new Date(observed.lastSeen(rival)).toISOString();
+    return `${ip} was in use by ${mac} at ${time}. Unless this allocation is for that device, choose another address`;
+  }
+
+  /** The reports that contradict an address if it is unallocated. */
+  #at(network: Network, offset: bigint): Observation<ObservedAddress>[] {
+    return this.#options.observed
+      .addressesAt(network.ipAt(offset))
+      .filter((each) =>
+        isSighted(each)
+          ? each.region === network.vrf && each.resource.tags.tenure === UNOWNED
+          : isObservedIn(this.#options, each, network),
+      );
+  }
+
+  #credibleAt(network: Network, offset: bigint): Observation<ObservedAddress>[] {
+    const { observed, ownerChanges, now } = this.#options;
+    return this.#at(network, offset).filter((each) => {
+      // The sightings of agents carry their tenure instead.
+      const changedAt = isSighted(each) ? 0 : ownerChanges.lastAt(network.vrf, each.resource.ip);
+      return observed.lastSeen(each) > Math.max(changedAt, now() - LAPSE_MS) && !this.#isDoubted(network, each);
+    });
+  }
+
+  #isDoubted(network: Network, observation: Observation<ObservedAddress>): boolean {
+    // A cloud or a DHCP server knows which addresses it has given out.
+    if (observation.resource.source !== 'neighbor' && !isSighted(observation)) return false;
+    const memo = this.#memoOf(network);
+    memo.doubted ??= findDoubted([...this.#sightings.contradictions(network), ...this.#neighborsIn(network)]);
+    return memo.doubted.has(observation.key);
+  }
+
+  /** The contradictions in the neighbor tables that providers have reported. */
+  *#neighborsIn(network: Network): Iterable<Contradiction> {
+    for (const each of this.#options.observed.all()) {
+      const { resource, stale_since } = each;
+      if (resource.kind !== 'address' || resource.source !== 'neighbor' || stale_since !== undefined) continue;
+      const [observation, offset] = [each as Observation<ObservedAddress>, network.offsetOf(resource.ip)];
+      if (offset === undefined || !isObservedIn(this.#options, observation, network)) continue;
+      const spot = spotAt(network, offset);
+      const isOwner = spot.allocation && (spot.allocation.attributes.mac ?? resource.mac) === resource.mac;
+      if (isManaged(spot) && !isOwner) yield { observation, spot };
+    }
+  }
+
+  #memoOf({ cidr, assignable: { space } }: Network): Memo {
+    const { observed, ownerChanges } = this.#options;
+    const [known, now] = [this.#memos.get(cidr), this.#options.now()];
+    if (known?.version === observed.version && now < known.until) return known;
+    ownerChanges.follow(now);
+    const suspected = new SparseOffsets(space.first, space.last - space.first + 1n);
+    const memo = { version: observed.version, until: now + MEMO_MS, suspected };
+    this.#memos.set(cidr, memo);
+    return memo;
+  }
+}
+
+function findLast({ first, last }: Span, isMatch: (offset: bigint) => boolean): bigint | undefined {
+  for (let offset = last - first < MAX_CHECKED ? last : first + MAX_CHECKED - 1n; offset >= first; offset--)
+    if (isMatch(offset)) return offset;
+  return undefined;
+}
