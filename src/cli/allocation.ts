@@ -1,3 +1,4 @@
+import type { LastSeen } from '../api/schemas/sightings.ts';
 import type { NetworkAllocation } from '../client/client.ts';
 import { formatAddress, parseAddress } from '../net/address.ts';
 import { metadataFacts } from './metadata.ts';
@@ -35,6 +36,14 @@ export function factsOf(allocation: NetworkAllocation): [string, string | undefi
     ['Description', allocation.description],
     ['Tags', allocation.tags.join(', ')],
     ['Expires', allocation.expires_at ?? undefined],
+    lastSeenFact(allocation.last_seen),
+  ];
+}
+
+export function lastSeenFact(seen: LastSeen | undefined): [string, string | undefined] {
+  return [
+    'Last seen',
+    seen && `${secondOf(seen.at)} with ${seen.expected ? '' : 'the unexpected MAC '}${seen.mac}, by ${seen.host}`,
   ];
 }
 
@@ -88,6 +97,29 @@ export const ALLOCATIONS: Listed<NetworkAllocation> = {
     },
     { name: 'tags', head: 'Tags', rank: 11, shrinksTo: 10, cell: ({ tags }) => tags.join(',') },
     { name: 'description', head: 'Description', rank: 9, shrinksTo: 20, cell: ({ description }) => description },
+  ],
+};
+
+/** A list of its own, because scripts count the columns of {@link ALLOCATIONS}. */
+export const SEEN_ALLOCATIONS: Listed<NetworkAllocation> = {
+  ...ALLOCATIONS,
+  columns: [
+    ...ALLOCATIONS.columns.slice(0, -1),
+    {
+      name: 'last_seen',
+      head: 'Seen',
+      rank: 2,
+      cell: ({ last_seen }) => minuteOf(last_seen?.at ?? null),
+      exact: ({ last_seen }) => last_seen?.at ?? '',
+    },
+    {
+      name: 'seen_mac',
+      head: 'Seen MAC',
+      rank: 2,
+      cell: ({ last_seen }) => last_seen?.mac ?? '',
+      color: ({ last_seen }) => (last_seen?.expected === false ? 'red' : undefined),
+    },
+    ...ALLOCATIONS.columns.slice(-1),
   ],
 };
 

@@ -1,4 +1,4 @@
-import { ALLOCATIONS } from '../allocation.ts';
+import { ALLOCATIONS, SEEN_ALLOCATIONS } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { viewFlags } from '../output/view.ts';
 
@@ -22,7 +22,8 @@ export const list: Command = {
     { name: 'tag', short: 't', kind: 'text', help: 'Only with this tag' },
     { name: 'label', kind: 'text', help: 'Only with this label: its key, or its key and value, such as team=web' },
     { name: 'status', kind: 'text', choices: STATUSES, help: `Only with this status: ${STATUSES.join(', ')}` },
-    ...viewFlags(ALLOCATIONS.columns),
+    { name: 'seen', kind: 'switch', help: 'Also show when and with which MAC agents last saw each address' },
+    ...viewFlags(SEEN_ALLOCATIONS.columns),
   ],
   examples: ['list -n default', 'list --tag web --sort expires_at --limit 10', 'list --vm-prefix host7- -o name'],
   missingFolder: 'empty',
@@ -41,7 +42,8 @@ export const list: Command = {
       label: input.text('label'),
       status: input.oneOf('status', STATUSES),
     };
-    await out.list((await client()).allocations.list(filter), ALLOCATIONS);
+    const showsSeen = input.on('seen') || ['last_seen', 'seen_mac'].includes(input.text('sort') ?? '');
+    await out.list((await client()).allocations.list(filter), showsSeen ? SEEN_ALLOCATIONS : ALLOCATIONS);
     return 0;
   },
 };

@@ -1,6 +1,6 @@
 import type { AddressReport, Tenure } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
-import { ALLOCATIONS, factsOf } from '../allocation.ts';
+import { ALLOCATIONS, factsOf, lastSeenFact } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { missingInputError } from '../parse/input.ts';
 import { TREE } from './tree.ts';
@@ -62,10 +62,16 @@ async function networkOf(service: Service, ip: string, vrf: string | undefined):
   throw new PoolError('usage', `${ip} is not in any network: see ippool network list`, { field: 'ip' });
 }
 
-function factsAbout({ reason, allocation, alternatives, history = [] }: AddressReport): [string, string | undefined][] {
+function factsAbout({
+  reason,
+  allocation,
+  last_seen,
+  alternatives,
+  history = [],
+}: AddressReport): [string, string | undefined][] {
   return [
     ['Available', reason === null ? 'yes' : `no: ${reason}`],
-    ...(allocation ? factsOf(allocation).filter(([name]) => name !== 'IP') : []),
+    ...(allocation ? factsOf(allocation).filter(([name]) => name !== 'IP') : [lastSeenFact(last_seen)]),
     ['Free instead', alternatives.join(', ')],
     ...history.map((tenure, at): [string, string] => [at === 0 ? 'History' : ' '.repeat(at), ownerOf(tenure)]),
   ];
