@@ -20,6 +20,7 @@ import type { AgentSettings, Binding } from './settings.ts';
 import { type LocalNic, type LocalVm, type Served, type StartOptions, Starts } from './starts.ts';
 import { type Folder, StateFolder } from './state-folder.ts';
 import { Upkeep } from './upkeep.ts';
+import { Observer } from './wire/observer.ts';
 
 export type { LocalNic, LocalVm, Served };
 
@@ -119,7 +120,8 @@ export class Agent {
   readonly #readAddresses: () => readonly string[];
   readonly #stopped = new AbortController();
   readonly #upkeep: Upkeep;
-  #keepingUp: Promise<void> | undefined;
+  readonly #observer: Observer;
+  #keepingUp: Promise<unknown> | undefined;
   #missing: readonly MissingVm[] = [];
 
   private constructor(settings: AgentSettings, options: AgentOptions, parts: Parts) {
@@ -146,6 +148,7 @@ export class Agent {
     this.#follower = follower;
     this.#starts = new Starts({ ...shared, reporter, reconciler, follower });
     this.#upkeep = new Upkeep({ ...shared, reporter, reconciler, follower });
+    this.#observer = new Observer({ ...shared, segments: book.segments.filter(({ binding }) => binding.observe) });
   }
 
   /**
@@ -333,7 +336,11 @@ export class Agent {
     // Without the pool and the cache, existing files are the best that running guests have.
     const known = this.#book.segments.filter((segment) => this.#book.isRemembered || segment.isNew);
     await Promise.all(known.map(({ keeper }) => keeper.start()));
-    this.#keepingUp = this.#upkeep.run(this.#stopped.signal);
+    const { signal } = this.#stopped;
+    this.#keepingUp = Promise.all([
+      this.#upkeep.run(signal),
+      this.#observer.run(() => this.#follower.isConnected, signal),
+    ]);
   }
 
   #change(id: string, changeOf: (record: VmRecord) => Partial<VmRecord>): Promise<void> {

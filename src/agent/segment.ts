@@ -106,6 +106,10 @@ export class Segment {
     return [...this.#dnsmasq.expiries()].map(([ip, expiry]) => [keyOf({ vrf: this.vrf, ip }), expiry]);
   }
 
+  leases(): ReturnType<Dnsmasq['leases']> {
+    return this.#dnsmasq.leases().filter(({ ip }) => this.includes({ vrf: this.vrf, ip }));
+  }
+
   includes(place: Place): boolean {
     return this.#subnetOf(place) !== undefined;
   }

@@ -35,6 +35,8 @@ const Binding = Type.Object(
     pid_file: Type.Optional(Path),
     /** In the format of dnsmasq or of libvirt. Absent: `leases` in that folder. */
     leases_file: Type.Optional(Path),
+    /** Whether the agent reports the addresses that it sees in use on this segment. Absent: false. */
+    observe: Type.Optional(Type.Boolean({ description: 'true or false' })),
   },
   { description: 'a JSON object such as {"bridge":"br0","networks":["lan"],"dnsmasq":"/var/lib/ippool-dnsmasq/br0"}' },
 );

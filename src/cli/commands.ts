@@ -59,7 +59,7 @@ import { networkDecommission, networkDelete, networkRestore } from './commands/d
 import { networkTree } from './commands/tree.ts';
 import { tokenCreate, tokenList, tokenRevoke, tokenRotate } from './commands/token.ts';
 import { HOST_COMMANDS } from './commands/host.ts';
-import { agent } from './commands/operate/agent.ts';
+import { agent, sweep } from './commands/operate/agent.ts';
 import { VM_COMMANDS } from './commands/vm.ts';
 import { watchEvents } from './commands/watch.ts';
 import { verify } from './commands/operate/verify.ts';
@@ -149,6 +149,7 @@ export const COMMANDS: readonly Command[] = [
   serve,
   server,
   agent,
+  sweep,
   status,
   install,
   setupLibvirt,

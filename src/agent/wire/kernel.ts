@@ -8,6 +8,8 @@ const DEFAULT_GC_THRESH3 = 1024;
 const RUN = { env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' }, timeout: 20_000, maxBuffer: 64 * 2 ** 20 } as const;
 /** The states of an entry that was learned from the wire (RFC 4861, section 7.3.2). The others have failed, or were configured. */
 const LEARNED: ReadonlySet<string> = new Set(['REACHABLE', 'STALE', 'DELAY', 'PROBE']);
+/** Proxmox VE connects a container, or a guest behind its firewall, with a veth instead of a tap. */
+const PROXMOX_PORT = /^(?:fwpr\d+p|veth\d+i)\d+$/;
 
 /** An entry of the neighbor table. */
 export interface Neighbor {
@@ -46,6 +48,34 @@ export async function readRoom(family: 4 | 6, neighbors: readonly Neighbor[]): P
   const visible = neighbors.filter(({ ip }) => ip.includes(':') === (family === 6)).length;
   // The rest of the half is for the entries that other programs add meanwhile.
   return Math.max(0, Math.floor(limit * 0.45) - Math.max(visible, Number.parseInt(line, 16) || 0));
+}
+
+interface Link {
+  readonly name: string;
+  readonly mac: string | undefined;
+  readonly isOfGuest: boolean;
+}
+
+/** The network interfaces. @throws as {@link readNeighbors} */
+export async function readLinks(): Promise<Link[]> {
+  type Row = { ifname: string; address?: string; linkinfo?: { info_kind?: string } };
+  return (await list<Row>('ip', '-details', 'link', 'show')).map(({ ifname, address = '', linkinfo }) => ({
+    name: ifname,
+    mac: parseMac(address),
+    isOfGuest: linkinfo?.info_kind === 'tun' || PROXMOX_PORT.test(ifname),
+  }));
+}
+
+/** The MACs that bridges have learned on the ports of local guests. @throws as {@link readNeighbors} */
+export async function readGuestPorts(links: readonly Link[]): Promise<{ mac: string; bridge: string }[]> {
+  const ports = new Set(links.filter(({ isOfGuest }) => isOfGuest).map(({ name }) => name));
+  if (ports.size === 0) return [];
+  type Row = { mac: string; ifname: string; master?: string; state?: string };
+  return (await list<Row>('bridge', 'fdb', 'show')).flatMap(({ mac: text, ifname, master, state }) => {
+    // A permanent entry is the host's own end of the port.
+    const mac = ports.has(ifname) && state !== 'permanent' ? parseMac(text) : undefined;
+    return mac === undefined || master === undefined ? [] : [{ mac, bridge: master }];
+  });
 }
 
 async function list<Row>(program: string, ...args: string[]): Promise<Row[]> {

@@ -1,6 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import type { OwnAddress } from '../../dnsmasq/interfaces.ts';
+import { type Cidr, contains } from '../../net/cidr.ts';
 import { sleep } from '../../retry.ts';
 import { type Neighbor, readRoom } from './kernel.ts';
 
@@ -9,6 +10,14 @@ const PORT = 9;
 /** A datagram occupies the buffer of its socket until its address is resolved, so each burst gets a socket of its own. */
 const BURST = 20;
 const PAUSE_MS = 200;
+
+/** This host's address in a subnet, with the interfaces on which its neighbors are. */
+export function attachmentTo(cidr: Cidr, own: readonly OwnAddress[], device?: string): OwnAddress | undefined {
+  return own
+    .filter((address) => contains(cidr, address))
+    .map((address) => ({ ...address, devices: address.devices.filter((each) => each === (device ?? each)) }))
+    .find(({ devices }) => devices.length > 0);
+}
 
 /**
  * Makes the kernel ask who has some addresses, by sending an empty datagram to each; sending ARP directly would need CAP_NET_RAW.

@@ -1,10 +1,11 @@
 import { type OwnAddress, readOwnAddresses } from '../../dnsmasq/interfaces.ts';
 import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';
-import { type Cidr, contains, firstHost, formatCidr, lastHost } from '../../net/cidr.ts';
+import { type Cidr, firstHost, formatCidr, lastHost } from '../../net/cidr.ts';
+import { parseIPv4 } from '../../net/ipv4.ts';
 import { sleep } from '../../retry.ts';
 import { type Neighbor, readNeighbors } from './kernel.ts';
-import { probe } from './probe.ts';
+import { attachmentTo, probe } from './probe.ts';
 
 const SHORTEST_PREFIX = 16;
 const BATCH = 256;
@@ -32,10 +33,7 @@ interface SweepOptions {
  * @throws PoolError `usage` if the subnet cannot be swept; Error if `ip` fails, or a firewall drops the probes
  */
 export async function sweep(cidr: Cidr, { device, onAnswers }: SweepOptions = {}): Promise<Answer[]> {
-  if (cidr.family !== 4 || cidr.prefixLength < SHORTEST_PREFIX)
-    throw refusal(cidr, `choose an IPv4 subnet no larger than a /${SHORTEST_PREFIX}`);
-  const from = attachmentTo(cidr, readOwnAddresses(), device);
-  if (!from) throw refusal(cidr, `give this host an address in it${device === undefined ? '' : ` on ${device}`}`);
+  const from = requireSweepable(cidr, device);
   const waiting = new Set<string>();
   for (let value = firstHost(cidr); value <= lastHost(cidr); value++) waiting.add(formatAddress(4, value));
   const found: Answer[] = [];
@@ -57,15 +55,16 @@ export async function sweep(cidr: Cidr, { device, onAnswers }: SweepOptions = {}
     found.push(...answers);
     if (answers.length > 0) await onAnswers?.(answers);
   }
-  return found;
+  return found.sort((a, b) => (parseIPv4(a.ip) ?? 0) - (parseIPv4(b.ip) ?? 0));
 }
 
-/** This host's address in a subnet, with the interfaces on which its neighbors are. */
-function attachmentTo(cidr: Cidr, own: readonly OwnAddress[], device?: string): OwnAddress | undefined {
-  return own
-    .filter((address) => contains(cidr, address))
-    .map((address) => ({ ...address, devices: address.devices.filter((each) => each === (device ?? each)) }))
-    .find(({ devices }) => devices.length > 0);
+/** @returns this host's address in the subnet @throws PoolError `usage` */
+export function requireSweepable(cidr: Cidr, device: string | undefined): OwnAddress {
+  if (cidr.family !== 4 || cidr.prefixLength < SHORTEST_PREFIX)
+    throw refusal(cidr, `choose an IPv4 subnet no larger than a /${SHORTEST_PREFIX}`);
+  const from = attachmentTo(cidr, readOwnAddresses(), device);
+  if (!from) throw refusal(cidr, `give this host an address in it${device === undefined ? '' : ` on ${device}`}`);
+  return from;
 }
 
 /** The entries of some addresses, once each has answered or failed. */

@@ -1,9 +1,11 @@
 import { once } from 'node:events';
 import { resolve } from 'node:path';
 import type { AgentSettings } from '../../../agent/settings.ts';
+import type { Device } from '../../../api/schemas/sightings.ts';
 import { setIn } from '../../../config/environment.ts';
 import { PoolError } from '../../../errors.ts';
 import { type Command, type Context, SERVERS_FLAG } from '../../command.ts';
+import type { Listed } from '../../output/table.ts';
 import { stopProcess } from '../../stop.ts';
 import { defined } from '../../parse/input.ts';
 
@@ -62,6 +64,49 @@ export const agent: Command = {
     });
     await Promise.race(['SIGINT', 'SIGTERM'].map((signal) => once(process, signal)));
     await stopProcess(() => running.stop(), context.printError);
+    return 0;
+  },
+};
+
+const DEVICES: Listed<Device> = {
+  none: 'No device has answered.',
+  nameOf: ({ ip }) => ip,
+  columns: [
+    { name: 'ip', head: 'Address', rank: 1, cell: ({ ip }) => ip },
+    { name: 'mac', head: 'MAC', rank: 2, cell: ({ mac }) => mac },
+    { name: 'vrf', head: 'VRF', rank: 3, cell: ({ vrf }) => vrf },
+  ],
+};
+
+export const sweep: Command = {
+  words: 'sweep',
+  group: 'Service',
+  operand: '[cidr]...',
+  help: "Find the devices in this hypervisor's IPv4 networks, and report them",
+  flags: [
+    {
+      name: 'config',
+      short: 'c',
+      kind: 'text',
+      completes: 'file',
+      help: "The agent's settings (default: /etc/ippool/agent.json)",
+    },
+  ],
+  examples: ['sweep', 'sweep 10.20.0.0/24'],
+  isLocal: true,
+  run: async (context) => {
+    const { input, env, out } = context;
+    const [settings, { clientOf }, { sweepServed }] = await Promise.all([
+      settingsOf(context),
+      import('../../../agent/connect.ts'),
+      import('../../../agent/wire/host-sweep.ts'),
+    ]);
+    const client = clientOf(settings, settings.token_file === undefined ? setIn(env, 'IPPOOL_TOKEN') : undefined);
+    await out.list(await sweepServed(client, settings, input.operands), DEVICES);
+    if (!settings.bindings.some(({ observe }) => observe))
+      out.warn(
+        'These sightings lapse in 24 hours. To keep them current, set "observe": true on a binding of the agent',
+      );
     return 0;
   },
 };

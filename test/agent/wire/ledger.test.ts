@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Device } from '../../../src/api/schemas/sightings.ts';
+import { Ledger } from '../../../src/agent/wire/ledger.ts';
+
+const PRINTER = { vrf: 'default', ip: '10.9.0.2', mac: '02:00:00:00:00:0a' };
+
+/** Plays rounds of 30 s, in each of which the printer's entry has an age or is missing. Returns what each round did. */
+function play(ages: readonly (number | undefined)[], check: readonly Device[] = [], isTrusted = false): string[] {
+  const ledger = new Ledger();
+  return ages.map((age, round) => {
+    const now = round * 30_000;
+    const evidence = age === undefined ? [] : [{ ...PRINTER, source: 'neighbor' as const, age, isTrusted }];
+    const news = ledger.news({ evidence, guests: [] }, now);
+    ledger.reported(news, round === 0 ? check : [], now);
+    const probed = ledger.toProbe({ evidence, guests: [] });
+    ledger.probed(probed, now);
+    return Object.entries({ ...news, probed })
+      .flatMap(([name, list]) => list.map(() => name))
+      .join(' ');
+  });
+}
+
+describe('the ledger of an observer', () => {
+  it('reports an unchanged sighting every 15 minutes', () => {
+    assert.deepEqual(
+      play(Array(61).fill(1)).flatMap((did, round) => (did === '' ? [] : round)),
+      [0, 30, 60],
+    );
+  });
+
+  it('probes an old entry once instead of reporting it', () => {
+    assert.deepEqual(play([5000, 5030, 20]), ['probed', '', 'seen']);
+  });
+
+  it('answers a question only with a later sign of life', () => {
+    assert.deepEqual(play([10, 40, 25], [PRINTER]), ['seen probed', 'probed', 'seen']);
+  });
+
+  it('reports a device as gone after four probes, and again when it returns', () => {
+    assert.deepEqual(play([10, ...Array(4), 1], [PRINTER]), [
+      'seen probed',
+      'probed',
+      'probed',
+      'probed',
+      'gone',
+      'seen',
+    ]);
+  });
+
+  it('counts no miss while the kernel does not ask', () => {
+    assert.deepEqual(play([10, 40, 70, 100, 130, 160], [PRINTER], true).slice(4), ['probed', 'probed']);
+  });
+});

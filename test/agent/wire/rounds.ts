@@ -1,0 +1,18 @@
+// Runs the observer of hv1 for the network `lan` on br0, with a round every second.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Segment } from '../../../src/agent/segment.ts';
+import { Observer } from '../../../src/agent/wire/observer.ts';
+import { Client } from '../../../src/client/client.ts';
+import { Dnsmasq } from '../../../src/dnsmasq/dnsmasq.ts';
+
+const { hosts } = new Client({ server: 'http://127.0.0.1:8080' });
+const binding = { bridge: 'br0', networks: ['lan', 'six'], dnsmasq: `${process.cwd()}/dnsmasq` };
+const segment = new Segment(binding, await Dnsmasq.open(binding.dnsmasq), console);
+const { bindings } = await hosts.report('hv1', { bindings: [{ networks: binding.networks }] });
+segment.setNetworks(bindings[0]!);
+const observer = new Observer({ hosts, host: 'hv1', segments: [segment], log: console });
+for (;;) {
+  await observer.round();
+  console.log('round');
+  await sleep(1000);
+}
