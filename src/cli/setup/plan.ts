@@ -59,11 +59,12 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
 
 /** Makes the host match a record. @param networks what the service has; undefined: it does not run yet */
 export async function planSegments(
-  { hypervisor, service, programs }: Setup,
+  setup: Setup,
   record: SetupRecord,
   former: AgentSettings,
   networks: readonly Network[] | undefined,
 ): Promise<Plan> {
+  const { hypervisor, service, programs } = setup;
   const { client, ca } = service;
   const site = { client, host: former.host, networks: networks ?? [] };
   const [adoptions, connections, notes]: [Step[], Step[], string[]] = [[], [], []];
@@ -83,7 +84,10 @@ export async function planSegments(
     ...rest,
     ...(hypervisor.name !== 'libvirt' && { hypervisor: hypervisor.name }),
     ...(token?.file !== undefined && { token_file: token.file }),
-    bindings: [...bindings.filter((each) => !labels.includes(labelOf(each))), ...record.segments.map(bindingOf)],
+    bindings: [
+      ...bindings.filter((each) => !labels.includes(labelOf(each))),
+      ...record.segments.map((segment) => withObserve(bindingOf(segment), bindings, setup)),
+    ],
   };
   const hooks = hypervisor.planHooks(settings);
   const steps = [
@@ -100,6 +104,13 @@ export async function planSegments(
   const folders = record.segments.map((segment) => bindingOf(segment).dnsmasq);
   if (steps.length > 0) steps.push(confirmationStep(settings, folders));
   return { steps, notes: [...notes, ...hooks.notes] };
+}
+
+/** A new binding observes. An existing one keeps its setting, unless `--observe` applies to it. */
+function withObserve(binding: Binding, former: readonly Binding[], { input, selected = binding }: Setup): Binding {
+  const known = former.find((each) => labelOf(each) === labelOf(binding));
+  const observe = !known || (input.on('observe') && labelOf(selected) === labelOf(binding)) || known.observe;
+  return observe === undefined ? binding : { ...binding, observe };
 }
 
 /** Two agents with one name, as on cloned hosts, would serve each other's VMs. */

@@ -8,6 +8,7 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   cidr: ['adopt', 'bridge', 'undo'],
   range: ['name', 'adopt', 'undo'],
   gateway: ['name', 'adopt', 'undo'],
+  observe: ['undo'],
   domain: ['undo'],
   'dns-servers': ['undo'],
   vrf: ['undo'],
@@ -15,6 +16,7 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
 };
 
 const HOST_FLAGS = [
+  { name: 'observe', kind: 'switch', help: 'Report the addresses in use on existing segments too, as on new ones' },
   { name: 'host', kind: 'text', help: 'Unique name of this hypervisor (default: its host name)' },
   { name: 'token-file', kind: 'text', completes: 'file', help: "Use this host's existing token; do not create one" },
   { name: 'dry-run', kind: 'switch', help: 'Print the steps, and change nothing' },
