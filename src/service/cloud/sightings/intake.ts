@@ -44,6 +44,8 @@ export class Intake {
   readonly unsure: Device[] = [];
   readonly #options: SightingOptions;
   readonly #witness: Witness;
+  /** How many new MACs each address has had in this part, by VRF and address. */
+  readonly #added = new Map<string, number>();
   #room: Room | undefined;
 
   constructor(options: SightingOptions, witness: Witness) {
@@ -69,7 +71,7 @@ export class Intake {
       this.unsure.push({ vrf, ip, mac });
       return;
     }
-    if (!known && expected === 'no' && (peers.length >= MAX_MACS || !this.#roomLeft.takeAddress(seen))) return;
+    if (!known && !this.#admit(seen, expected === 'no' ? peers : undefined)) return;
     const resource: SightedAddress = {
       kind: 'address',
       id: `${ip}/${mac}`,
@@ -110,6 +112,14 @@ export class Intake {
     const isNews =
       known?.resource.tags?.host === host ? at - observed.lastSeen(known) >= SEEN_MS : this.#roomLeft.takeGuest();
     if (isNews) this.edits.push({ type: 'resources_observed', vrf, resource: { kind: 'vm', id: mac, tags: { host } } });
+  }
+
+  /** @param rivals the other unexpected MACs of the address; undefined for an expected MAC, which displaces the oldest one */
+  #admit(seen: Seen, rivals: readonly AgentSighting[] | undefined): boolean {
+    const key = `${seen.vrf} ${seen.ip}`;
+    const added = this.#added.get(key) ?? 0;
+    this.#added.set(key, added + 1);
+    return added + (rivals?.length ?? 0) < MAX_MACS && (!rivals || this.#roomLeft.takeAddress(seen));
   }
 
   get #roomLeft(): Room {

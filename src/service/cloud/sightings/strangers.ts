@@ -85,7 +85,7 @@ export class ObservedStrangers implements Strangers {
       .addressesAt(network.ipAt(offset))
       .filter((each) =>
         isSighted(each)
-          ? each.region === network.vrf && each.resource.tags.tenure === UNOWNED
+          ? each.region === network.vrf && each.resource.tags.expected === 'no'
           : isObservedIn(this.#options, each, network),
       );
   }
@@ -93,7 +93,8 @@ export class ObservedStrangers implements Strangers {
   #credibleAt(network: Network, offset: bigint): Observation<ObservedAddress>[] {
     const { observed, ownerChanges, now } = this.#options;
     return this.#at(network, offset).filter((each) => {
-      // The sightings of agents carry their tenure instead.
+      // The rival of a previous owner is only suspected, until it answers again.
+      if (isSighted(each) && each.resource.tags.tenure !== UNOWNED) return false;
       const changedAt = isSighted(each) ? 0 : ownerChanges.lastAt(network.vrf, each.resource.ip);
       return observed.lastSeen(each) > Math.max(changedAt, now() - LAPSE_MS) && !this.#isDoubted(network, each);
     });

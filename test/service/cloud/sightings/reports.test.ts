@@ -92,6 +92,13 @@ describe('the sightings of agents', () => {
     assert.equal(app.observed.sources.size, 0);
   });
 
+  it('are limited for one address', async (t) => {
+    const { app, hv1 } = await startObservedSite(t);
+    await hv1.see(...[1, 2, 3, 4, 5].map((mac) => seen(2, mac)));
+    await hv1.see(seen(2, 6));
+    assert.equal(app.observed.unexpected.size, 4);
+  });
+
   it('are limited for one MAC, and are all forgotten with their provider', async (t) => {
     const { app, admin, hv1 } = await startObservedSite(t);
     await admin.networks.add({ name: 'six', cidr: 'fd00::/64', unique_mac: true });

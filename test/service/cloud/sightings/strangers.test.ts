@@ -116,6 +116,14 @@ describe('the address of a stranger', () => {
     });
   }
 
+  it('is given out last after the release that ends a conflict', async (t) => {
+    const { admin, hv1, allocate, fill } = await startObservedSite(t);
+    const { id } = await allocate({ mac: macOf(1) });
+    await hv1.see(seen(2, 9));
+    await admin.allocations.release(id);
+    assert.deepEqual(await fill(), [3, 4, 5, 6, 2]);
+  });
+
   it('is withheld if a provider reports it, but only in its own VRF', async (t) => {
     const { admin, fill, drift } = await startObservedSite(t);
     await admin.networks.add({
