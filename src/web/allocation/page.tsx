@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { NetworkAllocation } from '../../client/client.ts';
+import { Age } from '../age.tsx';
 import { type Fact, FactList } from '../facts.tsx';
 import type { PageProps } from '../page.ts';
 import { useLoaded } from '../live.ts';
@@ -62,6 +63,7 @@ export function AllocationPage({ client, live, id, can }: PageProps & { readonly
 function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
   const { network, network_id, vrf, pool, vm_id, nic, hostname, mac, description, tags, labels } = allocation;
   const { role, purpose, environment, host, migrating_to, allocated_at, expires_at, released_at, gateway } = allocation;
+  const { last_seen: seen } = allocation;
   const facts: readonly Fact[] = [
     ['State', allocation.status === 'allocated' && <small class="pill allocated">In use</small>],
     ['VM', vm_id !== null && <VmLink id={vm_id} hostname={hostname} />],
@@ -86,6 +88,23 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
     ['Hypervisor', host !== undefined && <HostLink host={host} />],
     ['Migrates to', migrating_to],
     ['Allocated', <Time at={allocated_at} />],
+    [
+      'Last seen',
+      seen !== undefined && (
+        <>
+          <Age since={seen.at} suffix=" ago" /> by <HostLink host={seen.host} />
+        </>
+      ),
+    ],
+    [
+      'Seen with',
+      seen !== undefined && (
+        <span class={seen.expected ? 'address' : 'address conflict'}>
+          {seen.mac}
+          {!seen.expected && ' (conflict)'}
+        </span>
+      ),
+    ],
     ['Lease ends', expires_at !== null && <Time at={expires_at} />],
     ['Released', released_at !== null && <Time at={released_at} />],
   ];

@@ -60,7 +60,12 @@ export function columnsOf(editor: Client | undefined): Column<ListedAddress>[] {
       look: 'text',
       canSort: true,
       value: ({ allocation, reservation }) => (allocation ?? reservation)?.vm_id,
-      cell: (row) => <Owner row={row} />,
+      cell: (row) => (
+        <>
+          <Owner row={row} />
+          <Stranger row={row} />
+        </>
+      ),
     },
     attribute('hostname', 'Host name', 'host name', 'medium text'),
     attribute('mac', 'MAC', 'MAC', 'wide address whole'),
@@ -78,7 +83,16 @@ export function columnsOf(editor: Client | undefined): Column<ListedAddress>[] {
       look: 'medium',
       canSort: true,
       value: ({ state }) => state,
-      cell: ({ state }) => <small class={`pill ${state}`}>{STATES[state]}</small>,
+      cell: ({ state, last_seen }) => (
+        <>
+          <small class={`pill ${state}`}>{STATES[state]}</small>
+          {last_seen && (
+            <small class="below">
+              seen <Age since={last_seen.at} suffix=" ago" />
+            </small>
+          )}
+        </>
+      ),
     },
     {
       name: 'age',
@@ -92,6 +106,8 @@ export function columnsOf(editor: Client | undefined): Column<ListedAddress>[] {
       },
     },
     { name: 'description', value: ({ allocation, reservation }) => allocation?.description ?? reservation?.reason },
+    { name: 'last_seen', value: ({ last_seen }) => last_seen?.at },
+    { name: 'seen_mac', value: ({ last_seen }) => last_seen?.mac },
   ];
 }
 
@@ -117,11 +133,16 @@ function Addresses({ row: { ip, end_ip, allocation } }: { readonly row: ListedAd
 }
 
 /** Who has the addresses, or why nobody does. */
-function Owner({ row: { count, allocation, reservation, cooling, exclusion } }: { readonly row: ListedAddress }) {
+function Owner({
+  row: { count, allocation, reservation, cooling, exclusion, last_seen },
+}: {
+  readonly row: ListedAddress;
+}) {
   if (allocation) return <AllocatedTo allocation={allocation} />;
   if (exclusion) return <>{EXCLUSIONS[exclusion]}</>;
   if (reservation)
     return <>{`${reservation.reason}${reservation.vm_id === null ? '' : ` (for ${reservation.vm_id})`}`}</>;
+  if (!cooling && last_seen) return <>Unknown device</>;
   if (!cooling) return <>{count === 1 ? '1 free address' : `${amount(count)} free addresses`}</>;
   return (
     <>
@@ -130,6 +151,16 @@ function Owner({ row: { count, allocation, reservation, cooling, exclusion } }: 
         free again at <Time at={cooling.until} />
       </small>
     </>
+  );
+}
+
+/** The device that uses an address which ippool manages, and has not given to it. */
+function Stranger({ row: { state, last_seen } }: { readonly row: ListedAddress }) {
+  if (!last_seen || last_seen.expected || state === 'excluded' || state === 'reserved') return null;
+  return (
+    <small class="below conflict">
+      {state === 'allocated' ? 'conflict with' : 'used by'} <span class="address">{last_seen.mac}</span>
+    </small>
   );
 }
 
