@@ -158,6 +158,14 @@ groups:
           summary: 'DHCP or DNS on {{ $labels.host }} does not match the allocations'
           runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolhostoutofstep
 
+      - alert: IppoolAddressConflict
+        expr: max without (instance) (ippool_drift{kind="mac_mismatch"}) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'An allocated address is in use with another MAC'
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippooladdressconflict
+
       - alert: IppoolDnsBehind
         expr: ippool_dns_lag_seconds > 120
         for: 3m

@@ -34,7 +34,10 @@ const DETAILS: Readonly<Record<string, { readonly labels?: readonly string[]; re
   ippool_cluster_member_up: { labels: ['member'] },
   ippool_dns_failed_names: { labels: ['zone'] },
   ippool_dns_lag_seconds: { labels: ['zone'], note: 'Only the node that sends the updates has `ippool_dns_*`.' },
-  ippool_drift: { labels: ['kind'], note: 'Updated by each sync and each request for drift; absent before the first.' },
+  ippool_drift: {
+    labels: ['kind'],
+    note: 'Updated by each sync, each unexpected sighting, and each request for drift; absent before the first.',
+  },
   ippool_host_in_step: { labels: ['host'], note: 'Absent for a host that is offline or declared dead.' },
   ippool_host_online: { labels: ['host'], note: 'Absent for a host that is declared dead.' },
   ippool_http_request_duration_seconds: { labels: ['method', 'route', 'status'] },

@@ -90,7 +90,7 @@ function driftMetric({ drifts }: UseCases): Metric {
     }));
   return {
     name: 'ippool_drift',
-    help: 'Differences between the providers and ippool, excluding ignored drift',
+    help: 'Differences between ippool and what providers or agents see, excluding ignored drift',
     type: 'gauge',
     read,
   };

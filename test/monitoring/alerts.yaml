@@ -29,6 +29,8 @@ tests:
       - { series: 'ippool_proposals_unattended', values: '0x600' }
       - { series: 'ippool_host_online{host="hv1"}', values: '1x600' }
       - { series: 'ippool_host_in_step{host="hv1"}', values: '1x600' }
+      - { series: 'ippool_drift{kind="mac_mismatch"}', values: '0x600' }
+      - { series: 'ippool_drift{kind="unmanaged"}', values: '3x600' }
       - { series: 'ippool_dns_lag_seconds{zone="vm.test"}', values: '1x600' }
       - { series: 'ippool_dns_failed_names{zone="vm.test"}', values: '0x600' }
     promql_expr_test:
@@ -64,6 +66,7 @@ tests:
       - { series: 'ippool_store_contradictions_total', values: '0+1x600' }
       - { series: 'ippool_host_online{host="hv1"}', values: '0x600' }
       - { series: 'ippool_host_in_step{host="hv2"}', values: '0x600' }
+      - { series: 'ippool_drift{kind="mac_mismatch"}', values: '1x600' }
       - { series: 'ippool_dns_lag_seconds{zone="vm.test"}', values: '300x600' }
       - { series: 'ippool_dns_failed_names{zone="vm.test"}', values: '2x600' }
     promql_expr_test:
@@ -88,6 +91,7 @@ tests:
           - { labels: '{alertname="IppoolProposalHalfDone"}', value: 1 }
           - { labels: '{alertname="IppoolHostOffline"}', value: 1 }
           - { labels: '{alertname="IppoolHostOutOfStep"}', value: 1 }
+          - { labels: '{alertname="IppoolAddressConflict"}', value: 1 }
           - { labels: '{alertname="IppoolDnsBehind"}', value: 1 }
           - { labels: '{alertname="IppoolDnsNamesFail"}', value: 1 }
     alert_rule_test:
