@@ -18,6 +18,8 @@ interface ObserverOptions {
   readonly host: string;
   readonly segments: readonly ObservedSegment[];
   readonly log: Log;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
 }
 
 /** Tells the service which addresses are in use on the segments of this host. No start of a VM waits for it. */
@@ -25,6 +27,7 @@ export class Observer {
   readonly #options: ObserverOptions;
   readonly #surveyor: Surveyor;
   readonly #ledger = new Ledger();
+  #clock = { read: 0, elapsed: 0 };
 
   constructor(options: ObserverOptions) {
     this.#options = options;
@@ -54,7 +57,7 @@ export class Observer {
   /** Reports the news, and sends the probes whose answers the next round reads. @throws ApiError, Unreachable; Error as {@link probe} */
   async round(): Promise<void> {
     const { hosts, host } = this.#options;
-    const now = performance.now();
+    const now = this.#elapsed();
     const survey = await this.#surveyor.take(now);
     const isAttached = (device: Device) => survey.attachments.some((each) => isOn(each, device));
     for (let isFull = true; isFull;) {
@@ -64,6 +67,13 @@ export class Observer {
       isFull = news.seen.length === MAX_SIGHTINGS;
     }
     await this.#probe(survey, now);
+  }
+
+  /** Milliseconds that never decrease, even if the host's clock is set back. */
+  #elapsed(): number {
+    const read = this.#options.now();
+    this.#clock = { read, elapsed: this.#clock.elapsed + Math.max(0, read - this.#clock.read) };
+    return this.#clock.elapsed;
   }
 
   async #probe(survey: Survey, now: number): Promise<void> {

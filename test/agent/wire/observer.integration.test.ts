@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { compiled } from '../../support/bundle.ts';
+import { cached } from '../../support/programs/cache.ts';
 import { missingMachine, quoted } from '../../support/programs/machine.ts';
 import { AS_AGENT, Lan } from './lan.ts';
 
@@ -56,6 +57,15 @@ describe('an agent that observes', { skip: missingMachine() }, () => {
       await lan.run('ippool address 10.9.0.3'),
       new RegExp(`Last seen: .*Z with the unexpected MAC ${CAMERA}, by hv1`),
     );
+  });
+
+  it('keeps serving beside a service of an earlier release', async (t) => {
+    const lan = await startLan(t, `${process.execPath} ${cached('release-568267cc')}/dist/main.js`);
+    await startAgent(lan);
+    await lan.machine.until('grep "earlier release" agent.log');
+    await lan.run(`ippool allocate -n lan --vm web --hostname web --mac ${GUEST}`);
+    await lan.machine.until('grep -r web dnsmasq/hosts');
+    assert.match((await lan.machine.run('ippool sweep -c agent.json')).stderr, /earlier release/);
   });
 
   it('follows a conflict until the device is unplugged, and reports leases, IPv6, and its own guests', async (t) => {

@@ -10,7 +10,7 @@ const binding = { bridge: 'br0', networks: ['lan', 'six'], dnsmasq: `${process.c
 const segment = new Segment(binding, await Dnsmasq.open(binding.dnsmasq), console);
 const { bindings } = await hosts.report('hv1', { bindings: [{ networks: binding.networks }] });
 segment.setNetworks(bindings[0]!);
-const observer = new Observer({ hosts, host: 'hv1', segments: [segment], log: console });
+const observer = new Observer({ hosts, host: 'hv1', segments: [segment], log: console, now: Date.now });
 for (;;) {
   await observer.round();
   console.log('round');
