@@ -13,8 +13,8 @@ const Source = Type.Enum(['neighbor', 'lease', 'interface'], { description: 'one
 const GUEST = {
   vrf: Vrf,
   mac: Type.String({ maxLength: 24, description: 'a unicast MAC address such as 52:54:00:12:34:56' }),
-};
-const DEVICE = { ...GUEST, ip: Type.String({ maxLength: 64, description: 'an IP address' }) };
+} as const;
+const DEVICE = { ...GUEST, ip: Type.String({ maxLength: 64, description: 'an IP address' }) } as const;
 
 const Guest = Type.Object(GUEST, { description: 'a JSON object with vrf and mac' });
 export type Guest = Static<typeof Guest>;

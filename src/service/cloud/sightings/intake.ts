@@ -102,10 +102,10 @@ export class Intake {
   guest({ vrf, mac }: Guest): void {
     const { observed } = this.#options;
     const { host, networks, at } = this.#witness;
-    const inVrf = [...networks].filter((network) => network.vrf === vrf);
-    if (inVrf.length === 0) return;
+    const served = [...networks].filter((network) => network.vrf === vrf);
+    if (served.length === 0) return;
     const known = findGuest(observed, vrf, mac);
-    if (inVrf.some((network) => network.byMac(mac).some(({ attributes }) => placedOn(attributes).includes(host)))) {
+    if (served.some((network) => network.byMac(mac).some(({ attributes }) => placedOn(attributes).includes(host)))) {
       if (known) this.edits.push(forget(known));
       return;
     }
