@@ -48,6 +48,17 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     await assertRefused(host, '--name lab --cidr 10.31.0.0/24', 2, /--cidr differs/);
   });
 
+  it('observes a new segment, and an existing one only on request', async () => {
+    const isObserving = async () => JSON.parse(await host.run('cat /etc/ippool/agent.json')).bindings[0].observe;
+    assert.equal(await isObserving(), true);
+    await host.run(
+      `jq 'del(.bindings[].observe)' /etc/ippool/agent.json > old.json; cat old.json > /etc/ippool/agent.json; ${SETUP}`,
+    );
+    assert.equal(await isObserving(), undefined);
+    await host.run('ippool setup libvirt --observe');
+    assert.equal(await isObserving(), true);
+  });
+
   it('keeps dnsmasq from searching all names for the short name of each lease', async () => {
     await host.run('grep -x dhcp-fqdn /var/lib/libvirt/dnsmasq/lab.conf');
   });
