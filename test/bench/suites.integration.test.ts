@@ -290,6 +290,12 @@ describe('bench', { concurrency: 2 }, () => {
     });
   });
 
+  it('measures the cost of sightings', async () => {
+    const { code, stdout, stderr } = await bench('sightings', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assertTable(stdout, { heading: "The service's CPU", rows: ['its own guests', 'every address'], columns: 3 });
+  });
+
   it('compares the CNI plugin with host-local', async () => {
     const { code, stdout, stderr } = await bench('cni', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
