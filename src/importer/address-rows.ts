@@ -24,6 +24,8 @@ export interface AddressRowsOptions {
   /** The network that the title or the name of the sheet mentions. */
   readonly titled: TitledNetwork | undefined;
   readonly imply: (network: ImpliedNetwork) => void;
+  /** Learns of the network around an address that has a prefix length, such as `10.0.1.5/23`. */
+  readonly onPrefix: (cidr: Cidr) => void;
   /** Learns of a gateway whose network the row does not describe. */
   readonly onGateway: (ip: string) => void;
   /** Whether a row, or the title of its table, says that the range of the row is in use. */
@@ -169,7 +171,8 @@ export class AddressRows {
     const [first = '', last = end_ip, more] = endsIn(cell);
     const [text = ''] = first.split(/[ /]/, 1);
     const ip = withoutPadding(text);
-    if (!parseAddress(ip) || more !== undefined || (text !== first && !networkIn(first)))
+    const around = text === first ? undefined : networkIn(first);
+    if (!parseAddress(ip) || more !== undefined || (text !== first && !around))
       return { invalid: `${quoted(cell)} is not an IP address, or a range such as 10.0.1.10-10.0.1.20`, field: 'ip' };
     if (ip !== text) this.#note(line, `leading zeros in an address are read as decimal`);
     const subnet = text === first || this.#options.layout.isNetBox ? undefined : parseCidr(withoutPadding(first));
@@ -177,6 +180,7 @@ export class AddressRows {
       const remedy = "write it as a range, or add --map 'HEADING=cidr' if the file lists networks";
       return { invalid: `${cell} is a network, not an address: ${remedy}`, field: 'ip' };
     }
+    if (around && around.prefixLength < BITS[around.family] - 1) this.#options.onPrefix(around);
     const end = last && completed(last.replace(/\/\d+$/, ''), ip);
     return { ip, end_ip: end && withoutPadding(end), prefix_length };
   }

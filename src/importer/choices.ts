@@ -1,6 +1,7 @@
 import { PoolError } from '../errors.ts';
 import type { ColumnChoice } from '../input/columns.ts';
 import type { DateStyle } from '../input/date.ts';
+import { parseCidr } from '../net/cidr.ts';
 import { isVrfName, VRF_RULE } from '../net/vrf.ts';
 
 // What the user settles where a file leaves it open. Messages name each choice by its flag of `ippool import`.
@@ -18,6 +19,8 @@ export interface ReadChoices {
   readonly vrfs: ReadonlyMap<string, string>;
   /** Whether rows that have only an address are free. */
   readonly skipsUnnamed: boolean;
+  /** The CIDRs of networks to add, which the file does not describe. */
+  readonly networks?: readonly string[] | undefined;
 }
 
 /** @returns the same choices. @throws PoolError `usage` */
@@ -27,6 +30,9 @@ export function validated(choices: ReadChoices): ReadChoices {
     throw choiceError('utc-offset', `must be Z or an offset such as +01:00, not ${offset}`);
   const invalid = [...choices.vrfs.values()].find((name) => !isVrfName(name));
   if (invalid !== undefined) throw choiceError('rename-vrf', `needs a new name of ${VRF_RULE}, not ${invalid}`);
+  const malformed = choices.networks?.find((text) => !parseCidr(text));
+  if (malformed !== undefined)
+    throw choiceError('add-network', `must be a network such as 10.0.1.0/24, not ${malformed}`);
   return choices;
 }
 

@@ -45,6 +45,18 @@ export class FileRows {
   readonly merged = new Map<number, readonly string[]>();
   /** The gateways that rows name without their network. */
   readonly gateways = new Set<string>();
+  /** The networks that the prefix lengths of addresses describe, by their first address. They are only suggested. */
+  readonly prefixes = new Map<bigint, Cidr>();
+  /** The addresses that the service has found in no network, by their lines. */
+  readonly outsideNetworks = new Map<number, string>();
+  /** The networks that would hold those addresses. */
+  suggestedNetworks: readonly string[] = [];
+  /** The lines that have the name of a VM, but no host name. */
+  readonly withoutHostname = new Set<number>();
+  /** The lines of a sheet that name a hypervisor. */
+  readonly withHypervisor = new Set<number>();
+  /** Whether columns set single labels, so that an allocation keeps its other labels. */
+  hasLabelColumns = false;
   readonly #waitingSeconds = new RowList();
   readonly #implied = new Map<string, ImpliedNetwork>();
   readonly #sheets: { readonly sheet: string; readonly offset: number }[] = [];

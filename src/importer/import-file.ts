@@ -10,6 +10,7 @@ import type { FileRows } from './file-rows.ts';
 import { rowsOfHosts } from './host-rows.ts';
 import { rowsOfJson } from './json-rows.ts';
 import { counterOf } from './layout.ts';
+import { implyChosen } from './missing-networks.ts';
 import { type ReadOptions, rowsOfTables } from './table-rows.ts';
 import { chosenSheets, type Content, tablesOf } from './tables.ts';
 
@@ -20,8 +21,13 @@ export interface ExportFile {
 }
 
 /** Reads a file of any known format. @throws PoolError `usage`, `import_refused` */
-export function readImportFile(content: Content, options: ReadOptions): Promise<ExportFile | FileRows> {
-  return reading(options.file, () => readContent(content, options));
+export async function readImportFile(content: Content, options: ReadOptions): Promise<ExportFile | FileRows> {
+  const { file, choices } = options;
+  const source = await reading(file, () => readContent(content, options));
+  if (!choices.networks?.length) return source;
+  if ('records' in source) throw choiceError('add-network', `cannot be used with ${file}: an export has its networks`);
+  implyChosen(source, choices.networks);
+  return source;
 }
 
 async function readContent(found: Content, options: ReadOptions): Promise<ExportFile | FileRows> {

@@ -8,6 +8,7 @@ import { KnownNetworks } from './known-networks.ts';
 import { rivalsOf } from './rivals.ts';
 import { checkBatch } from './row-check.ts';
 import { Totals } from './totals.ts';
+import { completeVms } from './vm-rows.ts';
 
 export interface RowImportOptions {
   readonly client: ImportClient;
@@ -22,6 +23,7 @@ export interface RowImportOptions {
 export async function checkRows(rows: FileRows, options: RowImportOptions): Promise<Totals> {
   const { client, file, isStrict, warn } = options;
   const networks = new KnownNetworks(client, rows);
+  await completeVms(rows, client);
   await networks.addImplied(warn);
   await networks.checkGateways(warn);
   await networks.checkBareRanges(warn);
@@ -50,6 +52,7 @@ export async function checkRows(rows: FileRows, options: RowImportOptions): Prom
   } finally {
     progress.stop();
   }
+  await networks.suggestMissing();
   return totals;
 }
 

@@ -7,6 +7,7 @@ import type { Warn } from '../input/decode.ts';
 import { MAX_NETWORKS } from './batches.ts';
 import { describePlace, type FileRows } from './file-rows.ts';
 import type { ImportClient } from './import-run.ts';
+import { suggestNetworks } from './missing-networks.ts';
 import { rangeOf } from './overlapping-rows.ts';
 
 interface Known {
@@ -93,6 +94,16 @@ export class KnownNetworks {
         rows.allocations.remove(index);
       }
     }
+  }
+
+  /** Notes which networks would hold the addresses that are in none. */
+  async suggestMissing(): Promise<void> {
+    const rows = this.#rows;
+    if (rows.outsideNetworks.size === 0) return;
+    rows.suggestedNetworks = suggestNetworks(
+      rows,
+      (await this.#all()).map(({ cidr }) => cidr),
+    );
   }
 
   /** What an address is to a network, if it is not for hosts. @param ip canonical text */

@@ -12,7 +12,8 @@ import {
 import { fileError } from '../input/file-error.ts';
 import type { HeadingCounter, Row } from '../input/table.ts';
 import type { Dialect } from './cells.ts';
-import { ADDRESS_FIELDS, FOREIGN_FIELDS, NETWORK_FIELDS } from './vocabulary.ts';
+import { labelFieldsOf } from './label-columns.ts';
+import { ADDRESS_FIELDS, FOREIGN_FIELDS, HYPERVISOR_HEADINGS, NETWORK_FIELDS } from './vocabulary.ts';
 
 /** How a table is understood. Its header decides, with the user's choices and those of inferred-columns.ts. */
 export interface Layout extends Dialect {
@@ -63,6 +64,7 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
   if (isPlan || (isListOfNetworks && mayListNetworks && !hasField(...OF_ALLOCATIONS))) {
     const vocabulary = {
       ...NETWORK_FIELDS,
+      ...labelFieldsOf(choices),
       ...(isForeign && FOREIGN_FIELDS),
       ...(isNautobot && { type: [] }),
       ...(isPlan && { end_ip: ADDRESS_FIELDS.end_ip ?? [] }),
@@ -82,13 +84,20 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
     // Nautobot's parent is a prefix, and its host is the address.
     ...(isNetBox && !isNautobot && { vm_id: [...(ADDRESS_FIELDS.vm_id ?? []), 'parent', 'device/vm'] }),
     ...(purpose === 'import' && { second_ip: [] }),
-    ...(isNautobot ? {} : hostFields(hasField, choices)),
+    ...(isNautobot ? {} : hostFields(hasField, choices, purpose)),
+    ...labelFieldsOf(choices),
   };
   const columns = matchColumns(header, vocabulary, choices, file);
   // Without an address and a VM, each run would allocate again.
   const known = Object.keys(ADDRESS_FIELDS);
   if (!isForeign) refuseTypos(columns, hasField('ip') ? known.filter((name) => name !== 'vm_id') : known, file);
   return { list: 'allocations', isForeign, isNetBox, columns };
+}
+
+/** Whether the column of VMs has their names. Under the heading `vm_id`, and in NetBox, a missing host name is intended. */
+export function hasVmNames({ columns, isNetBox }: Layout): boolean {
+  const isExport = isNetBox && columns.some(({ heading }) => keyOf(heading) === 'dnsname');
+  return !isExport && columns.some(({ field, heading }) => field === 'vm_id' && !keyOf(heading).endsWith('id'));
 }
 
 /** A column that is left out, but may name the VM, such as `Owner` or `Server`. */
@@ -120,8 +129,9 @@ function foreignAddressFields(choices: readonly ColumnChoice[]): Vocabulary {
   };
 }
 
-/** `Host` is the hypervisor next to a VM and its hostname, as in our export. Without either, it is the hostname. */
-function hostFields(hasField: (field: string) => boolean, choices: readonly ColumnChoice[]) {
+/** `Host` is the hypervisor beside a column of VMs, and the hostname in a table without one. */
+function hostFields(hasField: (field: string) => boolean, choices: readonly ColumnChoice[], purpose: Purpose) {
+  if (purpose === 'import' && hasField('vm_id')) return { host: HYPERVISOR_HEADINGS };
   if ((hasField('vm_id') && hasField('hostname')) || choices.some(({ field }) => field === 'host')) return { host: [] };
   return hasField('vm_id') ? {} : { hostname: [...(ADDRESS_FIELDS.hostname ?? []), 'host', 'name'] };
 }

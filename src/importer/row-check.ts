@@ -1,6 +1,7 @@
 import type { ImportResult } from '../client/client.ts';
 import { isObject } from '../input/json.ts';
 import { addressIn } from '../input/spelling.ts';
+import { parseCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { type Batch, partOfBatch, remainingOf } from './batches.ts';
 import type { FileRows, RowListName } from './file-rows.ts';
@@ -74,6 +75,12 @@ async function repair(
     rows.changed.push({ ...note, reason: `${reason}: ${error}` });
     rows[list].replace(index, { ...row, ...fields });
   };
+  const isRetried = isLenient && typeof row.vrf === 'string';
+  if (code === 'network_not_found' && typeof row.ip === 'string' && !isSecond && !isRetried) {
+    const named = field === 'network' ? parseCidr(String(row.network ?? row.cidr)) : undefined;
+    if (named) rows.prefixes.set(named.base, named);
+    if (named ?? field === 'ip') rows.outsideNetworks.set(note.line, row.ip);
+  }
   const role =
     list === 'allocations' && /^(?:invalid_address|address_reserved)$/.test(code) && (await roleOf(row, networks));
   if (role) leaveOut(`${String(row.ip)} is the ${role}, which ippool never allocates`);

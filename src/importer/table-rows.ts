@@ -9,10 +9,12 @@ import { rangeTextOf, saysInUse, valuesOf } from './cells.ts';
 import { FileRows } from './file-rows.ts';
 import { VrfNames } from './foreign-names.ts';
 import { type Beginning, inferColumns, SAMPLE_ROWS } from './inferred-columns.ts';
+import { ANY_LABEL, labelKeyOf, withLabels } from './label-columns.ts';
 import {
   counterOf,
   FIELDS,
   guessedFieldsOf,
+  hasVmNames,
   isAddressHeader,
   type Layout,
   layoutOf,
@@ -40,7 +42,7 @@ export interface ReadOptions {
 /** Reads the networks and allocations of tables. @throws PoolError `import_refused`, `usage` */
 export async function rowsOfTables(tables: readonly Table[], options: ReadOptions): Promise<FileRows> {
   const { file, choices, warn } = options;
-  checkChoices(choices.columns, tables, FIELDS);
+  checkChoices(choices.columns, tables, [...FIELDS, ANY_LABEL]);
   const count = counterOf(choices.columns);
   const known = tables.filter(({ header }) => count(header.cells) > 0);
   if (known.length === 0) {
@@ -54,6 +56,7 @@ export async function rowsOfTables(tables: readonly Table[], options: ReadOption
     if (count(table.header.cells) === 0) warn(`Ignored ${nameOf(table, file)}: ${whyIgnored(table)}`);
   const rows = new FileRows();
   rows.isForeign = true;
+  rows.hasLabelColumns = choices.columns.some(({ field }) => labelKeyOf(field) !== undefined);
   const vrfs = new VrfNames(file, choices.vrfs, warn);
   let offset = 0;
   for (const table of known) {
@@ -135,13 +138,16 @@ function startSection({ table, header, sample, titled, offset, rows, vrfs }: Rea
   const addresses = new AddressRows({
     ...{ file, layout, choices, vrfs, titled, isInUse },
     imply: (network) => rows.imply({ ...network, line: offset + network.line }),
+    onPrefix: (cidr) => rows.prefixes.set(cidr.base, cidr),
     onGateway: (ip) => rows.gateways.add(ip),
     onBareRange: (line, range) => rows.bareRanges.set(offset + line, range),
   });
   const networks: { line: number; values: Fields }[] = [];
+  const isVmList = purpose === 'import' && hasVmNames(layout);
+  const isOurHost = !isVmList && layout.columns.some(({ heading }) => heading === 'host');
   const add = (row: Row) => {
     const line = offset + row.line;
-    const values = valuesOf(reader.read(row), layout);
+    const values = withLabels(valuesOf(reader.read(row), layout), choices.columns);
     const skipped = whyNoData(row, header, values);
     if (row.merged)
       rows.merged.set(
@@ -154,6 +160,8 @@ function startSection({ table, header, sample, titled, offset, rows, vrfs }: Rea
       networks.push({ line, values: withRangeExcluded(values) });
     } else if (layout.list === 'networks') networks.push({ line, values });
     else {
+      if (isVmList && values.vm_id !== undefined && values.hostname === undefined) rows.withoutHostname.add(line);
+      if (!isOurHost && values.host !== undefined) rows.withHypervisor.add(line);
       const [first, second] = splitByAddress(values);
       rows.add('allocations', line, addresses.convert(first, row));
       if (second) rows.addSecond(line, addresses.convert(second, row));

@@ -6,6 +6,7 @@ import { formatOf, type TextFormat } from '../input/format.ts';
 import { textProblemOf } from '../input/other-kinds.ts';
 import type { HeadingCounter, Table } from '../input/table.ts';
 import { choiceError } from './choices.ts';
+import { ANY_LABEL, checkLabelField, labelKeyOf } from './label-columns.ts';
 
 // What all commands that read tables share.
 
@@ -63,7 +64,8 @@ export function nameOf({ sheet }: Table, file: string): string {
 /** @throws PoolError `usage` if --map names a field or a column that does not exist */
 export function checkChoices(choices: readonly ColumnChoice[], tables: readonly Table[], fields: readonly string[]) {
   for (const choice of choices) {
-    if (choice.field !== IGNORE && !fields.includes(choice.field))
+    if (fields.includes(ANY_LABEL) && labelKeyOf(choice.field) !== undefined) checkLabelField(choice.field);
+    else if (choice.field !== IGNORE && !fields.includes(choice.field))
       throw choiceError('map', `names the unknown field ${choice.field}: use ${fields.join(', ')}, or ${IGNORE}`);
     if (!tables.some(({ header }) => header.cells.some((heading, index) => isChoiceOf(choice, heading, index))))
       throw choiceError(

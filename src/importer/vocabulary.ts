@@ -28,7 +28,7 @@ export const ADDRESS_FIELDS: Vocabulary = {
   netmask: NETMASK,
   gateway: GATEWAY,
   vrf: VRF,
-  vm_id: ['virtual machine', 'vm', 'vm name'],
+  vm_id: ['virtual machine', 'vm', 'vm name', 'guest name'],
   nic: ['interface'],
   hostname: ['dns name', 'fqdn', 'computer name', 'device name', 'server name'],
   mac: ['mac address', 'mac addr', 'hardware address', 'physical address', 'hw address', 'hwaddr', 'mac adresse'],
@@ -43,6 +43,12 @@ export const ADDRESS_FIELDS: Vocabulary = {
   labels: [],
   floating: [],
 };
+
+/** The headings of the hypervisor, beside a column of VMs. The best one comes first. */
+export const HYPERVISOR_HEADINGS: readonly string[] = [
+  ...['hypervisor', 'hypervisor host', 'hypervisor name', 'hv', 'kvm host', 'libvirt host', 'vm host', 'host server'],
+  ...['physical host', 'proxmox node', 'proxmox host', 'pve node', 'compute node', 'runs on', 'node'],
+];
 
 export const NETWORK_FIELDS: Vocabulary = {
   ...Object.fromEntries(NETWORK_COLUMNS.map((name) => [name, []])),

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { after, before, describe, it } from 'node:test';
 import { MAIN, type Server, startServer } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
@@ -14,7 +16,12 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
   after(() => server.kill('SIGKILL'));
 
   /** The output of a line of sh at a terminal. @param until when this is printed, Enter is pressed, which the terminal prints too */
-  async function terminal(line: string, env: Readonly<Record<string, string>>, until?: RegExp): Promise<string> {
+  async function terminal(
+    line: string,
+    env: Readonly<Record<string, string>>,
+    until?: RegExp,
+    answer = '',
+  ): Promise<string> {
     const child = spawn('script', ['-qfec', line, '/dev/null'], {
       env: { PATH: process.env.PATH ?? '', TERM: 'xterm', SHELL: '/bin/sh', ...env },
       stdio: ['pipe', 'pipe', 'inherit'],
@@ -22,7 +29,7 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
     let text = '';
     for await (const chunk of child.stdout.setEncoding('utf8')) {
       text += chunk as string;
-      if (until?.test(text) && child.stdin.writable) child.stdin.end('\n');
+      if (until?.test(text) && child.stdin.writable) child.stdin.end(`${answer}\n`);
     }
     return text;
   }
@@ -38,6 +45,16 @@ describe('ippool at a terminal', { skip: missingTools({ script: 'bsdutils' }) },
 
   it('prints no escape sequence if NO_COLOR is set', async () => {
     assert.match(await stats(80, { NO_COLOR: '1' }), /^Network [^\u001B]* 0\.0%[^\u001B]*$/);
+  });
+
+  it('offers to add the network that an import needs', async (t) => {
+    const folder = mkdtempSync(`${tmpdir()}/ippool-terminal-`);
+    t.after(() => rmSync(folder, { recursive: true }));
+    writeFileSync(`${folder}/vms.csv`, 'VM,IP\nweb,10.72.0.5');
+    const line = `${ippool} import ${folder}/vms.csv --server ${server.url}`;
+    const question = /Add 10\.72\.0\.0\/24\? \[y\/N\]/;
+    assert.match(await terminal(line, {}, question), /Nothing was imported/);
+    assert.match(await terminal(line, {}, question, 'y'), /Imported 1 network and 1 allocation/);
   });
 
   it('shows the progress of an import', async () => {

@@ -40,6 +40,23 @@ describe('the import page', () => {
     await shows('Would import 2 networks');
   });
 
+  it('offers the missing network, and turns a column into a label', async (t) => {
+    const { client, page, choose, meaningOf, press, shows, importButton } = await start(t);
+    await choose('vms.csv', 'VM,IP,Hypervisor,Cost center\nweb1,10.8.0.10,hv1,7\nweb2,10.8.0.11,hv2,8');
+    await shows('ippool has no network for 2 addresses');
+    assert.equal(await page.getByText('is not in any network').count(), 1);
+    await meaningOf('Cost center').selectOption({ label: 'Label "cost-center"' });
+    await press('Add 10.8.0.0/24');
+    await page.getByLabel('Networks to add').fill('10.8.0.0/23');
+    await page.getByText('--add-network=10.8.0.0/23').waitFor({ state: 'attached' });
+    await shows('Would import 1 network and 2 allocations');
+    await assertAccessible(page);
+    await importButton.click();
+    await shows('Imported 1 network');
+    const [{ network, hostname, host, labels }] = await take(client.allocations.list({}));
+    assert.deepEqual([network, hostname, host, labels], ['10.8.0.0/23', 'web1', 'hv1', { 'cost-center': '7' }]);
+  });
+
   it('shows how a CSV file is understood, changes nothing until asked, and then does what the command does', async (t) => {
     const { client, page, problems, choose, meaningOf, press, shows, countImages } = await start(t);
     const csv = Buffer.from(
@@ -66,7 +83,7 @@ describe('the import page', () => {
     assert.deepEqual(meanings, ['ip', 'description', 'ignore']);
     await assertAccessible(page);
     await meaningOf('Server').selectOption('vm_id');
-    await page.getByRole('group', { name: 'Addresses in the file' }).getByText('web1').waitFor();
+    await page.getByRole('group', { name: 'Addresses in the file' }).getByText('web1').first().waitFor();
     assert.deepEqual(await contentsOf(client), before);
 
     await press('Import');

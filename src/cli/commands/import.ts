@@ -1,8 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
 import type { Command, Context } from '../command.ts';
-import { FORMATS } from '../../importer/choices.ts';
-import type { FileRows } from '../../importer/file-rows.ts';
+import { FORMATS, type ReadChoices } from '../../importer/choices.ts';
 import type { ExportFile } from '../../importer/import-file.ts';
 import type { ImportClient, ImportStop } from '../../importer/import-run.ts';
 import { choicesOf, DATE_FLAGS, MAP_FLAG } from '../exchange/read-flags.ts';
@@ -27,6 +26,7 @@ export const importing: Command = {
     MAP_FLAG,
     ...DATE_FLAGS,
     { name: 'rename-vrf', kind: 'list', help: "New name of a VRF as 'OLD=NEW'; repeat the flag for more" },
+    { name: 'add-network', kind: 'list', help: 'CIDRs of missing networks to add for the addresses of the file' },
     { name: 'skip-unnamed', kind: 'switch', help: 'Leave out rows that have only an address' },
     { name: 'strict', kind: 'switch', help: "Refuse another program's file if any row is invalid" },
     { name: 'dry-run', kind: 'switch', help: 'Only show what would happen and which rows are refused' },
@@ -34,41 +34,39 @@ export const importing: Command = {
   examples: [
     'import addresses.xlsx --dry-run',
     "import addresses.csv --map 'Server=vm_id'",
+    'import vms.csv --map Owner=label:owner --add-network 10.1.0.0/24',
     'import dhcpd.conf --map name=vm_id',
     'import ippool.json',
   ],
   missingFolder: 'create',
-  run: async (context) => {
-    const { input, out } = context;
-    const { operand: file = '' } = input;
-    const [{ openImportFile }, { reportImport }] = await Promise.all([
-      import('../exchange/open-file.ts'),
-      import('../exchange/import-summary.ts'),
-    ]);
-    const source = await openImportFile({
-      file,
-      purpose: 'import',
-      choices: choicesOf(input),
-      warn: (text) => out.warn(text),
-      progress: (lines) => startProgress(out.stderr, lines, 'reading'),
-    });
-    const isDry = input.on('dry-run');
-    if ('records' in source) return reportImport(out, { file, totals: await restore(context, source), isDry });
-    return reportImport(out, { file, totals: await addRows(context, source, file), rows: source, isDry });
-  },
+  run: (context) => importFile(context, choicesOf(context.input)),
 };
 
-async function addRows({ input, out, client }: Context, rows: FileRows, file: string): Promise<Totals> {
-  const { checkRows, importRows } = await import('../../importer/import-rows.ts');
-  const options = {
-    client: importClientOf(await client()),
-    file,
-    isStrict: input.on('strict'),
-    warn: (text: string) => out.warn(text),
-    progress: (total: number, what: string) => startProgress(out.stderr, total, what),
+/** @param warned the warnings of an earlier reading of the file, which are not repeated */
+async function importFile(context: Context, choices: ReadChoices, warned: readonly string[] = []): Promise<number> {
+  const { input, out, client } = context;
+  const { operand: file = '' } = input;
+  const [{ openImportFile }, { acceptsNetworks, reportImport }, { checkRows, importRows }] = await Promise.all([
+    import('../exchange/open-file.ts'),
+    import('../exchange/import-summary.ts'),
+    import('../../importer/import-rows.ts'),
+  ]);
+  const warnings: string[] = [];
+  const warn = (text: string) => {
+    warnings.push(text);
+    if (!warned.includes(text)) out.warn(text);
   };
-  const checked = await checkRows(rows, options);
-  return input.on('dry-run') || checked.refused.length > 0 ? checked : importRows(rows, options);
+  const progress = (total: number, what = 'reading') => startProgress(out.stderr, total, what);
+  const source = await openImportFile({ file, purpose: 'import', choices, warn, progress });
+  const isDry = input.on('dry-run');
+  if ('records' in source) return reportImport(out, { file, totals: await restore(context, source), isDry });
+
+  const options = { client: importClientOf(await client()), file, isStrict: input.on('strict'), warn, progress };
+  const checked = await checkRows(source, options);
+  if (!isDry && !choices.networks && (await acceptsNetworks(out, file, source)))
+    return importFile(context, { ...choices, networks: source.suggestedNetworks }, warnings);
+  const totals = isDry || checked.refused.length > 0 ? checked : await importRows(source, options);
+  return reportImport(out, { file, totals, rows: source, isDry });
 }
 
 async function restore({ input, out, client }: Context, { records }: ExportFile): Promise<Totals> {
@@ -98,6 +96,7 @@ async function restore({ input, out, client }: Context, { records }: ExportFile)
 function importClientOf(client: Client): ImportClient {
   return {
     networks: client.networks,
+    allocations: client.allocations,
     import: async (request, options) => {
       // The service may have closed an idle connection while a large file was prepared. Node notices that only after a poll
       // for I/O, which comes between two turns of the event loop.

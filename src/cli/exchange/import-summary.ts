@@ -1,8 +1,11 @@
+import { statSync } from 'node:fs';
+import { confirm } from '../confirm.ts';
 import { EXIT_REFUSED } from '../exit.ts';
 import { type Output, plural } from '../output/output.ts';
 import { oneLine } from '../output/printable.ts';
 import type { Listed } from '../output/table.ts';
 import { describePlace, type FileRows } from '../../importer/file-rows.ts';
+import { describeMissing, withoutRepeats } from '../../importer/missing-networks.ts';
 import { describeNothing, type ListOutcome, outcomeOf, sentenceOf } from '../../importer/outcome.ts';
 import type { RowNote, Totals } from '../../importer/totals.ts';
 
@@ -33,6 +36,13 @@ const ROWS: Listed<ListOutcome> = {
   none: 'Nothing to import.',
 };
 
+/** Offers to add the missing networks. The file must then be read again, which is impossible for a pipe. */
+export async function acceptsNetworks(out: Output, file: string, rows: FileRows): Promise<boolean> {
+  const missing = describeMissing(rows);
+  if (missing === undefined || statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return false;
+  return confirm(out, `${missing}. Add ${rows.suggestedNetworks.join(', ')}?`);
+}
+
 /** Prints what became of a file, or would. Returns the exit code. */
 export async function reportImport(out: Output, summary: ImportSummary): Promise<number> {
   const { file, totals, rows: source, isDry } = summary;
@@ -44,10 +54,15 @@ export async function reportImport(out: Output, summary: ImportSummary): Promise
     const notes = { changed: changed.map(placed), left_out: leftOut.map(placed), refused: refused.map(placed) };
     await out.json({ dry_run: isDry, ...counts, unchanged, ...notes });
   } else if (isDry) await out.list(lists, ROWS);
-  for (const note of refused) out.note(`${file}: ${describe(note)} (${note.code})`);
+  for (const note of withoutRepeats(refused, source)) out.note(`${file}: ${describe(note)} (${note.code})`);
   if (!out.isJson) {
     for (const note of changed) await out.line(`Changed ${describe(note)}`);
-    for (const note of leftOut) await out.line(`Left out ${describe(note)}`);
+    for (const note of withoutRepeats(leftOut, source)) await out.line(`Left out ${describe(note)}`);
+  }
+  const missing = source && describeMissing(source);
+  if (missing !== undefined) {
+    const flag = `--add-network ${source?.suggestedNetworks.join()}`;
+    out.warn(`${missing}. Check the prefix lengths, and repeat the import with ${flag}`);
   }
   if (refused.length > 0) {
     const rows = `${plural(refused.length, 'row')} refused`;

@@ -8,7 +8,7 @@ import { isStreamable, recordsOf } from './export-file.ts';
 /** Opens a file of any known format. An export of ippool is read a line at a time. @throws PoolError `usage`, `import_refused` */
 export async function openImportFile(options: ReadOptions): Promise<ExportFile | FileRows> {
   const { file, choices, warn } = options;
-  if (choices.format !== 'csv' && !isMapped(choices) && (await isStreamable(file)))
+  if (choices.format !== 'csv' && !isMapped(choices) && !choices.networks && (await isStreamable(file)))
     return { records: () => recordsOf(file) };
   return readImportFile(readContent(file, warn), options);
 }

@@ -20,11 +20,16 @@ export const DATE_FLAGS: readonly Flag[] = [
 export function choicesOf(input: Input): ReadChoices {
   return validated({
     format: input.oneOf('format', FORMATS),
-    columns: pairsOf(input, 'map', 'HEADING=FIELD').map(([column, field]) => ({ column, field: field.toLowerCase() })),
+    columns: pairsOf(input, 'map', 'HEADING=FIELD').map(([column, field]) => ({
+      column,
+      // The key of a label keeps its case.
+      field: field.replace(/^[^:]*/, (name) => name.toLowerCase()),
+    })),
     sheets: [input.flags.sheet ?? []].flat().map(String), // a name may contain commas
     dates: { order: input.oneOf('date-order', DATE_ORDERS), offset: input.text('utc-offset') },
     vrfs: new Map(pairsOf(input, 'rename-vrf', 'OLD=NEW')),
     skipsUnnamed: input.on('skip-unnamed'),
+    networks: input.list('add-network'),
   });
 }
 

@@ -1,4 +1,5 @@
 import { useMemo } from 'preact/hooks';
+import { labelFieldFor } from '../../importer/label-columns.ts';
 import { FIELDS } from '../../importer/layout.ts';
 import { type ColumnChoice, IGNORE, isChoiceOf, keyOf } from '../../input/columns.ts';
 import type { Row } from '../../input/table.ts';
@@ -57,7 +58,7 @@ export function Columns({ understood, choices, onChange }: ColumnsProps) {
                   value={chosen ?? field}
                   onChange={({ currentTarget }) => choose(heading, index, currentTarget.value)}
                 >
-                  {[...new Set(['', IGNORE, ...fields, field])].map((option) => (
+                  {[...new Set(['', IGNORE, labelFieldFor(heading, index), ...fields, field])].map((option) => (
                     <option key={option} value={option}>
                       {option === '' ? 'Automatic' : titleOf(option)}
                     </option>

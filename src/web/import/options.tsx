@@ -96,7 +96,7 @@ export function Options({ choices, tables, onChange }: OptionsProps) {
 /** The same import on the command line. */
 export function commandOf(
   file: string,
-  { columns, sheets, dates, vrfs, skipsUnnamed, isStrict }: ImportChoices,
+  { columns, sheets, dates, vrfs, networks = [], skipsUnnamed, isStrict }: ImportChoices,
   server: string,
 ): string {
   const words = [
@@ -104,6 +104,7 @@ export function commandOf(
     ...columns.map(({ column, field }) => `--map=${column}=${field}`),
     ...sheets.map((sheet) => `--sheet=${sheet}`),
     ...[...vrfs].map(([from, to]) => `--rename-vrf=${from}=${to}`),
+    ...networks.map((cidr) => `--add-network=${cidr}`),
     ...(dates.order === undefined ? [] : [`--date-order=${dates.order}`]),
     ...(dates.offset === undefined ? [] : [`--utc-offset=${dates.offset}`]),
     ...(skipsUnnamed ? ['--skip-unnamed'] : []),

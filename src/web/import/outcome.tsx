@@ -1,4 +1,5 @@
 import { describePlace, type FileRows, type RowListName } from '../../importer/file-rows.ts';
+import { withoutRepeats } from '../../importer/missing-networks.ts';
 import type { Outcome } from '../../importer/outcome.ts';
 import type { RowNote } from '../../importer/totals.ts';
 import { isObject } from '../../input/json.ts';
@@ -24,10 +25,11 @@ export function Notes({ outcome, rows }: { readonly outcome: Outcome; readonly r
     <>
       {kinds
         .filter(([, notes]) => notes.length > 0)
-        .map(([title, notes]) => (
+        .map(([title, all]) => ({ title, count: all.length, notes: withoutRepeats(all, rows) }))
+        .map(({ title, count, notes }) => (
           <div key={title} class={title === 'Refused' ? 'notes refused' : 'notes'}>
             <h3>
-              {title} <small>{amount(notes.length)}</small>
+              {title} <small>{amount(count)}</small>
             </h3>
             <ul class="changes">
               {notes.slice(0, MAX_NOTES).map(({ line, reason }, index) => (

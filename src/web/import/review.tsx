@@ -6,6 +6,7 @@ import { Check, CommandLine, counted, Pending } from '../parts.tsx';
 import { urlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
 import { Columns } from './columns.tsx';
+import { MissingNetworks } from './missing-networks.tsx';
 import { commandOf, Options } from './options.tsx';
 import { FirstRows, Notes } from './outcome.tsx';
 import { type Checked, type ImportChoices, type Preview, previewOf, type Understood } from './preview.ts';
@@ -95,6 +96,13 @@ export function Review({ client, file }: { readonly client: Client; readonly fil
           </p>
         )}
         {totals && error === undefined && <Verdict totals={totals} checked={checked} isDry={!run?.totals} />}
+        {!isRunning && !isDone && (
+          <MissingNetworks
+            rows={checked?.rows}
+            chosen={choices.networks ?? []}
+            onChange={(networks) => change({ networks })}
+          />
+        )}
         {remarks.length > 0 && (
           <ul class="caution">
             {remarks.map((text) => (

@@ -1,3 +1,4 @@
+import { labelKeyOf } from '../../importer/label-columns.ts';
 import { IGNORE } from '../../input/columns.ts';
 import { SETTINGS } from '../settings/network-settings.ts';
 import { labelOf } from '../words.ts';
@@ -26,6 +27,8 @@ const TITLES: Readonly<Record<string, string>> = {
 };
 
 export function titleOf(field: string): string {
+  const key = labelKeyOf(field);
+  if (key !== undefined) return `Label "${key}"`;
   const title = Object.hasOwn(TITLES, field) ? TITLES[field] : undefined;
   return title ?? labelOf(field);
 }
@@ -44,6 +47,7 @@ const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] =
   [/add --rename-vrf '(.*)=NAME'/, (_, vrf) => `enter ${vrf}=NAME as "New VRF names" in the options`],
   [/import --skip-unnamed leaves it out/, () => 'the option "Leave out unnamed addresses" skips it'],
   [/^--utc-offset/, () => '"Time zone offset"'],
+  [/^--add-network/, () => 'Each of the "Networks to add"'],
   [/^--rename-vrf/, () => '"New VRF names"'],
   [/set it with ippool network update \S+ --gateway(?: \S+)?$/, () => 'set it with "Edit" on the page of the network'],
   [/Run the same command again/, () => 'Import the file again'],

@@ -62,7 +62,7 @@ describe('ippool import of a sheet of addresses', () => {
       ['--map', '#3=ignore'],
       'fir',
     ],
-    ['Osoite,Kone\n10.6.0.9,fir', /--map 'HEADING=ip'/, ['--map', 'osoite=ip', '--map', 'Kone=vm_id'], 'fir'],
+    ['Osoite,Kone\n10.6.0.9,fir', /--map 'HEADING=ip'/, ['--map', 'osoite=ip', '--map', 'Kone=vm_id'], 'fir fir'],
     ['ip,hostnam\n10.6.0.9,fir', /--map 'hostnam=hostname'/, ['--map', 'hostnam=hostname'], 'fir'],
     [
       'Address,Expires\n10.6.0.9,03/04/2035',

@@ -1,0 +1,63 @@
+import type { NetworkAllocation } from '../client/client.ts';
+import { isObject } from '../input/json.ts';
+import { nearestHostName } from '../net/host-name.ts';
+import type { FileRows } from './file-rows.ts';
+import type { ImportClient } from './import-run.ts';
+
+/** A number or a UUID. */
+const NOT_A_NAME = /^(?:\d+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/i;
+
+type Row = Readonly<Record<string, unknown>>;
+type Known = Pick<NetworkAllocation, 'vm_id' | 'nic' | 'hostname' | 'host' | 'labels'>;
+
+/** Gives the VMs of a sheet their names as host names, and keeps the sheet from overwriting what the service knows better. */
+export async function completeVms(rows: FileRows, client: ImportClient): Promise<void> {
+  const { allocations, withoutHostname, withHypervisor, hasLabelColumns } = rows;
+  if (withoutHostname.size + withHypervisor.size === 0 && !hasLabelColumns) return;
+  const all = await readKnown(rows, client);
+  for (const index of allocations.indexes()) {
+    const [row, line] = [allocations.at(index), allocations.lineOf(index)];
+    if (!isObject(row)) continue;
+    const name = typeof row.vm_id === 'string' ? row.vm_id : '';
+    const known = all.get(keyOf(row));
+    const change: Record<string, unknown> = {};
+    if (withoutHostname.has(line) && !known?.hostname && !NOT_A_NAME.test(name))
+      change.hostname = nearestHostName(name);
+    if (withHypervisor.has(line)) {
+      const note = (reason: string) => rows.changed.push({ list: 'allocations', line, reason });
+      change.host = hypervisorOf(row, name, known, note);
+    }
+    if (known && row.ip !== undefined) {
+      if (hasLabelColumns && isObject(row.labels)) change.labels = { ...known.labels, ...row.labels };
+      // The NIC gets a name when the VM first starts.
+      if (row.nic === undefined && known.vm_id === name && known.nic !== '') change.nic = known.nic;
+    }
+    allocations.replace(index, { ...row, ...change });
+  }
+}
+
+/** Undefined leaves the host as it is. A sheet does not follow migrations, so it cannot move a VM that has been started or declared. */
+function hypervisorOf({ host }: Row, name: string, known: Known | undefined, note: (reason: string) => void): unknown {
+  // Under the heading "Host", some sheets repeat the name of the VM.
+  if (name === '' || `${String(host)}.`.toLowerCase().startsWith(`${name.toLowerCase()}.`)) return undefined;
+  if (known?.host === undefined || known.labels?.['ippool/nic'] === undefined) return host;
+  if (known.host !== host) note(`without its hypervisor: ${name} is on ${known.host}`);
+  return undefined;
+}
+
+/** By {@link keyOf}, for the rows of the file only. */
+async function readKnown({ allocations }: FileRows, client: ImportClient): Promise<Map<string, Known>> {
+  const wanted = new Set(allocations.indexes().map((index) => keyOf(allocations.at(index))));
+  const known = new Map<string, Known>();
+  for await (const { ip, vrf, vm_id, nic, hostname, host, labels = {} } of client.allocations.list({})) {
+    const keys = [{ ip }, { ip, vrf }, { vm_id }, { vm_id, vrf }].map(keyOf);
+    for (const key of keys.filter((each) => wanted.has(each)))
+      known.set(key, { vm_id, nic, hostname, labels, ...(host !== undefined && { host }) });
+  }
+  return known;
+}
+
+/** A row is found by its address, or else by its VM. */
+function keyOf(row: unknown): string {
+  return isObject(row) ? JSON.stringify([row.ip ?? row.vm_id, row.vrf]).toLowerCase() : '';
+}
