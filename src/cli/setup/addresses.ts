@@ -1,4 +1,5 @@
 import type { Client, Network, NetworkAllocation } from '../../client/client.ts';
+import { keptPoolsStep } from './kept-pools.ts';
 import { findNetwork, isInRanges } from './networks.ts';
 import type { Segment } from './record.ts';
 import { refusal, type Step } from './steps.ts';
@@ -27,7 +28,7 @@ export async function adoptionSteps(
   const { client, host } = site;
   const releases: Step[] = [];
   const steps: Step[] = [];
-  for (const { cidr: network } of networks) {
+  for (const { cidr: network, ranges: requested } of networks) {
     const addresses = used.filter(({ ip }) => isInRanges([network], ip));
     const allocations: NetworkAllocation[] = [];
     const reserved: string[] = [];
@@ -45,6 +46,9 @@ export async function adoptionSteps(
         run: () => client.allocations.release(id),
       });
     const kept = allocations.filter((allocation) => !unused.includes(allocation));
+    const ranges = findNetwork(site.networks, network, vrf)?.ranges ?? requested ?? [];
+    if (ranges.length > 0 && addresses.some((each) => 'vm' in each && !isInRanges(ranges, each.ip)))
+      steps.push(keptPoolsStep(client, network, vrf, ranges));
 
     for (const address of addresses) {
       const { ip } = address;
@@ -71,7 +75,7 @@ export async function adoptionSteps(
 }
 
 /** As the service names the NICs that an agent declares: the name that has this MAC, or else the first free `ethN`. */
-async function nicName(client: Client, vm_id: string, mac: string): Promise<string> {
+export async function nicName(client: Client, vm_id: string, mac: string): Promise<string> {
   const names = new Set<string>();
   for await (const allocation of client.allocations.list({ vm_id })) {
     if (allocation.mac === mac) return allocation.nic;
