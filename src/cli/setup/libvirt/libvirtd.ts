@@ -1,5 +1,6 @@
 import { type DomainDefinition, parseDomain, parseNetwork } from '../../../provider/libvirt/definition.ts';
 import { Virsh } from '../../../provider/libvirt/virsh.ts';
+import type { GuestAddress } from '../adoption/evidence.ts';
 import { type Programs, TIMEOUT_MS } from '../programs.ts';
 
 const URI = 'qemu:///system';
@@ -21,8 +22,11 @@ export interface LibvirtDomain extends DomainDefinition {
 /** The system libvirt of this host. Every method throws `ProviderError`. */
 export class Libvirtd {
   readonly #virsh: Virsh;
+  readonly #programs: Programs;
 
-  constructor({ environment }: Programs) {
+  constructor(programs: Programs) {
+    const { environment } = programs;
+    this.#programs = programs;
     this.#virsh = new Virsh(URI, { environment, call: (_operation, signal, send) => send(signal) });
   }
 
@@ -48,6 +52,15 @@ export class Libvirtd {
     const running = await this.#virsh.uuids('list', deadline(), '');
     const definitions = await this.#each('dumpxml', await this.#virsh.uuids('list', deadline()));
     return [...definitions].map(([uuid, xml]) => ({ ...parseDomain(xml), isRunning: running.includes(uuid) }));
+  }
+
+  /** The addresses that the guest agent of a running domain reports; empty if it has no agent. */
+  async guestAddresses(uuid: string): Promise<GuestAddress[]> {
+    // This needs a connection that may write. Unlike qemu-agent-command, it does not mark the domain as tainted.
+    const command = ['domifaddr', uuid, '--source', 'agent', '--full'];
+    const { stdout } = await this.#programs.attempt('virsh', '--quiet', '--connect', URI, ...command);
+    const rows = [...stdout.matchAll(/ (\S{17}) +ipv[46] +([^\s/]+)\/(\d+)/g)];
+    return rows.map(([, mac = '', ip = '', length]) => ({ mac, ip, prefixLength: Number(length) }));
   }
 
   define(xml: string): Promise<void> {

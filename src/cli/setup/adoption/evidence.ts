@@ -1,0 +1,70 @@
+import { parseMac } from '../../../net/mac.ts';
+import { canonicalAddress } from '../../../provider/canonical.ts';
+import type { Warn } from '../../file.ts';
+import { readFiles } from '../../observe/files.ts';
+import { flagError } from '../../parse/input.ts';
+
+export type Source = 'guest agent' | 'neighbor' | 'ipconfig' | 'lease' | 'static host';
+
+/** A sign that an address is in use. */
+export interface Clue {
+  readonly ip: string;
+  readonly mac: string | undefined;
+  readonly source: Source;
+  readonly name?: string | undefined;
+}
+
+/** A VM of this host with NICs on a bridge. */
+export interface ExistingVm {
+  /** Its UUID. */
+  readonly id: string;
+  readonly name: string;
+  /** Proxmox's number for it, which a sheet may use instead of its name. */
+  readonly vmid?: string;
+  readonly isRunning: boolean;
+  readonly macs: readonly string[];
+  /** What its configuration and its guest agent say. A guest without an agent is not an error. */
+  readonly clues: () => Promise<Clue[]>;
+  /** A command without which the VM does not use ippool. */
+  readonly missingHook?: string | undefined;
+}
+
+/** A MAC with more addresses than this belongs to a router that answers for others. */
+const MAX_ADDRESSES_OF_DEVICE = 16;
+
+export function neighborClues(neighbors: readonly { readonly ip: string; readonly mac: string }[]): Clue[] {
+  const byMac = new Map<string, Set<string>>();
+  for (const { ip, mac } of neighbors) byMac.set(mac, (byMac.get(mac) ?? new Set<string>()).add(ip));
+  return [...byMac]
+    .filter(([, ips]) => ips.size <= MAX_ADDRESSES_OF_DEVICE)
+    .flatMap(([mac, ips]) => [...ips].map((ip): Clue => ({ ip, mac, source: 'neighbor' })));
+}
+
+/** The current leases and the static hosts in the files of a DHCP server. @throws PoolError */
+export async function fileClues(files: readonly string[], warn: Warn): Promise<Clue[]> {
+  const { kinds, resources } = await readFiles(files, Date.now(), { warn });
+  if (kinds.includes('subnet'))
+    throw flagError('leases', 'needs the files of a DHCP server. For a table, use ippool import');
+  return resources.flatMap((each): Clue[] => {
+    if (each.kind !== 'address') return [];
+    const source = each.source === 'static' ? 'static host' : 'lease';
+    return [{ ip: each.ip, mac: each.mac, name: each.hostname, source }];
+  });
+}
+
+/** An address as a guest agent reports it. */
+export interface GuestAddress {
+  readonly mac: string;
+  readonly ip: string;
+  readonly prefixLength: unknown;
+}
+
+/** A guest can report anything, so it is only believed about its own NICs. */
+export function guestAgentClues(reported: readonly GuestAddress[], macs: readonly string[]): Clue[] {
+  return reported.flatMap((address): Clue[] => {
+    const [ip, mac] = [canonicalAddress(address.ip), parseMac(address.mac)];
+    if (ip === undefined || mac === undefined || !macs.includes(mac)) return [];
+    // DHCPv6 assigns a /128. Other IPv6 addresses may be temporary ones that the guest has chosen.
+    return ip.includes(':') && address.prefixLength !== 128 ? [] : [{ ip, mac, source: 'guest agent' }];
+  });
+}
