@@ -14,6 +14,7 @@ import type { Programs } from '../programs.ts';
 import { bindingOf, labelOf, readRecord, type Segment } from '../record.ts';
 import { type Plan, refusal, type Step } from '../steps.ts';
 import { adoptedSegment, macsOn, usedAddresses } from './adoption.ts';
+import { existingVms } from './existing-vms.ts';
 import { hookRemovalSteps, planHooks } from './hooks.ts';
 import { Libvirtd, type LibvirtDomain, type LibvirtNetwork } from './libvirtd.ts';
 import { boundXml, factsOf, includeOption, newXml, optionsOf, unboundXml } from './network-xml.ts';
@@ -71,7 +72,7 @@ export class Libvirt implements Hypervisor {
 
   async planSegment(segment: Segment): ReturnType<Hypervisor['planSegment']> {
     const { libvirt_network: name, bridge, former_dhcp } = segment;
-    if (name === undefined) return { steps: [], used: [], notes: await this.#bridgeNotes(segment) };
+    if (name === undefined) return { steps: [], used: [], notes: bridgeNotes(segment) };
 
     const network = await this.#find(name);
     const [start, autostart] = [this.#startStep(name), this.#autostartStep(name)];
@@ -123,9 +124,10 @@ export class Libvirt implements Hypervisor {
     const users = await this.#vmsOn(segment);
     const names = (domains: typeof users) => domains.map((domain) => domain.name).join(', ');
     const running = users.filter((domain) => domain.isRunning);
+    const force = name === undefined ? '. If another DHCP server serves them again, add --force' : '';
     if (running.length > 0)
       throw refusal(
-        `Running VMs would lose their addresses on ${labelOf(segment)}. Stop them first: ${names(running)}`,
+        `Running VMs would lose their addresses on ${labelOf(segment)}. Stop them first: ${names(running)}${force}`,
       );
     if (!network) return { steps: [], notes: [] };
     const run = async () => {
@@ -136,10 +138,8 @@ export class Libvirt implements Hypervisor {
     return { steps: [{ text: `Delete the libvirt network ${network.name}`, run }], notes };
   }
 
-  async #bridgeNotes(segment: Segment): Promise<string[]> {
-    const { length } = await this.#vmsOn(segment);
-    const note = `The ${plural(length, 'VM')} on ${segment.bridge} will get new addresses from ippool.`;
-    return bridgeNotes(segment, ...(length === 0 ? [] : [note]));
+  existingVms(segment: Segment): ReturnType<Hypervisor['existingVms']> {
+    return existingVms(this.#libvirtd, segment);
   }
 
   async #vmsOn(segment: Segment): Promise<LibvirtDomain[]> {

@@ -13,6 +13,7 @@ import type { Programs } from '../programs.ts';
 import { bindingOf, labelOf, type Segment } from '../record.ts';
 import { PROXMOX_HOOK } from '../shipped.ts';
 import { type Plan, refusal, type Step } from '../steps.ts';
+import { existingVms } from './existing-vms.ts';
 import { withVlan } from './links.ts';
 
 /** Proxmox VE's part of the setup. */
@@ -63,6 +64,10 @@ export class Proxmox implements Hypervisor {
     return Promise.resolve({ steps: [], used: [], notes: bridgeNotes(segment, note) });
   }
 
+  existingVms(segment: Segment): ReturnType<Hypervisor['existingVms']> {
+    return Promise.resolve(existingVms(this.vms, this.#processes, segment, this.#programs));
+  }
+
   planRemoval(segment: Segment): Promise<Plan> {
     const running = this.vms.filter(({ vmid, options }) => {
       const isServed = options.hookscript !== undefined && boundNics(options, [bindingOf(segment)]).length > 0;
@@ -71,7 +76,7 @@ export class Proxmox implements Hypervisor {
     if (running.length === 0) return Promise.resolve({ steps: [], notes: [] });
     const vmids = running.map(({ vmid }) => vmid).join(', ');
     throw refusal(
-      `Running VMs would lose their addresses on ${labelOf(segment)}. Stop or migrate them first: ${vmids}`,
+      `Running VMs would lose their addresses on ${labelOf(segment)}. Stop or migrate them first: ${vmids}. If another DHCP server serves them again, add --force`,
     );
   }
 
