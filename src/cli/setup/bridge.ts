@@ -5,6 +5,7 @@ import { isHostName } from '../../net/host-name.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
+import { rangesForNewVms } from './kept-pools.ts';
 import type { Link, Route } from './links.ts';
 import { findNetwork, isInRanges, type NewSegment } from './networks.ts';
 import { labelOf, readRecord, type Segment } from './record.ts';
@@ -50,17 +51,19 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
     const inside = ranges.filter((range) => isInside(cidr, range)).map(formatRange);
     const existing = findNetwork(networks, text, input.text('vrf') ?? DEFAULT_VRF);
     if (!existing && inside.length === 0) return [];
-    if (existing && inside.length > 0 && existing.ranges.join() !== inside.join())
-      throw flagError(
-        'range',
-        `differs from the network ${text} in ippool. Omit it, or first run: ippool network update ${text} --range ${inside.join()}`,
-      );
+    const limit = existing ? rangesForNewVms(existing) : [];
+    if (inside.length > 0 && limit.length > 0 && limit.join() !== inside.join()) {
+      const change = existing?.ranges.length
+        ? `run: ippool network update ${text} --range ${inside.join()}`
+        : `change the pools around ${limit.join()}; see ippool pool list --network ${text}`;
+      throw flagError('range', `differs from the network ${text} in ippool. Omit it, or first ${change}`);
+    }
     if (cidr.family === 6 && cidr.prefixLength < 64)
       throw refusal(`dnsmasq cannot serve ${text}: it needs a /64 or a longer prefix`);
     const gateway = existing?.gateway ?? [...gateways, ...routers].find((ip) => isInRanges([text], ip));
     if (!existing && gateway === undefined && cidr.family === 4)
       throw flagError('gateway', `is missing, and ${bridge} has no default route: pass the router of ${text}`);
-    const served = existing?.ranges ?? inside;
+    const served = limit.length > 0 ? limit : inside;
     const own = link.addresses.map(({ ip }) => ip).filter((ip) => ip !== gateway && isInRanges([text], ip));
     return [
       {

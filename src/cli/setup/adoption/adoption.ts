@@ -1,0 +1,145 @@
+import type { Binding } from '../../../agent/settings.ts';
+import type { Context } from '../../command.ts';
+import { confirm } from '../../confirm.ts';
+import { printable } from '../../output/printable.ts';
+import { flagError } from '../../parse/input.ts';
+import type { Hypervisor } from '../hypervisor.ts';
+import { readNeighbors } from '../links.ts';
+import { isInRanges } from '../networks.ts';
+import type { Programs } from '../programs.ts';
+import { labelOf, type Segment } from '../record.ts';
+import type { Plan } from '../steps.ts';
+import { allocationSteps, rangeSteps, reservationSteps } from './changes.ts';
+import { withConflicts } from './conflicts.ts';
+import { type Clue, type ExistingVm, fileClues, neighborClues } from './evidence.ts';
+import { findAddresses, type Finding } from './findings.ts';
+import { sweepBridge } from './neighbors.ts';
+import { type AdoptionRow, conflictError, namesOf, notesOf, printFindings, rowOf } from './report.ts';
+import { type Site, Subnet } from './subnet.ts';
+
+/** How many guests are asked at once. Each question starts a process, and may wait for some seconds. */
+const PARALLEL_GUESTS = 8;
+
+/** What a host knows about a bridge, without the service. */
+interface Survey {
+  readonly vms: readonly ExistingVm[];
+  readonly clues: readonly Clue[];
+  /** The user's answer about the matches by name; undefined: not asked yet. */
+  acceptsNames?: boolean;
+}
+
+/** The ways to look at a bridge. */
+interface Host {
+  readonly vms: Hypervisor['existingVms'];
+  readonly neighbors: (segment: Segment) => Promise<readonly { readonly ip: string; readonly mac: string }[]>;
+}
+
+/** Lets the VMs that are already on a plain bridge keep their addresses. */
+export class Adoption {
+  readonly #context: Pick<Context, 'input' | 'out'>;
+  readonly #host: Host;
+  /** By bridge. Setup plans again after it has started the service, but asks the guests and the user only once. */
+  readonly #surveys = new Map<string, Survey>();
+  readonly #rows = new Map<string, AdoptionRow[]>();
+
+  constructor(context: Pick<Context, 'input' | 'out'>, host: Host) {
+    this.#context = context;
+    this.#host = host;
+  }
+
+  static onThisHost(context: Context, hypervisor: Hypervisor, programs: Programs): Adoption {
+    return new Adoption(context, {
+      vms: (segment) => hypervisor.existingVms(segment),
+      neighbors: (segment) =>
+        context.input.on('sweep') ? sweepBridge(segment) : readNeighbors(programs, segment.bridge),
+    });
+  }
+
+  get rows(): AdoptionRow[] {
+    return [...this.#rows.values()].flat();
+  }
+
+  /**
+   * The steps must run before the agent serves the bridge, because it gives an address to each running VM that has none.
+   *
+   * @param bindings what the agent serves already
+   * @throws PoolError for a conflict
+   */
+  async plan(segment: Segment, site: Site, bindings: readonly Binding[]): Promise<Plan> {
+    const { input, out } = this.#context;
+    const { bridge, networks, vrf, libvirt_network } = segment;
+    const isServed = bindings.some((each) => labelOf(each) === labelOf(segment));
+    if (libvirt_network !== undefined || input.on('undo') || (isServed && input.text('bridge') !== bridge))
+      return { steps: [], notes: [] };
+
+    const survey = this.#surveys.get(bridge) ?? (await this.#survey(segment));
+    this.#surveys.set(bridge, survey);
+    const { vms, clues } = survey;
+    const subnets = networks.map((request) => new Subnet(request, vrf, site.networks));
+    if (vms.length + clues.length > 0) for (const subnet of subnets) await subnet.load(site.client);
+    const found = subnets.flatMap((subnet) => findAddresses(vms, subnet, clues));
+    const findings = withConflicts(found, clues, site.host);
+    this.#rows.set(bridge, findings.map(rowOf));
+
+    if (survey.acceptsNames === undefined) {
+      const needsAttention = findings.some((each) => each.isByName || isObstacle(each, isServed));
+      if (input.on('dry-run') || needsAttention) await printFindings(out, findings);
+      survey.acceptsNames = await this.#confirmNames(findings.filter(({ isByName }) => isByName));
+    }
+    const accepted = findings.filter(({ ip, isByName }) => ip !== undefined && (!isByName || survey.acceptsNames));
+    const obstacles = accepted.filter((each) => isObstacle(each, isServed));
+    if (obstacles.length > 0) throw conflictError(obstacles);
+
+    const kept = accepted.filter(({ conflict }) => conflict === undefined);
+    const others = subnets.flatMap((subnet) => otherClients(subnet, clues, kept));
+    const steps = [
+      ...subnets.flatMap((subnet) => rangeSteps(subnet, kept, site)),
+      ...kept.flatMap((finding) => allocationSteps(finding, kept, site)),
+      ...subnets.flatMap((subnet) => reservationSteps(subnet, others, site)),
+    ];
+    return { steps, notes: notesOf(findings, kept, others) };
+  }
+
+  async #survey(segment: Segment): Promise<Survey> {
+    const { input, out } = this.#context;
+    const clues = await fileClues(input.list('leases') ?? [], (text) => out.warn(text));
+    const all = await this.#host.vms(segment);
+    const skipped = (input.text('bridge') === segment.bridge ? (input.list('skip') ?? []) : []).flatMap((text) => {
+      const named = all.filter(({ id, name, vmid }) => [id, name, vmid].includes(text));
+      if (named.length > 0) return named;
+      throw flagError('skip', `must name a VM of this host on ${segment.bridge}, not ${text}`);
+    });
+    const vms = all.filter((vm) => !skipped.includes(vm));
+    vms.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+    const answers: Clue[][] = vms.length === 0 ? [] : [neighborClues(await this.#host.neighbors(segment))];
+    for (let start = 0; start < vms.length; start += PARALLEL_GUESTS)
+      answers.push(...(await Promise.all(vms.slice(start, start + PARALLEL_GUESTS).map((vm) => vm.clues()))));
+    return { vms, clues: [clues, ...answers].flat() };
+  }
+
+  async #confirmNames(matches: readonly Finding[]): Promise<boolean> {
+    const { input, out } = this.#context;
+    if (input.on('match-names')) return true;
+    if (matches.length === 0 || input.on('dry-run')) return false;
+    return confirm(
+      out,
+      printable(`Only the name connects these VMs to their addresses: ${namesOf(matches)}. Use them?`),
+    );
+  }
+}
+
+/**
+ * Whether a conflict stops the setup. Once the bridge is served, stopping would protect nothing, and would prevent a repair.
+ * A VM that is the router configures its own address.
+ */
+function isObstacle({ conflict, ip, subnet }: Finding, isServed: boolean): boolean {
+  return conflict !== undefined && !isServed && ip !== subnet.gateway;
+}
+
+/** The entries of the old DHCP server that belong to no VM. */
+function otherClients(subnet: Subnet, clues: readonly Clue[], kept: readonly Finding[]): Clue[] {
+  const adopted = new Set(kept.map(({ ip }) => ip));
+  return clues
+    .filter(({ source }) => source === 'lease' || source === 'static host')
+    .filter(({ ip }) => isInRanges([subnet.cidr], ip) && !adopted.has(ip) && !subnet.allocationAt(ip)?.vm_id);
+}

@@ -1,0 +1,55 @@
+import { nicName } from '../addresses.ts';
+import { keptPoolsStep } from '../kept-pools.ts';
+import { isInRanges } from '../networks.ts';
+import type { Step } from '../steps.ts';
+import { ownerOf } from './conflicts.ts';
+import type { Clue } from './evidence.ts';
+import type { Finding } from './findings.ts';
+import { BEFORE_IPPOOL, type Site, type Subnet } from './subnet.ts';
+
+/** The old server may renew a lease until the site has moved, so the end in its file says little. */
+const LEASE_SECONDS = 7 * 86_400;
+
+/** Makes room for the addresses outside the range for new VMs. */
+export function rangeSteps(subnet: Subnet, findings: readonly Finding[], { client }: Site): Step[] {
+  const { cidr, vrf, ranges, forNewVms, needsLimit } = subnet;
+  const isRefused = (each: Finding) => each.subnet === subnet && each.ip !== undefined && !isInRanges(ranges, each.ip);
+  const isNeeded = needsLimit || (ranges.length > 0 && findings.some(isRefused));
+  return isNeeded ? [keptPoolsStep(client, cidr, vrf, forNewVms)] : [];
+}
+
+/** Records the address of a NIC with its MAC, by which the service recognizes the VM. @param all none has a conflict */
+export function allocationSteps(finding: Finding, all: readonly Finding[], { client, host }: Site): Step[] {
+  const { vm, mac, ip, subnet, sources } = finding;
+  if (ip === undefined) return [];
+  const { cidr: network, vrf } = subnet;
+  const holder = subnet.allocationAt(ip);
+  const hostname = holder?.hostname || vm.name;
+  if (holder?.vm_id) {
+    const run = () => client.allocations.update(holder.id, { mac, hostname });
+    return holder.mac === mac ? [] : [{ text: `Add the MAC of ${vm.name} to ${ip}`, run }];
+  }
+  const vm_id = ownerOf(finding, all);
+  const reservation = holder ? undefined : subnet.reservationAt(ip);
+  // A stopped VM that answers is running on another host, which must be able to take it.
+  const isHere = vm.isRunning || !sources.includes('neighbor');
+  const run = async () => {
+    const nic = reservation?.vm_id ? reservation.nic : await nicName(client, vm_id, mac);
+    if (reservation?.vm_id === null) await client.networks.unreserve(network, reservation.id, { vrf });
+    const request = { network, vrf, ip, vm_id, mac, hostname, ...(nic !== '' && { nic }), ...(isHere && { host }) };
+    await client.allocations.create({ ...request, ...(holder && { claim: true }) });
+  };
+  return [{ text: `Allocate ${ip} to ${vm.name}, which has it`, run }];
+}
+
+/** Keeps new VMs from the addresses that the old DHCP server has given to other clients, such as the VMs of other hosts. */
+export function reservationSteps(subnet: Subnet, others: readonly Clue[], { client }: Site): Step[] {
+  return others
+    .filter(({ ip }) => subnet.isOffered(ip))
+    .map(({ ip, mac = 'an unknown client', source }) => {
+      const reason = `${source} of ${mac} ${BEFORE_IPPOOL}`;
+      const request = { range: ip, reason, ...(source === 'lease' && { ttl: LEASE_SECONDS }) };
+      const run = () => client.networks.reserve(subnet.cidr, request, { vrf: subnet.vrf });
+      return { text: `Reserve ${ip}: ${reason}`, run };
+    });
+}

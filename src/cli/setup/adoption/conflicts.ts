@@ -1,0 +1,78 @@
+import { parseAddress } from '../../../net/address.ts';
+import { firstHost, lastHost, parseCidr } from '../../../net/cidr.ts';
+import { isInRanges } from '../networks.ts';
+import type { Clue } from './evidence.ts';
+import { type Finding, isNamedAfter } from './findings.ts';
+import { BEFORE_IPPOOL } from './subnet.ts';
+
+type Found = Finding & { readonly ip: string };
+
+/** Adds to each finding why its NIC cannot keep its address, if there is a reason. */
+export function withConflicts(findings: readonly Finding[], clues: readonly Clue[], host: string): Finding[] {
+  const all = findings.filter((each): each is Found => each.ip !== undefined);
+  const conflictOf = (found: Found) =>
+    amongVms(found, all) ?? inEvidence(found, clues) ?? inAllocations(found, host) ?? inNetwork(found, all);
+  return findings.map((each) => ({ ...each, conflict: each.ip && conflictOf({ ...each, ip: each.ip }) }));
+}
+
+/** The ID under which ippool has a VM or will have it. All its addresses need the same one, or its domain cannot be linked. */
+export function ownerOf({ vm }: Finding, all: readonly Finding[]): string {
+  return all.find((each) => each.vm === vm && each.recorded?.vm_id)?.recorded?.vm_id ?? vm.id;
+}
+
+function amongVms(found: Found, all: readonly Found[]): string | undefined {
+  const { vm, mac, ip, recorded } = found;
+  const twin = all.find((each) => each.vm !== vm && each.mac === mac);
+  if (twin) return `${twin.vm.name} has the same MAC`;
+  const rival = all.find((each) => each.ip === ip && each.mac !== mac);
+  if (rival) return `${rival.vm.name} has the same address`;
+  const owner = ownerOf(found, all);
+  if ((recorded?.vm_id ?? owner) !== owner) return `ippool has its NICs as two VMs, ${owner} and ${recorded?.vm_id}`;
+  const sharer = all.find((each) => each.vm !== vm && each.recorded?.vm_id === owner);
+  return sharer && `ippool has this VM and ${sharer.vm.name} as one VM, ${owner}`;
+}
+
+function inEvidence({ vm, mac, ip, alternatives, sources, subnet }: Found, clues: readonly Clue[]): string | undefined {
+  if (alternatives.length > 0) return `it also has ${alternatives.join(', ')}`;
+  // The hookscript would refuse the next start.
+  const configured = clues.find((each) => {
+    return each.source === 'ipconfig' && each.mac === mac && each.ip !== ip && isInRanges([subnet.cidr], each.ip);
+  });
+  if (configured) return `its ipconfig sets ${configured.ip}`;
+  // What a guest visibly uses outweighs a file, which may be out of date.
+  const isSeen = sources.includes('neighbor') || sources.includes('guest agent');
+  const other = clues.find((each) => {
+    if (each.ip !== ip || each.mac === undefined || vm.macs.includes(each.mac)) return false;
+    return each.source === 'neighbor' || !isSeen;
+  });
+  return other && `${other.mac} has this address (${other.source})`;
+}
+
+function inAllocations({ vm, mac, ip, recorded, subnet }: Found, host: string): string | undefined {
+  if (recorded && recorded.ip !== ip) return `ippool has ${recorded.ip} for it`;
+  const holder = subnet.allocationAt(ip);
+  if (!holder) return undefined;
+  if (holder.end_ip !== undefined) return `ippool has allocated the range ${holder.ip}-${holder.end_ip}`;
+  const name = holder.vm_id ?? holder.hostname;
+  if (holder.mac !== null && holder.mac !== mac) return `ippool has this address with the MAC ${holder.mac}`;
+  if (holder.mac === null && name !== '' && !isNamedAfter(vm, name, holder.hostname))
+    return `ippool has this address for ${name}`;
+  // A VM that has migrated may have left its definition behind.
+  const isElsewhere = holder.host !== undefined && holder.host !== host && holder.migrating_to !== host;
+  return vm.isRunning && isElsewhere ? `ippool has it on the host ${holder.host}, not on ${host}` : undefined;
+}
+
+function inNetwork(found: Found, all: readonly Found[]): string | undefined {
+  const { ip, subnet } = found;
+  if (subnet.allocationAt(ip)) return undefined;
+  if (ip === subnet.gateway) return 'it is the gateway';
+  if (isInRanges(subnet.excluded, ip) || !isForHosts(subnet.cidr, ip)) return 'the network excludes this address';
+  const reservation = subnet.reservationAt(ip);
+  if (!reservation || reservation.reason.endsWith(BEFORE_IPPOOL)) return undefined;
+  return reservation.vm_id === ownerOf(found, all) ? undefined : `the reservation ${reservation.id} has this address`;
+}
+
+function isForHosts(network: string, ip: string): boolean {
+  const [cidr, address] = [parseCidr(network), parseAddress(ip)];
+  return !!cidr && !!address && firstHost(cidr) <= address.value && address.value <= lastHost(cidr);
+}

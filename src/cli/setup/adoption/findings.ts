@@ -1,0 +1,80 @@
+import type { NetworkAllocation } from '../../../client/client.ts';
+import { isInRanges } from '../networks.ts';
+import type { Clue, ExistingVm, Source } from './evidence.ts';
+import type { Subnet } from './subnet.ts';
+
+// Decides which address each NIC has. conflicts.ts decides whether it can keep that address.
+
+/** What is known about one NIC in one network. */
+export interface Finding {
+  readonly vm: ExistingVm;
+  readonly mac: string;
+  readonly subnet: Subnet;
+  /** Undefined: nothing was found. */
+  readonly ip: string | undefined;
+  /** Other addresses for which the evidence is just as good. */
+  readonly alternatives: readonly string[];
+  readonly sources: readonly (Source | 'ippool')[];
+  /** Whether only the name of the VM connects it to the address. */
+  readonly isByName: boolean;
+  /** The allocation with this MAC, or else one without a MAC under the name of the VM. It may have another address. */
+  readonly recorded: NetworkAllocation | undefined;
+  readonly conflict?: string | undefined;
+}
+
+/** The best source first. A running guest shows what it has, and a stopped one will get what is configured for it. */
+const OF_RUNNING: readonly Source[] = ['guest agent', 'neighbor', 'ipconfig', 'lease', 'static host'];
+const OF_STOPPED: readonly Source[] = ['ipconfig', 'static host', 'lease', 'neighbor'];
+
+export function findAddresses(vms: readonly ExistingVm[], subnet: Subnet, all: readonly Clue[]): Finding[] {
+  const { cidr, fixed } = subnet;
+  const clues = all.filter(({ ip }) => isInRanges([cidr], ip) && subnet.allocationAt(ip)?.floating !== true);
+  return vms.flatMap((vm) => {
+    const namedRows = fixed.filter((each) => each.mac === null && isNamedAfter(vm, each.vm_id, each.hostname));
+    const namedClues = clues.filter(({ mac, name }) => mac === undefined && isNamedAfter(vm, name));
+    // A name does not tell which of several NICs has the address.
+    const isOnlyNic = vm.macs.length === 1;
+    return vm.macs.map((mac): Finding => {
+      const ownClues = clues.filter((clue) => clue.mac === mac);
+      const ownRows = fixed.filter((each) => each.mac === mac);
+      const isByMac = ownClues.length + ownRows.length > 0;
+      const used = isByMac || !isOnlyNic ? ownClues : namedClues;
+      const isPlausible = (row: NetworkAllocation) => isOnlyNic || used.some((clue) => clue.ip === row.ip);
+      const rows = ownRows.length > 0 ? ownRows : namedRows.filter(isPlausible);
+      const order = vm.isRunning ? OF_RUNNING : OF_STOPPED;
+      const [ip, ...others] = agreed([...order.map((source) => used.filter((clue) => clue.source === source)), rows]);
+      const row = rows.find((each) => each.ip === ip);
+      const sources = order.filter((source) => used.some((clue) => clue.source === source && clue.ip === ip));
+      return {
+        ...{ vm, mac, subnet, ip },
+        alternatives: others.filter((other) => !ownRows.some((each) => each.ip === other)),
+        sources: row ? ['ippool', ...sources] : sources,
+        isByName: ip !== undefined && !isByMac && row?.vm_id?.toLowerCase() !== vm.id,
+        recorded: row ?? rows[0],
+      };
+    });
+  });
+}
+
+/** Whether any of the names is that of a VM, in any case, and with or without a domain. */
+export function isNamedAfter(
+  { id, name, vmid }: ExistingVm,
+  ...names: readonly (string | null | undefined)[]
+): boolean {
+  const own = name.toLowerCase();
+  return names.some((text) => {
+    const other = text?.toLowerCase();
+    if (!other) return false;
+    return [id, own, vmid].includes(other) || other.startsWith(`${own}.`) || own.startsWith(`${other}.`);
+  });
+}
+
+/** The addresses of the first list that has any. Each later list may narrow them down. */
+function agreed(lists: readonly (readonly { readonly ip: string }[])[]): string[] {
+  let candidates: string[] = [];
+  for (const list of lists) {
+    const shared = list.map(({ ip }) => ip).filter((ip) => candidates.length === 0 || candidates.includes(ip));
+    if (shared.length > 0) candidates = [...new Set(shared)];
+  }
+  return candidates;
+}

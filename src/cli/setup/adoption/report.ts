@@ -1,0 +1,89 @@
+import { PoolError } from '../../../errors.ts';
+import { type Output, plural } from '../../output/output.ts';
+import { printTable } from '../../output/print-table.ts';
+import type { Listed } from '../../output/table.ts';
+import type { Clue } from './evidence.ts';
+import type { Finding } from './findings.ts';
+
+/** A finding, as the table and `--json` show it. */
+export interface AdoptionRow {
+  readonly vm: string;
+  readonly mac: string;
+  readonly network: string;
+  readonly ip: string | null;
+  readonly sources: readonly string[];
+  readonly by_name: boolean;
+  readonly conflict: string | null;
+}
+
+/** How many other clients a note lists. */
+const LISTED = 10;
+
+const TABLE: Listed<AdoptionRow> = {
+  columns: [
+    { name: 'vm', head: 'VM', cell: ({ vm }) => vm, rank: 0 },
+    { name: 'mac', head: 'MAC', cell: ({ mac }) => mac, rank: 0 },
+    { name: 'ip', head: 'Address', cell: ({ ip }) => ip ?? '', rank: 0 },
+    { name: 'sources', head: 'Source', cell: sourceOf, rank: 0 },
+    { name: 'conflict', head: 'Conflict', cell: ({ conflict }) => conflict ?? '', rank: 0, color: () => 'red' },
+  ],
+  nameOf: ({ vm }) => vm,
+  none: '',
+};
+
+export function rowOf({ vm, mac, subnet, ip, sources, isByName, conflict }: Finding): AdoptionRow {
+  const network = subnet.cidr;
+  return { vm: vm.name, mac, network, ip: ip ?? null, sources, by_name: isByName, conflict: conflict ?? null };
+}
+
+export async function printFindings(out: Output, findings: readonly Finding[]): Promise<void> {
+  if (out.isJson || findings.length === 0) return;
+  await printTable(out.stdout, (text) => out.line(text), findings.map(rowOf), TABLE, { isWide: true });
+  await out.line('');
+}
+
+export function conflictError(conflicts: readonly Finding[]): PoolError {
+  const text =
+    `These VMs cannot keep their addresses: ${describeConflicts(conflicts)}. Correct the VM, or the record in ippool ` +
+    '(ippool release ADDRESS removes one that is out of date), or pass --skip VM to set up the bridge without adopting that VM';
+  return new PoolError('precondition_failed', text, { vms: conflicts.map(rowOf) });
+}
+
+/** @param kept those of the findings whose addresses are recorded @param others the other clients of the old DHCP server */
+export function notesOf(findings: readonly Finding[], kept: readonly Finding[], others: readonly Clue[]): string[] {
+  const rest = findings.filter((each) => !kept.includes(each));
+  const unknown = rest.filter(({ ip }) => ip === undefined);
+  const unconfirmed = rest.filter(({ isByName }) => isByName);
+  const disputed = rest.filter(({ isByName, conflict }) => !isByName && conflict !== undefined);
+  const hooks = new Set(kept.flatMap(({ vm }) => vm.missingHook ?? []));
+  const notes = [...new Set(unknown.map(({ subnet }) => subnet))].map((subnet) => {
+    const names = namesOf(unknown.filter((each) => each.subnet === subnet));
+    return `No address in ${subnet.cidr} was found for these VMs, so ippool gives them new ones: ${names}. To keep an address, import it with its MAC, pass the old DHCP server's files with --leases, or find running VMs with --sweep.`;
+  });
+  if (unconfirmed.length > 0)
+    notes.push(
+      `These VMs match an address by name alone, and keep it only with --match-names: ${namesOf(unconfirmed)}.`,
+    );
+  if (disputed.length > 0) notes.push(`These VMs are not adopted: ${describeConflicts(disputed)}.`);
+  if (hooks.size > 0) notes.push(`Once every node is set up, connect the adopted VMs: ${[...hooks].join('; ')}`);
+  if (others.length > 0) {
+    const some = others.slice(0, LISTED).map(({ ip }) => ip);
+    const list = `${some.join(', ')}${others.length > LISTED ? ', and more' : ''}`;
+    notes.push(
+      `ippool has no VM for ${plural(others.length, 'client')} of the old DHCP server, and answers only VMs: ${list}.`,
+    );
+  }
+  return notes;
+}
+
+export function namesOf(findings: readonly Finding[]): string {
+  return [...new Set(findings.map(({ vm }) => vm.name))].join(', ');
+}
+
+function describeConflicts(findings: readonly Finding[]): string {
+  return findings.map(({ vm, ip, conflict }) => `${vm.name} at ${ip} (${conflict})`).join(', ');
+}
+
+function sourceOf({ sources, by_name }: AdoptionRow): string {
+  return `${sources.join(', ') || 'nothing found'}${by_name ? ' (by name)' : ''}`;
+}

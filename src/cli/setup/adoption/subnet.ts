@@ -1,0 +1,77 @@
+import type { Reservation } from '../../../api/schemas/reservations.ts';
+import type { Client, Network, NetworkAllocation, NetworkRequest } from '../../../client/client.ts';
+import { rangesForNewVms } from '../kept-pools.ts';
+import { findNetwork, isInRanges } from '../networks.ts';
+import { ifPermitted } from '../service.ts';
+
+/** How setup ends the reason of each reservation that it makes. */
+export const BEFORE_IPPOOL = 'before ippool served the network';
+
+export interface Site {
+  readonly client: Client;
+  readonly host: string;
+  /** What the service has. */
+  readonly networks: readonly Network[];
+}
+
+/** What ippool has in one network of a bridge, or will have once setup has created that network. */
+export class Subnet {
+  readonly cidr: string;
+  readonly vrf: string;
+  readonly gateway: string | null | undefined;
+  readonly excluded: readonly string[];
+  /** The network refuses all other addresses; empty: it refuses none. */
+  readonly ranges: readonly string[];
+  /** Empty: the whole network. */
+  readonly forNewVms: readonly string[];
+  /** Whether `--range` limits a network that has no limit yet, such as one from an import. */
+  readonly needsLimit: boolean;
+  /** By their first address. */
+  readonly #allocations = new Map<string, NetworkAllocation>();
+  readonly #blocks: NetworkAllocation[] = [];
+  readonly #exists: boolean;
+  #reservations: readonly Reservation[] = [];
+
+  constructor(request: NetworkRequest, vrf: string, networks: readonly Network[]) {
+    const network = findNetwork(networks, request.cidr, vrf);
+    const limit = network ? rangesForNewVms(network) : [];
+    this.cidr = request.cidr;
+    this.vrf = vrf;
+    this.gateway = (network ?? request).gateway;
+    this.excluded = [...(network?.excluded ?? []), ...(request.excluded ?? [])];
+    this.ranges = (network ?? request).ranges ?? [];
+    this.forNewVms = limit.length > 0 ? limit : (request.ranges ?? []);
+    this.needsLimit = network !== undefined && limit.length === 0 && this.forNewVms.length > 0;
+    this.#exists = network !== undefined;
+  }
+
+  /** Reads the allocations and reservations. */
+  async load(client: Client): Promise<void> {
+    if (!this.#exists) return;
+    const { cidr: network, vrf } = this;
+    for await (const allocation of client.allocations.list({ network, vrf })) {
+      if (allocation.end_ip === undefined) this.#allocations.set(allocation.ip, allocation);
+      else this.#blocks.push(allocation);
+    }
+    this.#reservations = (await ifPermitted(client.networks.reservations(network, { vrf }))) ?? [];
+  }
+
+  /** The allocations that can be the address of a NIC: single addresses that do not float. */
+  get fixed(): NetworkAllocation[] {
+    return [...this.#allocations.values()].filter(({ floating }) => floating !== true);
+  }
+
+  allocationAt(ip: string): NetworkAllocation | undefined {
+    return this.#allocations.get(ip) ?? this.#blocks.find((each) => isInRanges([`${each.ip}-${each.end_ip}`], ip));
+  }
+
+  reservationAt(ip: string): Reservation | undefined {
+    return this.#reservations.find(({ range }) => isInRanges([range], ip));
+  }
+
+  /** Whether a new VM could get an address. */
+  isOffered(ip: string): boolean {
+    if (!isInRanges(this.forNewVms.length > 0 ? this.forNewVms : [this.cidr], ip)) return false;
+    return ip !== this.gateway && !isInRanges(this.excluded, ip) && !this.allocationAt(ip) && !this.reservationAt(ip);
+  }
+}

@@ -1,0 +1,162 @@
+import assert from 'node:assert/strict';
+import { PassThrough } from 'node:stream';
+import { describe, it, type TestContext } from 'node:test';
+import { Output } from '../../../src/cli/output/output.ts';
+import { Input } from '../../../src/cli/parse/input.ts';
+import { adoptionSteps } from '../../../src/cli/setup/addresses.ts';
+import { Adoption } from '../../../src/cli/setup/adoption/adoption.ts';
+import { type Clue, type ExistingVm, guestAgentClues } from '../../../src/cli/setup/adoption/evidence.ts';
+import { rangesForNewVms } from '../../../src/cli/setup/kept-pools.ts';
+import { startSite } from '../exchange/site.ts';
+
+const RANGE = '10.6.0.100-10.6.0.102';
+const networks = [{ cidr: '10.6.0.0/24', ranges: [RANGE] }];
+const SEGMENT = { bridge: 'br0', is_local: false, vrf: 'default', created: [], networks };
+
+const ip = (number: number) => `10.6.0.${number}`;
+const mac = (number: number) => `52:54:00:00:00:0${number}`;
+const seen = (nic: number, address: number) => ({ mac: mac(nic), ip: ip(address) });
+const lease = (nic: number, address: number) => `0 ${mac(nic)} ${ip(address)} * *\n`;
+
+function vm(number: number, more: Partial<ExistingVm> = {}, ...clues: Clue[]): ExistingVm {
+  const names = { id: `uuid-${number}`, name: `vm${number}` };
+  return { ...names, isRunning: true, macs: [mac(number)], clues: () => Promise.resolve(clues), ...more };
+}
+
+async function start(t: TestContext) {
+  const site = await startSite(t);
+  const { client } = site;
+  async function adopt(vms: ExistingVm[], neighbors = [], flags = {}, { host = 'hv1', bindings = [] } = {}) {
+    const stdout = new PassThrough({ encoding: 'utf8' });
+    const input = new Input({ bridge: 'br0', ...flags }, []);
+    const adoption = new Adoption(
+      { input, out: new Output({ stdout, stderr: stdout }, { format: 'table' }) },
+      { vms: () => Promise.resolve(vms), neighbors: () => Promise.resolve(neighbors) },
+    );
+    const plan = await adoption.plan(SEGMENT, { client, host, networks: await client.networks.list() }, bindings);
+    if (!input.on('dry-run')) for (const step of plan.steps) await step.run();
+    return { steps: plan.steps, notes: plan.notes.join('\n'), table: stdout.read()?.replaceAll(/ {2,}/g, '|') };
+  }
+  const allocate = async (vm_id: string) => (await client.allocations.create({ network: 'default', vm_id })).ip;
+  return { ...site, adopt, allocate };
+}
+
+describe('adoption on a bridge', () => {
+  it('finds an address in each source, keeps it outside the range, and has nothing to do the second time', async (t) => {
+    const site = await start(t);
+    await site.import(`VM,IP,MAC\nshop,${ip(11)},${mac(1)}`);
+    const stopped = { isRunning: false };
+    const vms = [
+      ...[vm(1), vm(2, stopped), vm(3), vm(4, {}, { ...seen(4, 14), source: 'guest agent' })],
+      ...[vm(5, stopped, { ...seen(5, 15), source: 'ipconfig' }), vm(6)],
+    ];
+    const flags = { leases: site.write(lease(2, 100) + lease(3, 33)) };
+    const { table, notes } = await site.adopt(vms, [seen(3, 13)], { ...flags, 'dry-run': true });
+    assert.deepEqual(table.trim().split('\n'), [
+      'VM|MAC|Address|Source|Conflict',
+      `vm1|${mac(1)}|${ip(11)}|ippool|-`,
+      `vm2|${mac(2)}|${ip(100)}|lease|-`,
+      `vm3|${mac(3)}|${ip(13)}|neighbor|-`,
+      `vm4|${mac(4)}|${ip(14)}|guest agent|-`,
+      `vm5|${mac(5)}|${ip(15)}|ipconfig|-`,
+      `vm6|${mac(6)}|-|nothing found|-`,
+    ]);
+    assert.match(notes, /new ones: vm6\./);
+    await site.adopt(vms, [seen(3, 13)], flags);
+    const owners = ['100 uuid-2', '11 shop', '13 uuid-3', '14 uuid-4', '15 uuid-5'];
+    assert.deepEqual(
+      await site.held('vm_id'),
+      owners.map((text) => `10.6.0.${text}`),
+    );
+    assert.deepEqual((await site.adopt(vms, [seen(3, 13)], flags)).steps, []);
+    assert.deepEqual(rangesForNewVms(await site.client.networks.get('default')), [RANGE]);
+    assert.deepEqual([await site.allocate('a'), await site.allocate('b')], [ip(101), ip(102)]);
+    await assert.rejects(site.allocate('c'), { code: 'pool_exhausted' });
+  });
+
+  it('completes imported rows, and uses a name alone only on request', async (t) => {
+    const site = await start(t);
+    await site.import(`VM,IP\nvm1,${ip(11)}\nVM2.example.com,${ip(12)}\n,${ip(13)}`);
+    const vms = [vm(1, { macs: [mac(1), mac(9)] }), vm(2), vm(3)];
+    const { notes, table } = await site.adopt(vms, [seen(1, 11), seen(9, 19), seen(3, 13)]);
+    assert.match(table, /vm2.*ippool \(by name\)/);
+    assert.match(notes, /--match-names: vm2\./);
+    assert.deepEqual(await site.held('vm_id', 'mac'), [
+      `${ip(11)} vm1 ${mac(1)}`,
+      `${ip(12)} VM2.example.com`,
+      `${ip(13)} uuid-3 ${mac(3)}`,
+      `${ip(19)} vm1 ${mac(9)}`,
+    ]);
+    await site.adopt(vms, [], { 'match-names': true });
+    assert.equal((await site.held('mac'))[1], `${ip(12)} ${mac(2)}`);
+  });
+
+  it('reserves the leases of other clients, until the setup of their host adopts them', async (t) => {
+    const site = await start(t);
+    const leases = site.write(lease(2, 100) + lease(3, 101));
+    // vm3 has migrated, and left its definition behind.
+    const { notes } = await site.adopt([vm(3, { isRunning: false })], [seen(3, 101)], { leases });
+    assert.match(notes, /1 client .*: 10\.6\.0\.100\./);
+    await site.allocate('new');
+    await site.adopt([vm(2), vm(3)], [], { leases }, { host: 'hv2' });
+    assert.deepEqual(await site.held('vm_id', 'host'), [
+      `${ip(100)} uuid-2 hv2`,
+      `${ip(101)} uuid-3`,
+      `${ip(102)} new`,
+    ]);
+    assert.deepEqual(await site.client.networks.reservations('default'), []);
+  });
+
+  it('stops at each kind of conflict, unless the VM is skipped or the bridge is already served', async (t) => {
+    const site = await start(t);
+    await site.import(`VM,IP,MAC,Hypervisor\na,${ip(12)},${mac(2)},\nb,${ip(13)},${mac(3)},hv2\nprinter,${ip(14)},,`);
+    await site.client.networks.reserve('default', { range: ip(15), reason: 'switch' });
+    const configured = vm(1, {}, { ...seen(1, 21), source: 'ipconfig' });
+    const cases = [
+      [/ippool has 10.6.0.12 for it/, [vm(2)], [seen(2, 20)]],
+      [/00:09 has this address/, [vm(2)], [seen(9, 12)]],
+      [/on the host hv2/, [vm(3)], []],
+      [/with the MAC 52:54:00:00:00:02/, [vm(1)], [seen(1, 12)]],
+      [/for printer/, [vm(1)], [seen(1, 14)]],
+      [/the reservation/, [vm(1)], [seen(1, 15)]],
+      [/excludes/, [vm(1)], [seen(1, 255)]],
+      [/also has 10.6.0.21/, [vm(1)], [seen(1, 20), seen(1, 21)]],
+      [/ipconfig sets/, [configured], [seen(1, 20)]],
+      [/vm4 has the same address/, [configured, vm(4)], [seen(4, 21)]],
+      [/vm4 has the same MAC/, [vm(2), vm(4, { macs: [mac(2)] })], []],
+      [/two VMs, a and b/, [vm(2, { macs: [mac(2), mac(3)] })], []],
+    ];
+    for (const [message, vms, neighbors] of cases)
+      await assert.rejects(site.adopt(vms, neighbors), { code: 'precondition_failed', message });
+    await assert.rejects(site.adopt([vm(3)], [], { skip: 'vm4' }), { code: 'usage' });
+    await site.adopt([vm(3)], [], { skip: 'vm3' });
+    assert.match((await site.adopt([vm(3)], [], {}, { bindings: [SEGMENT] })).notes, /not adopted: vm3/);
+    assert.match((await site.adopt([vm(1)], [seen(1, 1)])).notes, /it is the gateway/);
+    const router = Array.from({ length: 30 }, (_, index) => seen(9, index + 1));
+    assert.equal((await site.adopt([vm(2)], router)).notes, '');
+    assert.equal((await site.held()).length, 3);
+  });
+
+  it('believes a guest agent only about the lasting addresses of its own NICs', () => {
+    const reported = [
+      ...[seen(1, 11), seen(2, 12), { mac: mac(1), ip: 'none' }],
+      ...[64, 128].map((prefixLength) => ({ mac: mac(1), ip: `FD00::${prefixLength}`, prefixLength })),
+    ];
+    assert.deepEqual(
+      guestAgentClues(reported, [mac(1)]).map((clue) => clue.ip),
+      [ip(11), 'fd00::128'],
+    );
+  });
+});
+
+describe('adoption of a libvirt network', () => {
+  it('keeps a static host outside the range of DHCP', async (t) => {
+    const { client, held, allocate } = await start(t);
+    await client.networks.update('default', { ranges: [RANGE] });
+    const used = [{ ip: ip(20), vm: { id: 'uuid-1', name: 'vm1', mac: mac(1) } }];
+    const site = { client, host: 'hv1', networks: await client.networks.list() };
+    for (const step of await adoptionSteps(SEGMENT, used, site)) await step.run();
+    await allocate('new');
+    assert.deepEqual(await held('vm_id'), [`${ip(100)} new`, `${ip(20)} uuid-1`]);
+  });
+});
