@@ -4,6 +4,7 @@ import { ApiError, type Network, Unreachable } from '../../client/client.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { flagError, type Input } from '../parse/input.ts';
 import { adoptionSteps } from './addresses.ts';
+import type { Adoption } from './adoption/adoption.ts';
 import { agentSteps, confirmationStep } from './agent.ts';
 import { checksumSteps } from './checksums.ts';
 import { appArmorSteps } from './confinement.ts';
@@ -25,6 +26,7 @@ export interface Setup {
   readonly hypervisor: Hypervisor;
   readonly service: Service;
   readonly programs: Programs;
+  readonly adoption: Adoption;
 }
 
 export interface SetupPlan extends Plan {
@@ -64,16 +66,18 @@ export async function planSegments(
   former: AgentSettings,
   networks: readonly Network[] | undefined,
 ): Promise<Plan> {
-  const { hypervisor, service, programs } = setup;
+  const { hypervisor, service, programs, adoption } = setup;
   const { client, ca } = service;
   const site = { client, host: former.host, networks: networks ?? [] };
   const [adoptions, connections, notes]: [Step[], Step[], string[]] = [[], [], []];
   for (const segment of record.segments) {
     const plan = await hypervisor.planSegment(segment);
     adoptions.push(...(await adoptionSteps(segment, plan.used, site)));
+    const adopted = await adoption.plan(segment, site, former.bindings);
+    adoptions.push(...adopted.steps);
     connections.push(...plan.steps);
     if (segment.libvirt_network === undefined) connections.push(...(await dnsmasqSteps(segment, programs)));
-    notes.push(...plan.notes);
+    notes.push(...plan.notes, ...adopted.notes);
   }
 
   const token = networks && (await planToken(service, record));

@@ -27,11 +27,12 @@ export class Progress {
 
   /**
    * @param summary the last lines, if all steps have run
+   * @param fields further ones for `--json`
    * @returns the exit code
    */
-  async finish(summary: readonly string[]): Promise<number> {
+  async finish(summary: readonly string[], fields: object = {}): Promise<number> {
     const [steps, pending, notes] = [this.#steps, this.#pending?.text ?? null, this.#notes];
-    if (this.#out.isJson) await this.#out.json({ dry_run: this.#isDryRun, steps, pending, notes });
+    if (this.#out.isJson) await this.#out.json({ dry_run: this.#isDryRun, steps, pending, notes, ...fields });
     if (steps.length > 0) await this.#print('');
     if (pending !== null) {
       await this.#print('This host does not run systemd, so the next step is yours. Afterwards, repeat this command.');

@@ -2,6 +2,7 @@ import { hypervisorOf } from '../../agent/settings.ts';
 import { ApiError } from '../../client/errors.ts';
 import { ProviderError } from '../../provider/error.ts';
 import type { Context } from '../command.ts';
+import { Adoption } from './adoption/adoption.ts';
 import { seLinuxCommands } from './confinement.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { planSetup, type Setup } from './plan.ts';
@@ -22,7 +23,9 @@ export async function runSetup(
   const { input, env, out } = context;
   requireRoot();
   const programs = new Programs(env);
-  const setup = { input, selected, programs, service: new Service(input, env), hypervisor: await open(programs) };
+  const [service, hypervisor] = [new Service(input, env), await open(programs)];
+  const adoption = Adoption.onThisHost(context, hypervisor, programs);
+  const setup = { input, selected, programs, service, hypervisor, adoption };
   for (const node of await setup.service.chooseNode())
     out.warn(`The node ${node} is unreachable or not ready: start it, or correct --server or --cacert`);
   const former = hypervisorOf(setup.service.settings);
@@ -70,7 +73,7 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
   await progress.run(plan.first);
   if (plan.first.steps.length > 0 && !input.on('dry-run')) plan = await planSetup(setup);
   await progress.run(plan);
-  return progress.finish(plan.segments.map(summaryOf));
+  return progress.finish(plan.segments.map(summaryOf), { vms: setup.adoption.rows });
 }
 
 function summaryOf(segment: Segment): string {

@@ -29,7 +29,9 @@ export async function planUndo(setup: Setup): Promise<Plan> {
 
   const disconnections: Plan[] = [];
   for (const segment of removed) {
-    disconnections.push(await hypervisor.planRemoval(segment));
+    // For a plain bridge, the hypervisor only checks that no VM runs.
+    const isForced = segment.libvirt_network === undefined && setup.input.on('force');
+    if (!isForced) disconnections.push(await hypervisor.planRemoval(segment));
     if (segment.libvirt_network === undefined)
       disconnections.push(planOf(await dnsmasqRemovalSteps(segment, programs)));
     disconnections.push(planOf(await checksumRemovalSteps(segment, programs)));
