@@ -45,6 +45,8 @@ new_uuid() { echo "uuid=$(</proc/sys/kernel/random/uuid)"; }
 case $verb in
   list) list ;;
   config) sed '/^\[/,$d' "$file" ;;
+  # `guest cmd VMID network-get-interfaces` prints the answer that a test has left for it.
+  guest) [ "$vmid $2" = 'cmd network-get-interfaces' ] && cat "/var/run/qemu-server/$1.interfaces" ;;
   set) set_options "$@" ;;
   create) touch "$file" && set_options --smbios1 "$(new_uuid)" "$@" ;;
   clone)

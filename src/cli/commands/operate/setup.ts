@@ -13,7 +13,29 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   'dns-servers': ['undo'],
   vrf: ['undo'],
   port: ['undo'],
+  leases: ['undo'],
+  'match-names': ['undo'],
+  sweep: ['undo'],
+  skip: ['undo'],
 };
+
+const ADOPTION_FLAGS = [
+  {
+    name: 'leases',
+    kind: 'list',
+    completes: 'file',
+    help: "Lease file or configuration of the bridge's old DHCP server",
+  },
+  { name: 'sweep', kind: 'switch', help: "Probe the bridge's IPv4 subnet to find the addresses of running VMs" },
+  { name: 'match-names', kind: 'switch', help: 'Let a VM on the bridge keep an address that matches only its name' },
+  { name: 'skip', kind: 'list', help: 'VMs on the bridge whose addresses need not be kept' },
+] as const;
+
+const FORCE_FLAG = {
+  name: 'force',
+  kind: 'switch',
+  help: 'With --undo: stop serving a bridge although VMs run on it',
+} as const;
 
 const HOST_FLAGS = [
   { name: 'observe', kind: 'switch', help: 'Report the addresses in use on existing segments too, as on new ones' },
@@ -36,20 +58,23 @@ export const setupLibvirt: Command = {
     { name: 'name', kind: 'text', help: 'Name of a new NAT network in libvirt', fallback: 'ippool' },
     { name: 'cidr', kind: 'list', help: 'Its IPv4 subnet, its IPv6 subnet, or both (default: a free /24)' },
     { name: 'adopt', kind: 'text', help: 'Take over this libvirt network instead; its VMs keep their addresses' },
-    { name: 'bridge', kind: 'text', help: 'Serve the VMs on this plain bridge instead' },
+    { name: 'bridge', kind: 'text', help: 'Serve the VMs on this plain bridge instead; they keep their addresses' },
     { name: 'range', kind: 'list', help: 'With --bridge: addresses a-b that no other DHCP server or host uses' },
     { name: 'gateway', kind: 'list', help: "With --bridge: the router (default: that of the bridge's default route)" },
     { name: 'domain', kind: 'text', help: 'DNS domain of the VMs (default for a new NAT network: vm.internal)' },
     { name: 'dns-servers', kind: 'list', help: "DNS servers of the VMs (default: this host's dnsmasq)" },
     { name: 'vrf', kind: 'text', help: "VRF (default: the host's own for NAT with a shared service, else default)" },
+    ...ADOPTION_FLAGS,
     ...HOST_FLAGS,
     { name: 'undo', kind: 'switch', help: 'Undo the setup, or only that of --name, --adopt, or --bridge' },
+    FORCE_FLAG,
     ...SERVICE_FLAGS,
   ],
   examples: [
     'setup libvirt',
     'setup libvirt --adopt default --dry-run',
     'setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --server https://ippool.example.com:8080',
+    'setup libvirt --bridge br0 --leases dnsmasq.leases --sweep --dry-run',
     'setup libvirt --undo',
   ],
   isLocal: true,
@@ -74,8 +99,10 @@ export const setupProxmox: Command = {
     { name: 'domain', kind: 'text', help: 'DNS domain of the VMs' },
     { name: 'dns-servers', kind: 'list', help: "DNS servers of the VMs (default: this node's dnsmasq)" },
     { name: 'vrf', kind: 'text', help: 'VRF of the network (default: default)' },
+    ...ADOPTION_FLAGS,
     ...HOST_FLAGS,
     { name: 'undo', kind: 'switch', help: 'Undo the setup, or only that of --bridge' },
+    FORCE_FLAG,
     ...SERVICE_FLAGS,
   ],
   examples: [
@@ -104,8 +131,11 @@ function selectionOf(input: Input): { libvirt_network?: string; bridge?: string 
     const other = isGiven(flag) ? others.find(isGiven) : undefined;
     if (other !== undefined) throw flagError(flag, `cannot be combined with --${other}`);
   }
-  const orphan = isGiven('bridge') ? undefined : ['range', 'gateway'].find(isGiven);
+  const orphan = isGiven('bridge')
+    ? undefined
+    : ['range', 'gateway', ...ADOPTION_FLAGS.map(({ name }) => name)].find(isGiven);
   if (orphan !== undefined) throw flagError(orphan, 'needs --bridge');
+  if (isGiven('force') && !isGiven('undo')) throw flagError('force', 'needs --undo');
   if (first === undefined) return isGiven('cidr') ? { libvirt_network: 'ippool' } : undefined;
   return defined({ libvirt_network: input.text('name') ?? input.text('adopt'), bridge: input.text('bridge') });
 }
