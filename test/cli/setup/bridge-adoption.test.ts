@@ -7,6 +7,8 @@ import { adoptionSteps } from '../../../src/cli/setup/addresses.ts';
 import { Adoption } from '../../../src/cli/setup/adoption/adoption.ts';
 import { type Clue, type ExistingVm, guestAgentClues } from '../../../src/cli/setup/adoption/evidence.ts';
 import { rangesForNewVms } from '../../../src/cli/setup/kept-pools.ts';
+import { Client } from '../../../src/client/client.ts';
+import { ippool, startService } from '../in-process.ts';
 import { startSite } from '../exchange/site.ts';
 
 const RANGE = '10.6.0.100-10.6.0.102';
@@ -25,8 +27,12 @@ function vm(number: number, more: Partial<ExistingVm> = {}, ...clues: Clue[]): E
 
 async function start(t: TestContext) {
   const site = await startSite(t);
-  const { client } = site;
-  async function adopt(vms: ExistingVm[], neighbors = [], flags = {}, { host = 'hv1', bindings = [] } = {}) {
+  async function adopt(
+    vms: ExistingVm[],
+    neighbors = [],
+    flags = {},
+    { host = 'hv1', bindings = [], client = site.client } = {},
+  ) {
     const stdout = new PassThrough({ encoding: 'utf8' });
     const input = new Input({ bridge: 'br0', ...flags }, []);
     const adoption = new Adoption(
@@ -37,7 +43,7 @@ async function start(t: TestContext) {
     if (!input.on('dry-run')) for (const step of plan.steps) await step.run();
     return { steps: plan.steps, notes: plan.notes.join('\n'), table: stdout.read()?.replaceAll(/ {2,}/g, '|') };
   }
-  const allocate = async (vm_id: string) => (await client.allocations.create({ network: 'default', vm_id })).ip;
+  const allocate = async (vm_id: string) => (await site.client.allocations.create({ network: 'default', vm_id })).ip;
   return { ...site, adopt, allocate };
 }
 
@@ -135,6 +141,34 @@ describe('adoption on a bridge', () => {
     const router = Array.from({ length: 30 }, (_, index) => seen(9, index + 1));
     assert.equal((await site.adopt([vm(2)], router)).notes, '');
     assert.equal((await site.held()).length, 3);
+  });
+
+  it("adopts within the range with a host's token, and asks for an admin token otherwise", async (t) => {
+    const site = await start(t);
+    const token = 'a'.repeat(40);
+    const service = await startService({ memory: true, network: '10.6.0.0/24', 'admin-token-file': site.write(token) });
+    t.after(() => service.stop());
+    const admin = new Client({ server: service.url, token });
+    await admin.networks.update('default', { ranges: [RANGE] });
+    await admin.allocations.create({ network: 'default', vm_id: 'imported', ...seen(3, 102) });
+    const created = await ippool([
+      'token',
+      'create',
+      'hv1',
+      '--role',
+      'allocator',
+      '--own',
+      '--quiet',
+      '--server',
+      service.url,
+      '--token',
+      token,
+    ]);
+    const client = new Client({ server: service.url, token: created.stdout.trim() });
+    await site.adopt([vm(1)], [seen(1, 101)], {}, { client });
+    assert.equal((await admin.vms.get('uuid-1')).host, 'hv1');
+    await assert.rejects(site.adopt([vm(2)], [seen(2, 20)], {}, { client }), /IPPOOL_TOKEN/);
+    await assert.rejects(site.adopt([vm(3)], [seen(3, 102)], {}, { client }), /IPPOOL_TOKEN/);
   });
 
   it('believes a guest agent only about the lasting addresses of its own NICs', () => {

@@ -9,7 +9,7 @@ import { isInRanges } from '../networks.ts';
 import type { Programs } from '../programs.ts';
 import { labelOf, type Segment } from '../record.ts';
 import type { Plan } from '../steps.ts';
-import { allocationSteps, rangeSteps, reservationSteps } from './changes.ts';
+import { allocationSteps, rangeSteps, reservationSteps, withTokenAdvice } from './changes.ts';
 import { withConflicts } from './conflicts.ts';
 import { type Clue, type ExistingVm, fileClues, neighborClues } from './evidence.ts';
 import { findAddresses, type Finding } from './findings.ts';
@@ -97,7 +97,7 @@ export class Adoption {
       ...kept.flatMap((finding) => allocationSteps(finding, kept, site)),
       ...subnets.flatMap((subnet) => reservationSteps(subnet, others, site)),
     ];
-    return { steps, notes: notesOf(findings, kept, others) };
+    return { steps: steps.map(withTokenAdvice), notes: notesOf(findings, kept, others) };
   }
 
   async #survey(segment: Segment): Promise<Survey> {

@@ -1,3 +1,4 @@
+import { ApiError } from '../../../client/client.ts';
 import { nicName } from '../addresses.ts';
 import { keptPoolsStep } from '../kept-pools.ts';
 import { isInRanges } from '../networks.ts';
@@ -52,4 +53,19 @@ export function reservationSteps(subnet: Subnet, others: readonly Clue[], { clie
       const run = () => client.networks.reserve(subnet.cidr, request, { vrf: subnet.vrf });
       return { text: `Reserve ${ip}: ${reason}`, run };
     });
+}
+
+/** The token of a host cannot change a network, and does not see the imported VMs that would have changed the plan. */
+export function withTokenAdvice(step: Step): Step {
+  const run = async () => {
+    try {
+      await step.run?.();
+    } catch (cause) {
+      if (!(cause instanceof ApiError) || ![403, 409].includes(cause.status)) throw cause;
+      throw new Error(`${cause.message}. If setup has only this host's token, set IPPOOL_TOKEN to an admin token`, {
+        cause,
+      });
+    }
+  };
+  return { ...step, run };
 }
