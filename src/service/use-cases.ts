@@ -285,7 +285,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     search: new SearchService({ pool, transactions, visibility }),
     vms: new VmAddresses({ pool, transactions, visibility, tenants: tokens.tenants }),
     ...vms,
-    ...hostUseCases({ ...hosting, history: store.history }),
+    ...hostUseCases({ ...hosting, history: store.history, lastHostOf: seeing.sightings.lastHostOf }),
     bulk: new Bulk({ ...allocating, allocations, atOnce, batch: batchSize }),
     networks,
     containers,
