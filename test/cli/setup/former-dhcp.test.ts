@@ -20,8 +20,8 @@ describe('the DHCP that an adopted network gets back', () => {
     ['a new address for a former host', ip('10.0.0.1', 24, host(1, 12)), '10.0.0.100-10.0.0.199', '10.0.0.12'],
     ['a new range', ip('10.0.0.1', 24, range(20, 29)), '10.0.0.20-10.0.0.29', '10.0.0.11'],
     ['another gateway', ip('10.9.0.1', 24) + ip('10.0.0.254', 24), '10.0.0.100-10.0.0.199', '10.0.0.11'],
-    ['a smaller subnet', ip('10.0.0.1', 25), '10.0.0.1-10.0.0.126', '10.0.0.11'],
-    ['another, large subnet', ip('172.16.0.1', 12), '172.16.0.1-172.16.255.255', ''],
+    ['a smaller subnet', ip('10.0.0.1', 25), '10.0.0.100-10.0.0.126', '10.0.0.11'],
+    ['another, large subnet', ip('172.16.0.1', 12), '172.16.0.100-172.16.0.199', ''],
     ['the removal of IPv4', ip('fd00::1', 64), '', ''],
   ] as const;
   for (const [edit, ips, ranges, hosts] of CASES) {
