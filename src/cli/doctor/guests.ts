@@ -51,7 +51,13 @@ export async function checkChecksums(segment: Segment, programs: Programs, repai
   if (!programs.find('iptables')) return [unknown(ABOUT, what, `if they do, install iptables and ${repair}`)];
   if (await hasChecksumRule(bridge, programs)) return [];
   const unit = checksumUnit(bridge, programs);
-  return [warning(ABOUT, what, (await unit.isActive()) ? `systemctl restart ${unit.name}` : repair)];
+  if (!(await unit.isActive())) return [warning(ABOUT, what, repair)];
+  const error = await unit.lastMessage();
+  return [
+    error
+      ? unknown(ABOUT, `${what}. The rule cannot be added: ${error}`)
+      : warning(ABOUT, what, `systemctl restart ${unit.name}`),
+  ];
 }
 
 export async function checkConfinement(programs: Programs, repair: string): Promise<Diagnosis[]> {

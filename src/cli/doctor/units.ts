@@ -26,7 +26,13 @@ export async function checkUnits(env: NodeJS.ProcessEnv, agentsServer: string | 
     ...(shadow ? [warning('Installation', ...shadow)] : []),
     ...(trial === undefined
       ? []
-      : [warning(ABOUT, trial, 'stop it, and run ippool setup again to start a permanent service')]),
+      : [
+          warning(
+            ABOUT,
+            trial,
+            'if it is only a trial, stop it and run ippool setup again, which starts a service with data of its own',
+          ),
+        ]),
   ];
 }
 

@@ -27,7 +27,12 @@ export async function listenerOn(port: number, programs: Programs): Promise<List
   return pid === undefined ? undefined : { pid: Number(pid), name };
 }
 
-/** Whether a process belongs to a system service or a container, and will therefore probably run again after a reboot. */
-export function isSupervised({ pid }: Listener): boolean {
-  return /^0::\/(?:system\.slice|machine\.slice|kubepods|docker)/m.test(textOf(`/proc/${pid}/cgroup`) ?? '');
+/** Whether a process is an ippool, as opposed to a tunnel or a proxy, and belongs to neither a system service nor a container. */
+export function isHandStartedIppool({ pid }: Listener): boolean {
+  const isIppool = /(?:\/ippool|\/ipam|dist\/main\.js|src\/bin\.cjs)$/.test(
+    textOf(`/proc/${pid}/cmdline`)?.split('\0')[1] ?? '',
+  );
+  return (
+    isIppool && !/^0::\/(?:system\.slice|machine\.slice|kubepods|docker)/m.test(textOf(`/proc/${pid}/cgroup`) ?? '')
+  );
 }

@@ -4,7 +4,7 @@ import { Unreachable } from '../../client/errors.ts';
 import { packageVersion } from '../../host/version.ts';
 import { flagError } from '../parse/input.ts';
 import { removeSteps, rewriteFile, textOf } from './files.ts';
-import { isSupervised, listenerOn, loopbackPortOf } from './listener.ts';
+import { isHandStartedIppool, listenerOn, loopbackPortOf } from './listener.ts';
 import type { Programs } from './programs.ts';
 import { readRecord, recordSteps } from './record.ts';
 import { environmentOf, planDataCopy } from './service-data.ts';
@@ -121,7 +121,7 @@ export async function planServiceUpkeep(service: Service, programs: Programs): P
 export async function trialServerAt(server: string, programs: Programs): Promise<string | undefined> {
   const port = loopbackPortOf(server);
   const listener = port === undefined ? undefined : await listenerOn(port, programs);
-  if (!listener || isSupervised(listener)) return undefined;
+  if (!listener || !isHandStartedIppool(listener)) return undefined;
   return `${server} is process ${listener.pid}, which was started by hand and will be gone after a reboot`;
 }
 

@@ -36,6 +36,8 @@ export async function programFault(unitText: string, programs: Programs): Promis
       remedy: `install this version, or use ${program}`,
     };
   }
+  // systemd-run itself has failed, for example without D-Bus. That says nothing about the program.
+  if (stderr.startsWith('Failed to ')) return undefined;
   const node = `install Node.js ${oldestNode()} or later in /usr/local/bin, or ippool's package, which has its own`;
   if (/\bnode\W+ (?:No such file|Permission denied)/.test(stderr))
     return { what: 'systemd finds no Node.js, because it does not use one in a home folder', remedy: node };
