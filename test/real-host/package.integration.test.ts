@@ -114,7 +114,9 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
       ippool setup libvirt --cidr 10.20.0.0/24,fd00:20::/64
       ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1
       cp /usr/local/lib/node_modules/ippool/config/ippool-backup.* /etc/systemd/system
-      ln -s /usr/local/lib/node_modules/ippool/config/vm-hook.sh /etc/libvirt/hooks/lxc`);
+      ln -s /usr/local/lib/node_modules/ippool/config/vm-hook.sh /etc/libvirt/hooks/lxc
+      cd /etc/systemd/system; ippool install --systemd > ippool.service; mkdir ippool.service.d
+      printf '[Service]\\nExecStart=\\nExecStart=/usr/local/bin/ippool serve --data /var/lib/ippool\\n' > ippool.service.d/own.conf`);
     await define(host, 1, 'network', 'ippool');
     await host.run('virsh start --paused vm1');
   });
@@ -126,7 +128,13 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     assert.match(await host.run('umount /var/backups; ippool status'), /0\.1\.0/);
   });
 
-  it('restarts the service and the agent, but neither dnsmasq nor libvirt', async () => {
+  it('does not convert the data if the copy fails', async () => {
+    await host.run('touch /var/backups/ippool');
+    assert.match(await failure(host, 'dpkg --configure ippool'), /Stop ippool\.service[^]*EEXIST/);
+    assert.match(await host.run('rm /var/backups/ippool; head -n 1 /var/lib/ippool/journal-*'), /"v":5/);
+  });
+
+  it('then restarts the service and the agent, but neither dnsmasq nor libvirt', async () => {
     const daemons = await host.run(DAEMONS);
     assert.match(await host.run('dpkg --configure ippool'), /npm uninstall/);
     for (const unit of ['ippool', 'ippool-agent'])
@@ -140,7 +148,7 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
   });
 
   it('leaves no unit or hook that needs the old installation', async () => {
-    await host.run('rm -r /usr/local/bin/* /usr/local/lib/node_modules');
+    await host.run('rm -r /usr/local/bin/* /usr/local/lib/node_modules; test ! -e /etc/systemd/system/ippool.service');
     assert.equal(await host.run('find /etc/systemd/system /etc/libvirt/hooks -xtype l'), '');
     await failure(host, `grep -r ^ExecStart=/usr/local /etc/systemd/system`);
     await host.run('cmp /etc/libvirt/hooks/qemu.d/ippool /usr/lib/ippool/config/libvirt/hook.sh');
@@ -165,6 +173,12 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     assert.equal(await complaints(host, ADMIN), '');
   });
 
+  it('refuses the next upgrade before it is unpacked, if there is no room for a copy', async () => {
+    await host.run('mount -t tmpfs -o size=4k none /var/backups; echo > /var/backups/full');
+    assert.match(await failure(host, 'dpkg --install /srv/ippool.deb'), /no room[^]*pre-installation/);
+    await host.run('umount /var/backups');
+  });
+
   it('is upgraded again without a token, and starts nothing that was stopped', async () => {
     const invocation = await host.run('systemctl stop ippool-agent; systemctl show -P InvocationID ippool');
     await host.run('dpkg --install /srv/ippool.deb; systemctl is-active ippool');
@@ -176,7 +190,8 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     await host.run(
       `${ADMIN}; virsh destroy vm1; virsh destroy vm2; ippool setup libvirt --undo; systemctl is-active ippool`,
     );
-    await host.run('apt remove --yes ippool; ls /var/lib/ippool/journal-*');
+    assert.match(await failure(host, 'apt remove --yes ippool'), /hooks need the package[^]*hooks\/lxc/);
+    await host.run('rm /etc/libvirt/hooks/lxc; apt remove --yes ippool; ls /var/lib/ippool/journal-*');
     assert.equal(await host.run(`systemctl list-units --no-legend --state active,activating 'ippool*'`), '');
   });
 });

@@ -25,6 +25,12 @@ refuse_if_bound() {
 refuse_if_bound /etc/ippool/setup.json segments
 refuse_if_bound /etc/ippool/agent.json bindings
 
+hooks=$(find /etc/libvirt/hooks \( -lname '/usr/lib/ippool/*' -o -type f -exec grep -qE '^[^#]*/usr/(bin|lib)/ippool' {} \; \) -print 2>/dev/null) || true
+if [ -n "$hooks" ]; then
+  printf 'ippool: VMs could not start, because these hooks need the package. Remove them first:\n%s\n' "$hooks" >&2
+  exit 1
+fi
+
 command -v systemctl >/dev/null || exit 0
 for unit in $(dpkg-query --listfiles ippool | sed -n 's|^/usr/lib/systemd/system/||p'); do
   # To stop the instances of a template, systemctl needs a pattern such as ippool-dnsmasq@*.service.

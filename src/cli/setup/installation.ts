@@ -1,5 +1,8 @@
 // Where ippool is installed on this host.
-import { existsSync } from 'node:fs';
+import { isUtf8 } from 'node:buffer';
+import { existsSync, lstatSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
+import { replaceLink, rewriteFile } from './files.ts';
+import type { Step } from './steps.ts';
 
 /** The installation by npm. The units in config/ name this program, and the tarball is linked there too. */
 export const LOCAL = { program: '/usr/local/bin/ippool', folder: '/usr/local/lib/node_modules/ippool' } as const;
@@ -22,11 +25,28 @@ export function withPackagePaths(text: string): string {
     .replaceAll(new RegExp(`${LOCAL.program}(?![\\w.-])`, 'g'), PACKAGE.program);
 }
 
+/** Points a user's file or link to the package, if it names an installation by npm. */
+export function repointingSteps(path: string): Step[] {
+  if (!isPackaged()) return [];
+  const stats = lstatSync(path);
+  const former = stats.isSymbolicLink() ? readlinkSync(path) : stats.isFile() ? plainTextOf(path) : '';
+  const wanted = withPackagePaths(former);
+  if (wanted === former) return [];
+  const run = () => (stats.isSymbolicLink() ? replaceLink(path, wanted) : rewriteFile(path, wanted));
+  return [{ text: `Point ${path} to the package`, run }];
+}
+
+/** Empty for a file that would not survive being read as text and written again. */
+function plainTextOf(path: string): string {
+  const bytes = readFileSync(path);
+  return isUtf8(bytes) ? bytes.toString() : '';
+}
+
 /** @returns the cause and the remedy, if the command `ippool` does not reach the package */
 export function shadowingProgram(): [what: string, remedy: string] | undefined {
-  if (!isPackaged() || !existsSync(LOCAL.folder) || !existsSync(LOCAL.program)) return undefined;
+  if (!isPackaged() || !existsSync(LOCAL.program) || realpathSync(LOCAL.program) === PACKAGE.program) return undefined;
   return [
     `${LOCAL.program} is another installation, which comes before the package on the PATH`,
-    'npm uninstall --global --prefix /usr/local ippool',
+    existsSync(LOCAL.folder) ? 'npm uninstall --global --prefix /usr/local ippool' : `rm ${LOCAL.program}`,
   ];
 }

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseEnv } from 'node:util';
+import { parseArgs, parseEnv } from 'node:util';
 import { loadConfig } from '../../config/load.ts';
 import { packageVersion } from '../../host/version.ts';
 import { serveFlags } from '../serve-flags.ts';
@@ -9,14 +9,20 @@ import type { Programs } from './programs.ts';
 import { type Plan, refusal } from './steps.ts';
 import { type Unit, valuesIn } from './systemd.ts';
 
+/** The flags of `serve` that can name a data folder. */
+const STORE_FLAGS: readonly string[] = ['data', 'db', 'config'];
 const BACKUPS = '/var/backups/ippool';
 
 /** The variables that systemd gives a unit. Those in files win. */
 export function environmentOf(unit: Unit): NodeJS.ProcessEnv {
   const text = unit.text('planned');
-  const words = valuesIn(text, 'Environment').flatMap((value) => value.match(/(?:"[^"]*"|\S)+/g) ?? []);
   const files = valuesIn(text, 'EnvironmentFile').map((path) => textOf(path.replace(/^-/, '')) ?? '');
-  return parseEnv([...words.map((word) => word.replaceAll('"', '')), ...files].join('\n')) as NodeJS.ProcessEnv;
+  return parseEnv([...wordsIn(text, 'Environment'), ...files].join('\n')) as NodeJS.ProcessEnv;
+}
+
+function wordsIn(unitText: string, key: string): string[] {
+  const words = valuesIn(unitText, key).flatMap((value) => value.match(/(?:"[^"]*"|\S)+/g) ?? []);
+  return words.map((word) => word.replaceAll('"', ''));
 }
 
 /**
@@ -28,7 +34,7 @@ export function environmentOf(unit: Unit): NodeJS.ProcessEnv {
 export async function planDataCopy(unit: Unit, programs: Programs): Promise<Plan> {
   const folder = dataFolderOf(unit);
   if (folder === undefined) {
-    const note = `${unit.name} uses a database or has flags of its own, so its data has not been copied. See docs/operate/upgrade.md.`;
+    const note = `${unit.name} keeps no data folder, so its data has not been copied. See docs/operate/upgrade.md.`;
     return { steps: [], notes: [note] };
   }
   if (!existsSync(folder) || !readdirSync(folder).some((name) => name.startsWith('journal-')))
@@ -63,9 +69,14 @@ export async function planDataCopy(unit: Unit, programs: Programs): Promise<Plan
 
 /** Undefined unless the settings show that the service keeps its data in a folder. */
 function dataFolderOf(unit: Unit): string | undefined {
-  if (valuesIn(unit.text('planned'), 'ExecStart').some((command) => command.includes(' -'))) return undefined;
   const env = environmentOf(unit);
-  const { config: file, ...flags } = serveFlags({}, env);
+  const args = wordsIn(unit.text('planned'), 'ExecStart');
+  const options = Object.fromEntries(STORE_FLAGS.map((name) => [name, { type: 'string' } as const]));
+  const given = Object.entries(parseArgs({ args, options, strict: false }).values);
+  const chosen = given
+    .filter(([name]) => STORE_FLAGS.includes(name))
+    .map(([name, value]) => [name, String(value)] as const);
+  const { config: file, ...flags } = serveFlags(Object.fromEntries(chosen), env);
   const { data, memory, etcd, postgres } = loadConfig(flags, file, env);
   return memory || (etcd ?? postgres) !== undefined ? undefined : data;
 }

@@ -1,8 +1,9 @@
 import { existsSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { rewriteFile, textOf } from './files.ts';
-import { installedProgram, isPackaged, LOCAL, withPackagePaths } from './installation.ts';
+import { rewriteFile, textOf, writeFile } from './files.ts';
+import { installedProgram, isPackaged, LOCAL, repointingSteps, withPackagePaths } from './installation.ts';
 import type { Programs } from './programs.ts';
+import { isReleasedUnit } from './released-units.ts';
 import { refusal, type Step } from './steps.ts';
 
 const FOLDER = '/etc/systemd/system';
@@ -16,13 +17,15 @@ export function hasSystemd(): boolean {
 
 /**
  * A service of systemd, such as `ippool-dnsmasq@br0.service`. Its file comes from the package, from setup, or from the user. In a
- * user's file, only the path of ippool is ever changed.
+ * file that the user has edited, only the path of ippool is ever changed.
  */
 export class Unit {
   readonly name: string;
   /** The file of setup or of the user, which hides that of the package. */
   readonly path: string;
   readonly #packagePath: string;
+  /** Exists from a {@link pauseStep} until the next start, so that a repeated command starts the unit again. */
+  readonly #pauseMark: string;
   readonly #shipped: string;
   readonly #programs: Programs;
 
@@ -32,6 +35,7 @@ export class Unit {
     this.name = name;
     this.path = join(FOLDER, file);
     this.#packagePath = join(PACKAGE_FOLDER, file);
+    this.#pauseMark = `/run/${name}.paused`;
     this.#shipped = shipped;
     this.#programs = programs;
   }
@@ -47,10 +51,9 @@ export class Unit {
 
   /** The text of its file with its drop-ins, now or after {@link installSteps}. */
   text(when: 'now' | 'planned'): string {
-    const folder = `${this.path}.d`;
-    const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith('.conf')) : [];
     const main = (when === 'now' ? textOf(this.path) : this.#wantedFile()) ?? textOf(this.#packagePath);
-    return [main, ...names.sort().map((name) => textOf(join(folder, name)))].join('\n');
+    const text = [main, ...this.#dropIns().map(textOf)].join('\n');
+    return when === 'planned' && isPackaged() ? withPackagePaths(text) : text;
   }
 
   /** As `systemctl is-active` prints it. A unit that keeps restarting is `activating`. */
@@ -62,8 +65,9 @@ export class Unit {
     return (await this.state()) === 'active';
   }
 
-  /** Whether it runs or tries to, as opposed to having been stopped. */
+  /** Whether it runs or tries to, as opposed to having been stopped by the user. */
   async shouldRun(): Promise<boolean> {
+    if (existsSync(this.#pauseMark)) return true;
     const state = await this.state();
     return state === 'active' || state === 'activating' || (state === 'failed' && (await this.isEnabled()));
   }
@@ -85,6 +89,10 @@ export class Unit {
   }
 
   installSteps(): Step[] {
+    return [...this.#fileSteps(), ...this.#dropInSteps()];
+  }
+
+  #fileSteps(): Step[] {
     const wanted = this.#wantedFile();
     if (textOf(this.path) === wanted) return [];
     if (wanted === undefined)
@@ -93,12 +101,12 @@ export class Unit {
       rewriteFile(this.path, wanted);
       await this.#systemctl('daemon-reload');
     };
-    return [{ text: this.isUsers ? `Point ${this.path} to the package` : `Install ${this.path}`, run }];
+    return [{ text: this.isUsers ? `Update ${this.path}` : `Install ${this.path}`, run }];
   }
 
   /** As {@link installSteps}, but only for a unit that has a file of its own already. */
   updateSteps(): Step[] {
-    return existsSync(this.path) ? this.installSteps() : [];
+    return existsSync(this.path) ? this.installSteps() : this.#dropInSteps();
   }
 
   /**
@@ -120,7 +128,7 @@ export class Unit {
     const command = verb.toLowerCase();
     const run = async () => {
       const { isSuccess, stderr } = await this.#programs.attempt('systemctl', command, this.name);
-      if (isSuccess) return;
+      if (isSuccess) return rmSync(this.#pauseMark, { force: true });
       await this.#programs.attempt('systemctl', 'stop', this.name);
       const reason = (await this.lastMessage()) || stderr;
       throw new Error(`Cannot ${command} ${this.name}; see journalctl -u ${this.name}. ${reason}`);
@@ -130,12 +138,20 @@ export class Unit {
 
   /** Stops the unit, but leaves it enabled. */
   pauseStep(): Step {
-    return { text: `Stop ${this.name}`, run: () => this.#systemctl('stop', this.name) };
+    const run = () => {
+      writeFile(this.#pauseMark, '');
+      return this.#systemctl('stop', this.name);
+    };
+    return { text: `Stop ${this.name}`, run };
   }
 
   async stopSteps(): Promise<Step[]> {
     if (!(await this.shouldRun()) && !(await this.isEnabled())) return [];
-    return [{ text: `Stop and disable ${this.name}`, run: () => this.#systemctl('disable', '--now', this.name) }];
+    const run = () => {
+      rmSync(this.#pauseMark, { force: true });
+      return this.#systemctl('disable', '--now', this.name);
+    };
+    return [{ text: `Stop and disable ${this.name}`, run }];
   }
 
   uninstallSteps(): Step[] {
@@ -149,9 +165,22 @@ export class Unit {
   /** What {@link path} should contain; undefined: the package has the right file. */
   #wantedFile(): string | undefined {
     const installed = textOf(this.path) ?? '';
-    if (this.isUsers) return isPackaged() ? withPackagePaths(installed) : installed;
+    if (this.isUsers && !isReleasedUnit(installed)) return isPackaged() ? withPackagePaths(installed) : installed;
     const text = this.#shipped.replaceAll(LOCAL.program, requireProgram);
-    return textOf(this.#packagePath) === text ? undefined : HEADER + text;
+    return textOf(this.#packagePath) === text ? undefined : (this.isUsers ? '' : HEADER) + text;
+  }
+
+  #dropIns(): string[] {
+    const folder = `${this.path}.d`;
+    const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith('.conf')) : [];
+    return names.sort().map((name) => join(folder, name));
+  }
+
+  #dropInSteps(): Step[] {
+    const steps = this.#dropIns().flatMap(repointingSteps);
+    return steps.length === 0
+      ? []
+      : [...steps, { text: 'Make systemd read its units again', run: () => this.#systemctl('daemon-reload') }];
   }
 
   async #yieldToPackage(): Promise<void> {

@@ -22,7 +22,8 @@ export async function planUndo(setup: Setup): Promise<Plan> {
   const record = readRecord();
   const removed = record.segments.filter((each) => !selected || labelOf(each) === labelOf(selected));
   if (selected && removed.length === 0) throw refusal(`Cannot undo ${labelOf(selected)}: setup has not bound it`);
-  // Without a record, an agent and its files are the user's own.
+  // Without a record, an agent is the user's own, and may need the service.
+  if (removed.length === 0 && existsSync(DEFAULT_SETTINGS_FILE)) return planOf([]);
   if (removed.length === 0) return joined(await planServiceRemoval(programs), planOf(removeSteps(RECORD_PATH)));
   const segments = record.segments.filter((each) => !removed.includes(each));
   const bindings = service.settings.bindings.filter((each) => !removed.map(labelOf).includes(labelOf(each)));

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { DEFAULT_SETTINGS_FILE, readSettings } from '../../agent/settings.ts';
 import { agentUnit } from './agent.ts';
-import { checksumSteps } from './checksums.ts';
+import { checksumSteps, checksumUnit } from './checksums.ts';
 import { dnsmasqUnit } from './dnsmasq.ts';
-import { isPackaged, shadowingProgram } from './installation.ts';
-import { planHooks, repointingSteps } from './libvirt/hooks.ts';
+import { repointingSteps, shadowingProgram } from './installation.ts';
+import { allHooks, planHooks } from './libvirt/hooks.ts';
 import { isOurService, planServiceUpgrade } from './local-service.ts';
 import type { Programs } from './programs.ts';
 import { Proxmox } from './proxmox/proxmox.ts';
@@ -24,14 +24,18 @@ export async function planUpgrade(programs: Programs): Promise<Plan> {
   const record = { ...readRecord(), has_service: isOurService(programs) };
   const isBound = record.segments.length > 0;
   const others = [new Unit('ippool-backup.service', BACKUP_UNIT, programs), dnsmasqUnit('', programs)];
+  const migration = isBound || record.has_service ? recordSteps(record) : [];
   const shadow = shadowingProgram();
   return joined(
-    planOf(isBound || record.has_service ? recordSteps(record) : []),
+    planOf(migration),
     await planServiceUpgrade(programs),
     planOf(await agentUpgradeSteps(programs)),
     planOf(others.flatMap((unit) => unit.updateSteps())),
-    planOf(await checksumSteps(record.segments, programs)),
-    planOf(isPackaged() ? repointingSteps() : []),
+    // Only an older record lacks these units. Otherwise, the user has turned them off.
+    planOf(
+      migration.length > 0 ? await checksumSteps(record.segments, programs) : checksumUnit('', programs).updateSteps(),
+    ),
+    planOf(allHooks().flatMap(repointingSteps)),
     isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planHookUpgrade(programs) : planOf([]),
     { steps: [], notes: shadow ? [shadow.join('. Remove it with: ')] : [] },
   );
@@ -44,7 +48,15 @@ async function agentUpgradeSteps(programs: Programs): Promise<Step[]> {
   return [...unit.updateSteps(), unit.launchStep('Restart')];
 }
 
+/** Older hooks work with this agent, so an obstacle here must not hold up the rest of the upgrade. */
 async function planHookUpgrade(programs: Programs): Promise<Plan> {
-  const settings = readSettings();
-  return settings.hypervisor === 'proxmox' ? (await Proxmox.read(programs)).planHooks(settings) : planHooks(settings);
+  try {
+    const settings = readSettings();
+    return settings.hypervisor === 'proxmox' ? (await Proxmox.read(programs)).planHooks(settings) : planHooks(settings);
+  } catch (error) {
+    return {
+      steps: [],
+      notes: [`The hooks stay as they are. ${(error as Error).message}, and run ippool setup upgrade.`],
+    };
+  }
 }

@@ -1,29 +1,8 @@
-import { isUtf8 } from 'node:buffer';
-import {
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  renameSync,
-  rmSync,
-  statSync,
-} from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { HOOK_SETTINGS_PATH, hookSettings, installedHookSettings } from '../../../agent/hooks/hook-settings.ts';
 import type { AgentSettings } from '../../../agent/settings.ts';
-import {
-  isWritten,
-  removeSteps,
-  replaceLink,
-  rewriteFile,
-  SETTINGS_FOLDER,
-  textOf,
-  writeFile,
-  writeSteps,
-} from '../files.ts';
-import { withPackagePaths } from '../installation.ts';
+import { isWritten, removeSteps, SETTINGS_FOLDER, textOf, writeFile, writeSteps } from '../files.ts';
 import { LIBVIRT_HOOK } from '../shipped.ts';
 import { type Plan, refusal, type Step } from '../steps.ts';
 
@@ -74,24 +53,11 @@ export function hookRemovalSteps(): Step[] {
   return [...steps, ...moves, { text: 'Make libvirt read its hooks again', run: finish }];
 }
 
-/** Points the user's own hooks to the package, if they call or link to an installation by npm. */
-export function repointingSteps(): Step[] {
-  const names = existsSync(FOLDER) ? readdirSync(FOLDER, { recursive: true, encoding: 'utf8' }) : [];
-  return names.flatMap((name) => {
-    const path = join(FOLDER, name);
-    const stats = lstatSync(path);
-    const former = stats.isSymbolicLink() ? readlinkSync(path) : stats.isFile() ? scriptIn(path) : '';
-    const wanted = withPackagePaths(former);
-    if (wanted === former) return [];
-    const run = () => (stats.isSymbolicLink() ? replaceLink(path, wanted) : rewriteFile(path, wanted));
-    return [{ text: `Point ${path} to the package`, run }];
-  });
-}
-
-/** Empty for a file that would not survive being read as text and written again. */
-function scriptIn(path: string): string {
-  const bytes = readFileSync(path);
-  return isUtf8(bytes) ? bytes.toString() : '';
+/** The paths of all hooks, including those that an undo would restore. */
+export function allHooks(): string[] {
+  return [FOLDER, REPLACED]
+    .filter((folder) => existsSync(folder))
+    .flatMap((folder) => readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name)));
 }
 
 export function isCurrentHook(path: string): boolean {
