@@ -80,7 +80,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await reconciled(node);
     assert.deepEqual(
       (await faults()).map((text) => text.split(':')[0]),
-      ['Proxmox', 'Hooks', 'Agent', 'dnsmasq'],
+      ['Proxmox', 'Hooks', 'Agent', 'systemd', 'dnsmasq'],
     );
     await node.run('chmod 755 cluster/nodes; ippool setup proxmox; qm set 102 --delete hookscript');
     await reconciled(node);
