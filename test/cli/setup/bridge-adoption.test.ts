@@ -6,6 +6,7 @@ import { Input } from '../../../src/cli/parse/input.ts';
 import { adoptionSteps } from '../../../src/cli/setup/addresses.ts';
 import { Adoption } from '../../../src/cli/setup/adoption/adoption.ts';
 import { type Clue, type ExistingVm, guestAgentClues } from '../../../src/cli/setup/adoption/evidence.ts';
+import { settingsNotes } from '../../../src/cli/setup/adoption/report.ts';
 import { rangesForNewVms } from '../../../src/cli/setup/kept-pools.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ippool, startService } from '../in-process.ts';
@@ -56,7 +57,8 @@ describe('adoption on a bridge', () => {
       ...[vm(1), vm(2, stopped), vm(3), vm(4, {}, { ...seen(4, 14), source: 'guest agent' })],
       ...[vm(5, stopped, { ...seen(5, 15), source: 'ipconfig' }), vm(6)],
     ];
-    const flags = { leases: site.write(lease(2, 100) + lease(3, 33)) };
+    const flags = { leases: site.write(lease(2, 100) + lease(3, 33)), sweep: true };
+    await assert.rejects(site.adopt(vms, [seen(3, 13)], { leases: flags.leases }), /its lease is for 10\.6\.0\.33/);
     const { table, notes } = await site.adopt(vms, [seen(3, 13)], { ...flags, 'dry-run': true });
     assert.deepEqual(table.trim().split('\n'), [
       'VM|MAC|Address|Source|Conflict',
@@ -84,9 +86,12 @@ describe('adoption on a bridge', () => {
     const site = await start(t);
     await site.import(`VM,IP\nvm1,${ip(11)}\nVM2.example.com,${ip(12)}\n,${ip(13)}`);
     const vms = [vm(1, { macs: [mac(1), mac(9)] }), vm(2), vm(3)];
-    const { notes, table } = await site.adopt(vms, [seen(1, 11), seen(9, 19), seen(3, 13)]);
+    const neighbors = [seen(1, 11), seen(9, 19), seen(3, 13)];
+    const { notes, table } = await site.adopt(vms, neighbors, { 'dry-run': true });
     assert.match(table, /vm2.*ippool \(by name\)/);
     assert.match(notes, /--match-names: vm2\./);
+    await assert.rejects(site.adopt(vms, neighbors), /vm2\. Accept that with --match-names/);
+    await site.adopt(vms, neighbors, { skip: 'vm2' });
     assert.deepEqual(await site.held('vm_id', 'mac'), [
       `${ip(11)} vm1 ${mac(1)}`,
       `${ip(12)} VM2.example.com`,
@@ -111,6 +116,22 @@ describe('adoption on a bridge', () => {
       `${ip(102)} new`,
     ]);
     assert.deepEqual(await site.client.networks.reservations('default'), []);
+  });
+
+  it("keeps a running VM for which nothing was found from a neighbor's address", async (t) => {
+    const site = await start(t);
+    await site.adopt([vm(1)], [seen(8, 100), seen(9, 101)], { leases: site.write(lease(9, 101)) });
+    assert.equal(await site.allocate('uuid-1'), ip(102));
+  });
+
+  it('names the settings that an existing network lacks', () => {
+    const segment = { ...SEGMENT, networks: [{ cidr: '10.6.0.0/24', gateway: ip(1), domain: 'vm.test' }] };
+    const network = { kind: 'network', id: 'net-1', cidr: '10.6.0.0/24', vrf: 'default', gateway: null };
+    assert.match(
+      settingsNotes(segment, { networks: [network] }).join(),
+      /update net-1 --gateway 10\.6\.0\.1 --domain vm\.test$/,
+    );
+    assert.deepEqual(settingsNotes(segment, { networks: [{ ...network, ...segment.networks[0] }] }), []);
   });
 
   it('stops at each kind of conflict, unless the VM is skipped or the bridge is already served', async (t) => {

@@ -8,13 +8,13 @@ import { readNeighbors } from '../links.ts';
 import { isInRanges } from '../networks.ts';
 import type { Programs } from '../programs.ts';
 import { labelOf, type Segment } from '../record.ts';
-import type { Plan } from '../steps.ts';
+import { type Plan, refusal } from '../steps.ts';
 import { allocationSteps, rangeSteps, reservationSteps, withTokenAdvice } from './changes.ts';
 import { withConflicts } from './conflicts.ts';
 import { type Clue, type ExistingVm, fileClues, neighborClues } from './evidence.ts';
 import { findAddresses, type Finding } from './findings.ts';
 import { sweepBridge } from './neighbors.ts';
-import { type AdoptionRow, conflictError, namesOf, notesOf, printFindings, rowOf } from './report.ts';
+import { type AdoptionRow, conflictError, namesOf, notesOf, printFindings, rowOf, settingsNotes } from './report.ts';
 import { type Site, Subnet } from './subnet.ts';
 
 /** How many guests are asked at once. Each question starts a process, and may wait for some seconds. */
@@ -78,7 +78,7 @@ export class Adoption {
     const subnets = networks.map((request) => new Subnet(request, vrf, site.networks));
     if (vms.length + clues.length > 0) for (const subnet of subnets) await subnet.load(site.client);
     const found = subnets.flatMap((subnet) => findAddresses(vms, subnet, clues));
-    const findings = withConflicts(found, clues, site.host);
+    const findings = withConflicts(found, clues, site.host, input.on('sweep'));
     this.#rows.set(bridge, findings.map(rowOf));
 
     if (survey.acceptsNames === undefined) {
@@ -89,15 +89,28 @@ export class Adoption {
     const accepted = findings.filter(({ ip, isByName }) => ip !== undefined && (!isByName || survey.acceptsNames));
     const obstacles = accepted.filter((each) => isObstacle(each, isServed));
     if (obstacles.length > 0) throw conflictError(obstacles);
+    const unconfirmed = findings.filter((each) => each.isByName && !accepted.includes(each));
+    if (unconfirmed.length > 0 && !isServed && !input.on('dry-run'))
+      throw refusal(
+        `Only the name connects these VMs to their addresses: ${namesOf(unconfirmed)}. Accept that with --match-names, or leave them out with --skip`,
+      );
 
     const kept = accepted.filter(({ conflict }) => conflict === undefined);
     const others = subnets.flatMap((subnet) => otherClients(subnet, clues, kept));
+    const clients = others.filter(({ source }) => source === 'lease' || source === 'static host');
+    // The agent gives such a VM an address at once, before it has reported what is on the wire.
+    const isAnyLeftOut =
+      input.list('skip') !== undefined || findings.some((each) => each.vm.isRunning && !kept.includes(each));
+    const taken = isAnyLeftOut && !isServed ? others : clients;
     const steps = [
       ...subnets.flatMap((subnet) => rangeSteps(subnet, kept, site)),
       ...kept.flatMap((finding) => allocationSteps(finding, kept, site)),
-      ...subnets.flatMap((subnet) => reservationSteps(subnet, others, site)),
+      ...subnets.flatMap((subnet) => reservationSteps(subnet, taken, site)),
     ];
-    return { steps: steps.map(withTokenAdvice), notes: notesOf(findings, kept, others) };
+    return {
+      steps: steps.map(withTokenAdvice),
+      notes: [...notesOf(findings, kept, clients), ...(isServed ? [] : settingsNotes(segment, site))],
+    };
   }
 
   async #survey(segment: Segment): Promise<Survey> {
@@ -136,10 +149,8 @@ function isObstacle({ conflict, ip, subnet }: Finding, isServed: boolean): boole
   return conflict !== undefined && !isServed && ip !== subnet.gateway;
 }
 
-/** The entries of the old DHCP server that belong to no VM. */
+/** The addresses in use that belong to no VM. */
 function otherClients(subnet: Subnet, clues: readonly Clue[], kept: readonly Finding[]): Clue[] {
   const adopted = new Set(kept.map(({ ip }) => ip));
-  return clues
-    .filter(({ source }) => source === 'lease' || source === 'static host')
-    .filter(({ ip }) => isInRanges([subnet.cidr], ip) && !adopted.has(ip) && !subnet.allocationAt(ip)?.vm_id);
+  return clues.filter(({ ip }) => isInRanges([subnet.cidr], ip) && !adopted.has(ip) && !subnet.allocationAt(ip)?.vm_id);
 }

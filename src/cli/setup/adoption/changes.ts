@@ -43,13 +43,14 @@ export function allocationSteps(finding: Finding, all: readonly Finding[], { cli
   return [{ text: `Allocate ${ip} to ${vm.name}, which has it`, run }];
 }
 
-/** Keeps new VMs from the addresses that the old DHCP server has given to other clients, such as the VMs of other hosts. */
+/** Keeps new VMs from the addresses of other clients, such as the VMs of other hosts. */
 export function reservationSteps(subnet: Subnet, others: readonly Clue[], { client }: Site): Step[] {
   return others
     .filter(({ ip }) => subnet.isOffered(ip))
+    .filter(({ ip }, index, all) => all.findIndex((each) => each.ip === ip) === index)
     .map(({ ip, mac = 'an unknown client', source }) => {
       const reason = `${source} of ${mac} ${BEFORE_IPPOOL}`;
-      const request = { range: ip, reason, ...(source === 'lease' && { ttl: LEASE_SECONDS }) };
+      const request = { range: ip, reason, ...(source !== 'static host' && { ttl: LEASE_SECONDS }) };
       const run = () => client.networks.reserve(subnet.cidr, request, { vrf: subnet.vrf });
       return { text: `Reserve ${ip}: ${reason}`, run };
     });

@@ -7,11 +7,20 @@ import { BEFORE_IPPOOL } from './subnet.ts';
 
 type Found = Finding & { readonly ip: string };
 
-/** Adds to each finding why its NIC cannot keep its address, if there is a reason. */
-export function withConflicts(findings: readonly Finding[], clues: readonly Clue[], host: string): Finding[] {
+/** Adds to each finding why its NIC cannot keep its address, if there is a reason. @param isSwept whether the neighbors are fresh */
+export function withConflicts(
+  findings: readonly Finding[],
+  clues: readonly Clue[],
+  host: string,
+  isSwept: boolean,
+): Finding[] {
   const all = findings.filter((each): each is Found => each.ip !== undefined);
   const conflictOf = (found: Found) =>
-    amongVms(found, all) ?? inEvidence(found, clues) ?? inAllocations(found, host) ?? inNetwork(found, all);
+    amongVms(found, all) ??
+    inEvidence(found, clues) ??
+    (isSwept ? undefined : inLeases(found, clues)) ??
+    inAllocations(found, host) ??
+    inNetwork(found, all);
   return findings.map((each) => ({ ...each, conflict: each.ip && conflictOf({ ...each, ip: each.ip }) }));
 }
 
@@ -46,6 +55,13 @@ function inEvidence({ vm, mac, ip, alternatives, sources, subnet }: Found, clues
     return each.source === 'neighbor' || !isSeen;
   });
   return other && `${other.mac} has this address (${other.source})`;
+}
+
+/** Linux may keep a neighbor for months after it has changed its address. */
+function inLeases({ mac, sources, subnet }: Found, clues: readonly Clue[]): string | undefined {
+  if (sources.join() !== 'neighbor') return undefined;
+  const lease = clues.find((each) => each.source === 'lease' && each.mac === mac && isInRanges([subnet.cidr], each.ip));
+  return lease && `its lease is for ${lease.ip}; --sweep shows which address it uses`;
 }
 
 function inAllocations({ vm, mac, ip, recorded, subnet }: Found, host: string): string | undefined {

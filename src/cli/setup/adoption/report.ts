@@ -2,8 +2,11 @@ import { PoolError } from '../../../errors.ts';
 import { type Output, plural } from '../../output/output.ts';
 import { printTable } from '../../output/print-table.ts';
 import type { Listed } from '../../output/table.ts';
+import { findNetwork } from '../networks.ts';
+import type { Segment } from '../record.ts';
 import type { Clue } from './evidence.ts';
 import type { Finding } from './findings.ts';
+import type { Site } from './subnet.ts';
 
 /** A finding, as the table and `--json` show it. */
 export interface AdoptionRow {
@@ -86,4 +89,21 @@ function describeConflicts(findings: readonly Finding[]): string {
 
 function sourceOf({ sources, by_name }: AdoptionRow): string {
   return `${sources.join(', ') || 'nothing found'}${by_name ? ' (by name)' : ''}`;
+}
+
+/** Setup does not change what an existing network tells its guests, and an imported network tells them nothing. */
+export function settingsNotes({ networks, vrf }: Segment, site: Site): string[] {
+  return networks.flatMap(({ cidr, gateway = 'none', domain, dns_servers }) => {
+    const network = findNetwork(site.networks, cidr, vrf);
+    if (!network) return [];
+    const flags = [
+      ...(gateway !== 'none' && !network.gateway ? [`--gateway ${gateway}`] : []),
+      ...(domain && domain !== network.domain ? [`--domain ${domain}`] : []),
+      ...(dns_servers && dns_servers.join() !== network.dns_servers?.join()
+        ? [`--dns-servers ${dns_servers.join()}`]
+        : []),
+    ];
+    if (flags.length === 0) return [];
+    return `${cidr} exists with other settings. Before guests renew their leases, run: ippool network update ${network.id} ${flags.join(' ')}`;
+  });
 }
