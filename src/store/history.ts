@@ -44,6 +44,8 @@ export interface HistoryQuery extends Where {
   readonly ip?: string;
   /** The spelling of a UUID does not matter. */
   readonly vm_id?: string;
+  /** In lowercase. */
+  readonly linked_uuid?: string;
   /** Whether the moves of networks to other VRFs match `ip` and `vm_id`: their events do not list the allocations. */
   readonly withMoves?: boolean;
   /** Undefined: every VRF. */
@@ -140,6 +142,7 @@ export function matches(query: HistoryQuery, event: DomainEvent): boolean {
   if (query.actor !== undefined && query.actor !== (event.actor ?? '')) return false;
   if (query.request_id !== undefined && query.request_id !== (event as { request_id?: string }).request_id)
     return false;
+  if (query.linked_uuid !== undefined && query.linked_uuid !== event.linked_uuid) return false;
   if (!isLocated(query, event)) return false;
   if (query.withMoves && isMove(event)) return true;
   if (query.vm_id !== undefined && !isOfVm(query.vm_id, vm_id) && !isOfVm(query.vm_id, from?.vm_id)) return false;

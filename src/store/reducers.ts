@@ -19,6 +19,8 @@ export interface DomainEvent {
   /** Id of the allocation that it is about, where it is stored and not derived from address and time. */
   readonly id?: string;
   readonly vm_id?: string;
+  /** The domain to which that VM is linked. */
+  readonly linked_uuid?: string | undefined;
   /** The owner until then, of an event that gives something to `vm_id`. */
   readonly from?: { readonly vm_id: string };
   /** Its address, or the first one of a range that ends with `end_ip`; canonical text. */

@@ -4,7 +4,7 @@ import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import { storedOwner } from '../../pool/normalize.ts';
+import { linkedOwner } from '../../pool/declared-owner.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -49,7 +49,7 @@ export class Forwarding {
 
   /** The first of some networks in which an owner has an address. A new address does not count while the old one is among them. */
   findCurrent(networks: readonly Network[], owner: Owner): Network | undefined {
-    const own = networks.filter((network) => network.byOwner(storedOwner(network, owner)));
+    const own = networks.filter((network) => network.byOwner(linkedOwner(network, owner)));
     const old = own.find(({ id }) => {
       const renumbering = this.#renumberings.all.get(id);
       return renumbering && isUnderWay(renumbering) && renumbering.target === own[0]?.id;

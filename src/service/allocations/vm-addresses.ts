@@ -2,6 +2,8 @@ import type { TenantTable } from '../../access/tenant-table.ts';
 import { PoolError } from '../../errors.ts';
 import { decideHostRelease, isOnHost } from '../../pool/decide/host.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import { outlivesDomain } from '../../pool/link.ts';
+import { isSameVm } from '../../pool/normalize.ts';
 import { notFoundError } from './allocations.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
@@ -54,8 +56,11 @@ export class VmAddresses {
    * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `ambiguous_vrf`, `storage_full`, `store_unavailable`
    */
   async release(scope: Scope, { vmId, vrf, ip, host = scope.host }: VmRelease): Promise<LocatedAllocation[]> {
+    // A hook that reports the deletion of a linked domain must not release what a user has entered.
+    const isReleased = ({ allocation }: LocatedAllocation) =>
+      isSameVm(allocation.vm_id, vmId) || !outlivesDomain(allocation.attributes);
     const affected = () => {
-      const found = this.#ofOneVm(this.of(scope, vmId, vrf), { vmId, ip, host });
+      const found = this.#ofOneVm(this.of(scope, vmId, vrf).filter(isReleased), { vmId, ip, host });
       const owners = found.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []);
       return { networks: found.map(({ network }) => network), owners, found };
     };

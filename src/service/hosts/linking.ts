@@ -87,7 +87,14 @@ export function allocationsToLink(
   const joining =
     own.length === 0 ? others : others.filter((each) => matches.some((one) => isSameAllocation(one, each)));
   if (own.length === 0 || joining.some(isLinked)) refuseOtherDomain(match, joining);
-  if (own.length === 0 && !domain.isRestored) refuseOtherHost(options, domain, matches, joining);
+  if (own.length === 0 && isUuid(vmId) && !domain.force && !domain.isRestored)
+    throw refusal(
+      match,
+      'which was entered under another UUID: use another MAC, or force the start if this domain is that VM',
+    );
+  // In another VRF, the same ID may be another VM.
+  const isFirst = matched.some((realm) => !realms.of(own).includes(realm));
+  if (isFirst && !domain.isRestored) refuseOtherHost(options, domain, matches, joining);
   refuseHeld(match, domain, joining);
   return joining;
 }
@@ -101,10 +108,10 @@ export function allocationsToLink(
 export async function refuseFormerId({ history }: LinkingOptions, domain: Domain, match: Match): Promise<void> {
   const { network, allocation } = match;
   const where = { network: network.id, types: ['ip_released', 'ip_updated'] };
-  for (const subject of [{ vm_id: domain.id }, { ip: network.ipAt(allocation.offset) }]) {
+  for (const subject of [{ vm_id: domain.id }, { linked_uuid: foldVm(domain.id) }]) {
     for await (const { event } of history.search({ ...where, ...subject })) {
       const { vm_id = '' } = event;
-      const guestId = 'linked_uuid' in event ? event.linked_uuid : foldVm(vm_id);
+      const guestId = event.linked_uuid ?? foldVm(vm_id);
       if (guestId === foldVm(domain.id) && !isSameVm(vm_id, allocation.vm_id)) throw otherIdError(match, domain, vm_id);
     }
   }
@@ -131,6 +138,28 @@ export function refuseUserId({ id, local }: Domain, all: readonly LocatedAllocat
   if (!linked) return;
   const text = `${id} is linked to a domain: report the VM under the UUID of that domain`;
   throw new PoolError('host_mismatch', text, { field: 'vm_id', vm_id: id, host: linked.attributes.host ?? local.name });
+}
+
+/**
+ * Tenants choose IDs independently, so a link must not spread to another tenant's VM with the same ID.
+ *
+ * @param linked the allocations of the domain's VM
+ * @param namesakes the allocations with that VM's ID in the realms of the reported NICs
+ * @throws PoolError `host_mismatch`
+ */
+export function refuseNamesake(
+  { realms }: LinkingOptions,
+  linked: readonly LocatedAllocation[],
+  namesakes: readonly LocatedAllocation[],
+): void {
+  const tenants = linked.flatMap(({ network }) => realms.tenantOf(network) ?? []);
+  const other = namesakes.find(({ network }) => {
+    const tenant = realms.tenantOf(network);
+    return tenant !== undefined && tenants.length > 0 && !tenants.includes(tenant);
+  });
+  if (!other) return;
+  const text = `Another VM has the ID ${other.allocation.vm_id} in ${other.network.cidrText}: enter one of the two under another ID`;
+  throw new PoolError('host_mismatch', text, { field: 'vm_id' });
 }
 
 /** A VM has a domain if it is linked, if an agent has started it, or if it is on a host under a UUID. */

@@ -15,7 +15,7 @@ import { epochOf, isLinked } from '../vms/vm.ts';
 import { hasUniqueMacs, sharedMacsError } from './bindings.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { formerHostsOf } from './holds.ts';
-import { allocationsToLink, type Domain, type LinkingOptions, refuseUserId } from './linking.ts';
+import { allocationsToLink, type Domain, type LinkingOptions, refuseNamesake, refuseUserId } from './linking.ts';
 import { belongsTo, type LocalVms } from './local-vm.ts';
 import { type LocalNic, named, type ResolvedNic } from './nic-names.ts';
 
@@ -96,6 +96,8 @@ export function declarationFor(
   const all = [...own, ...joining];
   const userId = (joining[0] ?? own.find(isLinked))?.allocation.vm_id;
   const subject = userId === undefined ? { vmId } : { vmId: userId, link: { uuid: foldVm(vmId), allocations: all } };
+  const entered = userId === undefined ? [] : finder.onAnyHost(scope, { vmId: userId }).filter(isNear);
+  refuseNamesake(options, own.length > 0 ? own : joining, entered);
   // A stopped domain may be a forgotten copy of a guest on another host, so it is linked only if a user has named this host.
   if (reason === 'link') return { ...(belongsHere(local, joining) ? subject : { vmId }), nics: [] };
   const existing = all.filter(isNear);
@@ -108,7 +110,6 @@ export function declarationFor(
   const situation = { local, request, nics, existing, holders, isOrphan, stored };
   if (scope.host !== undefined && own.length > 0) refuseStranger(hosts, situation);
   const terms = reason === 'recover' ? termsOfRecovery(hosts, situation) : termsOfStart(options, scope, situation);
-  const entered = userId === undefined ? [] : finder.onAnyHost(scope, { vmId: userId }).filter(isNear);
   return { ...subject, hostname, nics: named(nics, all, reason === 'start', entered), ...terms };
 }
 

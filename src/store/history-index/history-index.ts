@@ -15,7 +15,7 @@ export interface HistoryIndex {
   readonly spans: readonly Span[];
   /** Whether there are too many to list in `spans`: any address may be in one. */
   readonly ranges: boolean;
-  /** Every `id`, `ip`, `vm_id`, `type`, `network`, `range` and `cidr`. */
+  /** Every `id`, `ip`, `vm_id`, `linked_uuid`, `type`, `network`, `range` and `cidr`. */
   readonly filter: Bloom;
 }
 
@@ -35,7 +35,7 @@ export class Indexer {
   #to = Number.NEGATIVE_INFINITY;
 
   add(event: DomainEvent): void {
-    const { type, at, network, id, ip, end_ip, vm_id, from, range, cidr } = event;
+    const { type, at, network, id, ip, end_ip, vm_id, linked_uuid, from, range, cidr } = event;
     this.#use.add(event);
     if (at !== undefined) {
       if (at < this.#from) this.#from = at;
@@ -44,6 +44,7 @@ export class Indexer {
     if (id !== undefined) this.#filter.add('id', id);
     if (ip !== undefined) this.#filter.add('ip', ip);
     if (vm_id !== undefined) this.#filter.add('vm', vm_id);
+    if (linked_uuid !== undefined) this.#filter.add('vm', linked_uuid);
     if (from !== undefined) this.#filter.add('vm', from.vm_id);
     if (ip !== undefined && end_ip !== undefined) this.#spans.add(ip, end_ip);
     this.#types.add(type);
@@ -79,12 +80,13 @@ export class Indexer {
 /** Whether a part of the history may have events that match a query. */
 export function mayHold(index: HistoryIndex, query: HistoryQuery): boolean {
   const { filter } = index;
-  const { ip, vm_id, network, about, types } = query;
+  const { ip, vm_id, linked_uuid, network, about, types } = query;
   if (!mayBeOfTime(index, query)) return false;
   if (network !== undefined && !filter.mayHold('network', network)) return false;
   if (types && !types.some((type) => filter.mayHold('type', type))) return false;
   if (about && !mayBeAbout(index, about)) return false;
   if (query.withMoves && mayHoldReshapes(filter)) return true;
+  if (linked_uuid !== undefined && !filter.mayHold('vm', linked_uuid)) return false;
   if (vm_id !== undefined && !spellingsOf(vm_id).some((spelling) => filter.mayHold('vm', spelling))) return false;
   return ip === undefined || mayHoldAddress(index, ip);
 }

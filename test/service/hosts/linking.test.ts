@@ -171,6 +171,8 @@ describe('a VM that a user has entered', () => {
     await admin.tokens.setTenant({ name: 'b', networks: ['dmz'] });
     await assert.rejects(hv1.start({ nics: [nicOf(1), nicOf(2, 'dmz')] }), REFUSED);
     await hv1.start();
+    for (const number of [2, 3])
+      await assert.rejects(hv1.start({ reason: 'attach', nics: [nicOf(number, 'dmz')] }), { code: 'host_mismatch' });
     await admin.allocations.create({ network: 'dmz', vm_id: 'web1', nic: 'more' });
     await admin.vms.delete(UUID);
     assert.deepEqual(
@@ -191,6 +193,13 @@ describe('deleting a linked domain', () => {
       [[IP, undefined]],
     );
     assert.equal((await list({ missing: true })).length, 1);
+  });
+
+  it('releases nothing that a user has entered, even through the call of a deletion hook', async (t) => {
+    const { admin, hv1, list } = await start(t);
+    await hv1.start();
+    await assert.rejects(admin.ip.release(UUID, { network: '*' }), GONE);
+    assert.equal((await list()).length, 1);
   });
 
   it('lets a new domain have the VM, once the former host has confirmed', async (t) => {
@@ -270,6 +279,21 @@ describe('a domain is not linked', () => {
       assert.equal((await hv2.start({ nics }, OTHER)).dhcp.length, 1);
     });
   }
+
+  it('if it has had another ID, although the new VM with its MAC has another address', async (t) => {
+    const { admin, hv1, enter } = await start(t);
+    await hv1.start();
+    await admin.vms.delete('web1');
+    await hv1.confirm();
+    await enter({ ...ROW, vm_id: 'db', ip: '10.9.0.6' });
+    await assert.rejects(hv1.start(), { ...REFUSED, message: /has had the VM ID web1/ });
+  });
+
+  it('to a VM that was entered under another UUID, unless the start is forced', async (t) => {
+    const { hv1 } = await start(t, [{ ...ROW, vm_id: OTHER }]);
+    await assert.rejects(hv1.start(), REFUSED);
+    assert.deepEqual(ipsOf(await hv1.start({ force: true })), [IP]);
+  });
 
   it('if its MAC was last seen on another host, unless the start is forced', async (t) => {
     const { pool } = (await start(t)).app;

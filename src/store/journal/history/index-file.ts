@@ -28,7 +28,7 @@ import { recordOf } from './file.ts';
  *   parts     true: a split, merge, or move is indexed under all of its networks. Without it, an index with such an event is
  *             incomplete
  *   bytes     length of the segment; if it differs, the index is of another file
- *   bloom     filter over every `id`, `ip`, `vm_id`, `type`, `network`, `range` and `cidr`, base64
+ *   bloom     filter over every `id`, `ip`, `vm_id`, `linked_uuid`, `type`, `network`, `range` and `cidr`, base64
  *   more      true: another line follows, with further networks in `use` and `places`. Parsing a line blocks other requests
  *
  * An index that is missing, damaged or of another version is made from its segment. Version 1 had no spans, and only
