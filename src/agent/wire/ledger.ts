@@ -10,8 +10,14 @@ import type { Survey } from './survey.ts';
 
 /** How often an unchanged sighting is reported again, and a quiet device is probed; milliseconds. */
 export const REPEAT_MS = 900_000;
-/** A device is gone when it has missed so many probes in a row. */
+/** A device is gone when it has been silent for longer than a reboot takes; milliseconds. */
+const SILENCE_MS = 1_800_000;
+/** It must also have missed so many probes in a row. */
 const MAX_MISSES = 4;
+/** For how long, and how often, a device that has gone is still probed; milliseconds. */
+const WATCH_MS = 86_400_000;
+const WATCH_INTERVAL_MS = 300_000;
+const MAX_DEPARTED = 1024;
 const MAX_PROBES = 512;
 const MAX_CHECKS = 1024;
 
@@ -22,7 +28,15 @@ type Surveyed = Pick<Survey, 'evidence' | 'guests'>;
 interface Check {
   readonly device: Device;
   readonly askedAt: number;
+  silentSince: number;
   misses: number;
+}
+
+/** A device that was reported as gone. It may return without ever talking to this host. */
+interface Departure {
+  readonly device: Device;
+  readonly goneAt: number;
+  probedAt: number;
 }
 
 /** Remembers what the service knows, and decides what to report and whom to probe. Times are milliseconds since any fixed time. */
@@ -30,20 +44,26 @@ export class Ledger {
   readonly #reportedAt = new Map<string, number>();
   readonly #probedAt = new Map<string, number>();
   readonly #checks = new Map<string, Check>();
+  /** The oldest first. */
+  readonly #departed = new Map<string, Departure>();
 
   /** What does not fit into one report is still news for the next. */
   news({ evidence, guests }: Surveyed, now: number): Report {
     for (const times of [this.#reportedAt, this.#probedAt])
       for (const [key, at] of times) if (now - at >= REPEAT_MS) times.delete(key);
+    for (const [key, { goneAt }] of this.#departed)
+      if (now - goneAt >= WATCH_MS || this.#departed.size > MAX_DEPARTED) this.#departed.delete(key);
     const seen = new Map<string, Seen>();
     for (const { isTrusted, ...each } of evidence) {
       const key = keyOf(each);
       const check = this.#checks.get(key);
-      if (check && isTrusted) check.misses = 0;
+      if (check && isTrusted) [check.misses, check.silentSince] = [0, now];
       const isNews = check ? now - each.age * 1000 > check.askedAt : !this.#reportedAt.has(key);
       if (isNews && each.age <= (seen.get(key)?.age ?? MAX_AGE)) seen.set(key, each);
     }
-    const gone = [...this.#checks].filter(([key, { misses }]) => misses >= MAX_MISSES && !seen.has(key));
+    const gone = [...this.#checks].filter(
+      ([key, { misses, silentSince }]) => misses >= MAX_MISSES && now - silentSince >= SILENCE_MS && !seen.has(key),
+    );
     return {
       seen: [...seen.values()].slice(0, MAX_SIGHTINGS),
       gone: gone.slice(0, MAX_SIGHTINGS).map(([, { device }]) => device),
@@ -55,17 +75,24 @@ export class Ledger {
   reported({ seen, gone, guests }: Report, check: readonly Device[], now: number): void {
     for (const each of [...seen, ...guests]) this.#reportedAt.set(keyOf(each), now);
     for (const each of gone) this.#reportedAt.delete(keyOf(each));
-    for (const each of [...seen, ...gone]) this.#checks.delete(keyOf(each));
+    for (const key of [...seen, ...gone].map(keyOf)) {
+      this.#checks.delete(key);
+      this.#departed.delete(key);
+    }
+    for (const device of gone) this.#departed.set(keyOf(device), { device, goneAt: now, probedAt: now });
     for (const device of check)
       if (!this.#checks.has(keyOf(device)) && this.#checks.size < MAX_CHECKS)
-        this.#checks.set(keyOf(device), { device, askedAt: now, misses: 0 });
+        this.#checks.set(keyOf(device), { device, askedAt: now, silentSince: now, misses: 0 });
   }
 
-  /** The devices that the service has asked about, and then those whose last sign of life is too old to report. */
-  toProbe({ evidence }: Surveyed): Device[] {
+  /** The devices that the service has asked about, those that have gone, and then those whose last sign of life is too old to report. */
+  toProbe({ evidence }: Surveyed, now: number): Device[] {
     const isDue = (key: string) => !this.#reportedAt.has(key) && !this.#probedAt.has(key) && !this.#checks.has(key);
     const quiet = evidence.filter((each) => each.age > MAX_AGE && isDue(keyOf(each)));
-    return [...[...this.#checks.values()].map(({ device }) => device), ...quiet].slice(0, MAX_PROBES);
+    // Devices that stay silent must not crowd out new questions.
+    const checks = [...this.#checks.values()].sort((a, b) => a.misses - b.misses);
+    const departed = [...this.#departed.values()].filter(({ probedAt }) => now - probedAt >= WATCH_INTERVAL_MS);
+    return [...[...checks, ...departed].map(({ device }) => device), ...quiet].slice(0, MAX_PROBES);
   }
 
   probed(devices: readonly Device[], now: number): void {
@@ -73,6 +100,8 @@ export class Ledger {
       this.#probedAt.set(key, now);
       const check = this.#checks.get(key);
       if (check) check.misses++;
+      const departure = this.#departed.get(key);
+      if (departure) departure.probedAt = now;
     }
   }
 }

@@ -77,7 +77,7 @@ export class Observer {
   }
 
   async #probe(survey: Survey, now: number): Promise<void> {
-    const due = this.#ledger.toProbe(survey);
+    const due = this.#ledger.toProbe(survey, now);
     for (const attachment of survey.attachments) {
       const devices = due.filter((device) => isOn(attachment, device));
       if (devices.length === 0) continue;

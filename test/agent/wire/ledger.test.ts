@@ -13,7 +13,7 @@ function play(ages: readonly (number | undefined)[], check: readonly Device[] = 
     const evidence = age === undefined ? [] : [{ ...PRINTER, source: 'neighbor' as const, age, isTrusted }];
     const news = ledger.news({ evidence, guests: [] }, now);
     ledger.reported(news, round === 0 ? check : [], now);
-    const probed = ledger.toProbe({ evidence, guests: [] });
+    const probed = ledger.toProbe({ evidence, guests: [] }, now);
     ledger.probed(probed, now);
     return Object.entries({ ...news, probed })
       .flatMap(([name, list]) => list.map(() => name))
@@ -37,18 +37,33 @@ describe('the ledger of an observer', () => {
     assert.deepEqual(play([10, 40, 25], [PRINTER]), ['seen probed', 'probed', 'seen']);
   });
 
-  it('reports a device as gone after four probes, and again when it returns', () => {
-    assert.deepEqual(play([10, ...Array(4), 1], [PRINTER]), [
+  it('reports a device as gone after half an hour, and again when it returns', () => {
+    assert.deepEqual(play([10, ...Array(60), 1], [PRINTER]), [
       'seen probed',
-      'probed',
-      'probed',
-      'probed',
+      ...Array(59).fill('probed'),
       'gone',
       'seen',
     ]);
   });
 
+  it('probes a device that has gone every five minutes for a day', () => {
+    const sinceGone = play([10, ...Array(3100)], [PRINTER]).slice(60);
+    assert.deepEqual(
+      sinceGone.flatMap((did, round) => (did === 'probed' ? round : [])),
+      Array.from({ length: 287 }, (_, at) => 10 * (at + 1)),
+    );
+  });
+
+  it('remembers only the last 1,024 devices that have gone', () => {
+    const [ledger, survey] = [new Ledger(), { evidence: [], guests: [] }];
+    const gone = Array.from({ length: 1030 }, (_, at) => ({ ...PRINTER, ip: `fd00::1:${at}` }));
+    ledger.reported({ seen: [], gone, guests: [] }, [], 0);
+    ledger.news(survey, 300_000);
+    assert.equal(ledger.toProbe(survey, 300_000)[0], gone[6]);
+  });
+
   it('counts no miss while the kernel does not ask', () => {
-    assert.deepEqual(play([10, 40, 70, 100, 130, 160], [PRINTER], true).slice(4), ['probed', 'probed']);
+    const ages = Array.from({ length: 62 }, (_, round) => 10 + 30 * round);
+    assert.deepEqual(play(ages, [PRINTER], true).slice(60), ['probed', 'probed']);
   });
 });

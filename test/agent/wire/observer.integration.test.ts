@@ -97,7 +97,7 @@ describe('an agent that observes', { skip: missingMachine() }, () => {
       echo '4102444800 ${GUEST} 10.9.0.5 db *' > dnsmasq/leases`);
     await machine.until(shows('10.9.0.5', 'lease'));
 
-    await lan.run(`${conflicts(1)}; ip -n printer link set eth0 down`);
+    await lan.run(`${conflicts(1)}; ip -n printer link set eth0 down; touch hurry`);
     await machine.until(conflicts(0));
   });
 });

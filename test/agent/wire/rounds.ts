@@ -1,4 +1,6 @@
 // Runs the observer of hv1 for the network `lan` on br0, with a round every second.
+// While the file `hurry` exists, its clock skips ten minutes in each round.
+import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Segment } from '../../../src/agent/segment.ts';
 import { Observer } from '../../../src/agent/wire/observer.ts';
@@ -10,9 +12,12 @@ const binding = { bridge: 'br0', networks: ['lan', 'six'], dnsmasq: `${process.c
 const segment = new Segment(binding, await Dnsmasq.open(binding.dnsmasq), console);
 const { bindings } = await hosts.report('hv1', { bindings: [{ networks: binding.networks }] });
 segment.setNetworks(bindings[0]!);
-const observer = new Observer({ hosts, host: 'hv1', segments: [segment], log: console, now: Date.now });
+let skipped = 0;
+const now = () => Date.now() + skipped;
+const observer = new Observer({ hosts, host: 'hv1', segments: [segment], log: console, now });
 for (;;) {
   await observer.round();
   console.log('round');
+  if (existsSync('hurry')) skipped += 600_000;
   await sleep(1000);
 }
