@@ -1,11 +1,13 @@
 // Keeps a router with proxy ARP, or a faulty host, from exhausting a network.
-import { clipSpans } from '../../../collections/span.ts';
+import { clipSpans, type Span } from '../../../collections/span.ts';
 import { groupsOf } from '../../../drift/observed/parts.ts';
 import type { Observation, ObservedAddress } from '../../../drift/resource.ts';
 import type { Spot } from './spot.ts';
 
-/** A MAC that answers for more addresses of a pool is taken for a router. */
+/** A MAC that answers for more addresses of a network is taken for a router. */
 const MAX_PER_MAC = 16;
+/** So many strangers of one host are credible even at the last free addresses of a pool. */
+const FEW_STRANGERS = 16;
 /** So many sightings are credible even in the smallest pool. */
 const ALWAYS_CREDIBLE = 2;
 
@@ -15,29 +17,73 @@ export interface Contradiction {
   readonly spot: Spot;
 }
 
+/** Sightings that are believed or doubted together. */
+type Claim = readonly [Contradiction, ...Contradiction[]];
+
 /** The keys of the sightings of each MAC, host, or provider that claims an implausible part of a pool or network. */
 export function findDoubted(all: readonly Contradiction[]): Set<string> {
   const doubted = new Set<string>();
-  for (const inPool of groupsOf(all, poolOf)) {
-    const half = Math.max(ALWAYS_CREDIBLE, capacityAround(inPool[0].spot) / 2);
-    const doubtAbove = (limit: number, keyOf: (observation: Observation<ObservedAddress>) => string) => {
-      const credible = inPool.map(({ observation }) => observation).filter(({ key }) => !doubted.has(key));
-      for (const group of groupsOf(credible, keyOf))
-        if (new Set(group.map(({ resource }) => resource.ip)).size > limit)
-          for (const { key } of group) doubted.add(key);
-    };
-    doubtAbove(Math.min(MAX_PER_MAC, half), ({ resource }) => resource.mac ?? resource.ip);
-    doubtAbove(half, ({ provider, resource }) => `${provider} ${resource.tags?.host ?? ''}`);
-  }
+  const doubt = (keyOf: (each: Contradiction) => string, isImplausible: (claim: Claim) => boolean) => {
+    const credible = all.filter(({ observation }) => !doubted.has(observation.key));
+    for (const claim of groupsOf(credible, keyOf))
+      if (isImplausible(claim)) for (const { observation } of claim) doubted.add(observation.key);
+  };
+  doubt(
+    (each) => `${each.spot.network.id} ${deviceOf(each)}`,
+    (claim) => sizeOf(claim) > MAX_PER_MAC,
+  );
+  doubt((each) => `${poolOf(each)} ${deviceOf(each)}`, takesMostOfPool);
+  // Judged apart, so that strangers cannot hide a conflict.
+  doubt(
+    (each) => `${poolOf(each)} ${witnessOf(each)} ${each.spot.allocation ? 'conflicts' : 'strangers'}`,
+    (claim) => takesMostOfPool(claim) || tookMostOfFree(claim),
+  );
   return doubted;
+}
+
+function takesMostOfPool(claim: Claim): boolean {
+  const size = sizeOf(claim);
+  return size > ALWAYS_CREDIBLE && size > capacityOf(assignableAround(claim[0].spot)) / 2;
+}
+
+/** Allocations made after most of the strangers appeared do not count, so real devices stay credible while VMs fill the pool. */
+function tookMostOfFree(claim: Claim): boolean {
+  const [{ spot }] = claim;
+  const { network, offset, allocation } = spot;
+  const size = sizeOf(claim);
+  if (allocation || size <= FEW_STRANGERS) return false;
+  const spans = assignableAround(spot);
+  let free = capacityOf(spans);
+  // A pool with plenty of room needs no scan.
+  if (size <= (free - Number((network.pools?.at(offset) ?? network).allocated)) / 2) return false;
+  const times = claim.map(({ observation }) => observation.first_seen).sort((a, b) => a - b);
+  const median = times[Math.floor(times.length / 2)] ?? Infinity;
+  for (const each of network.touching(spans)) if (each.allocated_at <= median) free -= Number(each.size);
+  return size > free / 2;
+}
+
+function sizeOf(claim: Claim): number {
+  return new Set(claim.map(({ spot }) => spot.offset)).size;
+}
+
+function deviceOf({ observation: { resource } }: Contradiction): string {
+  return resource.mac ?? resource.ip;
+}
+
+function witnessOf({ observation: { provider, resource } }: Contradiction): string {
+  return `${provider} ${resource.tags?.host ?? ''}`;
 }
 
 function poolOf({ spot: { network, offset } }: Contradiction): string {
   return `${network.id} ${network.pools?.at(offset)?.settings.name ?? ''}`;
 }
 
-function capacityAround({ network: { pools, assignable }, offset }: Spot): number {
-  return (pools?.regionAt(offset).spans ?? [assignable.space])
-    .flatMap(({ first, last }) => [...clipSpans(assignable.spans, first, last)])
-    .reduce((sum, { first, last }) => sum + Number(last - first + 1n), 0);
+function assignableAround({ network: { pools, assignable }, offset }: Spot): Span[] {
+  return (pools?.regionAt(offset).spans ?? [assignable.space]).flatMap(({ first, last }) => [
+    ...clipSpans(assignable.spans, first, last),
+  ]);
+}
+
+function capacityOf(spans: readonly Span[]): number {
+  return spans.reduce((sum, { first, last }) => sum + Number(last - first + 1n), 0);
 }
