@@ -29,9 +29,19 @@ export function isSighted(observation: Observation): observation is Observation<
   return observation.provider === AGENTS && observation.resource.tags?.tenure !== undefined;
 }
 
-/** A guest is stored as a VM whose ID is its MAC, with the tag `host`. */
-export function findGuest(observed: ObservedState, vrf: string, mac: string): Observation | undefined {
-  return observed.find(observationKey(AGENTS, agentListing(vrf, 'vm'), 'vm', mac));
+interface GuestNetwork {
+  readonly id: string;
+  readonly vrf: string;
+}
+
+/** A guest is stored for each network, because tenants may share a VRF, and a host speaks only for the networks that it serves. */
+export function guestId(network: GuestNetwork, mac: string): string {
+  return `${network.id}/${mac}`;
+}
+
+/** A guest is stored as a VM with the tag `host`. */
+export function findGuest(observed: ObservedState, network: GuestNetwork, mac: string): Observation | undefined {
+  return observed.find(observationKey(AGENTS, agentListing(network.vrf, 'vm'), 'vm', guestId(network, mac)));
 }
 
 /**
@@ -40,7 +50,12 @@ export function findGuest(observed: ObservedState, vrf: string, mac: string): Ob
  *
  * @param now milliseconds since 1970
  */
-export function hostOfGuest(observed: ObservedState, vrf: string, mac: string, now: number): string | undefined {
-  const guest = findGuest(observed, vrf, mac);
+export function hostOfGuest(
+  observed: ObservedState,
+  network: GuestNetwork,
+  mac: string,
+  now: number,
+): string | undefined {
+  const guest = findGuest(observed, network, mac);
   return guest && now - observed.lastSeen(guest) < LAPSE_MS ? guest.resource.tags?.host : undefined;
 }

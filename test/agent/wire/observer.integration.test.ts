@@ -91,7 +91,7 @@ describe('an agent that observes', { skip: missingMachine() }, () => {
     await machine.until(`${talk('printer', 'fd00:9::1')}; ${shows('fd00:9::2', PRINTER, 'six')}`);
     const guests = `${GET}/api/v1/discovery/resources?kind=vm`;
     await machine.until(`${guests} | grep ${GUEST}`);
-    assert.equal(JSON.parse(await lan.run(guests)).length, 1);
+    assert.equal(JSON.parse(await lan.run(guests)).length, 2, 'one guest in two networks');
     await lan.run(`
       ippool allocate -n lan --vm db --ip 10.9.0.5 --mac ${GUEST}
       echo '4102444800 ${GUEST} 10.9.0.5 db *' > dnsmasq/leases`);

@@ -1,4 +1,4 @@
-import { findGuest, type SightedAddress } from '../../../drift/observed/agents.ts';
+import { findGuest, guestId, type SightedAddress } from '../../../drift/observed/agents.ts';
 import type { AgentSighting } from '../../../drift/observed/observed.ts';
 import { isSame, SEEN_MS } from '../../../drift/observed/reading.ts';
 import type { Network } from '../../../pool/network.ts';
@@ -46,6 +46,8 @@ export class Intake {
   readonly #witness: Witness;
   /** How many new MACs each address has had in this part, by VRF and address. */
   readonly #added = new Map<string, number>();
+  /** The results of `#isPlacedHere`, by VRF and MAC. */
+  readonly #placed = new Map<string, boolean>();
   #room: Room | undefined;
 
   constructor(options: SightingOptions, witness: Witness) {
@@ -99,19 +101,35 @@ export class Intake {
     if (known && tags?.host === this.#witness.host && tags.expected === 'no') this.edits.push(forget(known));
   }
 
-  guest({ vrf, mac }: Guest): void {
+  /** @param network one that the host serves */
+  guest(network: Network, mac: string): void {
     const { observed } = this.#options;
-    const { host, networks, at } = this.#witness;
-    const served = [...networks].filter((network) => network.vrf === vrf);
-    if (served.length === 0) return;
-    const known = findGuest(observed, vrf, mac);
-    if (served.some((network) => network.byMac(mac).some(({ attributes }) => placedOn(attributes).includes(host)))) {
+    const { host, at } = this.#witness;
+    const { vrf } = network;
+    const known = findGuest(observed, network, mac);
+    if (this.#isPlacedHere({ vrf, mac })) {
       if (known) this.edits.push(forget(known));
       return;
     }
     const isNews =
       known?.resource.tags?.host === host ? at - observed.lastSeen(known) >= SEEN_MS : this.#roomLeft.takeGuest();
-    if (isNews) this.edits.push({ type: 'resources_observed', vrf, resource: { kind: 'vm', id: mac, tags: { host } } });
+    if (isNews)
+      this.edits.push({
+        type: 'resources_observed',
+        vrf,
+        resource: { kind: 'vm', id: guestId(network, mac), tags: { host } },
+      });
+  }
+
+  /** Whether ippool already has a MAC on this host. */
+  #isPlacedHere({ vrf, mac }: Guest): boolean {
+    const { host, networks } = this.#witness;
+    const key = `${vrf} ${mac}`;
+    const hasIt = (network: Network) =>
+      network.vrf === vrf && network.byMac(mac).some(({ attributes }) => placedOn(attributes).includes(host));
+    const isPlaced = this.#placed.get(key) ?? [...networks].some(hasIt);
+    this.#placed.set(key, isPlaced);
+    return isPlaced;
   }
 
   /** @param rivals the other unexpected MACs of the address; undefined for an expected MAC, which displaces the oldest one */

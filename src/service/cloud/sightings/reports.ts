@@ -53,7 +53,10 @@ export class SightingReports {
     await this.#take(scope, witness, gone, (intake, each) => intake.gone(each));
     const unsure = await this.#take(scope, witness, seen, (intake, each) => intake.seen(each));
     const leased = seen.filter(({ source }) => source === 'lease');
-    await this.#take(scope, witness, [...guests, ...leased], (intake, each) => intake.guest(each));
+    const local = [...guests, ...leased].flatMap(({ vrf, mac }) =>
+      [...witness.networks].filter((network) => network.vrf === vrf).map((network) => ({ network, mac })),
+    );
+    await this.#take(scope, witness, local, (intake, { network, mac }) => intake.guest(network, mac));
     return [...unsure, ...this.#checksFor(witness)];
   }
 

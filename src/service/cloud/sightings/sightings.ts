@@ -22,8 +22,8 @@ export class Sightings implements WireState {
   }
 
   /** See {@link hostOfGuest}. */
-  readonly lastHostOf = ({ vrf }: Network, mac: string): string | undefined =>
-    hostOfGuest(this.#options.observed, vrf, mac, this.#options.now());
+  readonly lastHostOf = (network: Network, mac: string): string | undefined =>
+    hostOfGuest(this.#options.observed, network, mac, this.#options.now());
 
   lastSeen({ id }: DesiredBlock, ip: string): number {
     const network = this.#options.pool.find(id);

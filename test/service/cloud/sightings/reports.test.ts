@@ -74,6 +74,20 @@ describe('the sightings of agents', () => {
     assert.deepEqual(hosts(), [undefined, undefined, undefined]);
   });
 
+  it('neither add nor remove a guest in a network that their host does not serve', async (t) => {
+    const { app, admin, hv1, hv2 } = await startObservedSite(t);
+    await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
+    await hv2.report({ bindings: [{ networks: ['other'] }] });
+    await hv2.declare(1, { nics: [{ ...nicOf(1), networks: ['other'] }] });
+    const guests = [1, 2].map((vm) => ({ vrf: 'default', mac: macOf(vm) }));
+    await hv1.tell({ guests: guests.slice(0, 1) });
+    await hv2.tell({ guests });
+    const hostsIn = (name: string) =>
+      guests.map(({ mac }) => app.sightings.lastHostOf(app.pool.labelled(name)[0]!, mac));
+    assert.deepEqual(hostsIn('lan'), ['hv1', undefined]);
+    assert.deepEqual(hostsIn('other'), [undefined, 'hv2']);
+  });
+
   it('are refused or ignored if they are invalid, or not for the networks of their host', async (t) => {
     const { app, admin, hv1 } = await startObservedSite(t);
     await admin.networks.add({ cidr: '10.8.0.0/24' });
