@@ -114,6 +114,7 @@ export function possibleOwnerOf({ list, columns }: Layout): string | undefined {
 export function guessedFieldsOf({ columns }: Layout): string[] {
   return columns.flatMap(({ heading, field, isChosen }) => {
     if (field === undefined || field === 'vm_id' || isChosen) return [];
+    if (field === 'host' && !columns.some((each) => each.field === 'hostname')) return field;
     return [keyOf(field), 'macaddress'].includes(keyOf(heading)) ? [] : field;
   });
 }

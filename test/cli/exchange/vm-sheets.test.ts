@@ -6,7 +6,7 @@ describe('a sheet of VMs', () => {
   it('gives each VM its hypervisor, and its name as the host name', async (t) => {
     const site = await startSite(t);
     await site.import('VM Name,IP,Hypervisor\nweb_1,10.6.0.10,hv1\n101,10.6.0.11,hv2\n,10.6.0.12,hv2');
-    await site.import('VM,IP,Host\ndb1,10.6.0.13,hv3\ndb2,10.6.0.14,db2.example.com');
+    await site.import('VM,IP,Host\ndb1,10.6.0.13,hv3\ndb2,10.6.0.14,db2.example.com\ndb3,10.6.0.18,old rack');
     await site.import('VM,IP,FQDN,Node\nmail,10.6.0.15,mx,pve1\nwiki,10.6.0.16,,pve1');
     await site.import('vm_id,ip\nbare,10.6.0.17');
     assert.deepEqual(await site.held('vm_id', 'hostname', 'host'), [
@@ -18,6 +18,7 @@ describe('a sheet of VMs', () => {
       '10.6.0.15 mail mx pve1',
       '10.6.0.16 wiki wiki pve1',
       '10.6.0.17 bare',
+      '10.6.0.18 db3 db3',
     ]);
   });
 
