@@ -17,7 +17,7 @@ const BACKUPS = '/var/backups/ippool';
 export function environmentOf(unit: Unit): NodeJS.ProcessEnv {
   const text = unit.text('planned');
   const files = valuesIn(text, 'EnvironmentFile').map((path) => textOf(path.replace(/^-/, '')) ?? '');
-  return parseEnv([...wordsIn(text, 'Environment'), ...files].join('\n')) as NodeJS.ProcessEnv;
+  return parseEnv([...wordsIn(text, 'Environment'), ...files].join('\n'));
 }
 
 function wordsIn(unitText: string, key: string): string[] {

@@ -128,7 +128,10 @@ export class Unit {
     const command = verb.toLowerCase();
     const run = async () => {
       const { isSuccess, stderr } = await this.#programs.attempt('systemctl', command, this.name);
-      if (isSuccess) return rmSync(this.#pauseMark, { force: true });
+      if (isSuccess) {
+        rmSync(this.#pauseMark, { force: true });
+        return;
+      }
       await this.#programs.attempt('systemctl', 'stop', this.name);
       const reason = (await this.lastMessage()) || stderr;
       throw new Error(`Cannot ${command} ${this.name}; see journalctl -u ${this.name}. ${reason}`);
