@@ -27,14 +27,14 @@ export async function planUpgrade(programs: Programs): Promise<Plan> {
   const migration = isBound || record.has_service ? recordSteps(record) : [];
   const shadow = shadowingProgram();
   return joined(
-    planOf(migration),
-    await planServiceUpgrade(programs),
-    planOf(await agentUpgradeSteps(programs)),
-    planOf(others.flatMap((unit) => unit.updateSteps())),
     // Only an older record lacks these units. Otherwise, the user has turned them off.
     planOf(
       migration.length > 0 ? await checksumSteps(record.segments, programs) : checksumUnit('', programs).updateSteps(),
     ),
+    planOf(migration),
+    await planServiceUpgrade(programs),
+    planOf(await agentUpgradeSteps(programs)),
+    planOf(others.flatMap((unit) => unit.updateSteps())),
     planOf(allHooks().flatMap(repointingSteps)),
     isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planHookUpgrade(programs) : planOf([]),
     { steps: [], notes: shadow ? [shadow.join('. Remove it with: ')] : [] },
