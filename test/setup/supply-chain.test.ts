@@ -21,6 +21,12 @@ describe('an installation', () => {
     for (const name of ['preinstall', 'install', 'postinstall']) assert.equal(scripts[name], undefined);
   });
 
+  // npm also accepts `true` instead of the list, but dependency-cruiser does not.
+  it('of the npm tarball brings every dependency along', () => {
+    const { dependencies, bundleDependencies } = JSON.parse(read('package.json'));
+    assert.deepEqual(bundleDependencies, Object.keys(dependencies));
+  });
+
   it('of a clone, or in the image, runs none', () => {
     assert.match(read('scripts/setup.mjs'), /const flags = [^;]*'--ignore-scripts'/);
     assert.match(read('Dockerfile'), /npm ci .*--ignore-scripts/);
