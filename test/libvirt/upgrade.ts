@@ -21,6 +21,9 @@ export function folderOf(release: Release): string {
 /** Gives a host that has no VMs another agent and hook. */
 export async function switchTo(host: Hypervisor, { agent, hook }: { agent: Release; hook: Release }): Promise<void> {
   await host.install(folderOf(agent));
+  // Going back requires this step of docs/operate/upgrade.md.
+  const edit = agent === 'old' ? 'del(.bindings[].observe)' : '.bindings[].observe = true';
+  await host.run(`jq '${edit}' /etc/ippool/agent.json > edited.json; cat edited.json > /etc/ippool/agent.json`);
   await host.run(`systemctl stop ippool-agent; rm -r /var/lib/ippool-agent; systemctl start ippool-agent
     for driver in qemu network; do install ${folderOf(hook)}/config/libvirt/hook.sh /etc/libvirt/hooks/$driver.d/ippool; done`);
 }
