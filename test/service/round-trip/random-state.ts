@@ -67,6 +67,7 @@ const STEP_NAMES = [
 export function randomState(seed: number): RandomState {
   const world = new World(new Dice(seed));
   for (let step = 0; step < STEPS; step++) world.step();
+  world.link('vm-1', 'abcdef00-0000-4000-8000-000000000001');
   world.pool.advance(world.now);
   return world;
 }
@@ -146,6 +147,11 @@ class World implements RandomState {
         return;
       }
     }
+  }
+
+  link(vmId: string, linked_uuid: string): void {
+    for (const { network, allocation } of this.pool.ofVm(vmId))
+      this.#do(() => decideUpdate(network, allocation, { linked_uuid }, this.#origin()));
   }
 
   #add(): void {
