@@ -70,7 +70,8 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
       `SELinux may block dnsmasq and the hooks. These commands should help, but are untested: ${commands.join('; ')}`,
     );
   let plan = await planSetup(setup);
-  await progress.run(plan.first);
+  // Scripts recognize a setup that changes nothing by its first line.
+  if (plan.first.steps.length + plan.steps.length > 0) await progress.run(plan.first);
   if (plan.first.steps.length > 0 && !input.on('dry-run')) plan = await planSetup(setup);
   await progress.run(plan);
   return progress.finish(plan.segments.map(summaryOf), { vms: setup.adoption.rows });
