@@ -102,6 +102,12 @@ export class Draft {
       ttl,
     };
     const strategy = strategyNamed(strategyIn(network, spec.pool), random);
+    // A NIC that a linked domain has lost keeps its address and its name, but is in no slot.
+    const lost = link && network.byOwner(spec.owner);
+    if (lost) {
+      const text = `Another NIC of this VM has the name "${nic.name}" in ${network.cidrText}: release its address, or give it the MAC ${mac}`;
+      throw new PoolError('address_mismatch', text, { field: `nics[${position}]`, network: network.id });
+    }
     const [event] = this.#add(decideAllocate(pool, network, spec, strategy, origin));
     if (event?.type !== 'ip_allocated') throw new PoolError('internal', 'An empty slot has an allocation');
     return { network, allocation: allocationOf(network, event), created: true };

@@ -222,6 +222,13 @@ describe('deleting a linked domain', () => {
     assert.deepEqual(ipsOf(await hv1.start({ reason: 'attach', nics: [nicOf(2)] })), ['10.9.0.2', IP, '10.9.0.6']);
   });
 
+  it("or one of its NICs does not give that NIC's address to another with the same name", async (t) => {
+    const { hv1 } = await start(t, [ROW, { ...ROW, ip: '10.8.0.9', mac: macOf(2) }]);
+    await hv1.start({ nics: [nicOf(1), nicOf(2, 'dmz')] });
+    await hv1.remove(macOf(2));
+    await assert.rejects(hv1.start({ reason: 'attach', nics: [nicOf(1, 'dmz')] }), { code: 'address_mismatch' });
+  });
+
   it('differs from deleting a domain whose VM was entered under its UUID, which is released', async (t) => {
     const { admin, hv1 } = await start(t, [{ ...ROW, vm_id: UUID }]);
     await hv1.start();
