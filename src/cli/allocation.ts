@@ -123,6 +123,13 @@ export const SEEN_ALLOCATIONS: Listed<NetworkAllocation> = {
   ],
 };
 
+/** Adds the hypervisor. This is only for a terminal, because scripts count the columns. */
+export function withHosts(listed: Listed<NetworkAllocation>): Listed<NetworkAllocation> {
+  const after = listed.columns.findIndex(({ name }) => name === 'hostname') + 1;
+  const column = { name: 'host', head: 'Host', rank: 8, cell: ({ host }: NetworkAllocation) => host ?? '' };
+  return { ...listed, columns: listed.columns.toSpliced(after, 0, column) };
+}
+
 /** `2026-01-31T12:00Z`: no space, so that awk sees one word. */
 export function minuteOf(time: string | null): string {
   return time === null ? '' : `${time.slice(0, 16)}Z`;

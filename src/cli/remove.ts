@@ -3,6 +3,7 @@ import { type ErrorCode, PoolError } from '../errors.ts';
 import type { Context } from './command.ts';
 import type { Flag } from './parse/flag.ts';
 import { exitCodeOf } from './exit.ts';
+import { withIdHint } from './find-vm.ts';
 
 export const IGNORE_FLAG: Flag = {
   name: 'ignore-not-found',
@@ -36,7 +37,7 @@ interface Removal {
  * @returns the exit code of the first refusal
  */
 export async function removeEach(
-  { input, out, printError }: Context,
+  { input, out, printError, client }: Context,
   [noun, done]: readonly [noun: string, done: 'deleted' | 'released' | 'revoked'],
   find: () => Promise<readonly Removal[]>,
 ): Promise<number> {
@@ -49,7 +50,7 @@ export async function removeEach(
     } catch (error) {
       if (!(error instanceof ApiError || error instanceof PoolError)) throw error;
       if (ignoresMissing && MISSING.has(error.code)) return;
-      printError(error);
+      printError(await withIdHint(client, error));
       code ||= exitCodeOf(error);
     }
   };

@@ -1,6 +1,7 @@
 import type { Command } from './command.ts';
 import type { Connection } from './connect/connection.ts';
 import { exitCodeOf, printError } from './exit.ts';
+import { withIdHint } from './find-vm.ts';
 import type { Io } from './io.ts';
 import { Output } from './output/output.ts';
 import { viewOf } from './output/view.ts';
@@ -41,6 +42,8 @@ export async function runCommand(
     if (!input.on('watch')) return await command.run(context);
     const { watch } = await import('./watch.ts');
     return await watch((frame) => command.run({ ...context, out: frame }), context, view);
+  } catch (error) {
+    throw await withIdHint(client, error);
   } finally {
     await connection?.close();
   }

@@ -2,6 +2,7 @@ import { isDay } from '../../api/time.ts';
 import type { Tenure } from '../../client/client.ts';
 import { ownerOf, secondOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
+import { vmFilterOf } from '../find-vm.ts';
 import { type Input, missingInputError, flagError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
@@ -43,17 +44,19 @@ export const history: Command = {
   help: 'Show the past owners of an address, or the past addresses of a VM',
   flags: [
     VRF_FLAG,
-    { name: 'vm', kind: 'text', help: 'Show the addresses of this VM' },
+    { name: 'vm', kind: 'text', help: 'Show the addresses of this VM, by ID or host name' },
     { name: 'at', kind: 'text', help: 'Only at this time (RFC 3339, or 12h for 12 hours ago), or on this date in UTC' },
     ...viewFlags(TENURES.columns),
   ],
   examples: ['history 192.168.1.7 --at 2026-01-27T09:00:00Z', 'history --vm vm-4711'],
   missingFolder: 'empty',
-  run: async ({ input, out, client }) => {
-    const [ip, vm_id, at] = [input.operand, input.text('vm'), atOf(input)];
+  run: async (context) => {
+    const { input, out, client } = context;
+    const [ip, vm, at] = [input.operand, input.text('vm'), atOf(input)];
     const limit = input.whole('limit', 1, MAX_ENTRIES);
-    if (ip === undefined && vm_id === undefined) throw missingInputError('an address or a VM', 'history 192.168.1.7');
-    if (ip !== undefined && vm_id !== undefined) throw flagError('vm', 'cannot be combined with an address');
+    if (ip === undefined && vm === undefined) throw missingInputError('an address or a VM', 'history 192.168.1.7');
+    if (ip !== undefined && vm !== undefined) throw flagError('vm', 'cannot be combined with an address');
+    const vm_id = await vmFilterOf(context);
     const tenures = await (await client()).history({ ip, vrf: input.text('vrf'), vm_id, at, limit });
     await out.list(tenures, known(ip === undefined ? 'vm_id' : 'ip'));
     return 0;

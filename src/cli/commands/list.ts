@@ -1,5 +1,6 @@
-import { ALLOCATIONS, SEEN_ALLOCATIONS } from '../allocation.ts';
+import { ALLOCATIONS, SEEN_ALLOCATIONS, withHosts } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
+import { vmFilterOf } from '../find-vm.ts';
 import { viewFlags } from '../output/view.ts';
 
 const STATUSES = ['allocated', 'released', 'expired', 'all'] as const;
@@ -13,7 +14,7 @@ export const list: Command = {
     NETWORK_FLAG,
     VRF_FLAG,
     { name: 'all', short: 'a', kind: 'switch', help: 'Include released and expired allocations' },
-    { name: 'vm', kind: 'text', help: 'Only for this VM' },
+    { name: 'vm', kind: 'text', help: 'Only for this VM, by ID or host name' },
     { name: 'vm-prefix', kind: 'text', help: 'Only for VMs whose ID starts with this text' },
     { name: 'ip', kind: 'text', help: 'Only the allocation that contains this address' },
     { name: 'cidr', short: 'c', kind: 'text', help: 'Only addresses within this CIDR' },
@@ -27,12 +28,12 @@ export const list: Command = {
   ],
   examples: ['list -n default', 'list --tag web --sort expires_at --limit 10', 'list --vm-prefix host7- -o name'],
   missingFolder: 'empty',
-  run: async ({ input, out, client }) => {
+  run: async (context) => {
+    const { input, out, client } = context;
     const filter = {
       network: input.text('network'),
       vrf: input.text('vrf'),
       all: input.on('all'),
-      vm_id: input.text('vm'),
       vm_id_prefix: input.text('vm-prefix'),
       ip: input.text('ip'),
       cidr: input.text('cidr'),
@@ -41,9 +42,14 @@ export const list: Command = {
       tag: input.text('tag'),
       label: input.text('label'),
       status: input.oneOf('status', STATUSES),
+      vm_id: await vmFilterOf(context),
     };
     const showsSeen = input.on('seen') || ['last_seen', 'seen_mac'].includes(input.text('sort') ?? '');
-    await out.list((await client()).allocations.list(filter), showsSeen ? SEEN_ALLOCATIONS : ALLOCATIONS);
+    const listed = showsSeen ? SEEN_ALLOCATIONS : ALLOCATIONS;
+    await out.list(
+      (await client()).allocations.list(filter),
+      out.isTable && out.stdout.isTTY === true ? withHosts(listed) : listed,
+    );
     return 0;
   },
 };

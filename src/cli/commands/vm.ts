@@ -2,6 +2,7 @@ import { CONFIG_FORMATS } from '../../api/config-formats.ts';
 import type { Vm, VmRequest } from '../../client/client.ts';
 import { VM_WIDTH } from '../allocation.ts';
 import { type Command, NETWORK_FLAG } from '../command.ts';
+import { vmIdOf } from '../find-vm.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import type { Flag } from '../parse/flag.ts';
@@ -82,11 +83,12 @@ const vmShow: Command = {
   aliases: ['vm get'],
   group: 'Addresses',
   operand: '<vm>',
-  help: 'Show a VM with its NICs and addresses',
+  help: 'Show a VM with its NICs and addresses, by ID or host name',
   flags: [VRF_FLAG],
   examples: ['vm show web1'],
   run: async ({ input, out, client }) => {
-    const vm = await (await client()).vms.get(input.operand ?? '', { vrf: input.text('vrf') });
+    const [service, vrf] = [await client(), input.text('vrf')];
+    const vm = await service.vms.get(await vmIdOf(service, input.operand ?? '', vrf), { vrf });
     await out.value(vm, `VM ${vm.vm_id}`, factsOf(vm));
     return 0;
   },
@@ -154,7 +156,7 @@ const vmConfig: Command = {
       throw flagError('seed', `cannot be combined with --format ${format}`);
     const family = input.oneOf('family', ['4', '6']);
     const options = { nic: input.text('nic'), family: family && FAMILIES[family], vrf: input.text('vrf') };
-    const id = input.operand ?? '';
+    const id = await vmIdOf(await client(), input.operand ?? '', options.vrf);
     const { vms } = await client();
     const config = await vms.config(id, format, options);
     if (folder === undefined) {

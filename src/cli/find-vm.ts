@@ -1,0 +1,65 @@
+// Finds a VM by its host name. The API takes only IDs.
+import type { Client } from '../client/client.ts';
+import { ApiError } from '../client/errors.ts';
+import { PoolError } from '../errors.ts';
+import type { Context } from './command.ts';
+
+/** How many VMs a message names. */
+const MAX_NAMED = 5;
+
+/**
+ * The ID of the VM with an ID or a host name. An ID always wins, even that of a deleted VM, so that a repeated script never reaches
+ * another VM. A text that matches nothing is returned as it is, and the caller's request then fails as usual.
+ *
+ * @throws PoolError `allocation_not_found` if several VMs have that name
+ */
+export async function vmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
+  const lookup = await client.vms.get(text).catch(refusalOf);
+  if (!(lookup instanceof ApiError) || lookup.code !== 'allocation_not_found') return text;
+  const ids = await idsNamed(client, text, vrf);
+  const [id, second] = ids;
+  if (id === undefined) return text;
+  const past = await client.history({ vm_id: text, limit: 1 }).catch(refusalOf);
+  if (!(past instanceof ApiError) && past.length > 0) return text;
+  if (second === undefined) return id;
+  throw new PoolError('allocation_not_found', hintOf(text, ids), { hostname: text, vm_ids: ids.slice(0, MAX_NAMED) });
+}
+
+/** The VM that `--vm` limits a list to. An ambiguous name is only a warning, because a list without matches succeeds. */
+export async function vmFilterOf({ input, out, client }: Context): Promise<string | undefined> {
+  const text = input.text('vm');
+  if (text === undefined) return undefined;
+  return vmIdOf(await client(), text, input.text('vrf')).catch((error: unknown) => {
+    if (!(error instanceof PoolError) || error.code !== 'allocation_not_found') throw error;
+    out.warn(error.message);
+    return text;
+  });
+}
+
+/** If an error says that a VM does not exist, adds the IDs of the VMs that have its ID as their host name. */
+export async function withIdHint(client: Context['client'], error: unknown): Promise<unknown> {
+  if (!(error instanceof ApiError || error instanceof PoolError)) return error;
+  const { vm_id } = error.details;
+  if (error.code !== 'allocation_not_found' || typeof vm_id !== 'string') return error;
+  const ids = await idsNamed(await client(), vm_id).catch((): string[] => []);
+  if (ids.length > 0 && !ids.includes(vm_id)) error.message += `. ${hintOf(vm_id, ids)}`;
+  return error;
+}
+
+async function idsNamed(client: Client, hostname: string, vrf?: string): Promise<string[]> {
+  const page = await client.vms.page({ hostname, vrf }, { limit: MAX_NAMED + 1 }).catch(refusalOf);
+  return page instanceof ApiError ? [] : page.rows.map(({ vm_id }) => vm_id);
+}
+
+function hintOf(name: string, ids: readonly string[]): string {
+  const listed = `${ids.slice(0, MAX_NAMED).join(', ')}${ids.length > MAX_NAMED ? ', and more' : ''}`;
+  return ids.length === 1
+    ? `${name} is the host name of VM ${listed}: use that ID`
+    : `${name} is the host name of several VMs (${listed}): use the ID of one`;
+}
+
+/** An older service may lack a lookup, and a token may lack its permission. Neither must stop a command that has an ID. */
+function refusalOf(error: unknown): ApiError {
+  if (error instanceof ApiError && error.status < 500 && error.code !== 'rate_limited') return error;
+  throw error;
+}
