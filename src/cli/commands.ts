@@ -9,6 +9,7 @@ import { clusterAddNode, clusterRemoveNode, clusterStatus } from './commands/ope
 import { clusterInit, clusterJoin } from './commands/operate/cluster-file.ts';
 import { completeLine, completion } from './commands/completion.ts';
 import { dbCheck, dbMigrate, dbStamp, dbStatus } from './commands/operate/db.ts';
+import { demo } from './commands/operate/demo.ts';
 import { doctor } from './commands/operate/doctor.ts';
 import { POLICY_COMMANDS } from './commands/cloud/policy.ts';
 import { PROPOSAL_COMMANDS } from './commands/cloud/proposal.ts';
@@ -148,6 +149,7 @@ export const COMMANDS: readonly Command[] = [
   ...POLICY_COMMANDS,
   serve,
   server,
+  demo,
   agent,
   sweep,
   status,

@@ -1,7 +1,8 @@
 import { setFlagsFromString } from 'node:v8';
-import { start } from '../compose/compose.ts';
+import { type Running, start } from '../compose/compose.ts';
 import type { Config } from '../config/config.ts';
 import { loadConfig, type Raw } from '../config/load.ts';
+import type { PoolError } from '../errors.ts';
 import type { Context } from './command.ts';
 import { exitCodeOf } from './exit.ts';
 import { SIGNALS, stopProcess } from './stop.ts';
@@ -18,25 +19,37 @@ const GARBAGE_PERCENT = 75;
 const IGNORED = ['SIGHUP', 'SIGUSR1'] as const;
 
 /**
- * Serves until SIGTERM, SIGINT, or SIGQUIT. A signal during the start ends the process at once with 0, because no request has had a
- * response yet. A second signal also ends it at once, with 128 plus the number of the signal.
+ * Runs the service with its settings.
  *
  * @param initialNetwork of an empty data folder, unless a setting names another
  * @returns the exit code
  */
 export async function runServer(
-  { env, printError }: Context,
+  context: Context,
   flags: Raw,
   configFile: string | undefined,
   initialNetwork: Config['initialNetwork'],
 ): Promise<number> {
-  const config = { ...loadConfig(flags, configFile, env), initialNetwork };
+  const config = { ...loadConfig(flags, configFile, context.env), initialNetwork };
   setFlagsFromString(`--heap-growing-percent=${GARBAGE_PERCENT}`);
   // The young generation has at most 16 MiB: waking several threads for it costs more than they save.
   setFlagsFromString('--no-parallel-scavenge');
   // The objects of a request survive while it waits for a sync, so V8 may decide to create all such objects in the old generation.
   // They then keep the young objects of finished requests alive, which makes a request through Koa a fifth more expensive.
   setFlagsFromString('--no-allocation-site-pretenuring');
+  return serveUntilSignal(context, (fatal) => start(config, fatal));
+}
+
+/**
+ * Serves until SIGTERM, SIGINT, or SIGQUIT. A signal during the start ends the process at once with 0, because no request has had a
+ * response yet. A second signal also ends it at once, with 128 plus the number of the signal.
+ *
+ * @returns the exit code
+ */
+export async function serveUntilSignal(
+  { printError }: Context,
+  begin: (fatal: (error: PoolError) => void) => Promise<Running>,
+): Promise<number> {
   let stop: (() => void) | undefined = () => process.exit(0);
   // Before anything else: process 1 of a container ignores signals without a handler.
   for (const [signal, number] of Object.entries(SIGNALS)) {
@@ -47,7 +60,7 @@ export async function runServer(
     });
   }
   for (const signal of IGNORED) process.on(signal, () => undefined);
-  const running = await start(config, (error) => {
+  const running = await begin((error) => {
     printError(error);
     process.exit(exitCodeOf(error));
   });

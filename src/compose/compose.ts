@@ -57,17 +57,23 @@ export interface Running {
  * Builds the service from its settings and starts it. Resolves when it is ready to allocate addresses.
  *
  * @param fatal called when the process must end at once, for example after a failed sync
+ * @param now the wall clock; milliseconds since 1970
  * @throws PoolError with a code that cli/exit.ts maps to an exit code; then nothing in the data folder has changed
  */
-export async function start(config: Config, fatal: (error: PoolError) => void): Promise<Running> {
+export async function start(
+  config: Config,
+  fatal: (error: PoolError) => void,
+  now = () => Date.now(),
+): Promise<Running> {
   const log = await createLog(config.logLevel, config.logFormat, config.journalStream);
-  const origin: Origin = { at: Date.now(), actor: 'ippool', request_id: 'start' };
+  const origin: Origin = { at: now(), actor: 'ippool', request_id: 'start' };
   const { http, apis, pool, defaultNetwork, open, run, drain, close } = await build(
     config,
     log,
     fatal,
     origin,
     new HeapGauge(environment().NODE_OPTIONS),
+    now,
   );
   const handle = createHandler({ ...http, apis });
   defaultNetwork.check(origin);
@@ -156,8 +162,8 @@ async function build(
   fatal: (error: PoolError) => void,
   origin?: Origin,
   heap?: HeapGauge,
+  now = () => Date.now(),
 ) {
-  const now = () => Date.now();
   const pool = new AddressSpace(randomInt(2 ** 32));
   const searchOrigin = clusterBackend(config)
     ? new SearchOrigin(pool, isAlone(config) ? () => 0 : Math.random)
@@ -257,6 +263,7 @@ async function build(
     published: dnsmasq?.served,
     dns,
     identify: byToken({ tokens, now: time, authenticator: signIn?.authenticator, store }),
+    isDemo: config.isDemo,
     login: signIn?.login,
     consoleFiles: config.hasConsole ? async () => (await import('../web/files.ts')).FILES : undefined,
     requests,

@@ -47,6 +47,8 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly thresholds?: { readonly largeCommit: number; readonly batch: number };
   /** Whether browsers get a page at `/`. */
   readonly hasConsole: boolean;
+  /** The console says that the site is invented. */
+  readonly isDemo?: true;
   /** Whether it serves the NetBox-compatible API. */
   readonly hasNetbox: boolean;
   /** Whether it serves the API that OVN-Kubernetes proposes for an external IPAM. */

@@ -41,6 +41,7 @@ export interface AppOptions {
   /** Absent as `cluster`. */
   readonly clusterLog?: ClusterLog | undefined;
   readonly version: string;
+  readonly isDemo?: true | undefined;
   /** Host names that clients may use, besides addresses and names without a dot; undefined: any, on a Unix socket. */
   readonly allowedHosts: readonly string[] | undefined;
   /** Origins of other sites whose pages may use the service. */

@@ -102,7 +102,7 @@ export function createApp(options: AppOptions): Koa {
   app.use(rootLinks);
   if (options.login || options.consoleFiles) {
     if (limits) app.use(limitLogin(limits));
-    app.use(sessionRouter(identify, options.useCases, options.login).routes());
+    app.use(sessionRouter(identify, options.useCases, options.login, options.isDemo).routes());
   }
   if (options.consoleFiles) app.use(consolePages(options.consoleFiles));
   if (options.login) app.use(loginRouter(options.login).routes());

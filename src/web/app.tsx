@@ -51,6 +51,9 @@ function Shell({ store, session, live }: ShellProps) {
     <>
       <Sidebar live={live} can={can} session={session} current={route.page} onSearch={() => setSearching(true)} />
       <main tabIndex={-1}>
+        {session.is_demo && (
+          <p class="caution demo">This is a demo: its hypervisors and VMs are invented, and nothing is saved.</p>
+        )}
         {warnings.map((text) => (
           <p key={text} class="caution" role="alert">
             <span>{text}</span>

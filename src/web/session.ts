@@ -11,6 +11,7 @@ export interface Session {
   readonly csrf_token: string | null;
   /** Whether people can sign in with the provider of the site. */
   readonly has_provider: boolean;
+  readonly is_demo?: true;
   /** The site reads a cloud or a hypervisor. */
   readonly has_clouds?: true;
   /** A proposal waits for approval. */

@@ -25,6 +25,8 @@ export interface ServerOptions {
   readonly command?: readonly [string, ...string[]];
   /** Why the journal is not replayed when the server ends, for example because the test damages the folder while it runs. */
   readonly skipReplay?: string;
+  /** Finds the URL in the output of a server that is ready, if it does not log that as usual. */
+  readonly urlIn?: (stdout: string) => string | undefined;
 }
 
 export interface Server {
@@ -76,7 +78,7 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
       reject(new Error(`the server was not ready after ${LIMIT_MS} ms: ${output.stdout}${output.stderr}`));
     }, LIMIT_MS);
     child.stdout.on('data', () => {
-      const found = readyUrl(output.stdout);
+      const found = (options.urlIn ?? readyUrl)(output.stdout);
       if (found === undefined) return;
       clearTimeout(late);
       resolve(found);

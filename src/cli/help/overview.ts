@@ -17,6 +17,7 @@ const ABOUT =
 const FEATURED: Readonly<Record<string, readonly Row[]>> = {
   'Common commands': [
     ['serve', 'Run the service; this is the default command'],
+    ['demo', 'Serve an invented site from memory, to try ippool'],
     ['status', 'Show whether the service is ready and what needs attention'],
     ['allocate', 'Allocate an address, a range, or a prefix'],
     ['release', 'Release addresses'],
@@ -27,9 +28,7 @@ const FEATURED: Readonly<Record<string, readonly Row[]>> = {
     ['network', 'Add, list, change, and delete networks'],
   ],
   'Addresses and planning': [
-    ['allocation', 'Show, edit, renew, or reassign an allocation'],
     ['reservation', 'Hold addresses back for a purpose or a VM'],
-
     ['history', 'Show who had an address and when'],
     ['check', 'Check networks and allocations for problems'],
     ['plan', 'Plan a layout of networks from a file'],

@@ -24,7 +24,7 @@ type Site = Pick<UseCases, 'providers' | 'reviews'>;
  *
  * @param provider absent: people sign in with tokens only
  */
-export function sessionRouter(identify: Identify, site: Site, provider?: BrowserLogin): Router {
+export function sessionRouter(identify: Identify, site: Site, provider?: BrowserLogin, isDemo?: true): Router {
   const router = new Router({ sensitive: true });
   const callerOf = async (ctx: Context): Promise<Scope> => identify(ctx.req, ctx.state.requestId as string, ANY);
 
@@ -42,6 +42,7 @@ export function sessionRouter(identify: Identify, site: Site, provider?: Browser
       ...(caller?.isApprover && { is_approver: true }),
       csrf_token: session === undefined ? null : csrfTokenOf(session),
       has_provider: provider !== undefined,
+      ...(isDemo && { is_demo: true }),
       ...(caller && featuresInUse(site, caller)),
     });
   });

@@ -1,0 +1,52 @@
+import type { Seen } from '../../api/schemas/sightings.ts';
+import { Client } from '../../client/client.ts';
+import type { HostsClient } from '../../client/hosts.ts';
+import { packageVersion } from '../../host/version.ts';
+import { BRIDGES, type DemoVm } from './site.ts';
+
+/** Sends the requests of an agent, for a hypervisor that does not exist. All VMs on it are running. */
+export class DemoAgent {
+  /** The MAC of another device that answers for an address, by that address. */
+  readonly strangers = new Map<string, string>();
+  isRunning = true;
+  readonly #host: string;
+  readonly #client: Client;
+  readonly #hosts: HostsClient;
+
+  constructor(server: string, host: string) {
+    this.#host = host;
+    this.#client = new Client({ server, actor: host });
+    this.#hosts = this.#client.hosts.as({ version: packageVersion(), machine: [] });
+  }
+
+  async register(confirmed: string[] = []): Promise<void> {
+    await this.#hosts.report(this.#host, { bindings: BRIDGES.map((networks) => ({ networks })), confirmed });
+  }
+
+  /** @returns the IDs of the VM's allocations */
+  async start({ id, name, nics }: DemoVm): Promise<string[]> {
+    const { vm } = await this.#hosts.declareVm(this.#host, id, { reason: 'start', hostname: name, nics });
+    return vm.nics.flatMap(({ addresses }) => addresses.map(({ allocation_id }) => allocation_id));
+  }
+
+  async delete({ id }: DemoVm): Promise<void> {
+    const { held } = await this.#hosts.releaseVm(this.#host, id);
+    await this.register(held.map((hold) => hold.id));
+  }
+
+  /** Confirms all holds, and reports the guests as seen. A host that was declared dead stays silent. */
+  async report(): Promise<void> {
+    if (!this.isRunning) return;
+    const { status, holds = [] } = await this.#hosts.get(this.#host);
+    if (status === 'dead') return;
+    await this.register(holds.slice(0, 100).map(({ id }) => id));
+    const seen: Seen[] = [];
+    for await (const { nics } of this.#client.vms.list({ host: this.#host })) {
+      for (const { mac, addresses } of nics)
+        if (mac !== null)
+          seen.push(...addresses.map(({ vrf, ip }): Seen => ({ vrf, ip, mac, source: 'lease', age: 5 })));
+    }
+    for (const [ip, mac] of this.strangers) seen.push({ vrf: 'default', ip, mac, source: 'neighbor', age: 0 });
+    await this.#hosts.reportSightings(this.#host, { seen });
+  }
+}

@@ -1,0 +1,56 @@
+// What has happened at the site of `ippool demo`. Every step is an ordinary request.
+import type { Client } from '../../client/client.ts';
+import type { DemoAgent } from './agent.ts';
+import { DAYS, type DemoVm, demoVms, HOSTS, NETWORKS } from './site.ts';
+
+type Step = readonly [daysAgo: number, run: () => Promise<unknown>];
+
+/** The commands that lead to the problems at the end of the story, each with a hint. */
+export const HINTS: readonly (readonly [command: string, hint: string])[] = [
+  ['why reports', 'a VM gets no address'],
+  ['why db2', 'another device uses its address'],
+  ['host list', 'a hypervisor has gone silent'],
+  ['vm restore wiki', 'a VM was deleted by mistake'],
+  ['network forecast build', 'a network is filling up'],
+];
+
+/** The steps, oldest first. */
+export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent): Step[] {
+  const vms = demoVms();
+  const named = (name: string) => vms.filter((vm) => vm.name === name);
+  const create = async (vm: DemoVm) => {
+    const { host, description } = vm;
+    for (const id of await agentOf(host).start(vm)) await operator.allocations.update(id, { description });
+  };
+  const addStranger = async ({ id, host }: DemoVm) => {
+    const ip = (await operator.vms.get(id)).nics[0]?.addresses[0]?.ip;
+    if (ip !== undefined) agentOf(host).strangers.set(ip, '00:00:5e:00:53:01');
+  };
+  const losePower = async (agent: DemoAgent) => {
+    await agent.report();
+    agent.isRunning = false;
+  };
+  const oldPreviews = vms.filter(({ name, age }) => name.startsWith('preview') && age > 20);
+  const misspelled = {
+    hostname: 'reports',
+    host: 'hv-2',
+    nics: [{ name: 'eth0', networks: ['servers'], mac: 'auto' }],
+  };
+  const steps: Step[] = [
+    ...NETWORKS.map((network): Step => [DAYS, () => operator.networks.add(network)]),
+    [
+      DAYS,
+      () => operator.networks.reserve('servers', { range: '10.20.0.2-10.20.0.9', reason: 'Switches and routers' }),
+    ],
+    ...HOSTS.map((host): Step => [DAYS, () => agentOf(host).register()]),
+    ...vms.map((vm): Step => [vm.age, () => create(vm)]),
+    ...oldPreviews.map((vm): Step => [vm.age - 20, () => agentOf(vm.host).delete(vm)]),
+    [0.12, () => operator.vms.set('reports', misspelled)],
+    [0.08, () => losePower(agentOf('hv4'))],
+    ...named('wiki').map(({ id }): Step => [0.02, () => operator.vms.delete(id)]),
+    ...named('db2').map((vm): Step => [0, () => addStranger(vm)]),
+    ...HOSTS.map((host): Step => [0, () => agentOf(host).report()]),
+    [0, () => operator.jobs.run('utilization_report', { dry_run: false })],
+  ];
+  return steps.sort(([a], [b]) => b - a);
+}

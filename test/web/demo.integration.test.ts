@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { Client } from '../../src/client/client.ts';
+import { ippool } from '../cli/in-process.ts';
+import { startDemo } from '../support/demo.ts';
+import { openPage, startChromium } from '../support/programs/chromium.ts';
+import type { Server } from '../support/server.ts';
+
+describe('ippool demo', () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'ippool-demo-'));
+  let demo: Server;
+  before(async () => {
+    const env = { IPPOOL_DATA: join(cwd, 'data'), IPPOOL_DNSMASQ: join(cwd, 'dhcp'), IPPOOL_NETWORK: '10.9.0.0/24' };
+    demo = await startDemo({ cwd, env });
+  });
+  after(async () => {
+    assert.equal((await demo.stop()).code, 0);
+    rmSync(cwd, { recursive: true });
+  });
+
+  it('ignores the settings of a real site, and writes nothing', async () => {
+    await assert.rejects(new Client({ server: demo.url }).networks.get('default'), { code: 'network_not_found' });
+    assert.deepEqual([readdirSync(cwd), demo.stderr()], [[], '']);
+  });
+
+  it('has the problems that it hints at', async () => {
+    const expected = {
+      'host list': /hv3 +online +in step.*\nhv4 +offline/,
+      'network forecast build': /100 % full: +\d{4}-/,
+    };
+    for (const [command, pattern] of Object.entries(expected)) {
+      assert.ok(demo.stdout().includes(`ippool ${command} `), command);
+      assert.match((await ippool([...command.split(' '), '--server', demo.url])).stdout, pattern);
+    }
+  });
+
+  it('says that it is a demo, on the terminal and in the console', async (t) => {
+    assert.match(demo.stdout(), /^This is a demo/);
+    const browser = await startChromium();
+    t.after(() => browser.close());
+    const { page, problems } = await openPage(browser, `${demo.url}/#/vms`);
+    await page.getByText('This is a demo').waitFor();
+    await page.getByRole('link', { name: 'api1', exact: true }).waitFor();
+    assert.deepEqual(problems, []);
+  });
+
+  it('names the flag if its port is taken', async () => {
+    await assert.rejects(startDemo({ port: Number(new URL(demo.url).port) }), /exited with 69: .*--port/);
+  });
+});
