@@ -176,7 +176,7 @@ export class HookCalls {
     domain: DomainDefinition,
     serve: (vm: LocalVm) => Promise<Served> | undefined,
   ): Promise<Served | undefined> {
-    const vm = localVmOf(domain, this.#agent.settings.bindings);
+    const vm = localVmOf(domain, this.#agent);
     if (vm.nics.length === 0) return undefined;
     return this.activity
       .track(vm.id, () => serve(vm))

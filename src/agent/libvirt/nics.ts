@@ -1,15 +1,21 @@
 // Which interfaces of a domain get addresses from ippool.
 import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
-import type { LocalNic, LocalVm } from '../agent.ts';
+import type { Agent, LocalNic, LocalVm } from '../agent.ts';
+import { hasNic } from '../hooks/nics.ts';
 import type { Binding } from '../settings.ts';
 
 type Interface = DomainDefinition['interfaces'][number];
 
-/** A domain with only its bound NICs. */
-export function localVmOf({ uuid, name, interfaces }: DomainDefinition, bindings: readonly Binding[]): LocalVm {
+/**
+ * A domain with only its bound NICs. A NIC in a VLAN of a bound bridge is on another segment, and is left alone. If it has an address
+ * already, it stays bound, because its guest may be using that address.
+ */
+export function localVmOf({ uuid, name, interfaces }: DomainDefinition, agent: Agent): LocalVm {
   const nics = interfaces.flatMap(({ mac, ...source }): LocalNic[] => {
-    const binding = bindingOf(source, bindings);
-    return mac !== undefined && binding ? [{ mac, binding }] : [];
+    const binding = bindingOf(source, agent.settings.bindings);
+    if (mac === undefined || !binding) return [];
+    const isElsewhere = source.isTagged && binding.libvirt_network === undefined;
+    return isElsewhere && !hasNic(agent.get(uuid)?.nics ?? [], { mac, binding }) ? [] : [{ mac, binding }];
   });
   return { id: uuid, hostname: name, nics };
 }

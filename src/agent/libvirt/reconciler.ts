@@ -89,7 +89,7 @@ export class Reconciler {
       if (touched.has(uuid)) skipped.add(uuid);
     };
     const defined = [...observed.values()].flatMap(({ definitions }) =>
-      definitions ? localVmOf(definitions.live, agent.settings.bindings) : [],
+      definitions ? localVmOf(definitions.live, agent) : [],
     );
     for (const vm of linkable(agent, defined)) if (!this.#active.has(vm.id)) await take(vm.id, [() => agent.link(vm)]);
     for (const uuid of new Set([...agent.list().map(({ id }) => id), ...observed.keys()])) {
@@ -173,7 +173,7 @@ export class Reconciler {
     }
     if (!definitions || !snapshots || (!listed.isActive && ending === undefined)) return;
     // This comes before the images, which let the agent confirm holds: a NIC that has returned may have got its old address again.
-    const vm = localVmOf(definitions.live, agent.settings.bindings);
+    const vm = localVmOf(definitions.live, agent);
     const nics = listed.isActive ? vm.nics.filter((nic) => !hasNic(agent.get(id)?.nics ?? [], nic)) : [];
     if (nics.length > 0) yield () => agent.addNic({ ...vm, nics });
     for (const { mac } of vm.nics) this.#hooks.plugged(id, mac);

@@ -35,6 +35,9 @@ export interface DomainDefinition {
     /** The name of a network. */
     readonly network: string | undefined;
     readonly bridge: string | undefined;
+    readonly portGroup?: string;
+    /** It is in a VLAN. Only a NIC that is plugged in shows the VLAN of its network or port group. */
+    readonly isTagged?: true;
     /** Those that libvirt configures itself, as in a container. */
     readonly ips: readonly string[];
   }[];
@@ -113,9 +116,17 @@ export function parseDomain(xml: string): DomainDefinition {
   // The addresses of the type `user` exist only inside the process of the domain.
   const attached = below(root, 'devices', 'interface').filter(({ attributes }) => attributes.type !== 'user');
   const interfaces = attached.map((element) => {
-    const { network, bridge } = below(element, 'source')[0]?.attributes ?? {};
+    const { network, bridge, portgroup } = below(element, 'source')[0]?.attributes ?? {};
     const ips = below(element, 'ip').flatMap(({ attributes }) => canonicalAddress(attributes.address) ?? []);
-    return { mac: parseMac(below(element, 'mac')[0]?.attributes.address ?? ''), network, bridge, ips };
+    const mac = parseMac(below(element, 'mac')[0]?.attributes.address ?? '');
+    return {
+      mac,
+      network,
+      bridge,
+      ips,
+      ...(portgroup !== undefined && { portGroup: portgroup }),
+      ...taggingOf(below(element, 'vlan')),
+    };
   });
   return { ...identityOf(root), interfaces };
 }
@@ -127,7 +138,27 @@ export function parsePort(xml: string): DomainDefinition {
   const mac = parseMac(below(root, 'networkport', 'mac')[0]?.attributes.address ?? '');
   const network = below(root, 'network', 'name')[0]?.text;
   const bridge = below(root, 'networkport', 'plug')[0]?.attributes.bridge;
-  return { ...identityOf(owner), interfaces: [{ mac, network, bridge, ips: [] }] };
+  return {
+    ...identityOf(owner),
+    interfaces: [{ mac, network, bridge, ips: [], ...taggingOf(below(root, 'networkport', 'vlan')) }],
+  };
+}
+
+/** Whether a network puts the NICs of a port group into a VLAN. @param portGroup undefined: its default group @throws ProviderError */
+export function isTagging(networkXml: string, portGroup: string | undefined): boolean {
+  const root = rootOf(networkXml);
+  const groups = below(root, 'portgroup').filter(({ attributes }) =>
+    portGroup === undefined ? attributes.default === 'yes' : attributes.name === portGroup,
+  );
+  return taggingOf([...groups, root].flatMap((each) => below(each, 'vlan'))).isTagged === true;
+}
+
+/** The first `<vlan>` counts. The untagged frames of a guest go to the native VLAN if there is one, and the ID 0 stands for no VLAN. */
+function taggingOf([vlan]: readonly XmlElement[]): { readonly isTagged?: true } {
+  const tags = vlan ? below(vlan, 'tag').map(({ attributes }) => attributes) : [];
+  const native = tags.filter(({ nativeMode }) => nativeMode !== undefined);
+  const isPlain = tags.length === 0 || (native.length > 0 ? native : tags).some(({ id }) => id === '0');
+  return isPlain ? {} : { isTagged: true };
 }
 
 /** Parses the table of `virsh net-dhcp-leases`: expiry, MAC, protocol, address, hostname, and client id. */

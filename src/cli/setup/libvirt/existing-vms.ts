@@ -1,16 +1,24 @@
-import { parseNetwork } from '../../../provider/libvirt/definition.ts';
+import { isTagging, parseNetwork } from '../../../provider/libvirt/definition.ts';
 import { type ExistingVm, guestAgentClues } from '../adoption/evidence.ts';
 import type { Segment } from '../record.ts';
 import type { Libvirtd } from './libvirtd.ts';
 
-/** The domains with a NIC on a plain bridge. */
+/** The domains with an untagged NIC on a plain bridge. */
 export async function existingVms(libvirtd: Libvirtd, segment: Segment): Promise<ExistingVm[]> {
-  const networks = (await libvirtd.networks()).map(({ stored, live = stored }) => parseNetwork(live));
+  const networks = (await libvirtd.networks()).map(({ stored, live = stored }) => ({
+    ...parseNetwork(live),
+    xml: live,
+  }));
   // A libvirt network may be only another name for the bridge. The definition of a stopped domain then has only that name.
-  const aliases = networks.filter(({ bridge }) => bridge === segment.bridge).map(({ name }) => name);
+  const aliases = networks.filter(({ bridge }) => bridge === segment.bridge);
+  const leadsToBridge = (network?: string, portGroup?: string) =>
+    aliases.some(({ name, xml }) => name === network && !isTagging(xml, portGroup));
   return (await libvirtd.domains()).flatMap(({ uuid: id, name, isRunning, interfaces }) => {
     const macs = interfaces
-      .filter(({ bridge, network = '' }) => bridge === segment.bridge || aliases.includes(network))
+      .filter(
+        ({ bridge, network, portGroup, isTagged }) =>
+          !isTagged && (bridge === segment.bridge || leadsToBridge(network, portGroup)),
+      )
       .flatMap(({ mac }) => mac ?? []);
     const clues = async () => (isRunning ? guestAgentClues(await libvirtd.guestAddresses(id), macs) : []);
     return macs.length === 0 ? [] : { id, name, isRunning, macs, clues };

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { isStillDefined, localVmOf } from '../../../src/agent/libvirt/nics.ts';
+import { existingVms } from '../../../src/cli/setup/libvirt/existing-vms.ts';
+import { parseDomain, parsePort } from '../../../src/provider/libvirt/definition.ts';
+import { domainXml, interfaceXml, macOf, portXml, uuidOf } from './xml.ts';
+
+const VLAN = "<vlan><tag id='42'/></vlan>";
+const binding = { bridge: 'br0' };
+const nic = { mac: macOf(1), binding };
+const agentWith = (nics = []) => ({ settings: { bindings: [binding] }, get: () => ({ nics }) });
+const domainWith = (vlan: string, source = "bridge='br0'") =>
+  parseDomain(domainXml(uuidOf(1), 'vm1', interfaceXml(nic.mac, source).replace('<model', `${vlan}<model`)));
+const portWith = (vlan: string) =>
+  parsePort(portXml(uuidOf(1), 'vm1', nic.mac, 'trunk', 'br0').replace('<plug', `${vlan}<plug`));
+
+describe('a libvirt NIC in a VLAN of a bound bridge', () => {
+  it('gets no address in the untagged subnet, from its own tag or from that of its port group', () => {
+    for (const definitionWith of [domainWith, portWith]) {
+      for (const vlan of [VLAN, "<vlan trunk='yes'><tag id='42' nativeMode='untagged'/><tag id='0'/></vlan>"])
+        assert.deepEqual(localVmOf(definitionWith(vlan), agentWith()).nics, []);
+      for (const vlan of ['', "<vlan trunk='yes'><tag id='42'/><tag id='0'/></vlan>"])
+        assert.deepEqual(localVmOf(definitionWith(vlan), agentWith()).nics, [nic]);
+    }
+  });
+
+  it('keeps an address that it has already', () => {
+    assert.deepEqual(localVmOf(domainWith(VLAN), agentWith([nic])).nics, [nic]);
+    assert.ok(isStillDefined(nic, domainWith(VLAN), [binding]));
+  });
+
+  it('is not adopted by setup', async () => {
+    const groups = `<portgroup name='a' default='yes'>${VLAN}</portgroup><portgroup name='b'/>`;
+    const stored = `<network><name>trunk</name><bridge name='br0'/>${groups}</network>`;
+    const count = async (domain) =>
+      (await existingVms({ networks: () => [{ stored }], domains: () => [domain] }, binding)).length;
+    const inGroups = ['', "portgroup='a'", "portgroup='b'"].map((group) => domainWith('', `network='trunk' ${group}`));
+    assert.deepEqual(await Promise.all([domainWith(VLAN), ...inGroups].map(count)), [0, 0, 0, 1]);
+  });
+});
