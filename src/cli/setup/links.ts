@@ -6,6 +6,8 @@ import type { Programs } from './programs.ts';
 export interface Link {
   readonly name: string;
   readonly isBridge: boolean;
+  /** It is a bridge or an internal port of Open vSwitch. */
+  readonly isOpenVswitch: boolean;
   /** As a bridge, it keeps VLANs apart by itself. */
   readonly isVlanAware: boolean;
   /** Without link-local ones. */
@@ -39,6 +41,7 @@ export async function readLinks(programs: Programs): Promise<Link[]> {
   return links.map(({ ifname, master, linkinfo, addr_info }) => ({
     name: ifname,
     isBridge: linkinfo?.info_kind === 'bridge' || linkinfo?.info_kind === 'openvswitch',
+    isOpenVswitch: linkinfo?.info_kind === 'openvswitch',
     isVlanAware: linkinfo?.info_data?.vlan_filtering === 1,
     addresses: addr_info.flatMap(({ local, prefixlen, scope }) => {
       const cidr = enclosingNetwork(`${local}/${prefixlen}`);

@@ -12,6 +12,7 @@ const PACKAGES = {
   iptables: 'iptables',
   journalctl: 'systemd',
   nsenter: 'util-linux',
+  'ovs-vsctl': 'openvswitch-switch',
   pvesm: 'proxmox-ve',
   qm: 'proxmox-ve',
   ss: 'iproute2',

@@ -13,6 +13,7 @@ import type { NewSegment } from '../networks.ts';
 import type { Programs } from '../programs.ts';
 import { bindingOf, labelOf, readRecord, type Segment } from '../record.ts';
 import { type Plan, refusal, type Step } from '../steps.ts';
+import { refuseSwitchPort } from '../switch-port.ts';
 import { adoptedSegment, macsOn, usedAddresses } from './adoption.ts';
 import { existingVms } from './existing-vms.ts';
 import { hookRemovalSteps, planHooks } from './hooks.ts';
@@ -48,6 +49,7 @@ export class Libvirt implements Hypervisor {
     if (bridge !== undefined) {
       const owner = definitions.find((each) => each.bridge === bridge && each.prefixes.length > 0);
       if (owner) throw flagError('bridge', `${bridge} belongs to a libvirt network: use --adopt ${owner.name}`);
+      await refuseSwitchPort(this.#programs, links, bridge);
       return bridgeSegment(bridge, input, { links, routes, networks });
     }
     const name = input.text('name') ?? DEFAULT_NAME;

@@ -1,6 +1,11 @@
 import { flagError } from '../../parse/input.ts';
 import type { Link } from '../links.ts';
 
+/** The interface of a VLAN on a bridge that is not VLAN-aware, or on Open vSwitch. */
+export function vlanBridgeOf(bridge: string, tag: number | string): string {
+  return `${bridge}v${tag}`;
+}
+
 /**
  * The links of a node, in which the interface of a VLAN counts as a bridge.
  *
@@ -10,7 +15,7 @@ export function withVlan(links: readonly Link[], wanted: string): readonly Link[
   const [, name, tag] = /^(.+)[.v](\d+)$/.exec(wanted) ?? [];
   const parent = links.find((link) => link.name === name && link.isBridge);
   if (!parent) return links;
-  const right = `${parent.name}${parent.isVlanAware ? '.' : 'v'}${Number(tag)}`;
+  const right = parent.isVlanAware ? `${parent.name}.${Number(tag)}` : vlanBridgeOf(parent.name, Number(tag));
   const kind = `${parent.name} is ${parent.isVlanAware ? '' : 'not '}VLAN-aware`;
   if (wanted !== right) throw flagError('bridge', `must be ${right}, because ${kind}`);
   if (!links.some((link) => link.name === wanted))

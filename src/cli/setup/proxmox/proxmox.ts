@@ -13,8 +13,9 @@ import type { Programs } from '../programs.ts';
 import { bindingOf, labelOf, type Segment } from '../record.ts';
 import { PROXMOX_HOOK } from '../shipped.ts';
 import { type Plan, refusal, type Step } from '../steps.ts';
+import { refuseSwitchPort } from '../switch-port.ts';
 import { existingVms } from './existing-vms.ts';
-import { withVlan } from './links.ts';
+import { vlanBridgeOf, withVlan } from './links.ts';
 
 /** Proxmox VE's part of the setup. */
 export class Proxmox implements Hypervisor {
@@ -56,6 +57,7 @@ export class Proxmox implements Hypervisor {
     const bridge = input.text('bridge');
     if (bridge === undefined) throw flagError('bridge', 'is missing: pass the bridge of the VMs, such as vmbr0');
     const [links, routes] = [await readLinks(this.#programs), await readRoutes(this.#programs)];
+    await refuseSwitchPort(this.#programs, links, bridge, vlanBridgeOf);
     return bridgeSegment(bridge, input, { links: withVlan(links, bridge), routes, networks });
   }
 
