@@ -2,8 +2,9 @@
 // come from this table. It loads no library, so that the command line starts fast.
 
 export interface MetadataField {
-  /** What a value is: a text of at most 64 characters, a name of DNS, a number, pairs of a key and a value, and lists. */
-  readonly kind: 'text' | 'domain' | 'whole' | 'labels' | 'addresses' | 'routes';
+  /** What a value is: `text` has at most 64 characters, `file` is a path or URL, and a plural is a list or a map. */
+  readonly kind:
+    'text' | 'domain' | 'address' | 'file' | 'whole' | 'flag' | 'labels' | 'domains' | 'addresses' | 'routes';
   /** For error messages and the OpenAPI document: it must be … */
   readonly rule: string;
   /** The only values. */
@@ -63,6 +64,49 @@ export const METADATA_FIELDS = {
     kind: 'routes',
     rule: 'a list of at most 64 routes such as {"to":"10.0.0.0/8","via":"10.1.0.1"}',
     help: 'Routes for its VMs, such as 10.0.0.0/8=10.1.0.1, separated by commas',
+  },
+  gateway_on_link: {
+    kind: 'flag',
+    rule: 'true or false; true allows a gateway outside the network',
+    help: 'Allow a gateway outside the network, such as fe80::1',
+  },
+  point_to_point: {
+    kind: 'flag',
+    rule: 'true or false; true gives each guest a /32 or /128',
+    help: 'Give each VM a /32 or /128, so that all traffic uses the gateway',
+  },
+  search_domains: {
+    kind: 'domains',
+    rule: 'a list of at most 16 domains such as example.net',
+    help: 'Further DNS search domains for its VMs',
+  },
+  ntp_servers: {
+    kind: 'addresses',
+    rule: 'a list of at most 16 addresses',
+    help: 'Addresses of NTP servers for its VMs',
+  },
+  // dnsmasq grants no lease under two minutes.
+  dhcp_lease_seconds: {
+    kind: 'whole',
+    rule: 'a whole number of seconds from 120 to 31536000',
+    min: 120,
+    max: 31_536_000,
+    help: 'Duration of DHCP leases, in seconds',
+  },
+  boot_server: {
+    kind: 'address',
+    rule: 'the address of a TFTP server',
+    help: 'Address of the TFTP server for network boot',
+  },
+  boot_file: {
+    kind: 'file',
+    rule: 'a path or URL of at most 127 printable ASCII characters, such as pxelinux.0',
+    help: 'File for network boot, such as pxelinux.0',
+  },
+  boot_file_uefi: {
+    kind: 'file',
+    rule: 'a path or URL of at most 127 printable ASCII characters, such as ipxe.efi',
+    help: 'File for network boot with UEFI (default: the boot file)',
   },
 } as const satisfies Readonly<Record<string, MetadataField>>;
 

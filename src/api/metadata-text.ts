@@ -2,12 +2,12 @@ import type { MetadataField } from './metadata-fields.ts';
 
 // Metadata as text, in flags and in the columns of tables.
 
-/** Undefined: the text is not of this kind. The service checks the rest. */
+/** Undefined: the text is not of this kind. The service checks the rest. Callers read flags themselves. */
 export function parseMetadata({ kind }: MetadataField, text: string): unknown {
   if (kind === 'whole') return /^\d{1,9}$/.test(text) ? Number(text) : undefined;
-  if (kind === 'text' || kind === 'domain') return text;
+  if (kind === 'text' || kind === 'domain' || kind === 'address' || kind === 'file') return text;
   const items = itemsOf(text);
-  if (kind === 'addresses') return items;
+  if (kind === 'addresses' || kind === 'domains') return items;
   const pairs = items.map((item) => [item.slice(0, item.indexOf('=')), item.slice(item.indexOf('=') + 1)] as const);
   if (items.some((item) => !item.includes('='))) return undefined;
   return kind === 'labels' ? Object.fromEntries(pairs) : pairs.map(([to, via]) => ({ to, via }));
@@ -22,7 +22,9 @@ export function formatMetadata(kind: MetadataField['kind'], value: unknown, betw
       (value as { to: string; via: string }[]).map(({ to, via }) => [to, via] as const),
       between,
     );
-  return typeof value === 'string' || typeof value === 'number' ? String(value) : (value as string[]).join(between);
+  return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean'
+    ? String(value)
+    : (value as string[]).join(between);
 }
 
 function pairsOf(pairs: readonly (readonly [string, string])[], between: string): string {

@@ -10,10 +10,9 @@ export type Metadata = Readonly<Record<string, unknown>>;
 
 const FIELDS: readonly (readonly [string, MetadataField])[] = Object.entries(METADATA_FIELDS);
 
-export const METADATA_FLAGS: readonly Flag[] = FIELDS.map(([name, { help, choices }]) => ({
+export const METADATA_FLAGS: readonly Flag[] = FIELDS.map(([name, { kind, help, choices }]) => ({
   name: flagOf(name),
-  kind: 'text',
-  allowsEmpty: true,
+  ...(kind === 'flag' ? { kind: 'switch' } : { kind: 'text', allowsEmpty: true }),
   help,
   ...(choices && { choices: [...choices, 'none'] }),
 }));
@@ -26,10 +25,10 @@ export const ALLOCATION_METADATA_FLAGS: readonly Flag[] = METADATA_FLAGS.filter(
 /** What the flags set. @throws PoolError `usage` */
 export function metadataIn(input: Input): Metadata {
   const set = FIELDS.flatMap(([name, field]) => {
-    const text = input.clearable(flagOf(name));
+    const text = field.kind === 'flag' ? input.switch(flagOf(name)) : input.clearable(flagOf(name));
     if (text === undefined) return [];
-    const value = text === null ? null : parseMetadata(field, text);
-    if (value === undefined) throw flagError(flagOf(name), `must be ${field.rule}, not ${text}`);
+    const value = typeof text === 'string' ? parseMetadata(field, text) : text;
+    if (value === undefined) throw flagError(flagOf(name), `must be ${field.rule}, not ${String(text)}`);
     return [[name, value] as const];
   });
   return Object.fromEntries(set);
@@ -38,15 +37,25 @@ export function metadataIn(input: Input): Metadata {
 /** For people: each field that is set, with its name. */
 export function metadataFacts(network: object): [string, string][] {
   const values = network as Metadata;
-  return FIELDS.map(([name, { kind }]) => [NAMES[name] ?? capital(name), formatMetadata(kind, values[name], ', ')]);
+  return FIELDS.map(([name, { kind }]) => [
+    NAMES[name] ?? capital(name),
+    values[name] === true ? 'yes' : formatMetadata(kind, values[name], ', '),
+  ]);
 }
 
-const NAMES: Readonly<Record<string, string>> = { vlan: 'VLAN', mtu: 'MTU', dns_servers: 'DNS servers' };
+const NAMES: Readonly<Record<string, string>> = {
+  vlan: 'VLAN',
+  mtu: 'MTU',
+  dns_servers: 'DNS servers',
+  ntp_servers: 'NTP servers',
+  dhcp_lease_seconds: 'DHCP lease (s)',
+  boot_file_uefi: 'UEFI boot file',
+};
 
 function flagOf(name: string): string {
   return name.replaceAll('_', '-');
 }
 
 function capital(name: string): string {
-  return name.charAt(0).toUpperCase() + name.slice(1);
+  return name.charAt(0).toUpperCase() + name.slice(1).replaceAll('_', ' ');
 }

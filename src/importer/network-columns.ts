@@ -40,8 +40,8 @@ export function networkOf(cells: Fields): Readonly<Record<string, unknown>> {
     const text = cells[name];
     if (text === undefined) return [];
     const field = METADATA[name];
-    const value =
-      field && field.kind !== 'whole' ? parseMetadata(field, text) : parse(field ? 'whole' : SETTINGS[name], text);
+    const kind = field?.kind === 'whole' || field?.kind === 'flag' ? field.kind : SETTINGS[name];
+    const value = field && !kind ? parseMetadata(field, text) : parse(kind, text);
     return [[name, value ?? text] as const];
   });
   return Object.fromEntries(values);

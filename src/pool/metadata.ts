@@ -1,8 +1,5 @@
-/**
- * What people and programs know a network or container by. Absent: not set. Nothing about addresses follows from it. Its fields, with
- * their rules, are listed in api/metadata-fields.ts.
- */
-export interface Metadata {
+/** What describes a network or container, and what its guests get. Absent: not set. The rules are in api/metadata-fields.ts. */
+export interface Metadata extends GuestMetadata {
   readonly role?: string;
   readonly purpose?: string;
   readonly environment?: string;
@@ -14,15 +11,59 @@ export interface Metadata {
   readonly account?: string;
   readonly vlan?: number;
   readonly labels?: Readonly<Record<string, string>>;
-  /** These four are for VMs, which get them together with an address. */
+}
+
+/** The settings that a VM gets together with an address. */
+export interface GuestMetadata {
   readonly dns_servers?: readonly string[];
   readonly domain?: string;
   readonly mtu?: number;
   readonly routes?: readonly Route[];
+  /** The gateway may lie outside the network. */
+  readonly gateway_on_link?: boolean;
+  /** Guests get a /32 or /128, and reach even their neighbors through the gateway. */
+  readonly point_to_point?: boolean;
+  readonly search_domains?: readonly string[];
+  readonly ntp_servers?: readonly string[];
+  readonly dhcp_lease_seconds?: number;
+  readonly boot_server?: string;
+  /** For BIOS, and for UEFI unless `boot_file_uefi` is set. */
+  readonly boot_file?: string;
+  readonly boot_file_uefi?: string;
 }
 
-/** What an allocation may have of it: what only its address, and not its whole network, is for. */
-export type AllocationMetadata = Pick<Metadata, 'role' | 'purpose' | 'environment' | 'labels'>;
+const GUEST_FIELDS = [
+  'dns_servers',
+  'domain',
+  'mtu',
+  'routes',
+  'gateway_on_link',
+  'point_to_point',
+  'search_domains',
+  'ntp_servers',
+  'dhcp_lease_seconds',
+  'boot_server',
+  'boot_file',
+  'boot_file_uefi',
+] as const satisfies readonly (keyof GuestMetadata)[];
+
+export function guestMetadataOf(meta: Metadata = {}): GuestMetadata {
+  const picked: Record<string, unknown> = {};
+  for (const name of GUEST_FIELDS) if (meta[name] !== undefined) picked[name] = meta[name];
+  return picked;
+}
+
+/** The metadata of one allocation. */
+export interface AllocationMetadata extends Pick<Metadata, 'role' | 'purpose' | 'environment' | 'labels'> {
+  /** Its network gives the VM its default route. */
+  readonly primary?: boolean;
+  /** Further DNS names in the domain of its network. */
+  readonly aliases?: readonly string[];
+  /** The name in its PTR record, which may be in any domain. */
+  readonly ptr?: string;
+}
+
+type AnyMetadata = Metadata & AllocationMetadata;
 
 export interface Route {
   /** A CIDR. */
@@ -31,20 +72,25 @@ export interface Route {
   readonly via: string;
 }
 
-/** The addresses that VMs get as their routers and DNS servers, as text. */
-export function announcedBy({ dns_servers = [], routes = [] }: Metadata = {}): readonly string[] {
-  return [...dns_servers, ...routes.map(({ via }) => via)];
+/** The addresses that VMs get as their routers and servers, as text. */
+export function announcedBy({
+  dns_servers = [],
+  ntp_servers = [],
+  boot_server,
+  routes = [],
+}: Metadata = {}): readonly string[] {
+  return [...dns_servers, ...ntp_servers, ...(boot_server ? [boot_server] : []), ...routes.map(({ via }) => via)];
 }
 
-/** Metadata as requested. Undefined: unchanged; null: removed. */
-export type MetadataChange = { readonly [Field in keyof Metadata]?: Metadata[Field] | null | undefined };
+/** Metadata as requested. Undefined: unchanged; null or false: removed. */
+export type MetadataChange = { readonly [Field in keyof AnyMetadata]?: AnyMetadata[Field] | null | undefined };
 
 /**
  * The metadata after a change, with its fields in one order, so that equal metadata has equal text.
  *
  * @returns undefined when nothing is set
  */
-export function changeMetadata(before: Metadata | undefined, change: MetadataChange = {}): Metadata | undefined {
+export function changeMetadata(before: AnyMetadata | undefined, change: MetadataChange = {}): AnyMetadata | undefined {
   const after: Record<string, unknown> = { ...before };
   for (const [field, value] of Object.entries(change)) if (value !== undefined) after[field] = sorted(value);
   const fields = Object.entries(after).filter(([, value]) => !isNothing(value));
@@ -57,7 +103,9 @@ function sorted(value: unknown): unknown {
 }
 
 function isNothing(value: unknown): boolean {
-  return value === null || value === '' || (typeof value === 'object' && Object.keys(value).length === 0);
+  return (
+    value === null || value === false || value === '' || (typeof value === 'object' && Object.keys(value).length === 0)
+  );
 }
 
 function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {

@@ -1,4 +1,4 @@
-import { formatAddress, parseAddress } from '../net/address.ts';
+import { BITS, formatAddress, parseAddress } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
 import type { Span } from '../collections/span.ts';
 import { announcedBy } from './metadata.ts';
@@ -15,6 +15,11 @@ export interface NetworkShape {
 /** The gateway as text; undefined: none. */
 export function formatGateway({ cidr, gateway }: Pick<NetworkShape, 'cidr' | 'gateway'>): string | undefined {
   return gateway === undefined ? undefined : formatAddress(cidr.family, gateway);
+}
+
+/** The prefix length with which guests configure their addresses. */
+export function guestPrefixLength({ cidr, settings }: Pick<NetworkShape, 'cidr' | 'settings'>): number {
+  return settings.meta?.point_to_point ? BITS[cidr.family] : cidr.prefixLength;
 }
 
 /** The offset of an address, or undefined if the text is not an address of the network. */

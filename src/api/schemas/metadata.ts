@@ -7,7 +7,11 @@ type Fields = typeof METADATA_FIELDS;
 interface KindValues {
   readonly text: string;
   readonly domain: string;
+  readonly address: string;
+  readonly file: string;
   readonly whole: number;
+  readonly flag: boolean;
+  readonly domains: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly addresses: readonly string[];
   readonly routes: readonly { readonly to: string; readonly via: string }[];
@@ -19,12 +23,18 @@ type Values = { readonly [Name in MetadataName]: KindValues[Fields[Name]['kind']
 
 const FIELDS: readonly [string, MetadataField][] = Object.entries(METADATA_FIELDS);
 const CONTROL = '\\u0000-\\u001f\\u007f';
+const DOMAIN = { type: 'string', pattern: '^(?:(?!-)[A-Za-z0-9-]{1,63}(?<!-)(?:\\.(?!$)|$)){1,32}$' } as const;
 
 const KINDS: Readonly<Record<MetadataField['kind'], (field: MetadataField) => object>> = {
   text: ({ choices }) =>
     choices ? { type: 'string', enum: choices } : { type: 'string', maxLength: 64, pattern: `^[^${CONTROL}]*$` },
   whole: ({ min, max }) => ({ type: 'integer', minimum: min, maximum: max }),
-  domain: () => ({ type: 'string', pattern: '^(?:(?!-)[A-Za-z0-9-]{1,63}(?<!-)(?:\\.(?!$)|$)){1,32}$' }),
+  flag: () => ({ type: 'boolean' }),
+  domain: () => DOMAIN,
+  domains: () => ({ type: 'array', maxItems: 16, items: { ...DOMAIN, maxLength: 253 } }),
+  // The field of a DHCP message has 128 bytes, including a final zero.
+  file: () => ({ type: 'string', pattern: '^(?! )[ -~]{0,127}(?<! )$' }),
+  address: () => ({ type: 'string', maxLength: 64 }),
   addresses: () => ({ type: 'array', maxItems: 16, items: { type: 'string', maxLength: 64 } }),
   routes: () => ({
     type: 'array',
@@ -71,7 +81,25 @@ export const GUEST_METADATA = {
   domain: METADATA.domain,
   mtu: METADATA.mtu,
   routes: METADATA.routes,
+  gateway_on_link: METADATA.gateway_on_link,
+  point_to_point: METADATA.point_to_point,
+  search_domains: METADATA.search_domains,
+  ntp_servers: METADATA.ntp_servers,
+  dhcp_lease_seconds: METADATA.dhcp_lease_seconds,
+  boot_server: METADATA.boot_server,
+  boot_file: METADATA.boot_file,
+  boot_file_uefi: METADATA.boot_file_uefi,
 } as const;
+
+const ALIASES_RULE = 'a list of at most 16 DNS names such as www';
+const PTR_RULE = 'a fully qualified name such as mail.example.org';
+const Aliases = Type.Unsafe<readonly string[]>({
+  type: 'array',
+  maxItems: 16,
+  items: { ...DOMAIN, maxLength: 253 },
+  description: ALIASES_RULE,
+});
+const Ptr = Type.Unsafe<string>({ ...DOMAIN, maxLength: 253, description: PTR_RULE });
 
 /** What an allocation may have of it. */
 export const ALLOCATION_METADATA = {
@@ -79,6 +107,9 @@ export const ALLOCATION_METADATA = {
   purpose: METADATA.purpose,
   environment: METADATA.environment,
   labels: METADATA.labels,
+  primary: Type.Optional(Type.Boolean({ description: 'true if its network gives the VM its default route' })),
+  aliases: Type.Optional(Aliases),
+  ptr: Type.Optional(Ptr),
 } as const;
 
 /** In requests, also by the names of other products. Null: none. */
@@ -94,4 +125,6 @@ export const REQUESTED_ALLOCATION_METADATA = {
   purpose: REQUESTED_METADATA.purpose,
   environment: REQUESTED_METADATA.environment,
   labels: REQUESTED_METADATA.labels,
+  aliases: Type.Optional(Type.Union([Aliases, Type.Null()], { description: ALIASES_RULE })),
+  ptr: Type.Optional(Type.Union([Ptr, Type.Null()], { description: PTR_RULE })),
 } as const;

@@ -26,7 +26,9 @@ export function takeMetadata<Body extends object>(body: Body): { meta: MetadataC
 /** Addresses in their one spelling. The schemas have checked everything else. */
 function canonical(name: string, value: unknown): unknown {
   if (value === null) return null;
-  if (name === 'dns_servers') return (value as string[]).map((text) => addressText(name, text));
+  if (name === 'dns_servers' || name === 'ntp_servers')
+    return (value as string[]).map((text) => addressText(name, text));
+  if (name === 'boot_server') return addressText(name, value as string);
   if (name === 'routes') return (value as Route[]).map(routeOf);
   return value;
 }

@@ -55,9 +55,9 @@ function reservationOf({ vm_id, nic = '', owner: responsible, ...row }: Reservat
   return { expires_at: undefined, ...withTimes(row, ['created_at', 'expires_at']), responsible, owner };
 }
 
-function allocationOf(row: AllocationRecord) {
+function allocationOf({ primary, aliases, ptr, ...row }: AllocationRecord) {
   const { meta: change, rest } = takeMetadata(row);
-  const meta = changeMetadata(undefined, change);
+  const meta = changeMetadata(undefined, { ...change, primary, aliases, ptr });
   return { ...withOwner(withTimes(rest, ['allocated_at', 'expires_at', 'missing_since'])), ...(meta && { meta }) };
 }
 

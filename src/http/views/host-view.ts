@@ -3,6 +3,7 @@ import type { ResolvedBinding } from '../../service/hosts/bindings.ts';
 import type { FeedMessage } from '../../service/hosts/feed/message.ts';
 import type { LocalVm } from '../../service/hosts/local-vm.ts';
 import type { HostStatus } from '../../service/hosts/status.ts';
+import { guestMetadataOf } from '../../service/networks/networks.ts';
 import { VmViews } from './vm-view.ts';
 
 const timeOf = (time: number | undefined) => (time === undefined ? null : new Date(time).toISOString());
@@ -35,17 +36,11 @@ export function viewBinding({ networks, problems }: ResolvedBinding): {
   networks: ServedNetwork[];
   problems: string[];
 } {
-  const views = networks.map(({ cidrText, gatewayText, settings }) => {
-    const { dns_servers, domain, mtu, routes } = settings.meta ?? {};
-    return {
-      cidr: cidrText,
-      gateway: gatewayText ?? null,
-      ...(dns_servers && { dns_servers }),
-      ...(domain !== undefined && { domain }),
-      ...(mtu !== undefined && { mtu }),
-      ...(routes && { routes }),
-    };
-  });
+  const views = networks.map(({ cidrText, gatewayText, settings }) => ({
+    cidr: cidrText,
+    gateway: gatewayText ?? null,
+    ...guestMetadataOf(settings.meta),
+  }));
   return { networks: views, problems: [...problems] };
 }
 

@@ -16,7 +16,7 @@ import type { PastAllocation } from '../../service/history/history.ts';
 import { endOf } from '../../service/history/tenure.ts';
 import type { Block, TreeEntry } from '../../service/networks/containers.ts';
 import type { DeletedBlock } from '../../service/networks/deleted-networks.ts';
-import { type Metadata, type Network, statusOf } from '../../service/networks/networks.ts';
+import { guestMetadataOf, guestPrefixLength, type Network, statusOf } from '../../service/networks/networks.ts';
 import type { LocatedReservation } from '../../service/allocations/reservations.ts';
 import { TimeFormatter } from './time-formatter.ts';
 
@@ -29,11 +29,6 @@ export type Serializable<T> = T extends readonly (infer Entry)[]
   : T extends object
     ? { [Name in keyof T]: Serializable<T[Name]> | (object extends Pick<T, Name> ? undefined : never) }
     : T;
-
-/** What a VM needs beside its address. */
-function guestMetadata({ dns_servers, domain, mtu, routes }: Metadata) {
-  return { dns_servers, domain, mtu, routes };
-}
 
 /** Converts objects of the service to bodies of responses. */
 export class Views {
@@ -66,19 +61,16 @@ export class Views {
     const { vm_id, offset, allocated_at, attributes } = allocation;
     const { meta } = network.settings;
     // One literal: with a second object spread into it, an allocation takes a third longer.
-    return {
+    const view = {
       ip: network.ipAt(offset),
       vm_id,
       gateway: network.gatewayText ?? null,
       network: network.cidrText,
-      prefix_length: network.cidr.prefixLength,
+      prefix_length: guestPrefixLength(network),
       hostname: attributes.hostname,
-      dns_servers: meta?.dns_servers,
-      domain: meta?.domain,
-      mtu: meta?.mtu,
-      routes: meta?.routes,
       allocated_at: this.#times.format(allocated_at),
     };
+    return meta ? Object.assign(view, guestMetadataOf(meta)) : view;
   };
 
   readonly allocation = (
@@ -109,9 +101,9 @@ export class Views {
       end_ip: last === offset ? undefined : network.ipAt(last),
       count: countOf(size),
       prefix: prefix_length === undefined ? undefined : `${ip}/${prefix_length}`,
-      prefix_length: prefix_length ?? network.cidr.prefixLength,
+      prefix_length: prefix_length ?? guestPrefixLength(network),
       gateway: network.gatewayText ?? null,
-      ...(network.settings.meta && guestMetadata(network.settings.meta)),
+      ...(network.settings.meta && guestMetadataOf(network.settings.meta)),
       vm_id: vm_id === '' ? null : vm_id,
       nic,
       hostname,

@@ -1,6 +1,7 @@
 import type { DeclaredVm, Vm as VmResponse } from '../../api/schemas/vms.ts';
 import { AllocationIds } from '../../pool/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { guestMetadataOf, guestPrefixLength } from '../../service/networks/networks.ts';
 import type { Vm, VmAddress } from '../../service/vms/vm.ts';
 
 type AddressResponse = VmResponse['nics'][number]['addresses'][number];
@@ -31,18 +32,14 @@ export class VmViews {
   #address(address: VmAddress, vmName: string | undefined): AddressResponse {
     const { network, allocation, isDeclared, replacedBy } = address;
     const { offset, last, attributes } = allocation;
-    const { dns_servers, domain, mtu, routes } = network.settings.meta ?? {};
     return {
       ip: network.ipAt(offset),
-      prefix_length: attributes.prefix_length ?? network.cidr.prefixLength,
+      prefix_length: attributes.prefix_length ?? guestPrefixLength(network),
       gateway: network.gatewayText ?? null,
       network: network.cidrText,
       network_id: network.id,
       vrf: network.vrf,
-      ...(dns_servers && { dns_servers }),
-      ...(domain !== undefined && { domain }),
-      ...(mtu !== undefined && { mtu }),
-      ...(routes && { routes }),
+      ...guestMetadataOf(network.settings.meta),
       allocation_id: this.#ids.of(address),
       declared: isDeclared,
       expires_at: attributes.expires_at === undefined ? null : new Date(attributes.expires_at).toISOString(),

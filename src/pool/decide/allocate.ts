@@ -6,6 +6,7 @@ import { allocationTime } from '../allocation-id.ts';
 import { PoolError } from '../../errors.ts';
 import type { Attributes, IpAllocated, Origin, Owner, PoolEvent } from '../events.ts';
 import type { Network } from '../network.ts';
+import { guestPrefixLength } from '../network-shape.ts';
 import { refuseInactive } from '../network-status.ts';
 import { type NetworkPool, poolField } from '../space/network-pools.ts';
 import type { AddressSpace } from '../address-space.ts';
@@ -144,7 +145,8 @@ function claimantOf(network: Network, { owner, ip, attributes: { linked_uuid } }
  */
 export function withoutOwnLength<Spec extends AllocationSpec>(network: Network, spec: Spec): Spec {
   const { ip, count, prefixLength } = spec;
-  if (prefixLength === undefined || prefixLength !== network.cidr.prefixLength) return spec;
+  if (prefixLength === undefined) return spec;
+  if (prefixLength !== network.cidr.prefixLength && prefixLength !== guestPrefixLength(network)) return spec;
   const isInside = ip !== undefined && network.offsetOf(ip) !== network.assignable.space.first;
   return count !== undefined || isInside ? { ...spec, prefixLength: undefined } : spec;
 }

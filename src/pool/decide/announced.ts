@@ -3,7 +3,7 @@ import { parseAddress } from '../../net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, lastHost } from '../../net/cidr.ts';
 import type { Metadata } from '../metadata.ts';
 
-// The next hops and DNS servers that a network announces to its VMs must stay usable when its CIDR changes.
+// The next hops and servers that a network announces to its VMs must stay usable when its CIDR changes.
 
 /** Whether an address lies in a CIDR. */
 export function isInside(cidr: Cidr, ip: string): boolean {
@@ -12,8 +12,8 @@ export function isInside(cidr: Cidr, ip: string): boolean {
 }
 
 /**
- * Refuses a next hop or DNS server that is the network or broadcast address of a CIDR, and a next hop that the network loses. A
- * DNS server may lie outside, because VMs reach it through a router.
+ * Refuses a next hop or server that is the network or broadcast address of a CIDR, and a next hop that the network loses. A
+ * server may lie outside, because VMs reach it through a router.
  *
  * @param before the network until now. What was already wrong in it does not block other changes.
  * @throws PoolError `invalid_request`
@@ -36,9 +36,11 @@ export function refuseUnusable(
   }
 }
 
-function announcedIn({ dns_servers = [], routes = [] }: Metadata = {}) {
+function announcedIn({ dns_servers = [], ntp_servers = [], boot_server, routes = [] }: Metadata = {}) {
   return [
     ...dns_servers.map((ip) => ({ field: 'dns_servers', what: 'DNS server', ip })),
+    ...ntp_servers.map((ip) => ({ field: 'ntp_servers', what: 'NTP server', ip })),
+    ...(boot_server ? [{ field: 'boot_server', what: 'boot server', ip: boot_server }] : []),
     ...routes.map(({ via: ip }) => ({ field: 'routes', what: 'next hop', ip })),
   ];
 }

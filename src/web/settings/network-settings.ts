@@ -20,11 +20,15 @@ const STATUSES = {
   deprecated: 'Draining (deprecated)',
 } as const;
 
-function metadata(name: MetadataName, label: string, example: string): Setting {
+function metadata(name: MetadataName, label: string, example = ''): Setting {
   const { kind } = METADATA_FIELDS[name];
   const kinds = {
     whole: 'number',
     domain: 'text',
+    address: 'text',
+    file: 'text',
+    flag: 'flag',
+    domains: 'list',
     addresses: 'list',
     text: 'text',
     labels: 'labels',
@@ -46,12 +50,35 @@ export const MAIN = {
 export const SECTIONS: readonly Section[] = [
   {
     title: 'Guest configuration',
-    summary: 'DNS servers, domain, MTU, routes',
+    summary: 'DNS servers, domain, MTU, routes, NTP',
     settings: [
       metadata('dns_servers', 'DNS servers', '10.0.0.53, 10.0.1.53'),
       metadata('domain', 'DNS domain', 'vm.example.com'),
       metadata('mtu', 'MTU', '1500'),
       metadata('routes', 'Routes', '10.0.0.0/8 via 10.1.0.254'),
+      metadata('search_domains', 'Search domains', 'example.com, example.net'),
+      metadata('ntp_servers', 'NTP servers', '10.0.0.123'),
+    ],
+  },
+  {
+    title: 'DHCP and network boot',
+    summary: 'lease, boot server, boot files',
+    settings: [
+      { ...metadata('dhcp_lease_seconds', 'DHCP lease', 'such as 12 hours'), kind: 'duration' },
+      metadata('boot_server', 'Boot server', '10.0.0.69'),
+      metadata('boot_file', 'Boot file', 'pxelinux.0'),
+      { ...metadata('boot_file_uefi', 'UEFI boot file', 'ipxe.efi'), hint: 'Empty: the same file as for BIOS.' },
+    ],
+  },
+  {
+    title: 'Routed addresses',
+    summary: 'for rented servers',
+    settings: [
+      {
+        ...metadata('gateway_on_link', 'On-link gateway'),
+        hint: 'Allows a gateway outside the network, such as fe80::1.',
+      },
+      { ...metadata('point_to_point', 'Point to point'), hint: 'Each VM gets a /32 or /128.' },
     ],
   },
   {

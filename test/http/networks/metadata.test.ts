@@ -65,6 +65,13 @@ describe('the metadata of a network', () => {
     const guest = {
       ...{ dns_servers: ['10.0.0.53', 'fd00::53'], domain: 'example.net', mtu: 9000 },
       routes: [{ to: '10.0.0.0/8', via: '172.16.0.1' }],
+      ...{
+        gateway_on_link: true,
+        point_to_point: true,
+        search_domains: ['b.test', 'a.test'],
+        ntp_servers: ['10.0.0.123'],
+      },
+      ...{ dhcp_lease_seconds: 600, boot_server: '10.0.0.69', boot_file: 'a, "b"', boot_file_uefi: 'ipxe.efi' },
     };
     const spelled = { ...guest, dns_servers: ['10.0.0.53', 'FD00:0::53'], site: 'ams1' };
     assert.equal((await patch('/networks/default', spelled)).status, 200);
@@ -73,7 +80,7 @@ describe('the metadata of a network', () => {
       ['/allocations', { network: 'default', vm_id: 'b' }],
     ] as const) {
       const { body: given } = await post<Record<string, unknown>>(path, body);
-      assert.deepEqual({ ...given, ...guest }, given);
+      assert.deepEqual({ ...given, ...guest, prefix_length: 32 }, given);
       assert.equal('site' in given, false);
     }
     assert.deepEqual((await get<{ mtu?: number }>('/ip/a')).body.mtu, 9000);
@@ -86,6 +93,12 @@ describe('the metadata of a network', () => {
       vlan: [0, 4095, 1.5, '7'],
       dns_servers: ['10.0.0.1', ['10.0.0'], [7]],
       domain: ['a b', '-a', 'a..b', 'a.'],
+      gateway_on_link: ['yes'],
+      search_domains: ['a.test', ['a b'], ['a.test\n']],
+      ntp_servers: [['pool.ntp.org']],
+      dhcp_lease_seconds: [119, '1h'],
+      boot_server: ['tftp.test', ''],
+      boot_file: ['a\nb', 'é', ' a', 'a'.repeat(128)],
       mtu: [67, 65_536],
       routes: [7, [{ to: '10.0.0.0/8', via: 'fd00::1' }], [{ to: '10.0.0.1/8', via: '10.0.0.1' }]],
       site: ['a\nb', 'a'.repeat(65), 7],

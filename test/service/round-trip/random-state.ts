@@ -49,6 +49,10 @@ const VRFS = [undefined, 'blue'];
 const DESCRIPTIONS = ['a "quoted" text', 'U+FFFD \ufffd, half a pair \ud800', 'two\nlines', 'é 网络 🖧'];
 /** Several VMs may have it, also in a network that permits it no longer. */
 const SHARED_MAC = '52:54:00:00:00:01';
+const GUEST_SETTINGS = {
+  ...{ gateway_on_link: true, point_to_point: true, search_domains: ['b.test', 'a.test'], ntp_servers: ['10.9.0.123'] },
+  ...{ dhcp_lease_seconds: 600, boot_server: '10.9.0.69', boot_file: 'a, "b"', boot_file_uefi: 'ipxe.efi' },
+};
 const STEPS = 60;
 const STEP_NAMES = [
   'add',
@@ -203,6 +207,7 @@ class World implements RandomState {
       domain: dice.pick([undefined, 'example.net']),
       dns_servers: dice.pick([undefined, [], ['10.0.0.53', 'fd00::53']]),
       routes: dice.pick([undefined, [{ to: '::/0', via: 'fd00::1' }]]),
+      ...(this.#count % 2 === 0 && GUEST_SETTINGS),
       labels: dice.pick([undefined, null, {}, { team: 'web', 'a/b': 'é "1"' }]),
     };
   }
@@ -249,6 +254,7 @@ class World implements RandomState {
         role: 'db',
         purpose: dice.pick([null, 'é']),
         environment: 'a',
+        ...(this.#count % 2 === 0 && { primary: true, aliases: ['www'], ptr: 'mail.example.org' }),
         labels: { 'a/b': '"1"' },
       })),
     };
