@@ -74,14 +74,14 @@ export const LAYERS = {
     ],
     node: true,
   },
-  'dnsmasq/': { imports: ['net/', 'errors.ts', 'retry.ts', 'host/folder.ts'], node: true },
+  'dnsmasq/': { imports: ['net/', 'guest/', 'errors.ts', 'retry.ts', 'host/folder.ts'], node: true },
   // layer 3
   'service/': {
     imports: [
       ...['net/', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'errors.ts'],
       ...['store/backup/write.ts', 'store/store.ts', 'store/delivered.ts', 'store/reducers.ts', 'store/history.ts'],
       ...['store/position.ts', 'store/membership.ts', 'store/backlog.ts', 'claim.ts', 'retry.ts', 'time-slicer.ts'],
-      ...['api/limits.ts', 'api/machine.ts', 'api/name-blocks.ts'],
+      ...['api/limits.ts', 'api/machine.ts', 'api/name-blocks.ts', 'guest/'],
     ],
     packages: ['async-mutex'],
   },
@@ -108,6 +108,13 @@ export const LAYERS = {
   'webhooks/': {
     imports: ['net/', 'api/', 'service/', 'errors.ts', 'retry.ts'],
     packages: ['async-mutex'],
+    node: true,
+  },
+  'local-dhcp/': {
+    imports: [
+      ...['net/', 'access/tenant-table.ts', 'pool/', 'plan/', 'guest/', 'dnsmasq/', 'service/'],
+      ...['config/dnsmasq-settings.ts', 'store/delivered.ts', 'store/reducers.ts'],
+    ],
     node: true,
   },
   'site-dns/': {
@@ -137,6 +144,7 @@ export const LAYERS = {
       'time-slicer.ts',
       'collections/steps.ts',
       'pool/allocation-id.ts',
+      'guest/',
       'pool/attachment.ts',
       'pool/located-allocation.ts',
     ],
@@ -168,7 +176,7 @@ export const LAYERS = {
     imports: [
       ...['net/', 'errors.ts', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'api/'],
       ...['host/', 'config/', 'store/', 'service/', 'oidc/', 'http/', 'webhooks/', 'integration/', 'client/', 'web/'],
-      ...['etcd-member/', 'migration/', 'dnsmasq/', 'site-dns/', 'agent/', 'retry.ts'],
+      ...['etcd-member/', 'migration/', 'dnsmasq/', 'local-dhcp/', 'site-dns/', 'agent/', 'retry.ts'],
     ],
     packages: ['pino', 'ioredis', '@opentelemetry', 'light-my-request'],
     node: true,

@@ -200,7 +200,7 @@ async function build(
   const dnsmasq =
     config.dnsmasq &&
     (await (
-      await import('./dnsmasq-sync.ts')
+      await import('../local-dhcp/dnsmasq-sync.ts')
     ).openDnsmasqSync(
       config.dnsmasq,
       { pool, renumberings: states.plans.renumberings, tenants: states.tokens.tenants },

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { TenantTable } from '../../src/access/tenant-table.ts';
-import { openDnsmasqSync } from '../../src/compose/dnsmasq-sync.ts';
+import { openDnsmasqSync } from '../../src/local-dhcp/dnsmasq-sync.ts';
 import { RenumberingTable } from '../../src/plan/renumbering/table.ts';
 import { AddressSpace } from '../../src/pool/address-space.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
