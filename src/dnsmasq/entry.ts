@@ -1,5 +1,5 @@
 import type { Cidr } from '../net/cidr.ts';
-import type { NameSpace } from '../net/host-name.ts';
+import type { GivenNames, NameSpace } from '../net/host-name.ts';
 
 /** Where a dnsmasq that another program configures, such as libvirt, has its own files. Undefined: in our folder. */
 export interface OwnFiles {
@@ -18,7 +18,7 @@ export interface Subnet extends NameSpace {
 }
 
 /** An address that dnsmasq serves. If several have the same MAC, {@link ./mac-claims.ts} decides which of them DHCP offers. */
-export interface Entry {
+export interface Entry extends GivenNames {
   /** In the form of `formatAddress`. */
   readonly ip: string;
   readonly subnet: Subnet;
@@ -28,8 +28,6 @@ export interface Entry {
   readonly rank?: number | undefined;
   /** The ID of the VM that has the MAC. */
   readonly vm?: string | undefined;
-  /** Any text. Only a valid host name is served by DNS. */
-  readonly name?: string | undefined;
   /** The address may go to another guest at any time, so it gets the shortest lease that dnsmasq allows. */
   readonly isTemporary?: boolean | undefined;
 }

@@ -7,9 +7,9 @@ import { Domains } from '../net/host-name.ts';
 import { isReloadCheaper } from './cost.ts';
 import type { Entry, OwnFiles, Subnet } from './entry.ts';
 import { createFolder, FILES_PER_TURN, Folder, readIfExists, writeNoticed, writeUnnoticed } from './folder.ts';
-import { configText, dhcpLine, hostsLine, macIn, optionLines } from './format.ts';
+import { configText, dhcpLine, hostsLine, macIn, namesIn, optionLines } from './format.ts';
 import { MacClaims, type MacConflict, type Surroundings } from './mac-claims.ts';
-import { type NameClaim, NameClaims } from './name-claims.ts';
+import { NameClaims } from './name-claims.ts';
 import { staticHostConflicts } from './static-hosts.ts';
 
 /** A change of the files that dnsmasq must follow. */
@@ -48,7 +48,6 @@ export class Files {
   readonly #options: Folder;
   #subnets: readonly Subnet[] = [];
   #domains = new Domains();
-  #hasSeveralRealms = false;
   readonly #claims = new NameClaims();
   readonly #macs = new MacClaims();
   readonly #surroundings: Surroundings;
@@ -98,7 +97,6 @@ export class Files {
   replace(subnets: readonly Subnet[], entries: readonly Entry[]): void {
     this.#subnets = subnets;
     this.#domains = new Domains(subnets);
-    this.#hasSeveralRealms = new Set(subnets.map(({ realm }) => realm)).size > 1;
     this.#entries = new Map(entries.map((entry) => [entry.ip, entry]));
     this.#isAllDirty = true;
   }
@@ -154,7 +152,7 @@ export class Files {
     for (const [index, ip] of dirty.entries()) {
       this.#dirty.delete(ip);
       this.#macs.set(ip, this.#entries.get(ip));
-      this.#claims.set(ip, this.#claimOf(ip));
+      this.#claims.set(ip, this.#entries.get(ip), this.#domains);
       addToBlock(ip);
       if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
     }
@@ -163,7 +161,9 @@ export class Files {
       edits.push(...this.#dhcpEdit(ip, onChange));
       if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
     }
-    this.#claims.settle((ip, name) => this.#hostsLines(blockOf(ip)).includes(`${ip} ${name}\n`)).forEach(addToBlock);
+    this.#claims
+      .settle((ip, name) => namesIn(this.#hostsLines(blockOf(ip)).get(ip)).includes(name))
+      .forEach(addToBlock);
     for (const [index, [block, ips]] of [...blocks].entries()) {
       edits.push(...this.#hostsEdit(block, ips, onChange));
       if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
@@ -202,33 +202,24 @@ export class Files {
     return [{ folder: this.#dhcp, key: ip, text }];
   }
 
-  /** Undefined with a single tenant, which cannot lose a name, so that its names cost no memory. */
-  #claimOf(ip: string): NameClaim | undefined {
-    const entry = this.#hasSeveralRealms ? this.#entries.get(ip) : undefined;
-    const name = entry && this.#domains.qualify(entry.name, entry.subnet);
-    return name === undefined ? undefined : { name, realm: entry?.subnet.realm };
-  }
-
-  #hostsLines(block: string): string[] {
-    return this.#hosts.get(block)?.match(/.*\n/g) ?? [];
+  /** The lines of a file of names, by address. */
+  #hostsLines(block: string): Map<string, string> {
+    const lines = this.#hosts.get(block)?.match(/.*\n/g) ?? [];
+    return new Map(lines.map((line) => [line.split(' ', 1).join(), line]));
   }
 
   /** @param ips the addresses of the block that may be missing from its file */
   #hostsEdit(block: string, ips: readonly string[], onChange: (change: Change) => void): Edit[] {
-    const former = new Map(this.#hostsLines(block).map((line) => [line.split(' ', 1).join(), line]));
+    const former = this.#hostsLines(block);
     const all = [...new Set([...former.keys(), ...ips])].sort();
-    const lines = all.map((ip) => {
-      const entry = blockOf(ip) === block ? this.#entries.get(ip) : undefined;
-      // An entry that has changed during this write has no claim yet. It keeps its line until the next write decides.
-      if (this.#hasSeveralRealms && (this.#isAllDirty || this.#dirty.has(ip))) return former.get(ip);
-      return entry && !this.#claims.isRefused(ip) ? hostsLine(entry, this.#domains) : undefined;
-    });
+    const lines = all.map((ip) => hostsLine(ip, blockOf(ip) === block ? this.#claims.grantedTo(ip) : []));
     const text = lines.join('') || undefined;
     if (text === this.#hosts.get(block)) return [];
     for (const [index, ip] of all.entries()) {
       if (!former.has(ip) || former.get(ip) === lines[index]) continue;
       onChange({ dropsName: true });
-      // dnsmasq copies a name into an IPv4 lease, and serves it from there even after the file has changed.
+      if (namesIn(former.get(ip))[0] === namesIn(lines[index])[0]) continue;
+      // dnsmasq copies the first name into an IPv4 lease, and serves it from there even after the file has changed.
       if (parseAddress(ip)?.family === 4) onChange({ ip, formerMac: macIn(this.#dhcp.get(ip)) });
     }
     return [{ folder: this.#hosts, key: block, text }];

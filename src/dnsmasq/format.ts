@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Family, formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, formatCidr, parseCidr } from '../net/cidr.ts';
-import { dnsName, type Domains } from '../net/host-name.ts';
+import { dnsName } from '../net/host-name.ts';
 import { parseMac } from '../net/mac.ts';
 import { netmaskOf } from '../net/netmask.ts';
 import type { Entry, OwnFiles, Subnet } from './entry.ts';
@@ -27,10 +27,14 @@ export function macIn(line = ''): string | undefined {
   return parseMac(line.split(',', 1)[0] ?? '');
 }
 
-/** A line for `hostsdir`; undefined for an entry without a valid name. */
-export function hostsLine({ ip, subnet, name }: Entry, domains: Domains): string | undefined {
-  const full = domains.qualify(name, subnet);
-  return full === undefined ? undefined : `${ip} ${full}\n`;
+/** A line for `hostsdir`; undefined without a name. @param names fully qualified; the first one gets the PTR record */
+export function hostsLine(ip: string, names: readonly string[]): string | undefined {
+  return names.length === 0 ? undefined : `${ip} ${names.join(' ')}\n`;
+}
+
+/** The names of a line from {@link hostsLine}. */
+export function namesIn(line = ''): string[] {
+  return line.trimEnd().split(' ').slice(1);
 }
 
 /** The lines of a subnet for `dhcp-optsdir`. */

@@ -1,19 +1,25 @@
+import type { Domains, QualifiedNames } from '../net/host-name.ts';
+import type { Entry } from './entry.ts';
+
 /** An address that asks for a DNS name. */
-export interface NameClaim {
+interface Claim {
+  readonly ip: string;
   /** Fully qualified. */
   readonly name: string;
   /** Identifies the tenant. */
   readonly realm: string | undefined;
+  readonly isAlias: boolean;
+  isGranted: boolean;
 }
 
 /**
- * Gives each name to one tenant, where several share a domain or have none. The tenant that is being served the name keeps it for as
- * long as one of its addresses asks for it. Only the files record who that is, so it survives a restart.
+ * Decides which addresses get each name. Where several tenants share a domain or have none, the tenant that is being served a name keeps
+ * it for as long as one of its addresses asks for it. Only the files record who that is, so it survives a restart. Within that tenant, a
+ * host name displaces an alias.
  */
 export class NameClaims {
-  readonly #byAddress = new Map<string, NameClaim>();
-  readonly #byName = new Map<string, Set<string>>();
-  readonly #refused = new Set<string>();
+  readonly #byAddress = new Map<string, readonly Claim[]>();
+  readonly #byName = new Map<string, Claim[]>();
   /** The names whose claims have changed since the last {@link settle}. */
   readonly #changed = new Set<string>();
 
@@ -22,50 +28,61 @@ export class NameClaims {
     return this.#byAddress.keys();
   }
 
-  /** Whether another tenant has the name that an address asks for. */
-  isRefused(ip: string): boolean {
-    return this.#refused.has(ip);
+  /** The names of an address as of the last {@link settle}, with its host name first. */
+  grantedTo(ip: string): string[] {
+    return (this.#byAddress.get(ip) ?? []).filter(({ isGranted }) => isGranted).map(({ name }) => name);
   }
 
-  /** @param claim undefined: the address asks for no name */
-  set(ip: string, claim: NameClaim | undefined): void {
-    const former = this.#byAddress.get(ip);
-    if (former?.name === claim?.name && former?.realm === claim?.realm) return;
-    if (former) {
-      const others = this.#byName.get(former.name);
-      others?.delete(ip);
-      if (others?.size === 0) this.#byName.delete(former.name);
-      this.#byAddress.delete(ip);
-      this.#refused.delete(ip);
-      this.#changed.add(former.name);
+  /** @param entry undefined: the address is not served */
+  set(ip: string, entry: Entry | undefined, domains: Domains): void {
+    const former = this.#byAddress.get(ip) ?? [];
+    const claims = entry ? claimsOf(entry, domains.qualifyAll(entry, entry.subnet)) : [];
+    if (claims.length === former.length && claims.every((claim, index) => isSame(claim, former[index]))) return;
+    for (const claim of former) {
+      const rivals = this.#byName.get(claim.name) ?? [];
+      rivals.splice(rivals.indexOf(claim), 1);
+      if (rivals.length === 0) this.#byName.delete(claim.name);
+      this.#changed.add(claim.name);
     }
-    if (!claim) return;
-    this.#byAddress.set(ip, claim);
-    this.#byName.set(claim.name, (this.#byName.get(claim.name) ?? new Set<string>()).add(ip));
-    this.#changed.add(claim.name);
+    for (const claim of claims) {
+      if (this.#byName.get(claim.name)?.push(claim) === undefined) this.#byName.set(claim.name, [claim]);
+      this.#changed.add(claim.name);
+    }
+    if (claims.length > 0) this.#byAddress.set(ip, claims);
+    else this.#byAddress.delete(ip);
   }
 
   /**
    * Decides who has each name whose claims have changed.
    *
    * @param isServed whether the files give a name to an address now
-   * @returns the addresses that have been refused their name, or are no longer refused it
+   * @returns the addresses that have gained or lost a name
    */
   settle(isServed: (ip: string, name: string) => boolean): string[] {
     const affected: string[] = [];
-    const realmOf = (ip = '') => this.#byAddress.get(ip)?.realm;
     for (const name of this.#changed) {
-      const ips = [...(this.#byName.get(name) ?? [])];
-      const holder = realmOf(ips.length > 1 ? (ips.find((ip) => isServed(ip, name)) ?? ips[0]) : ips[0]);
-      for (const ip of ips) {
-        const isRefused = realmOf(ip) !== holder;
-        if (isRefused === this.#refused.has(ip)) continue;
-        if (isRefused) this.#refused.add(ip);
-        else this.#refused.delete(ip);
-        affected.push(ip);
+      const claims = this.#byName.get(name) ?? [];
+      const hosts = claims.filter(({ isAlias }) => !isAlias);
+      const isContested = claims.some(({ realm }) => realm !== claims[0]?.realm);
+      const served = isContested ? claims.find(({ ip }) => isServed(ip, name)) : undefined;
+      const holder = (served ?? hosts[0] ?? claims[0])?.realm;
+      const isHostName = hosts.some(({ realm }) => realm === holder);
+      for (const claim of claims) {
+        const isGranted = claim.realm === holder && !(claim.isAlias && isHostName);
+        if (isGranted !== claim.isGranted) affected.push(claim.ip);
+        claim.isGranted = isGranted;
       }
     }
     this.#changed.clear();
     return affected;
   }
+}
+
+function claimsOf({ ip, subnet: { realm } }: Entry, { name: hostName, aliases }: QualifiedNames): Claim[] {
+  const names = hostName === undefined ? aliases : [hostName, ...aliases];
+  return names.map((name) => ({ ip, name, realm, isAlias: name !== hostName, isGranted: false }));
+}
+
+function isSame(a: Claim, b: Claim | undefined): boolean {
+  return a.name === b?.name && a.realm === b.realm && a.isAlias === b.isAlias;
 }

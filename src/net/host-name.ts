@@ -34,6 +34,19 @@ export interface NameSpace {
   readonly realm?: string | undefined;
 }
 
+/** The host name and the aliases of an address, as a user has entered them. */
+export interface GivenNames {
+  /** Any text. Only a valid host name is served by DNS. */
+  readonly name?: string | undefined;
+  readonly aliases?: readonly string[] | undefined;
+}
+
+/** The names that DNS serves for an address, unless others have them. They all differ. */
+export interface QualifiedNames {
+  readonly name: string | undefined;
+  readonly aliases: readonly string[];
+}
+
 /** The domains of the networks that one DNS server serves. */
 export class Domains {
   /** The realms that use each valid domain, in the form of {@link dnsName}. */
@@ -64,5 +77,13 @@ export class Domains {
     const parents = full.split('.').map((_, index, labels) => labels.slice(index + 1).join('.'));
     const closest = parents.find((parent) => parent === domain || this.#realms.has(parent));
     return closest === domain ? full : undefined;
+  }
+
+  /** Applies {@link qualify} to a host name and its aliases. */
+  qualifyAll(given: GivenNames, network: NameSpace): QualifiedNames {
+    const name = this.qualify(given.name, network);
+    if (!given.aliases) return { name, aliases: [] };
+    const aliases = new Set(given.aliases.flatMap((alias) => this.qualify(alias, network) ?? []));
+    return { name, aliases: [...aliases].filter((alias) => alias !== name) };
   }
 }

@@ -54,3 +54,30 @@ describe('a name that two tenants ask for', () => {
     assert.equal(await write(files), '10.1.0.2 web\n');
   });
 });
+
+describe('an alias', () => {
+  const ALIAS_OF_A: Entry = { ip: '10.1.0.99', subnet: A, name: 'db', aliases: ['web'] };
+
+  it('follows the host name once, and only if it is valid', async (t) => {
+    const { open, write } = setUp(t);
+    const aliases = ['WWW', 'www.', 'web', 'deb.debian.org', 'localhost', 'a\n10.0.0.9 b'];
+    assert.equal(await write(open([{ ...WEB_OF_A, aliases }])), '10.1.0.2 web www\n');
+  });
+
+  it('gives way to a host name of its tenant, and returns afterwards', async (t) => {
+    const { open, write } = setUp(t);
+    const files = open([ALIAS_OF_A]);
+    assert.equal(await write(files), '10.1.0.99 db web\n');
+    files.set(WEB_OF_A.ip, WEB_OF_A);
+    assert.equal(await write(files), '10.1.0.2 web\n10.1.0.99 db\n');
+    files.set(WEB_OF_A.ip, undefined);
+    assert.equal(await write(files), '10.1.0.99 db web\n');
+  });
+
+  it("neither takes another tenant's name, nor is taken by it", async (t) => {
+    const { open, write } = setUp(t);
+    assert.equal(await write(open([ALIAS_OF_A, WEB_OF_B])), '10.1.0.99 db\n10.2.0.2 web\n');
+    await write(open([ALIAS_OF_A]));
+    assert.equal(await write(open([WEB_OF_B, ALIAS_OF_A])), '10.1.0.99 db web\n');
+  });
+});

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { configText, dhcpLine, hostsLine, optionLines } from '../../src/dnsmasq/format.ts';
+import { configText, dhcpLine, optionLines } from '../../src/dnsmasq/format.ts';
 import { parseLeases } from '../../src/dnsmasq/leases.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
 import { Domains } from '../../src/net/host-name.ts';
@@ -29,7 +29,7 @@ describe('the files of dnsmasq', () => {
     it(`serve the address of ${JSON.stringify(name)}, with the name ${written ?? 'left out'}`, () => {
       const entry = { ip: '10.0.0.2', subnet: { ...SUBNET, domain }, mac: MAC, name };
       assert.equal(dhcpLine(entry), `${MAC},id:*,10.0.0.2\n`);
-      assert.equal(hostsLine(entry, new Domains()), written && `10.0.0.2 ${written}\n`);
+      assert.equal(new Domains([entry.subnet]).qualify(name, entry.subnet), written);
     });
   }
 
