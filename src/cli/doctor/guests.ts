@@ -1,5 +1,5 @@
 // What lies between a working dnsmasq and its guests.
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Binding } from '../../agent/settings.ts';
 import { discover } from '../../dnsmasq/discover.ts';
@@ -36,6 +36,7 @@ export async function checkOffer({ bridge, dnsmasq }: Binding, programs: Program
 }
 
 function firstIpv4Line(folder: string): RegExpExecArray | undefined {
+  if (!existsSync(folder)) return undefined;
   for (const name of readdirSync(folder).filter((each) => !each.startsWith('.'))) {
     const line = /^([\da-f:]+),id:\*,([\d.]+)/.exec(textOf(join(folder, name)) ?? '');
     if (line) return line;
