@@ -55,6 +55,10 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
   it('names the web server that has port 8080, and takes another port', async () => {
     await host.run('systemd-run --unit web busybox httpd -f -p 127.0.0.1:8080 -h /mnt');
     await host.until('curl --silent 127.0.0.1:8080');
+    await host.run('systemd-run --unit tunnel busybox nc -ll -p 8099 -e true');
+    await host.until('ss --listening --tcp --numeric | grep :8099');
+    assert.match(await host.run(`${SETUP} --server http://127.0.0.1:8099 || echo "exit $?"`), /exit 3\n$/);
+    await host.run('systemctl stop tunnel');
     assert.match(await failure(host, SETUP), /^ippool: Port 8080 belongs to busybox .* --port\n$/);
     await host.until('ippool doctor | grep -E "^problem +Service +another web server answers"');
     assert.match(await failure(host, `${SETUP} --server 127.0.0.1:8081`), /--port 8081/);

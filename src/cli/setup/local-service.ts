@@ -49,15 +49,15 @@ export async function planServiceStart(
     if (chosenPort === undefined || chosenPort === configured) throw error;
     throw flagError('port', `differs from the port ${configured} of the running ${unit.name}. Stop that first`);
   }
+  if (port !== (chosenPort ?? configured))
+    throw new Unreachable(
+      server,
+      `ippool does not answer there, and setup starts a service on that port only with --port ${port}`,
+    );
   const listener = await listenerOn(port, programs);
   if (listener)
     throw refusal(
       `Port ${port} belongs to ${listener.name} (process ${listener.pid}), which does not answer as ippool. Stop it, or choose another port with --port`,
-    );
-  if (port !== (chosenPort ?? configured))
-    throw new Unreachable(
-      server,
-      `nothing listens there, and setup starts a service on that port only with --port ${port}`,
     );
   await requireRunnable(unit, programs);
 
