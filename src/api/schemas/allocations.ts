@@ -192,7 +192,9 @@ export const NetworkAllocation = Type.Object({
   end_ip: Type.Optional(Type.String({ description: 'the last address, if this is a range or prefix' })),
   count: Type.Union([Type.Integer(), Type.String()]),
   prefix: Type.Optional(Type.String({ description: 'the delegated prefix, if this allocation is a prefix' })),
-  prefix_length: Type.Integer({ description: 'the length of the delegated prefix, or else of the network' }),
+  prefix_length: Type.Integer({
+    description: 'the length of the delegated prefix, or else the one that the guest configures',
+  }),
   gateway: Type.Union([Type.String(), Type.Null()]),
   ...GUEST_METADATA,
   vm_id: Type.Union([Type.String(), Type.Null()]),

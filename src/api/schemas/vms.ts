@@ -1,7 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { HOST_REPORT, Hostname, HOSTNAME_RULE, nullable, PoolOfRequest } from '../schema.ts';
-import { GUEST_METADATA } from './metadata.ts';
+import { ALLOCATION_METADATA, GUEST_METADATA } from './metadata.ts';
 import { Vrf } from './networks.ts';
 
 // A VM with all its NICs: requests and responses.
@@ -30,6 +30,13 @@ export const NicRequest = Type.Object(
       ),
     ),
     pool: PoolOfRequest,
+    primary: Type.Optional(nullable(Type.Boolean(), 'true or false; true gives this NIC the default route')),
+    primary_networks: Type.Optional(
+      nullable(
+        Type.Array(Reference, { maxItems: 4 }),
+        "a list of those of the NIC's networks that give the default route; it makes the NIC primary unless it is empty",
+      ),
+    ),
   },
   { description: 'a JSON object such as {"name":"eth0","networks":["lan"],"mac":"auto"}' },
 );
@@ -60,7 +67,9 @@ const OptionalText = Type.Union([Type.String(), Type.Null()]);
 
 const VmAddress = Type.Object({
   ip: Type.String(),
-  prefix_length: Type.Integer({ description: 'the length of the delegated prefix, or else of the network' }),
+  prefix_length: Type.Integer({
+    description: 'the length of the delegated prefix, or else the one that the guest configures',
+  }),
   gateway: OptionalText,
   network: Type.String({ description: 'the CIDR of the network' }),
   network_id: Type.String(),
@@ -73,6 +82,7 @@ const VmAddress = Type.Object({
   hostname: Type.Optional(
     Type.Union([Type.String(), Type.Null()], { description: "the host name of this address, if it is not the VM's" }),
   ),
+  primary: ALLOCATION_METADATA.primary,
   floating: Type.Optional(Type.Boolean({ description: 'true if other VMs may take it over' })),
   replaced_by: Type.Optional(Type.String({ description: 'during a renumbering: the address that takes its place' })),
 });
@@ -90,6 +100,7 @@ export const Vm = Type.Object({
           'empty for an address that was allocated without a NIC name; repeated if its addresses differ in VRF or MAC, or have no MAC and differ in tenant',
       }),
       mac: OptionalText,
+      primary: Type.Optional(Type.Boolean({ description: 'true if it was chosen for the default route' })),
       addresses: Type.Array(VmAddress),
     }),
   ),

@@ -14,7 +14,7 @@ type NicRequest = VmRequest['nics'][number];
 
 const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' };
 const FAMILIES = { '4': 4, '6': 6 } as const;
-const NIC_KEYS = ['network', 'mac', 'ip', 'pool', 'vrf'] as const;
+const NIC_KEYS = ['network', 'mac', 'ip', 'pool', 'vrf', 'primary'] as const;
 
 const VMS: Listed<Vm> = {
   none: 'No VMs found.',
@@ -46,7 +46,7 @@ const vmSet: Command = {
     {
       name: 'nic',
       kind: 'list',
-      help: 'A NIC as NAME,network=NET[,mac=MAC,ip=IP,pool=POOL,vrf=VRF]; repeat for each NIC',
+      help: 'A NIC as NAME,network=NET[,mac=MAC,ip=IP,pool=POOL,vrf=VRF,primary=yes|no|NET]; repeat for each NIC',
     },
     { name: 'hostname', kind: 'text', allowsEmpty: true, help: 'Host name of the guest; an empty value removes it' },
     { name: 'host', kind: 'text', help: 'Hypervisor that runs the VM' },
@@ -177,9 +177,13 @@ function factsOf({ hostname, linked_uuid, host, migrating_to, nics }: Vm): [stri
     ['Linked to', linked_uuid],
     ['Host', host ?? undefined],
     ['Migrating to', migrating_to ?? undefined],
-    ...nics.map(({ name, mac, addresses }): [string, string] => [
+    ...nics.map(({ name, mac, primary, addresses }): [string, string] => [
       name === '' ? 'NIC' : `NIC ${name}`,
-      [...addresses.map(describeAddress), ...(mac === null ? [] : [`MAC ${mac}`])].join(', '),
+      [
+        ...addresses.map(describeAddress),
+        ...(mac === null ? [] : [`MAC ${mac}`]),
+        ...(primary ? ['primary'] : []),
+      ].join(', '),
     ]),
   ];
 }
@@ -215,6 +219,9 @@ function parseNics(parts: readonly string[]): NicRequest[] {
     else if (value === '') throw flagError('nic', `has no value for ${key}`);
     else if (key === 'network') nic.networks.push(value);
     else if (key === 'ip') nic.ips = [...(nic.ips ?? []), value];
+    else if (key === 'primary' && /^(?:yes|no|true|false)$/.test(value))
+      nic.primary = value === 'yes' || value === 'true';
+    else if (key === 'primary') nic.primary_networks = [...(nic.primary_networks ?? []), value];
     else if (key !== 'mac' && key !== 'pool' && key !== 'vrf')
       throw flagError('nic', `has the unknown key ${key}: use ${NIC_KEYS.join(', ')}`);
     else if (key in nic) throw flagError('nic', `has ${key} twice for ${nic.name}`);

@@ -11,6 +11,12 @@ export function declarationOf(reference: VmReference, body: VmRequest): Declarat
     if (nics.slice(0, position).some((nic) => nic.name === name))
       throw invalid(`nics[${position}].name`, `another NIC is also named ${name}`);
   }
+  const [first, second] = nics.filter(({ primary }) => primary);
+  if (first && second)
+    throw invalid(
+      `nics[${nics.indexOf(second)}].primary`,
+      `${first.name} is primary too, and a VM has one default route`,
+    );
   if (body.force && !body.host) throw invalid('force', 'it requires host: name the host that takes over the VM');
   return {
     ...reference,
@@ -22,7 +28,11 @@ export function declarationOf(reference: VmReference, body: VmRequest): Declarat
   };
 }
 
-function nicOf({ name, networks, vrf, mac, ips, pool }: VmRequest['nics'][number], position: number): DeclaredNic {
+function nicOf(nic: VmRequest['nics'][number], position: number): DeclaredNic {
+  const { name, networks, vrf, mac, ips, pool, primary, primary_networks } = nic;
+  const hasPreference = (primary_networks?.length ?? 0) > 0;
+  if (hasPreference && primary === false)
+    throw invalid(`nics[${position}].primary_networks`, 'it cannot be combined with "primary": false');
   return {
     name,
     networks,
@@ -30,5 +40,7 @@ function nicOf({ name, networks, vrf, mac, ips, pool }: VmRequest['nics'][number
     mac: mac === 'auto' ? mac : mac ? macField(`nics[${position}].mac`, mac) : undefined,
     ips: ips ?? undefined,
     pool: pool ?? undefined,
+    primary: hasPreference || (primary ?? undefined),
+    primaryNetworks: primary_networks ?? undefined,
   };
 }

@@ -2,6 +2,7 @@ import type { DeclaredVm, Vm as VmResponse } from '../../api/schemas/vms.ts';
 import { AllocationIds } from '../../pool/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { guestMetadataOf, guestPrefixLength } from '../../service/networks/networks.ts';
+import { primaryIndexOf } from '../../service/vms/primary.ts';
 import type { Vm, VmAddress } from '../../service/vms/vm.ts';
 
 type AddressResponse = VmResponse['nics'][number]['addresses'][number];
@@ -16,9 +17,10 @@ export class VmViews {
     hostname: hostname ?? null,
     host: host ?? null,
     migrating_to: migratingTo ?? null,
-    nics: nics.map(({ name, mac, addresses }) => ({
+    nics: nics.map(({ name, mac, addresses }, index) => ({
       name,
       mac: mac ?? null,
+      ...(index === primaryIndexOf(nics) && { primary: true }),
       addresses: addresses.map((address) => this.#address(address, hostname)),
     })),
   });
@@ -45,6 +47,7 @@ export class VmViews {
       expires_at: attributes.expires_at === undefined ? null : new Date(attributes.expires_at).toISOString(),
       ...(last !== offset && { end_ip: network.ipAt(last) }),
       ...(attributes.hostname !== vmName && { hostname: attributes.hostname ?? null }),
+      ...(attributes.meta?.primary && { primary: true }),
       ...(attributes.floating && { floating: true }),
       ...(replacedBy !== undefined && { replaced_by: replacedBy }),
     };

@@ -55,7 +55,10 @@ export function decideAdopt(
   // An operator may force a handover, but a failover is automatic.
   if (!force || attributes.floating) refuseReserved(network, allocation, owner);
   // The declaration that listed it was for its previous owner, so one for the new owner must not release it.
-  const undeclared = merge(allocation.attributes, { meta: unmarkDeclared(allocation.attributes) });
+  // Nor does the new owner's default route change.
+  const undeclared = merge(allocation.attributes, {
+    meta: { ...unmarkDeclared(allocation.attributes), primary: false },
+  });
   // Its attachments, its epoch, and its link describe the previous VM.
   const detached = isSameVm(vm_id, owner.vm_id)
     ? {}

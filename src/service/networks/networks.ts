@@ -9,19 +9,13 @@ import {
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import { guestPrefixLength } from '../../pool/network-shape.ts';
-import {
-  changeMetadata,
-  guestMetadataOf,
-  type Metadata,
-  type MetadataChange,
-  type Route,
-} from '../../pool/metadata.ts';
+import { changeMetadata, guestMetadataOf, type MetadataChange, type Route } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
 import { lifecycleOf, statusOf } from '../../pool/network-status.ts';
 import { hostOf } from '../../pool/reservation.ts';
 
 export { changeMetadata, guestMetadataOf, guestPrefixLength, hostOf, lifecycleOf, statusOf };
-export type { Metadata, MetadataChange, Route, Network };
+export type { MetadataChange, Route, Network };
 import type { Span } from '../../collections/span.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';

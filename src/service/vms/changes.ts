@@ -203,7 +203,7 @@ export class VmChanges {
     const { slots, existing, releasable } = subject;
     const placement = placementOf(scope, request, existing);
     const before = finder.assemble(request.vmId, existing);
-    const draft = new Draft({ pool, random, origin, earmark, declaration: request, before, placement });
+    const draft = new Draft({ pool, random, origin, earmark, declaration: request, before, placement, slots });
     for (const located of existing) {
       if (slots.some(({ current }) => current && isSameAllocation(current, located))) continue;
       if (releasable.includes(located)) draft.release(located);

@@ -49,4 +49,8 @@ export interface DeclaredNic {
   readonly ips?: readonly string[] | undefined;
   /** Where new addresses come from, in those networks that have a pool of this name. */
   readonly pool?: string | undefined;
+  /** Whether it has the default route; undefined: unchanged. */
+  readonly primary?: boolean | undefined;
+  /** Those of its networks that give the gateway. Empty: any; undefined: unchanged. */
+  readonly primaryNetworks?: readonly string[] | undefined;
 }

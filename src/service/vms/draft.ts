@@ -20,6 +20,7 @@ import type { Earmark } from '../core/decision.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Declaration } from './declaration.ts';
 import type { Placement } from './placement.ts';
+import { isPrimarySlot, losesPrimary } from './primary.ts';
 import type { Slot } from './slots.ts';
 import type { Vm } from './vm.ts';
 
@@ -32,6 +33,7 @@ interface DraftOptions {
   /** The VM until now. New addresses get its spelling of the ID, and its host name unless the declaration has one. */
   readonly before: Vm;
   readonly placement: Placement;
+  readonly slots: readonly Slot[];
 }
 
 /** Collects the events of one declaration, and the allocations that the VM has afterwards. */
@@ -83,11 +85,13 @@ export class Draft {
       ...(attributes.host !== undefined && this.#hostChange()),
       ...(instanceOf(attributes) !== undefined && this.#instanceChange(attributes)),
     };
+    if (losesPrimary(allocation, this.#options.declaration.nics)) change.meta = { ...change.meta, primary: false };
     const [event] = this.#add(decideUpdate(network, allocation, change, this.#options.origin));
     this.others.push({ network, allocation: allocationAfter(allocation, event) });
   }
 
-  #allocate({ nic, position, network, ip }: Slot, mac: string | undefined): AllocationResult {
+  #allocate(slot: Slot, mac: string | undefined): AllocationResult {
+    const { nic, position, network, ip } = slot;
     const { pool, random, origin, declaration, before, placement } = this.#options;
     const { link, ttl } = declaration;
     const { hostname = before.hostname } = link && before.hostname !== undefined ? before : declaration;
@@ -96,7 +100,7 @@ export class Draft {
     const { host, migrating_to, epoch } = placement;
     const spec = {
       owner: storedOwner(network, { vm_id: link ? declaration.vmId : before.id, nic: nic.name }),
-      attributes: { hostname, mac, host, migrating_to, epoch, linked_uuid, meta },
+      attributes: { hostname, mac, host, migrating_to, epoch, linked_uuid, meta: this.#withPrimary(meta, slot) },
       pool: nic.pool !== undefined && network.pools?.named(nic.pool) ? nic.pool : undefined,
       ip,
       ttl,
@@ -121,7 +125,7 @@ export class Draft {
     const own = allocation.attributes.floating
       ? { ...this.#hostChange(), ...this.#instanceChange(allocation.attributes) }
       : this.#changeOf(slot, current, mac);
-    const change = { ...own, ...this.#linkChange(allocation) };
+    const change = { ...own, ...this.#linkChange(allocation), meta: this.#withPrimary(own.meta, slot) };
     const [event] = this.#add(
       allocation.nic === slot.nic.name
         ? decideUpdate(network, allocation, change, origin)
@@ -153,6 +157,10 @@ export class Draft {
     const { labelsOf = labelsDeclared, instance } = this.#options.declaration;
     const labels = instance === undefined ? labelsOf(current) : withInstance(labelsOf(current), instance);
     return markDeclared({ meta: { labels } }, position);
+  }
+
+  #withPrimary(meta: MetadataChange | undefined, slot: Slot): MetadataChange {
+    return { ...meta, primary: isPrimarySlot(slot, this.#options.slots, this.released) };
   }
 
   #instanceChange({ meta }: Attributes): AttributesSpec {

@@ -16,6 +16,8 @@ export interface Slot {
   readonly network: Network;
   /** The requested address. */
   readonly ip: string | undefined;
+  /** Whether the NIC names the network among its `primaryNetworks`. */
+  readonly isPreferred: boolean;
   /** The allocation that the slot keeps, perhaps under another NIC name until now; undefined: it needs a new one. */
   readonly current: LocatedAllocation | undefined;
 }
@@ -81,7 +83,14 @@ export class SlotMatcher {
     if (new Set(networks).size < networks.length) throw invalid(`${field}.networks`, 'it lists a network twice');
     if (new Set(networks.map((network) => network.vrf)).size > 1)
       throw invalid(`${field}.networks`, 'the networks of one NIC must be in the same VRF');
-    const { ips = [], pool } = nic;
+    const { ips = [], pool, primaryNetworks = [] } = nic;
+    const preferred = primaryNetworks.map((text) => {
+      const network = this.#visibility.resolveNetwork(scope, text, networks[0]?.vrf);
+      if (!networks.includes(network))
+        throw invalid(`${field}.primary_networks`, `${text} is not one of the NIC's networks`);
+      if (network.gateway === undefined) throw invalid(`${field}.primary_networks`, `${text} has no gateway`);
+      return network;
+    });
     if (pool !== undefined && !networks.some(({ pools }) => pools?.named(pool)))
       throw invalid(`${field}.pool`, `none of the NIC's networks has a pool named ${pool}`);
     const stray = ips.find((ip) => networks.every((network) => network.offsetOf(ip) === undefined));
@@ -92,7 +101,7 @@ export class SlotMatcher {
     return networks.map((network) => {
       const [ip, second] = ips.filter((each) => network.offsetOf(each) !== undefined);
       if (second !== undefined) throw invalid(`${field}.ips`, `a NIC can have only one address in ${network.cidrText}`);
-      return { nic, position, network, ip };
+      return { nic, position, network, ip, isPreferred: preferred.includes(network) };
     });
   }
 
