@@ -3,6 +3,8 @@ import { formatCidr, parseCidr } from '../net/cidr.ts';
 import { decideMerge } from '../pool/decide/merge.ts';
 import { decideUpdateNetwork } from '../pool/decide/network.ts';
 import type { Origin } from '../pool/events.ts';
+import { guestMetadataOf } from '../pool/metadata.ts';
+import { innerGateway } from '../pool/network-shape.ts';
 import type { Network } from '../pool/network.ts';
 import { findMoves } from './defragment.ts';
 import type { Recommendation } from './recommend.ts';
@@ -82,9 +84,10 @@ function decideSteps(
 
 /** Adds a network that selectors and guests treat like another one. */
 function carve(container: string, cidr: string, like: Network): PlanStep {
-  const { site, role, environment, region, account, labels, vlan, dns_servers, domain, mtu } = like.settings.meta ?? {};
-  const meta = { site, role, environment, region, account, labels, vlan, dns_servers, domain, mtu };
-  const gateway = like.gateway === undefined ? 'none' : 'first';
+  const { site, role, environment, region, account, labels, vlan } = like.settings.meta ?? {};
+  const { routes: _, ...forGuests } = guestMetadataOf(like.settings.meta);
+  const meta = { site, role, environment, region, account, labels, vlan, ...forGuests };
+  const gateway = innerGateway(like) === undefined ? (like.gatewayText ?? 'none') : 'first';
   return post(`Add the network ${cidr}`, container, 'children', { cidr, gateway, ...meta });
 }
 

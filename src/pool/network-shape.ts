@@ -1,5 +1,5 @@
 import { BITS, formatAddress, parseAddress } from '../net/address.ts';
-import type { Cidr } from '../net/cidr.ts';
+import { type Cidr, contains } from '../net/cidr.ts';
 import type { Span } from '../collections/span.ts';
 import { announcedBy } from './metadata.ts';
 import type { NetworkSettings } from './network-settings.ts';
@@ -15,6 +15,11 @@ export interface NetworkShape {
 /** The gateway as text; undefined: none. */
 export function formatGateway({ cidr, gateway }: Pick<NetworkShape, 'cidr' | 'gateway'>): string | undefined {
   return gateway === undefined ? undefined : formatAddress(cidr.family, gateway);
+}
+
+/** The gateway, unless it lies outside the network and therefore has no offset. */
+export function innerGateway({ cidr, gateway }: Pick<NetworkShape, 'cidr' | 'gateway'>): bigint | undefined {
+  return gateway !== undefined && contains(cidr, { family: cidr.family, value: gateway }) ? gateway : undefined;
 }
 
 /** The prefix length with which guests configure their addresses. */

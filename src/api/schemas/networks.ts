@@ -38,7 +38,8 @@ const Ranges = Type.Array(RangeText, {
 export const CidrText = Type.String({ maxLength: 64, description: 'a network such as 10.1.0.0/16 or fd00:1::/64' });
 export const GatewayText = Type.String({
   maxLength: 64,
-  description: 'a host address in the network, first (its first host address), last (its last), or none',
+  description:
+    'a host address in the network, first (its first host address), last (its last), or none; with gateway_on_link, also an address outside it',
 });
 export const CooldownPolicy = Type.Union([Type.Literal('refuse'), Type.Literal('oldest')], {
   description: 'one of refuse, oldest',

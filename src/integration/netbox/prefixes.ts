@@ -7,7 +7,7 @@ import { formatRange, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { Block } from '../../service/networks/containers.ts';
-import { hostOf, type Network, type Networks, statusOf } from '../../service/networks/networks.ts';
+import { hostOf, innerGateway, type Network, type Networks, statusOf } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { only } from './errors.ts';
 import { prefixId, rangeId, vrfId } from './ids.ts';
@@ -211,7 +211,8 @@ export class Prefixes {
   /** Proxmox adds a new gateway before it deletes the old one, which nobody else may get in between. */
   async addGateway(scope: Scope, network: Network, gateway: Host): Promise<void> {
     const { reservations } = this.#cases;
-    const { gateway: old, cidr, origin, id } = network;
+    const { cidr, origin, id } = network;
+    const old = innerGateway(network);
     const mustKeep = old !== undefined && old !== gateway.value && !isReservedForGood(network, old - origin);
     const kept = mustKeep
       ? await reservations.add(scope, id, {
@@ -338,7 +339,8 @@ export function rangesOf(network: Network): IpRange[] {
  * out, because Proxmox does not know it, and deletes no subnet with more than one address.
  */
 export function gatewaysOf(network: Network): bigint[] {
-  const current = network.gateway === undefined ? [] : [network.gateway - network.origin];
+  const gateway = innerGateway(network);
+  const current = gateway === undefined ? [] : [gateway - network.origin];
   if (network.reservations.size === 0) return current;
   const own = ownGatewayOf(network)?.value;
   const previous = [...previousGatewaysOf(network).keys()].filter((offset) => network.origin + offset !== own);

@@ -2,6 +2,7 @@ import { BITS } from '../../net/address.ts';
 import { formatCidr } from '../../net/cidr.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { AllocationIds } from '../../pool/allocation-id.ts';
+import { innerGateway } from '../../pool/network-shape.ts';
 import type { Network } from '../../pool/network.ts';
 import {
   amount,
@@ -92,7 +93,9 @@ export class AllocationCheck {
   /** Finds a network that could be at most half as large with all that is in it. */
   #checkSize(now: number): Finding | undefined {
     const network = this.#network;
-    const { cidr, created_at, allocated, gateway, origin, reservations, cidrText } = network;
+    const { cidr, created_at, allocated, origin, reservations, cidrText, settings } = network;
+    if (settings.meta?.point_to_point) return undefined; // its CIDR only covers the addresses that a provider has assigned
+    const gateway = innerGateway(network);
     if (cidr.family === 6 || now - created_at < GROWN_DAYS * DAY_MS) return undefined;
     const lowest = network.within(network.assignable.space);
     if (!lowest) return undefined;

@@ -29,7 +29,7 @@ export function refuseUnusable(
       const text = `The ${what} ${ip} would be the network or broadcast address of ${formatCidr(cidr)}: change ${field} first`;
       throw new PoolError('invalid_request', text, { field, ip });
     }
-    if (field === 'routes' && before && isInside(before.cidr, ip) && !isInside(cidr, ip)) {
+    if (field === 'routes' && !meta?.gateway_on_link && before && isInside(before.cidr, ip) && !isInside(cidr, ip)) {
       const text = `The next hop ${ip} would be outside ${formatCidr(cidr)}, where VMs cannot reach it: change routes first`;
       throw new PoolError('invalid_request', text, { field, ip });
     }

@@ -55,7 +55,7 @@ export function draftMerge(pool: AddressSpace, network: Network, spec: MergeSpec
   for (const other of others) refuseDifference(network, other);
   const kept = [network, ...others].find((each) => each.gateway !== undefined)?.gateway;
   const current = kept === undefined ? undefined : { family: cidr.family, value: kept };
-  const gateway = gatewayIn(block, spec.gateway === undefined ? current : (spec.gateway ?? undefined));
+  const gateway = gatewayIn(block, spec.gateway === undefined ? current : (spec.gateway ?? undefined), settings.meta);
   for (const each of networks) {
     const misplaced = misplacedIn(each, [{ cidr: block, gateway }], NAMED);
     const what = `has allocations that would become the network, broadcast, or gateway address of ${formatCidr(block)}`;
@@ -69,7 +69,7 @@ export function draftMerge(pool: AddressSpace, network: Network, spec: MergeSpec
     ...(gateway === undefined ? {} : { gateway: formatAddress(block.family, gateway) }),
     ...settings,
     ...(meta && { meta }),
-    ...placesIn(networks, gateway),
+    ...placesIn(block, networks, gateway),
     moved: Number(others.reduce((sum, { allocated }) => sum + allocated, 0n)),
   };
   const merged = others.map((other) => other.id);
@@ -135,14 +135,16 @@ function mergedMetadata(network: Network, others: readonly Network[]): Metadata 
 }
 
 /** The ranges, exclusions, and pools of networks together. */
-function placesIn(networks: readonly Network[], gateway: bigint | undefined): Partial<NetworkSettings> {
+function placesIn(block: Cidr, networks: readonly Network[], gateway: bigint | undefined): Partial<NetworkSettings> {
   const pools = networks.flatMap(({ settings }) => settings.pools ?? []);
   const conflict = findPoolConflict(pools);
   if (conflict !== undefined)
     throw new PoolError('network_in_use', `The networks cannot be merged, because ${conflict}: rename one first`, {});
   const joined = (texts: readonly string[]) =>
     normalizeRanges(texts.flatMap((text) => parseRange(text) ?? [])).map(formatRange);
-  const gateways = networks.flatMap((each) => (each.gateway === gateway ? [] : (each.gatewayText ?? [])));
+  const gateways = networks
+    .flatMap((each) => (each.gateway === gateway ? [] : (each.gatewayText ?? [])))
+    .filter((ip) => isInside(block, ip));
   const hasRanges = networks.some(({ settings }) => settings.ranges);
   return {
     excluded: joined([...networks.flatMap(({ settings }) => settings.excluded), ...gateways]),

@@ -1,6 +1,7 @@
-import { type Address, formatAddress } from '../../net/address.ts';
-import { type Cidr, firstHost, formatCidr, lastAddress, lastHost } from '../../net/cidr.ts';
+import { type Address, BITS, formatAddress } from '../../net/address.ts';
+import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost } from '../../net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../net/range.ts';
+import { findSpecialUse } from '../../net/special-use.ts';
 import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../../net/vrf.ts';
 import { PoolError } from '../../errors.ts';
 import type { Origin, PoolEvent } from '../events.ts';
@@ -73,7 +74,7 @@ export function decideAddNetwork(
   const { vrf = DEFAULT_VRF } = spec;
   if (!isVrfName(vrf)) throw invalid('vrf', `vrf is invalid: it must be ${VRF_RULE}`);
   const excluded = [...(spec.excluded ?? []), ...endsOf(spec.cidr, spec)];
-  const gateway = gatewayIn(spec.cidr, spec.gateway ?? undefined);
+  const gateway = gatewayIn(spec.cidr, spec.gateway ?? undefined, spec.meta);
   const settings = settingsOf({ ...spec, excluded }, spec.cidr, gateway, { excluded: [], strategy: 'round-robin' });
   refuseInvalidEnd(spec, settings, origin);
   if (!spec.special) refuseUnreachable(spec.cidr);
@@ -105,7 +106,8 @@ export function decideUpdateNetwork(
 ): PoolEvent[] {
   if (spec.vrf !== undefined && spec.vrf !== network.vrf) throw otherVrfError(network);
   const cidr = spec.cidr ?? network.cidr;
-  const gateway = spec.gateway === undefined ? network.gateway : gatewayIn(cidr, spec.gateway ?? undefined);
+  const meta = changeMetadata(network.settings.meta, spec.meta);
+  const gateway = spec.gateway === undefined ? network.gateway : gatewayIn(cidr, spec.gateway ?? undefined, meta);
   if (cidr.family !== network.cidr.family) {
     throw invalid('cidr', `cidr ${formatCidr(cidr)} is not in the same address family as ${network.cidrText}`);
   }
@@ -120,7 +122,8 @@ export function decideUpdateNetwork(
   if (canonical(before) === canonical(after)) return [];
   if (after.cidr !== before.cidr && !spec.special) refuseUnreachable(cidr);
   assertValidNetwork(pool, network, network.vrf, cidr, settings);
-  if (spec.gateway === undefined && gateway !== undefined) gatewayIn(cidr, { family: cidr.family, value: gateway });
+  if (spec.gateway === undefined && gateway !== undefined)
+    gatewayIn(cidr, { family: cidr.family, value: gateway }, meta);
   refuseOrphans(network, cidr, gateway, settings);
   refuseUnusable(cidr, settings.meta, { cidr: network.cidr, meta: network.settings.meta });
   // Only the reservations of hosts' own addresses can be outside by now, and no VM can get those addresses any more.
@@ -270,17 +273,29 @@ function otherVrfError({ id, vrf }: Network): PoolError {
   return new PoolError('invalid_request', text, { field: 'vrf', network: id });
 }
 
-/** @throws PoolError `invalid_request` for an address that no host of the network has */
-export function gatewayIn(cidr: Cidr, gateway: Gateway | undefined): bigint | undefined {
+/** @throws PoolError `invalid_request` for an address that no host of the network has, unless `gateway_on_link` allows it */
+export function gatewayIn(cidr: Cidr, gateway: Gateway | undefined, meta?: MetadataChange): bigint | undefined {
   if (!gateway) return undefined;
   const [first, last] = [firstHost(cidr), lastHost(cidr)];
   if (gateway === 'first') return first;
   if (gateway === 'last') return last;
   const { family, value } = gateway;
   if (family === cidr.family && value >= first && value <= last) return value;
+  const isOutside = family === cidr.family && !contains(cidr, gateway);
+  if (isOutside && meta?.gateway_on_link) return outsideGateway(gateway);
   const hosts = `${formatAddress(cidr.family, first)} to ${formatAddress(cidr.family, last)}`;
   const what = `gateway ${formatAddress(family, value)} is not a host address of ${formatCidr(cidr)}`;
-  throw invalid('gateway', `${what}: use one from ${hosts}`);
+  const onLink = isOutside ? ', or set gateway_on_link (--gateway-on-link) if guests reach it directly' : '';
+  throw invalid('gateway', `${what}: use one from ${hosts}${onLink}`);
+}
+
+function outsideGateway({ family, value }: Address): bigint {
+  const use = findSpecialUse({ family, base: value, prefixLength: BITS[family] });
+  if (!use || use.name === 'link-local') return value;
+  throw invalid(
+    'gateway',
+    `gateway ${formatAddress(family, value)} is in ${use.cidr} (${use.name}): use the address of a router`,
+  );
 }
 
 function invalid(field: string, text: string): PoolError {

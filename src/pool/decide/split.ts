@@ -18,7 +18,7 @@ export const MAX_PARTS = 256;
 
 export interface SplitSpec {
   readonly prefixLength: number;
-  /** Of the parts without one; null: none. Undefined: they need none, because the network has none. */
+  /** Of the parts without one; null: none. Undefined: they need none, because the network has none, or they share its on-link gateway. */
   readonly gateway?: 'first' | 'last' | null | undefined;
   /** Each for the part that it is in. */
   readonly gateways?: readonly Address[] | undefined;
@@ -96,7 +96,7 @@ function refuseDivided(network: Network, size: bigint): void {
 }
 
 /** The gateway of a part: the one that is requested, or that the network has there. */
-function gatewayOf({ gateway, gatewayText = '' }: Network, part: Cidr, spec: SplitSpec): bigint | undefined {
+function gatewayOf({ gateway, gatewayText = '', settings }: Network, part: Cidr, spec: SplitSpec): bigint | undefined {
   const requested = spec.gateways?.find((each) => contains(part, each))?.value;
   const kept = gateway !== undefined && contains(part, { family: part.family, value: gateway }) ? gateway : undefined;
   const value = requested ?? kept;
@@ -107,6 +107,7 @@ function gatewayOf({ gateway, gatewayText = '' }: Network, part: Cidr, spec: Spl
     throw invalid('gateways', `${text}: specify another gateway for that network`);
   }
   if (spec.gateway === undefined && gateway !== undefined) {
+    if (settings.meta?.gateway_on_link) return gateway;
     const owner = formatCidr(blockAt(part, gateway, part.prefixLength));
     const text = `gateway ${gatewayText} stays in ${owner}, and ${formatCidr(part)} needs its own`;
     throw invalid('gateway', `${text}: set gateway to first, last, or none, or list addresses in gateways`);

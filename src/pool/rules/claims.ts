@@ -216,8 +216,11 @@ class Draft {
     const cidr = (event.cidr === undefined ? undefined : parseCidr(event.cidr)) ?? network.cidr;
     const gateway = event.gateway === undefined ? network.gatewayText : (event.gateway ?? undefined);
     const isMoved = event.cidr !== undefined && event.cidr !== network.cidrText;
-    if (isMoved || event.name !== settings.name) this.#change(networksOf(vrf));
-    if (isMoved || gateway !== network.gatewayText || String(event.ranges) !== String(settings.ranges)) {
+    const isReshaped = isMoved || gateway !== network.gatewayText || String(event.ranges) !== String(settings.ranges);
+    // Another network may rely on this one to withhold its on-link gateway.
+    const losesExclusion = settings.excluded.some((range) => !event.excluded.includes(range));
+    if (isReshaped || losesExclusion || event.name !== settings.name) this.#change(networksOf(vrf));
+    if (isReshaped) {
       const value = gateway === undefined ? undefined : parseAddress(gateway)?.value;
       this.#freezeOutside(
         network,

@@ -12,6 +12,7 @@ import type {
   NetworksReshaped,
   PoolEvent,
 } from '../events.ts';
+import { innerGateway } from '../network-shape.ts';
 import { Assignable } from '../space/assignable.ts';
 import { containerViolation } from './container-invariants.ts';
 import { isDeletion } from '../deleted.ts';
@@ -129,7 +130,7 @@ function orphan(network: NetworkView, cidrText: string, gatewayText: string | nu
   const cidr = parseCidr(cidrText);
   if (!cidr || (cidrText === network.cidrText && gatewayText === network.gatewayText)) return undefined;
   if (cidr.family !== network.cidr.family) return `network ${network.id} cannot become ${cidrText}`;
-  const gateway = typeof gatewayText === 'string' ? parseAddress(gatewayText)?.value : undefined;
+  const gateway = innerGateway({ cidr, gateway: parseAddress(gatewayText ?? '')?.value });
   const assignable = new Assignable(cidr, gateway, { excluded: [] }, [], network.origin);
   const { first, last } = assignable.space;
   for (const reservation of network.reservations.values()) {

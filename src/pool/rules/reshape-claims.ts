@@ -6,6 +6,7 @@ import { NETWORKS } from './claimed-pool.ts';
 import { gatewayOf } from '../event-records.ts';
 import type { NetworksReshaped } from '../events.ts';
 import type { Network } from '../network.ts';
+import { innerGateway } from '../network-shape.ts';
 import type { AddressSpace } from '../address-space.ts';
 
 /**
@@ -23,7 +24,8 @@ export function reshapeRequirements(pool: AddressSpace, event: NetworksReshaped,
   const claims: Requirement[] = aspects.map((aspect) => ['same', aspect]);
   const freeze = (network: Network, first: bigint, last: bigint) => claims.push(freezeClaim(network, { first, last }));
   for (const [index, part] of parts.entries()) {
-    const [cidr, gateway] = [parseCidr(part.cidr), gatewayOf(part.gateway)];
+    const cidr = parseCidr(part.cidr);
+    const gateway = cidr && innerGateway({ cidr, gateway: gatewayOf(part.gateway) });
     if (part.network !== id) claims.push(['own', NETWORKS, part.network], ['same', containerOf(part.network)]);
     if (!isSplit) continue;
     for (const network of before) {

@@ -23,7 +23,8 @@ export function badShape(
   if (inner) return `network ${id} (${cidrText}) includes container ${inner.id} (${inner.cidrText})`;
   if (typeof gatewayText === 'string') {
     const gateway = parseAddress(gatewayText);
-    if (!gateway || !contains(cidr, gateway)) return `network ${id} has an invalid gateway ${gatewayText}`;
+    const isValid = gateway?.family === cidr.family && (contains(cidr, gateway) || settings.meta?.gateway_on_link);
+    if (!isValid) return `network ${id} has an invalid gateway ${gatewayText}`;
   }
   if (!STRATEGY_NAMES.includes(settings.strategy)) return `unknown strategy ${settings.strategy}`;
   const bad = settings.excluded.find((text) => !parseRange(text));

@@ -5,9 +5,9 @@ interface Described {
 }
 
 /** What the metadata of a network must have. */
-export type MetadataFilter = Pick<Metadata, 'role' | 'site' | 'labels'>;
+export type MetadataFilter = Pick<Metadata, 'role' | 'site' | 'labels' | 'gateway_on_link'>;
 
-/** Finds networks by role, site, and labels. One without these costs nothing here. */
+/** Finds networks by role, site, labels, and `gateway_on_link`. One without these costs nothing here. */
 export class MetadataIndex<T extends Described> {
   readonly #found = new Map<string, Set<T>>();
 
@@ -37,9 +37,10 @@ export class MetadataIndex<T extends Described> {
 }
 
 /** Each as one text. A label has a `=` in it, and the names of the others have none. */
-function factsOf({ role, site, labels = {} }: Metadata = {}): string[] {
+function factsOf({ role, site, labels = {}, gateway_on_link }: Metadata = {}): string[] {
   const facts = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
   if (role !== undefined) facts.push(`role ${role}`);
   if (site !== undefined) facts.push(`site ${site}`);
+  if (gateway_on_link) facts.push('on link');
   return facts;
 }

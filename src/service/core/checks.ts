@@ -4,6 +4,7 @@ import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { AgentGuard } from './agent-guard.ts';
 import { type Affected, type Decision, hasEvents } from './decision.ts';
 import { refuseFirstUse, refuseGrowth } from './heap-limit.ts';
+import { refuseExposedGateways } from './outside-gateways.ts';
 import type { Quotas } from './quotas.ts';
 import type { RenumberingMirror } from './renumbering-mirror.ts';
 import type { Scope } from './scope.ts';
@@ -55,6 +56,7 @@ export class DecisionChecks {
     const { pool, guard, mirror, agents, visibility, quotas, heapShare } = this.#options;
     refuseForeignVms(this.#options, scope, decided);
     refuseForeignDomains(this.#options, scope, decided.events);
+    refuseExposedGateways(this.#options, scope, decided.events);
     const decision = guard.permit(scope, decided);
     let events = mirror.withMirroredEvents(scope, decision.events, origin);
     events = agents.protect(events, origin, decision.assurances);

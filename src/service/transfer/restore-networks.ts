@@ -124,8 +124,8 @@ export class RestoreNetworks {
     this.#refusePurge(spec.id, replaced);
     // The rules for new networks, among those of this import. Running services may hold exclusions that are outside.
     const [cidr, gateway] = [parseCidr(spec.cidr), spec.gateway === undefined ? undefined : parseAddress(spec.gateway)];
-    const { id, vrf, name } = spec;
-    if (cidr) decideAddNetwork(this.#added, id, { cidr, gateway, vrf, name, special: true }, origin);
+    const { id, vrf, name, meta } = spec;
+    if (cidr) decideAddNetwork(this.#added, id, { cidr, gateway, vrf, name, meta, special: true }, origin);
     const added = restoreNetwork(spec, spec.vrf === DEFAULT_VRF ? {} : { vrf: spec.vrf }, origin);
     const problem = violation(this.#added, added);
     if (problem !== undefined) throw new PoolError('invalid_request', problem, { field: 'networks' });
