@@ -7,12 +7,12 @@ import { storedOwner } from '../../pool/normalize.ts';
 import { foldVm } from '../../pool/uuid.ts';
 import type { AllocationResult } from '../allocations/allocation-request.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
-import type { Affected, Assurances, Decide, Decision, Earmark } from '../core/decision.ts';
-import { withoutCommit } from '../core/dry-run.ts';
+import type { Affected, Assurances, Decision, Earmark } from '../core/decision.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
+import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import { Draft } from './draft.ts';
 import { placementOf, refuseReleaseInMigration } from './placement.ts';
@@ -36,11 +36,6 @@ interface Removal extends VmReference {
   readonly instance?: string | undefined;
   /** Confirms that the allocations in several realms belong to one VM. */
   readonly allVrfs?: boolean | undefined;
-}
-
-interface ChangeOptions {
-  /** Decide, with the same errors, and commit nothing. */
-  readonly dryRun?: boolean | undefined;
 }
 
 interface VmChangesOptions {
@@ -81,7 +76,8 @@ export class VmChanges {
    * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`
    */
   declare(scope: Scope, declaration: Declaration, options: ChangeOptions = {}): Promise<Declared> {
-    const declared = this.#commit(
+    const declared = commitOnLatest(
+      this.#options.transactions,
       scope,
       () => this.#replacing(scope, declaration),
       (origin, earmark, subject) => this.#decide(scope, declaration, subject, origin, earmark),
@@ -154,21 +150,9 @@ export class VmChanges {
       const events = (refused.length > 0 ? refused : releases).flatMap((release) => release.events);
       return { events, result: { vm: finder.assemble(vmId, existing), refusal: refused[0]?.refusal } };
     };
-    const { vm, refusal } = await this.#commit(scope, affected, decide, options);
+    const { vm, refusal } = await commitOnLatest(this.#options.transactions, scope, affected, decide, options);
     if (refusal) throw refusal;
     return vm;
-  }
-
-  async #commit<T, A extends Affected>(
-    scope: Scope,
-    affected: () => A,
-    decide: Decide<T, A>,
-    { dryRun }: ChangeOptions,
-  ): Promise<T> {
-    const { transactions } = this.#options;
-    // No claim covers an address that a hook has just allocated through another node.
-    await transactions.latest();
-    return (dryRun ? withoutCommit(transactions) : transactions).commit(scope, affected, decide);
   }
 
   #adding(scope: Scope, declaration: Declaration): Subject {
