@@ -1,8 +1,9 @@
-import { familyOf, type Guest, type GuestInterface, withPrefix } from './guest.ts';
+import type { Guest, GuestInterface } from './guest.ts';
+import { familyOf, withPrefix } from './settings.ts';
 import { netmaskOf } from '../net/netmask.ts';
 import { shellQuoted } from '../shell-quote.ts';
 
-/** Variables for a POSIX shell. All are always set, so that `set -u` works; lists are separated by spaces. */
+/** Variables for a POSIX shell. All but `ON_LINK` and `NTP_SERVERS` are set even if they are empty; lists are separated by spaces. */
 export function renderEnv({ id, hostname, interfaces }: Guest): string[] {
   return [
     assign('VM_ID', id),
@@ -31,6 +32,8 @@ function variablesOf(nic: GuestInterface): Record<string, string | number | unde
     DNS_SERVERS: nic.dnsServers.join(' '),
     DOMAINS: nic.domains.join(' '),
     MTU: nic.mtu,
+    ...(nic.onLink.length > 0 && { ON_LINK: nic.onLink.join(' ') }),
+    ...(nic.ntpServers.length > 0 && { NTP_SERVERS: nic.ntpServers.join(' ') }),
   };
 }
 

@@ -1,9 +1,10 @@
-import { describeNic, familyOf, formatError, type Guest, type GuestInterface, type Warn, withPrefix } from './guest.ts';
-import { hostnameOf } from './names.ts';
+import { describeNic, formatError, type Guest, type GuestInterface } from './guest.ts';
+import { deviceNumberOf, hostnameOf } from './names.ts';
+import { familyOf, type Warn, withPrefix } from './settings.ts';
 
 /** The body of Firecracker's `PUT /mmds`, in the layout of EC2's metadata. MMDS serves only texts and objects as plain text. */
 export function renderFirecracker(guest: Guest, warn: Warn): string[] {
-  const macs = Object.fromEntries(guest.interfaces.map((nic) => [macOf(nic), entryOf(nic)]));
+  const macs = Object.fromEntries(guest.interfaces.map((nic) => [macOf(nic), entryOf(nic, warn)]));
   const metaData = {
     'instance-id': guest.id,
     'local-hostname': hostnameOf(guest, warn),
@@ -17,18 +18,20 @@ function macOf(nic: GuestInterface): string {
   throw formatError(`The format firecracker lists NICs by MAC, and ${describeNic(nic)} has none: set its mac, or auto`);
 }
 
-function entryOf(nic: GuestInterface): Record<string, string | undefined> {
+function entryOf(nic: GuestInterface, warn: Warn): Record<string, string | undefined> {
   const ips = nic.addresses.map(({ ip }) => ip);
   return {
-    'device-number': String(nic.position),
+    'device-number': String(deviceNumberOf(nic, warn)),
     'local-ipv4s': lines(ips.filter((ip) => familyOf(ip) === 4)),
     ipv6s: lines(ips.filter((ip) => familyOf(ip) === 6)),
     addresses: lines(nic.addresses.map(withPrefix)),
     gateway: nic.gateway4,
     gateway6: nic.gateway6,
     routes: lines(nic.routes.map(({ to, via }) => `${to} via ${via}`)),
+    'on-link': lines(nic.onLink),
     'dns-servers': lines(nic.dnsServers),
     domains: lines(nic.domains),
+    'ntp-servers': lines(nic.ntpServers),
     mtu: nic.mtu?.toString(),
   };
 }

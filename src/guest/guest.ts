@@ -1,4 +1,13 @@
 import { PoolError } from '../errors.ts';
+import {
+  conflictsOf,
+  familyOf,
+  hasFamily,
+  type InterfaceSettings,
+  type NicAddress,
+  settingsOf,
+  type Warn,
+} from './settings.ts';
 
 /** A VM as the API describes it. */
 export interface GuestVm {
@@ -10,27 +19,18 @@ export interface GuestVm {
 interface GuestNic {
   readonly name: string;
   readonly mac: string | null;
+  /** Its position in the declaration, if that is not its index. */
+  readonly position?: number;
   readonly addresses: readonly GuestAddress[];
 }
 
-export interface GuestAddress {
-  readonly ip: string;
-  readonly prefix_length: number;
-  readonly gateway: string | null;
+export interface GuestAddress extends NicAddress {
   readonly vrf: string;
-  readonly dns_servers?: readonly string[];
-  readonly domain?: string;
-  readonly mtu?: number;
-  readonly routes?: readonly Route[];
+  readonly declared?: boolean;
   readonly expires_at: string | null;
   readonly end_ip?: string;
   readonly floating?: boolean;
   readonly replaced_by?: string;
-}
-
-export interface Route {
-  readonly to: string;
-  readonly via: string;
 }
 
 /** What a guest configures. */
@@ -40,23 +40,17 @@ export interface Guest {
   readonly interfaces: readonly [GuestInterface, ...GuestInterface[]];
   /** The names of all NICs that have an address to configure, including those that a selection leaves out. */
   readonly nicNames: readonly string[];
+  /** How many NICs the guest has at least, including those that have lost their addresses. */
+  readonly nicCount: number;
 }
 
-export interface GuestInterface {
+export interface GuestInterface extends InterfaceSettings {
   /** The name of the NIC in ippool, which need not be valid in the guest. */
   readonly name: string;
-  /** Its index in {@link Guest.nicNames}. */
+  /** Its number, from 0. It stays the same when another NIC loses its addresses. */
   readonly position: number;
   readonly mac: string | undefined;
   readonly addresses: readonly GuestAddress[];
-  /** The default routes. In a guest, only one interface has one for each family. */
-  readonly gateway4: string | undefined;
-  readonly gateway6: string | undefined;
-  /** All other routes. */
-  readonly routes: readonly Route[];
-  readonly dnsServers: readonly string[];
-  readonly domains: readonly string[];
-  readonly mtu: number | undefined;
 }
 
 /** A part of a VM, for formats that cannot hold all of it. */
@@ -65,11 +59,6 @@ export interface Selection {
   readonly family?: 4 | 6 | undefined;
 }
 
-/** Reports something that the configuration leaves out, or that makes it risky. */
-export type Warn = (text: string) => void;
-
-export const familyOf = (ip: string): 4 | 6 => (ip.includes(':') ? 6 : 4);
-export const withPrefix = ({ ip, prefix_length }: GuestAddress): string => `${ip}/${prefix_length}`;
 export const describeNic = ({ name }: { readonly name: string }): string =>
   name === '' ? 'the unnamed NIC' : `NIC ${JSON.stringify(name)}`;
 
@@ -85,15 +74,11 @@ export function formatError(text: string, field = 'format'): PoolError {
  * @throws PoolError `invalid_request` if no address is left, or two NICs cannot be told apart
  */
 export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: Warn): Guest {
-  const nics = vm.nics
-    .map((each) => ({ ...each, addresses: each.addresses.filter(isStatic) }))
-    .filter(({ addresses }) => addresses.length > 0);
+  const nics = staticNicsOf(vm);
   const isSelected = ({ ip }: GuestAddress) => (family ?? familyOf(ip)) === familyOf(ip);
   // Gateways are chosen before the selection, so that files for single NICs add up to the whole configuration.
-  const gateways = new Set<number>();
-  const all = nics.map((each, position) => {
-    return interfaceOf({ ...each, addresses: each.addresses.filter(isSelected) }, position, gateways);
-  });
+  const selected = nics.map((each) => ({ ...each, addresses: each.addresses.filter(isSelected) }));
+  const all = selected.map((each) => ({ ...each, mac: each.mac ?? undefined, ...settingsOf(each, selected) }));
   const [first, ...others] = all.filter(({ name, addresses }) => (nic ?? name) === name && addresses.length > 0);
   const nicNames = nics.map(({ name }) => name);
   if (!first) {
@@ -106,7 +91,24 @@ export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: Warn): Gu
   const lease = interfaces.flatMap(({ addresses }) => addresses).find(({ expires_at }) => expires_at !== null);
   if (lease)
     warn(`${lease.ip} expires at ${String(lease.expires_at)}, but the guest will keep using it: renew the VM's leases`);
-  return { id: vm.vm_id, hostname: vm.hostname ?? undefined, interfaces, nicNames };
+  for (const each of interfaces) {
+    conflictsOf(each).forEach(warn);
+    const foreign = each.addresses
+      .flatMap(({ routes = [] }) => routes)
+      .find(({ via }) => !hasFamily(each, familyOf(via)));
+    if (foreign && family === undefined)
+      warn(
+        `The route to ${foreign.to} is left out, because ${describeNic(each)} has no IPv${familyOf(foreign.via)} address`,
+      );
+  }
+  const nicCount = Math.max(...nics.map(({ position }) => position)) + 1;
+  return { id: vm.vm_id, hostname: vm.hostname ?? undefined, interfaces, nicNames, nicCount };
+}
+
+/** The number in a name such as `eth1` or `net1`. */
+export function numberIn(name: string): number | undefined {
+  const digits = /^(?:eth|net)(0|[1-9]\d?)$/.exec(name)?.[1];
+  return digits === undefined ? undefined : Number(digits);
 }
 
 /** The only interface of a guest. @throws PoolError `invalid_request` */
@@ -129,33 +131,17 @@ function isStatic({ floating, replaced_by, end_ip }: GuestAddress): boolean {
   return !floating && replaced_by === undefined && end_ip === undefined;
 }
 
-/** @param gateways the families that have a default route; this interface adds its own */
-function interfaceOf({ name, mac, addresses }: GuestNic, position: number, gateways: Set<number>): GuestInterface {
-  const families = new Set(addresses.map(({ ip }) => familyOf(ip)));
-  const listed = addresses.flatMap(({ routes = [] }) => routes).filter(({ via }) => families.has(familyOf(via)));
-  const isDefault = ({ to }: Route) => to.endsWith('/0');
-  const routers = [
-    ...listed.filter(isDefault).map(({ via }) => via),
-    ...addresses.flatMap(({ gateway }) => gateway ?? []),
-  ];
-  const gatewayOf = (family: 4 | 6) => {
-    const gateway = gateways.has(family) ? undefined : routers.find((ip) => familyOf(ip) === family);
-    if (gateway !== undefined) gateways.add(family);
-    return gateway;
-  };
-  const mtus = addresses.flatMap(({ mtu }) => mtu ?? []);
-  return {
-    name,
-    position,
-    mac: mac ?? undefined,
-    addresses,
-    gateway4: gatewayOf(4),
-    gateway6: gatewayOf(6),
-    routes: listed.filter((route) => !isDefault(route) && listed.find(({ to }) => to === route.to) === route),
-    dnsServers: [...new Set(addresses.flatMap(({ dns_servers = [] }) => dns_servers))],
-    domains: [...new Set(addresses.flatMap(({ domain }) => domain ?? []))],
-    mtu: mtus.length === 0 ? undefined : Math.min(...mtus),
-  };
+/** The NICs that have an address to configure. Each is numbered by its position in the declaration, or else by its name. */
+function staticNicsOf(vm: GuestVm): Required<GuestNic>[] {
+  const nics: Required<GuestNic>[] = [];
+  for (const [index, nic] of vm.nics.entries()) {
+    const addresses = nic.addresses.filter(isStatic);
+    const isDeclared = nic.addresses.some(({ declared }) => declared);
+    let position = isDeclared ? (nic.position ?? index) : (numberIn(nic.name) ?? nics.length);
+    while (nics.some((other) => other.position === position)) position++;
+    if (addresses.length > 0) nics.push({ ...nic, addresses, position });
+  }
+  return nics;
 }
 
 function refuseAmbiguous(interfaces: readonly GuestInterface[]): void {

@@ -1,29 +1,37 @@
-import { describeNic, familyOf, formatError, type Guest, onlyAddress, onlyInterface, type Warn } from './guest.ts';
+import { describeNic, formatError, type Guest, onlyAddress, onlyInterface } from './guest.ts';
 import { hostnameOf, isInterfaceName } from './names.ts';
+import { familyOf, type Warn } from './settings.ts';
 import { netmaskOf } from '../net/netmask.ts';
 
-/** The `ip=` parameter of Linux and of klibc: `client:server:gateway:netmask:hostname:device:autoconf:dns0:dns1`. */
+/** The `ip=` parameter of Linux and of klibc: `client:server:gateway:netmask:hostname:device:autoconf:dns0:dns1:ntp0`. */
 export function renderKernelIp(guest: Guest, warn: Warn): string[] {
   const nic = onlyInterface(guest, 'kernel-ip');
   const address = onlyAddress(nic, 4, 'kernel-ip');
   if (!address || nic.addresses.length > 1)
     throw formatError('The format kernel-ip has no IPv6: set family to 4, or use cloud-init', 'family');
   // Without a device, the guest uses its only interface, whatever its name is.
-  const device = guest.nicNames.length === 1 ? '' : nic.name;
-  if (guest.nicNames.length > 1 && !isInterfaceName(device))
+  const device = guest.nicCount === 1 ? '' : isInterfaceName(nic.name) ? nic.name : `eth${nic.position}`;
+  if (guest.nicNames.length > 1 && !isInterfaceName(nic.name))
     throw formatError(
       `The format kernel-ip needs the guest's name for ${describeNic(nic)}: rename it, such as to eth0`,
       'nic',
     );
   const servers = nic.dnsServers.filter((server) => familyOf(server) === 4).slice(0, 2);
+  const ntp = nic.ntpServers.filter((server) => familyOf(server) === 4).slice(0, 1);
   const omitted = [
     ...(nic.routes.length > 0 ? ['the routes'] : []),
     ...(nic.mtu === undefined ? [] : ['the MTU']),
     ...(nic.domains.length > 0 ? ['the search domain'] : []),
     ...(servers.length < nic.dnsServers.length ? ['some DNS servers'] : []),
+    ...(ntp.length < nic.ntpServers.length ? ['some NTP servers'] : []),
   ];
   if (omitted.length > 0) warn(`The format kernel-ip leaves out ${omitted.join(', ')}`);
+  if (nic.onLink.some((hop) => hop === nic.gateway4))
+    warn(
+      'The format kernel-ip cannot mark a gateway as on the link, so the kernel may refuse it: use an initramfs with klibc, or another format',
+    );
   const { ip, prefix_length } = address;
   const fields = [ip, '', nic.gateway4 ?? '', netmaskOf(prefix_length), hostnameOf(guest, warn) ?? '', device, 'off'];
-  return [`ip=${[...fields, ...servers].join(':')}`];
+  const optional = ntp.length === 0 ? servers : [servers[0] ?? '', servers[1] ?? '', ...ntp];
+  return [`ip=${[...fields, ...optional].join(':')}`];
 }

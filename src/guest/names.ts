@@ -1,5 +1,6 @@
 import { isHostName } from '../net/host-name.ts';
-import { describeNic, formatError, type Guest, type GuestInterface, type Warn } from './guest.ts';
+import { describeNic, formatError, type Guest, type GuestInterface, numberIn } from './guest.ts';
+import type { Warn } from './settings.ts';
 
 // ippool accepts more in a name than a guest does.
 
@@ -17,7 +18,7 @@ export function isInterfaceName(name: string): boolean {
  *
  * @throws PoolError `invalid_request` if the guest can find the NIC neither by its MAC nor by its name
  */
-export function interfaceNameOf({ nicNames }: Guest, nic: GuestInterface): string {
+export function interfaceNameOf({ nicNames, nicCount }: Guest, nic: GuestInterface): string {
   if (isInterfaceName(nic.name)) return nic.name;
   if (nic.mac === undefined) {
     const text = `The guest cannot find ${describeNic(nic)}: give it a MAC, or the name of the guest's interface, such as eth0`;
@@ -25,8 +26,18 @@ export function interfaceNameOf({ nicNames }: Guest, nic: GuestInterface): strin
   }
   let number = nic.position;
   // With this step, two positions never arrive at the same number.
-  while (nicNames.includes(`eth${number}`)) number += nicNames.length;
+  while (nicNames.includes(`eth${number}`)) number += nicCount;
   return `eth${number}`;
+}
+
+/** The number of a NIC's device, for formats that have no names. */
+export function deviceNumberOf(nic: GuestInterface, warn: Warn): number {
+  const { name, position } = nic;
+  if ((numberIn(name) ?? position) !== position)
+    warn(
+      `${describeNic(nic)} has the number ${position}: if that is not its device, declare all NICs in the order of their devices`,
+    );
+  return position;
 }
 
 /** The host name, if a guest can have it. Any other name is left out with a warning, so that the guest still gets its addresses. */

@@ -1,10 +1,13 @@
-import { type Guest, onlyInterface, withPrefix } from './guest.ts';
+import { type Guest, onlyInterface } from './guest.ts';
 import { interfaceNameOf } from './names.ts';
+import { defaultRoutesOf, type Route, withPrefix } from './settings.ts';
 
 /** A .network file of systemd-networkd, which describes one interface. */
 export function renderNetworkd(guest: Guest): string[] {
   const nic = onlyInterface(guest, 'networkd');
-  const { mac, addresses, gateway4, gateway6, routes, dnsServers, domains, mtu } = nic;
+  const { mac, addresses, routes, onLink, dnsServers, domains, ntpServers, mtu } = nic;
+  const defaults = defaultRoutesOf(nic);
+  const isOnLink = ({ via }: Route) => onLink.includes(via);
   // The type keeps a VLAN or a bridge that inherits the MAC from matching.
   const match = mac === undefined ? [`Name=${interfaceNameOf(guest, nic)}`] : [`MACAddress=${mac}`, 'Type=ether'];
   return [
@@ -14,9 +17,16 @@ export function renderNetworkd(guest: Guest): string[] {
     '',
     '[Network]',
     ...addresses.map((address) => `Address=${withPrefix(address)}`),
-    ...[gateway4, gateway6].flatMap((gateway) => (gateway === undefined ? [] : `Gateway=${gateway}`)),
+    ...defaults.filter((route) => !isOnLink(route)).map(({ via }) => `Gateway=${via}`),
     ...dnsServers.map((server) => `DNS=${server}`),
     ...domains.map((domain) => `Domains=${domain}`),
-    ...routes.flatMap(({ to, via }) => ['', '[Route]', `Destination=${to}`, `Gateway=${via}`]),
+    ...ntpServers.map((server) => `NTP=${server}`),
+    ...[...defaults.filter(isOnLink), ...routes].flatMap((route) => [
+      '',
+      '[Route]',
+      `Destination=${route.to}`,
+      `Gateway=${route.via}`,
+      ...(isOnLink(route) ? ['GatewayOnLink=yes'] : []),
+    ]),
   ];
 }

@@ -1,4 +1,6 @@
-import { type Guest, onlyAddress, type Warn, withPrefix } from './guest.ts';
+import { type Guest, onlyAddress } from './guest.ts';
+import { deviceNumberOf } from './names.ts';
+import { defaultRoutesOf, type Warn, withPrefix } from './settings.ts';
 
 /** Options of a Proxmox VM, as `qm config` prints them. `ipconfigN` configures the device `netN`. */
 export function renderProxmox({ interfaces, nicNames }: Guest, warn: Warn): string[] {
@@ -7,12 +9,17 @@ export function renderProxmox({ interfaces, nicNames }: Guest, warn: Warn): stri
     const [four, six] = [onlyAddress(nic, 4, 'proxmox'), onlyAddress(nic, 6, 'proxmox')];
     const values = { ip: four && withPrefix(four), gw: nic.gateway4, ip6: six && withPrefix(six), gw6: nic.gateway6 };
     const pairs = Object.entries(values).flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`));
-    return `ipconfig${hasDeviceNames ? nic.name.slice('net'.length) : nic.position}: ${pairs.join(',')}`;
+    return `ipconfig${hasDeviceNames ? nic.name.slice('net'.length) : deviceNumberOf(nic, warn)}: ${pairs.join(',')}`;
   });
   const servers = [...new Set(interfaces.flatMap(({ dnsServers }) => dnsServers))];
   const domains = [...new Set(interfaces.flatMap((nic) => nic.domains))];
   if (interfaces.some(({ routes, mtu }) => routes.length > 0 || mtu !== undefined))
     warn('The format proxmox leaves out the routes and the MTU');
+  if (interfaces.some(({ ntpServers }) => ntpServers.length > 0)) warn('The format proxmox leaves out the NTP servers');
+  if (interfaces.some((nic) => defaultRoutesOf(nic).some(({ via }) => nic.onLink.includes(via))))
+    warn(
+      'The format proxmox cannot mark a gateway as on the link, which some guests need: pass the format cloud-init to qm set --cicustom',
+    );
   return [
     ...lines,
     ...(servers.length === 0 ? [] : [`nameserver: ${servers.join(' ')}`]),

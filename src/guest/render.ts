@@ -1,9 +1,10 @@
 import { renderEnv } from './env.ts';
 import { renderFirecracker } from './firecracker.ts';
-import { type Guest, guestOf, type GuestVm, type Selection, type Warn } from './guest.ts';
+import { type Guest, guestOf, type GuestVm, type Selection } from './guest.ts';
 import { renderKernelIp } from './kernel-ip.ts';
 import { renderNetworkd } from './networkd.ts';
 import { renderProxmox } from './proxmox.ts';
+import type { Warn } from './settings.ts';
 import { renderCloudInit, renderMetaData, renderNetplan } from './yaml.ts';
 
 /** Each returns the lines of its format. */

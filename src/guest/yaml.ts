@@ -1,32 +1,30 @@
-import { type Guest, type GuestInterface, type Route, type Warn, withPrefix } from './guest.ts';
+import type { Guest, GuestInterface } from './guest.ts';
 import { hostnameOf, interfaceNameOf } from './names.ts';
+import { defaultRoutesOf, linkRouteTo, type Route, type Warn, withPrefix } from './settings.ts';
 
 // The formats of cloud-init and netplan. Every text is quoted, because YAML 1.1 reads `no`, `4711`, and some MACs as other types.
 
 /**
  * The `network-config` of cloud-init, version 2. It has the deprecated `gateway4` and `gateway6`, because cloud-init 22.4 fails on
- * `to: default` and turns `::/0` into `::/64`.
+ * `to: default` and turns `::/0` into `::/64`. It also drops `on-link` unless the guest has netplan, so such a next hop gets a route of
+ * its own.
  */
-export function renderCloudInit(guest: Guest): string[] {
-  return ethernets(guest, ({ gateway4, gateway6, routes }) => [
+export function renderCloudInit(guest: Guest, warn: Warn): string[] {
+  return ethernets(guest, warn, ({ gateway4, gateway6, routes, onLink }) => [
     ...(gateway4 === undefined ? [] : [`gateway4: ${quote(gateway4)}`]),
     ...(gateway6 === undefined ? [] : [`gateway6: ${quote(gateway6)}`]),
-    ...routeLines(routes),
+    ...section('routes', [
+      ...onLink.map((hop) => routeLine(linkRouteTo(hop), ['scope: link'])),
+      ...routeLines(routes, onLink),
+    ]),
   ]);
 }
 
 /** A file for /etc/netplan/. */
-export function renderNetplan(guest: Guest): string[] {
-  return section(
-    'network',
-    ethernets(guest, ({ gateway4, gateway6, routes }) =>
-      routeLines([
-        ...(gateway4 === undefined ? [] : [{ to: '0.0.0.0/0', via: gateway4 }]),
-        ...(gateway6 === undefined ? [] : [{ to: '::/0', via: gateway6 }]),
-        ...routes,
-      ]),
-    ),
-  );
+export function renderNetplan(guest: Guest, warn: Warn): string[] {
+  const routing = (nic: GuestInterface) =>
+    section('routes', routeLines([...defaultRoutesOf(nic), ...nic.routes], nic.onLink));
+  return section('network', ethernets(guest, warn, routing));
 }
 
 /** The `meta-data` of a NoCloud seed. */
@@ -35,7 +33,9 @@ export function renderMetaData(guest: Guest, warn: Warn): string[] {
   return [`instance-id: ${quote(guest.id)}`, ...(hostname === undefined ? [] : [`local-hostname: ${quote(hostname)}`])];
 }
 
-function ethernets(guest: Guest, routing: (nic: GuestInterface) => string[]): string[] {
+function ethernets(guest: Guest, warn: Warn, routing: (nic: GuestInterface) => string[]): string[] {
+  if (guest.interfaces.some(({ ntpServers }) => ntpServers.length > 0))
+    warn("This format leaves out the NTP servers: set them in the guest, or with ntp in cloud-init's user-data");
   const entries = guest.interfaces.flatMap((nic) => {
     const { mac, addresses, dnsServers, domains, mtu } = nic;
     const name = quote(interfaceNameOf(guest, nic));
@@ -50,11 +50,12 @@ function ethernets(guest: Guest, routing: (nic: GuestInterface) => string[]): st
   return ['version: 2', ...section('ethernets', entries)];
 }
 
-function routeLines(routes: readonly Route[]): string[] {
-  return section(
-    'routes',
-    routes.map(({ to, via }) => `- { to: ${quote(to)}, via: ${quote(via)} }`),
-  );
+function routeLines(routes: readonly Route[], onLink: readonly string[]): string[] {
+  return routes.map((route) => routeLine(route, onLink.includes(route.via) ? ['on-link: true'] : []));
+}
+
+function routeLine({ to, via }: Route, more: readonly string[]): string {
+  return `- { ${[`to: ${quote(to)}`, `via: ${quote(via)}`, ...more].join(', ')} }`;
 }
 
 /** Nothing if it would be empty. */

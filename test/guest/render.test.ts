@@ -95,6 +95,54 @@ describe('a guest configuration', () => {
     assert.match(textOf(vm, 'cloud-init'), /gateway6: "fe80::1"\n$/);
   });
 
+  it('marks a next hop outside the prefixes as on the link, or warns that it cannot', () => {
+    const vm = withAddresses(address('203.0.113.7', 32, { routes: [{ to: '0.0.0.0/0', via: '198.51.100.254' }] }));
+    assert.match(textOf(vm, 'networkd'), /Destination=0.0.0.0\/0\nGateway=198.51.100.254\nGatewayOnLink=yes/);
+    assert.match(textOf(vm, 'netplan'), /via: "198.51.100.254", on-link: true/);
+    assert.match(textOf(vm, 'cloud-init'), /to: "198.51.100.254\/32", via: "0.0.0.0", scope: link/);
+    assert.match(textOf(vm, 'firecracker'), /"on-link": "198.51.100.254"/);
+    assert.match(textOf(vm, 'env'), /VM_NIC0_ON_LINK='198.51.100.254'/);
+    for (const format of ['proxmox', 'kernel-ip'] as const)
+      assert.match(renderConfig(vm, format).warnings.join(), /on the link/);
+  });
+
+  it('has the NTP servers, or warns that it does not', () => {
+    const vm = withAddresses(address('10.1.0.2', 24, { ntp_servers: ['10.9.0.123'] }));
+    for (const format of ['cloud-init', 'netplan', 'networkd', 'kernel-ip', 'proxmox', 'firecracker', 'env'] as const) {
+      const { text, warnings } = renderConfig(vm, format);
+      assert.notEqual(text.includes('10.9.0.123'), warnings.join().includes('NTP'), format);
+    }
+    assert.equal(textOf(vm, 'kernel-ip').split(':')[9], '10.9.0.123\n');
+  });
+
+  it('gives the primary NIC the default route of each family in which it has a gateway', () => {
+    const [first, second] = FULL_VM.nics;
+    const nics = [first!, { ...second!, addresses: [{ ...second!.addresses[0]!, primary: true }] }];
+    assert.deepEqual(textOf({ ...FULL_VM, nics }, 'proxmox').split('\n', 2), [
+      'ipconfig0: ip=10.1.0.2/24,ip6=fd00:1::2/64,gw6=fd00:1::1',
+      'ipconfig1: ip=10.2.0.2/25,gw=10.2.0.1',
+    ]);
+  });
+
+  it("keeps a NIC's number when an earlier NIC has no address to configure", () => {
+    const declared = { name: 'lan', mac: MACS[1], addresses: [address('10.2.0.2', 24, { declared: true })] };
+    const floating = { name: 'wan', mac: MACS[0], addresses: [address('10.1.0.2', 24, { floating: true })] };
+    for (const nics of [[{ ...declared, position: 1 }], [floating, declared], simpleVm(null, 'eth1').nics]) {
+      const vm = { ...FULL_VM, nics };
+      assert.match(textOf(vm, 'proxmox'), /^ipconfig1: /);
+      assert.match(textOf(vm, 'firecracker'), /"device-number": "1"/);
+      assert.equal(textOf(vm, 'kernel-ip').split(':')[5], nics.at(-1)!.name);
+    }
+    const { warnings } = renderConfig({ ...FULL_VM, nics: [{ ...declared, name: 'eth1' }] }, 'proxmox');
+    assert.match(warnings.join(), /"eth1" has the number 0/);
+  });
+
+  it('warns of an MTU that turns IPv6 off, and of routes that it leaves out', () => {
+    const four = address('10.1.0.2', 24, { mtu: 1200, routes: [{ to: 'fd08::/16', via: 'fd01::1' }] });
+    assert.match(renderConfig(withAddresses(four), 'netplan').warnings.join(), /^The route to fd08::\/16 is left out/);
+    assert.match(renderConfig(withAddresses(four, address('fd01::2', 64)), 'netplan').warnings.join(), /^The MTU 1200/);
+  });
+
   it('refuses NICs that a guest cannot tell apart', () => {
     const [nic] = simpleVm(null).nics;
     refuses('nic', { ...FULL_VM, nics: [nic!, { ...nic!, name: '' }] }, 'netplan');

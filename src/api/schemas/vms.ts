@@ -100,6 +100,9 @@ export const Vm = Type.Object({
           'empty for an address that was allocated without a NIC name; repeated if its addresses differ in VRF or MAC, or have no MAC and differ in tenant',
       }),
       mac: OptionalText,
+      position: Type.Optional(
+        Type.Integer({ description: 'its position in the declaration, from 0, if that is not its index in this list' }),
+      ),
       primary: Type.Optional(Type.Boolean({ description: 'true if it was chosen for the default route' })),
       addresses: Type.Array(VmAddress),
     }),

@@ -17,9 +17,10 @@ export class VmViews {
     hostname: hostname ?? null,
     host: host ?? null,
     migrating_to: migratingTo ?? null,
-    nics: nics.map(({ name, mac, addresses }, index) => ({
+    nics: nics.map(({ name, mac, position, addresses }, index) => ({
       name,
       mac: mac ?? null,
+      ...(position !== undefined && position !== index && { position }),
       ...(index === primaryIndexOf(nics) && { primary: true }),
       addresses: addresses.map((address) => this.#address(address, hostname)),
     })),

@@ -26,6 +26,8 @@ export interface VmNic {
   /** Not unique: addresses with one NIC name are separate NICs if their VRFs or MACs differ. */
   readonly name: string;
   readonly mac: string | undefined;
+  /** Its position in the VM's declaration. */
+  readonly position: number | undefined;
   /** IPv4 before IPv6. */
   readonly addresses: readonly VmAddress[];
 }
@@ -217,7 +219,8 @@ function nicOf(addresses: VmAddress[]): VmNic {
   const [first] = addresses;
   const isFloating = addresses.every(({ allocation }) => allocation.attributes.floating);
   const mac = isFloating ? first?.allocation.attributes.mac : macsOf(addresses)[0];
-  return { name: first ? nicNameOf(first) : '', mac, addresses: addresses.sort(byAddress) };
+  const position = first && declaredPosition(first.allocation.attributes);
+  return { name: first ? nicNameOf(first) : '', mac, position, addresses: addresses.sort(byAddress) };
 }
 
 /** The further addresses of a list (`eth0#1`, `eth0#2`) belong to the NIC of the first. */

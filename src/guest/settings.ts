@@ -1,0 +1,149 @@
+import { type Family, parseAddress } from '../net/address.ts';
+import { contains, enclosingNetwork } from '../net/cidr.ts';
+
+// What a guest configures on an interface. DHCP, CNI, and all static formats render the result of this file.
+
+/** What a network tells its guests, with the names of the API. */
+export interface NetworkSettings {
+  readonly gateway?: string | null | undefined;
+  readonly gateway_on_link?: boolean | undefined;
+  readonly point_to_point?: boolean | undefined;
+  readonly routes?: readonly Route[] | undefined;
+  readonly dns_servers?: readonly string[] | undefined;
+  readonly domain?: string | undefined;
+  readonly search_domains?: readonly string[] | undefined;
+  readonly ntp_servers?: readonly string[] | undefined;
+  readonly mtu?: number | undefined;
+  readonly dhcp_lease_seconds?: number | undefined;
+  readonly boot_server?: string | undefined;
+  readonly boot_file?: string | undefined;
+  readonly boot_file_uefi?: string | undefined;
+}
+
+export interface Route {
+  readonly to: string;
+  readonly via: string;
+}
+
+/** An address with the settings of its network. */
+export interface NicAddress extends NetworkSettings {
+  readonly ip: string;
+  readonly prefix_length: number;
+  readonly vrf?: string;
+  /** Whether a user has chosen its gateway for the VM's default route. */
+  readonly primary?: boolean | undefined;
+}
+
+export interface Nic {
+  readonly addresses: readonly NicAddress[];
+}
+
+export interface InterfaceSettings {
+  /** The default routes. In a guest, only one interface has one for each family. */
+  readonly gateway4: string | undefined;
+  readonly gateway6: string | undefined;
+  /** All other routes. */
+  readonly routes: readonly Route[];
+  /** The gateways and next hops outside the interface's prefixes. A guest uses them only if it is told that they are on the link. */
+  readonly onLink: readonly string[];
+  readonly dnsServers: readonly string[];
+  /** The search list. */
+  readonly domains: readonly string[];
+  readonly ntpServers: readonly string[];
+  readonly mtu: number | undefined;
+}
+
+/** Reports something that will not reach the guest, or that makes its configuration risky. */
+export type Warn = (text: string) => void;
+
+/** RFC 8200, section 5. Below it, Linux turns IPv6 off for the interface. */
+const MIN_IPV6_MTU = 1280;
+
+export const familyOf = (ip: string): Family => (ip.includes(':') ? 6 : 4);
+export const withPrefix = ({ ip, prefix_length }: NicAddress): string => `${ip}/${prefix_length}`;
+export const isDefault = ({ to }: Pick<Route, 'to'>): boolean => to.endsWith('/0');
+
+/** @param nics all NICs of the VM, which compete for the default routes */
+export function settingsOf(nic: Nic, nics: readonly Nic[] = [nic]): InterfaceSettings {
+  const { addresses } = nic;
+  const gatewayFor = (family: Family) => (defaultNicOf(nics, family) === nic ? gatewayOf(nic, family) : undefined);
+  const [gateway4, gateway6] = [gatewayFor(4), gatewayFor(6)];
+  const listed = routesOf(addresses).filter((route) => !isDefault(route) && hasFamily(nic, familyOf(route.via)));
+  const routes = listed.filter((route, index) => listed.findIndex(({ to }) => to === route.to) === index);
+  const hops = unique([gateway4, gateway6, ...routes.map(({ via }) => via)]);
+  const mtus = addresses.flatMap(({ mtu }) => mtu ?? []);
+  return {
+    gateway4,
+    gateway6,
+    routes,
+    onLink: hops.filter((hop) => needsOnLink(nic, hop)),
+    dnsServers: unique(addresses.flatMap(({ dns_servers }) => dns_servers)),
+    domains: unique(addresses.flatMap(({ domain, search_domains = [] }) => [domain, ...search_domains])),
+    ntpServers: unique(addresses.flatMap(({ ntp_servers }) => ntp_servers)),
+    mtu: mtus.length === 0 ? undefined : Math.min(...mtus),
+  };
+}
+
+/** The settings of a NIC that contradict each other, however they reach the guest. */
+export function conflictsOf(nic: Nic): string[] {
+  const { mtu = MIN_IPV6_MTU, routes } = settingsOf(nic);
+  const texts: string[] = [];
+  if (mtu < MIN_IPV6_MTU && hasFamily(nic, 6))
+    texts.push(`The MTU ${mtu} turns IPv6 off in a guest: set mtu to at least ${MIN_IPV6_MTU}`);
+  const lost = routesOf(nic.addresses).find(({ to, via }) => routes.some((each) => each.to === to && each.via !== via));
+  if (lost)
+    texts.push(`A guest gets only the first route to ${lost.to}, not the one via ${lost.via}: remove one of them`);
+  return texts;
+}
+
+/** The NIC that has a VM's default route: the primary one if it has a gateway of that family, or else the first that has one. */
+export function defaultNicOf(nics: readonly Nic[], family: Family): Nic | undefined {
+  const candidates = nics.filter((nic) => gatewayOf(nic, family) !== undefined);
+  return candidates.find(isPrimary) ?? candidates[0];
+}
+
+export function isPrimary({ addresses }: Nic): boolean {
+  return addresses.some(({ primary }) => primary);
+}
+
+/** A chosen network comes first, and a default route among the `routes` replaces the `gateway`. */
+export function gatewayOf(nic: Nic, family: Family): string | undefined {
+  if (!hasFamily(nic, family)) return undefined;
+  const routers = [nic.addresses.filter(({ primary }) => primary), nic.addresses].flatMap((addresses) => [
+    ...routesOf(addresses).flatMap((route) => (isDefault(route) ? route.via : [])),
+    ...addresses.flatMap(({ gateway }) => gateway ?? []),
+  ]);
+  return routers.find((ip) => familyOf(ip) === family);
+}
+
+export function defaultRoutesOf({ gateway4, gateway6 }: InterfaceSettings): Route[] {
+  return [
+    ...(gateway4 === undefined ? [] : [{ to: '0.0.0.0/0', via: gateway4 }]),
+    ...(gateway6 === undefined ? [] : [{ to: '::/0', via: gateway6 }]),
+  ];
+}
+
+/** See {@link InterfaceSettings.onLink}. Every interface has the link-local prefix, and the next hop 0.0.0.0 means "none". */
+export function needsOnLink({ addresses }: Nic, hop: string): boolean {
+  const address = parseAddress(hop);
+  if (!address || address.value === 0n) return false;
+  const prefixes = ['fe80::/10', ...addresses.map(withPrefix)].flatMap((text) => enclosingNetwork(text) ?? []);
+  return !prefixes.some((prefix) => contains(prefix, address));
+}
+
+/** A direct route to a next hop, for consumers that have no flag for "on the link". */
+export function linkRouteTo(hop: string): Route {
+  return familyOf(hop) === 4 ? { to: `${hop}/32`, via: '0.0.0.0' } : { to: `${hop}/128`, via: '::' };
+}
+
+export function hasFamily({ addresses }: Nic, family: Family): boolean {
+  return addresses.some(({ ip }) => familyOf(ip) === family);
+}
+
+function routesOf(addresses: readonly NicAddress[]): Route[] {
+  return addresses.flatMap(({ routes = [] }) => routes);
+}
+
+function unique(texts: readonly (string | undefined)[]): string[] {
+  return [...new Set(texts)].filter((text) => text !== undefined);
+}
