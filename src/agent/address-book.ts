@@ -1,6 +1,7 @@
 import { Mutex } from 'async-mutex';
 import type { HostFeedMessage, RegisteredHost } from '../api/schemas/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
+import { defaultRouteOf } from '../guest/dhcp.ts';
 import { Names } from './names.ts';
 import { isLive, keyOf, type Place, type VmRecord } from './record.ts';
 import type { Content, Segment } from './segment.ts';
@@ -147,11 +148,13 @@ export class AddressBook {
 
   #contentAt(place: Place): Content | undefined {
     const key = keyOf(place);
-    const { id: vm, dhcp = [] } = this.userOf(place) ?? {};
+    const { id: vm, dhcp = [], view } = this.userOf(place) ?? {};
     const rank = dhcp.findIndex((each) => keyOf(each) === key);
     const entry = dhcp[rank];
+    const defaultRoute = view && defaultRouteOf(view.vm.nics, place);
     // The record of a VM that has just started is ahead of the feed.
-    if (entry) return { mac: entry.mac, name: entry.name ?? undefined, isTemporary: entry.temporary, rank, vm };
+    if (entry)
+      return { mac: entry.mac, name: entry.name ?? undefined, isTemporary: entry.temporary, rank, vm, defaultRoute };
     const name = this.#names.get(place);
     return name === undefined ? undefined : { name };
   }

@@ -161,7 +161,7 @@ export class Segment {
   }
 }
 
-function subnetOf({ cidr: text, gateway, dns_servers, domain, mtu, routes }: ServedNetwork): Subnet[] {
+function subnetOf({ cidr: text, ...settings }: ServedNetwork): Subnet[] {
   const cidr = parseCidr(text);
-  return cidr ? [{ cidr, gateway: gateway ?? undefined, dnsServers: dns_servers, domain, mtu, routes }] : [];
+  return cidr ? [{ ...settings, cidr }] : [];
 }

@@ -2,7 +2,7 @@ import { accessSync, closeSync, constants, existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path';
 import { PoolError } from '../errors.ts';
 import { lockFolder } from '../host/folder.ts';
-import { type Cidr, formatCidr } from '../net/cidr.ts';
+import { type Cidr, formatCidr, parseCidr } from '../net/cidr.ts';
 import { type Configuration, configurationOf, isDynamicIn, staticHostsOf } from './configuration.ts';
 import {
   drainDhcp,
@@ -14,7 +14,7 @@ import {
   release,
   roundTrip,
 } from './datagrams.ts';
-import type { Entry, OwnFiles } from './entry.ts';
+import { type Entry, type OwnFiles, routedGatewayOf, type Subnet } from './entry.ts';
 import { type Change, Files, unwritable } from './files.ts';
 import { createFolder, readIfExists } from './folder.ts';
 import { readOwnAddresses } from './interfaces.ts';
@@ -46,7 +46,7 @@ export class Dnsmasq {
   /** Whether dnsmasq has confirmed everything, and its leases have been checked since. */
   #isSettled = false;
   /** The subnets when dnsmasq last confirmed. One that has been removed since may have leases to release. */
-  #formerCidrs: readonly Cidr[] = [];
+  #formerSubnets: readonly Subnet[] = [];
   #unreached: readonly Cidr[] = [];
   /** Those of the unreached subnets that dnsmasq will reach by itself, when a guest starts. */
   #idle: readonly Cidr[] = [];
@@ -197,7 +197,7 @@ export class Dnsmasq {
   }
 
   #misconfiguration({ files, ranges }: Configuration): string | undefined {
-    const { configPath, subnets } = this.#files;
+    const { configPath, tagsPath, subnets } = this.#files;
     for (const { cidr } of subnets) {
       const range = ranges.find((each) => isDynamicIn(cidr, each));
       if (range === undefined) continue;
@@ -205,6 +205,8 @@ export class Dnsmasq {
       return `${cause}. Remove that range, and restart dnsmasq`;
     }
     const isOurs = this.#own.pidFile === undefined || files.includes(configPath);
+    if (!isOurs && !files.includes(tagsPath) && this.#files.needsTags)
+      return `dnsmasq ignores primary NICs and boot_file_uefi. Add conf-file=${tagsPath} to its configuration, and restart it`;
     const isOutdated = isOurs && statSync(configPath).mtimeMs > statSync(this.#pidFile).mtimeMs;
     return isOutdated ? `${configPath} has changed since dnsmasq started. Restart dnsmasq` : undefined;
   }
@@ -218,9 +220,10 @@ export class Dnsmasq {
 
   /** Waits until dnsmasq has read the files, and only then releases stale leases: before, their clients could take them again. */
   async #settle(pid: number): Promise<void> {
-    const cidrs = this.#files.subnets.map(({ cidr }) => cidr);
+    const { subnets } = this.#files;
+    const cidrs = subnets.map(({ cidr }) => cidr);
     this.#idle = cidrs.filter(hasTentativeAddress);
-    const servers = await findServers([...this.#formerCidrs, ...cidrs]);
+    const servers = await findServers([...this.#formerSubnets, ...subnets]);
     this.#unreached = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
     const [first] = servers;
     if (first) {
@@ -238,7 +241,7 @@ export class Dnsmasq {
     }
     for (const ip of this.#changed.keys())
       if (!this.#unreached.some((cidr) => isIn(cidr, ip))) this.#changed.delete(ip);
-    this.#formerCidrs = cidrs;
+    this.#formerSubnets = subnets;
     this.#isSettled = this.#unreached.length === 0;
   }
 
@@ -262,8 +265,7 @@ export class Dnsmasq {
   async #leaseEnds(): Promise<(entry: Entry) => number> {
     const first = this.#readLeases();
     // A later step of the pass reports a dnsmasq that does not answer.
-    if (findDnsmasq(this.#pidFile) !== undefined)
-      await findServers(this.#files.subnets.map(({ cidr }) => cidr)).catch(() => []);
+    if (findDnsmasq(this.#pidFile) !== undefined) await findServers(this.#files.subnets).catch(() => []);
     const texts = [first, this.#readLeases()];
     const leases = new Map(texts.flatMap(parseLeases).map((lease) => [lease.ip, lease]));
     const expiries = new Map(texts.flatMap((text) => [...parseExpiries(text)]));
@@ -278,11 +280,19 @@ export class Dnsmasq {
   }
 }
 
+/** The gateway of a routed subnet, if it is an address of this host. */
+async function ownGatewayOf(subnet: Subnet): Promise<string | undefined> {
+  const gateway = routedGatewayOf(subnet);
+  const single = gateway === undefined ? undefined : parseCidr(`${gateway}/32`);
+  return single && localAddressIn(single);
+}
+
 /** Asks dnsmasq in each subnet. Of two equal subnets, only the last one is returned. */
-async function findServers(cidrs: readonly Cidr[]): Promise<Server[]> {
+async function findServers(subnets: readonly Subnet[]): Promise<Server[]> {
   const servers: Server[] = [];
-  for (const cidr of new Map(cidrs.map((each) => [formatCidr(each), each])).values()) {
-    const ip = await localAddressIn(cidr);
+  for (const subnet of new Map(subnets.map((each) => [formatCidr(each.cidr), each])).values()) {
+    const { cidr } = subnet;
+    const ip = (await ownGatewayOf(subnet)) ?? (await localAddressIn(cidr));
     if (ip === undefined) continue;
     const answer = await roundTrip(ip);
     if (answer) servers.push({ cidr, ip, answer });

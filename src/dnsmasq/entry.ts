@@ -1,4 +1,5 @@
-import type { Cidr } from '../net/cidr.ts';
+import type { DefaultRoute, GuestNetwork } from '../guest/dhcp.ts';
+import { parseAddress } from '../net/address.ts';
 import type { GivenNames, NameSpace } from '../net/host-name.ts';
 
 /** Where a dnsmasq that another program configures, such as libvirt, has its own files. Undefined: in our folder. */
@@ -8,13 +9,12 @@ export interface OwnFiles {
 }
 
 /** A subnet, and the settings that its guests get. Addresses of the other family are ignored. */
-export interface Subnet extends NameSpace {
-  readonly cidr: Cidr;
-  readonly gateway?: string | undefined;
-  /** None: dnsmasq announces itself. */
-  readonly dnsServers?: readonly string[] | undefined;
-  readonly mtu?: number | undefined;
-  readonly routes?: readonly { readonly to: string; readonly via: string }[] | undefined;
+export type Subnet = GuestNetwork & NameSpace;
+
+/** The gateway of a routed IPv4 subnet. A host that has this address serves the subnet without an address in it. */
+export function routedGatewayOf({ cidr, gateway, gateway_on_link, point_to_point }: Subnet): string | undefined {
+  const isRouted = cidr.family === 4 && (gateway_on_link ?? point_to_point);
+  return isRouted && gateway && parseAddress(gateway) ? gateway : undefined;
 }
 
 /** An address that dnsmasq serves. If several have the same MAC, {@link ./mac-claims.ts} decides which of them DHCP offers. */
@@ -26,6 +26,7 @@ export interface Entry extends GivenNames {
   readonly mac?: string | undefined;
   /** Of the addresses of a new MAC, DHCP offers the one with the lowest rank. */
   readonly rank?: number | undefined;
+  readonly defaultRoute?: DefaultRoute | undefined;
   /** The ID of the VM that has the MAC. */
   readonly vm?: string | undefined;
   /** The address may go to another guest at any time, so it gets the shortest lease that dnsmasq allows. */

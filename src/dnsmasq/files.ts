@@ -7,10 +7,12 @@ import { Domains } from '../net/host-name.ts';
 import { isReloadCheaper } from './cost.ts';
 import type { Entry, OwnFiles, Subnet } from './entry.ts';
 import { createFolder, FILES_PER_TURN, Folder, readIfExists, writeNoticed, writeUnnoticed } from './folder.ts';
-import { configText, dhcpLine, hostsLine, macIn, namesIn, optionLines } from './format.ts';
+import { configText, dhcpLine, hostsLine, macIn, namesIn, quoted } from './format.ts';
 import { MacClaims, type MacConflict, type Surroundings } from './mac-claims.ts';
 import { NameClaims } from './name-claims.ts';
+import { nicOptionLines, optionLines } from './options.ts';
 import { staticHostConflicts } from './static-hosts.ts';
+import { tagsText } from './tags.ts';
 
 /** A change of the files that dnsmasq must follow. */
 export interface Change {
@@ -35,12 +37,14 @@ interface Edit {
  * What dnsmasq should serve, and the files that say so.
  *
  *     DIR/ippool.conf    the subnets, and the paths below
- *     DIR/options/       a file for each subnet
+ *     DIR/tags.conf      the tags of MACs and firmware; it never changes
+ *     DIR/options/       a file for each subnet, and for each address whose NIC gets no default route
  *     DIR/dhcp/          a file for each address that DHCP offers
  *     DIR/hosts/         files of names, each for a few addresses
  */
 export class Files {
   readonly configPath: string;
+  readonly tagsPath: string;
   readonly #dir: string;
   readonly #own: OwnFiles;
   readonly #dhcp: Folder;
@@ -63,6 +67,7 @@ export class Files {
     this.#dir = dir;
     this.#own = own;
     this.configPath = join(dir, 'ippool.conf');
+    this.tagsPath = join(dir, 'tags.conf');
     this.#dhcp = new Folder(join(dir, 'dhcp'));
     this.#hosts = new Folder(join(dir, 'hosts'));
     this.#options = new Folder(join(dir, 'options'));
@@ -70,6 +75,12 @@ export class Files {
 
   get subnets(): readonly Subnet[] {
     return this.#subnets;
+  }
+
+  /** Whether some options depend on the file at {@link tagsPath}. */
+  get needsTags(): boolean {
+    const isWithheld = (ip: string) => this.#entries.get(ip)?.defaultRoute === 'withheld';
+    return this.#subnets.some(({ boot_file_uefi }) => boot_file_uefi) || [...this.#options.keys].some(isWithheld);
   }
 
   /** As of the last {@link write}. */
@@ -118,7 +129,7 @@ export class Files {
       if (edits.length === 0) return;
       const files = edits.length;
       const needsReload =
-        edits.some(({ folder, key }) => folder === this.#dhcp && folder.get(key) !== undefined) ||
+        edits.some(({ folder, key }) => folder !== this.#hosts && folder.get(key) !== undefined) ||
         isReloadCheaper({
           files,
           names: this.#entries.size + files,
@@ -130,6 +141,7 @@ export class Files {
         folder.set(key, text, needsReload ? writeUnnoticed : writeNoticed);
         if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
       }
+      if (edits.some(({ folder }) => folder === this.#options)) this.#updateConfig();
     } catch (cause) {
       this.#needsScan = true; // a folder may have been removed, and a scan makes everything dirty again
       throw new Error(unwritable(this.#dir, cause), { cause });
@@ -158,7 +170,7 @@ export class Files {
     }
     const rivals = await this.#macs.settle(({ ip, mac }) => macIn(this.#dhcp.get(ip)) === mac, this.#surroundings);
     for (const [index, ip] of [...new Set([...dirty, ...rivals])].entries()) {
-      edits.push(...this.#dhcpEdit(ip, onChange));
+      edits.push(...this.#optionsEdit(ip), ...this.#dhcpEdit(ip, onChange));
       if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
     }
     this.#claims
@@ -173,32 +185,53 @@ export class Files {
 
   async #scan(): Promise<void> {
     createFolder(this.#dir);
+    const tags = tagsText();
+    if (readIfExists(this.tagsPath) !== tags) writeNoticed(this.tagsPath, tags);
     for (const folder of [this.#dhcp, this.#hosts, this.#options]) {
       // A running dnsmasq does not watch a new folder. A new configuration file shows that it needs a restart.
-      if (folder.create()) writeNoticed(this.configPath, configText(this.#dir, this.#subnets, this.#own));
+      if (folder.create()) writeNoticed(this.configPath, this.#configTexts().withTags);
       await folder.scan();
     }
     this.#needsScan = false;
     this.#isAllDirty = true;
   }
 
+  #configTexts(): { readonly withoutTags: string; readonly withTags: string } {
+    const withoutTags = configText(this.#dir, this.#subnets, this.#own);
+    return { withoutTags, withTags: `${withoutTags}conf-file=${quoted(this.tagsPath)}\n` };
+  }
+
+  /** The file of an earlier release lacks the tags. It stays until they are needed, so that an upgrade needs no restart of dnsmasq. */
+  #updateConfig(): void {
+    const { withoutTags, withTags } = this.#configTexts();
+    const current = readIfExists(this.configPath);
+    if (current !== withTags && (current !== withoutTags || this.needsTags)) writeNoticed(this.configPath, withTags);
+  }
+
   #writeSubnets(onChange: (change: Change) => void): void {
-    const config = configText(this.#dir, this.#subnets, this.#own);
-    if (readIfExists(this.configPath) !== config) writeNoticed(this.configPath, config);
+    this.#updateConfig();
     const options = new Map(this.#subnets.map((subnet) => [formatCidr(subnet.cidr), optionLines(subnet)]));
     for (const key of new Set([...this.#options.keys, ...options.keys()])) {
-      if (this.#options.set(key, options.get(key))) onChange({ needsReload: true });
+      if (parseAddress(key)) this.#dirty.add(key);
+      else if (this.#options.set(key, options.get(key))) onChange({ needsReload: true });
     }
     for (const ips of [this.#dhcp.keys, this.#claims.addresses, this.#macs.addresses, this.#entries.keys()])
       for (const ip of ips) this.#dirty.add(ip);
     this.#isAllDirty = false;
   }
 
+  #optionsEdit(ip: string): Edit[] {
+    const entry = this.#macs.servedAt(ip);
+    const text = entry && nicOptionLines(entry);
+    return text === this.#options.get(ip) ? [] : [{ folder: this.#options, key: ip, text }];
+  }
+
   #dhcpEdit(ip: string, onChange: (change: Change) => void): Edit[] {
     const entry = this.#macs.servedAt(ip);
     const [former, text] = [this.#dhcp.get(ip), entry && dhcpLine(entry)];
     if (text === former) return [];
-    onChange({ ip, formerMac: macIn(former) });
+    // A guest keeps its lease when only the lease time changes.
+    if (macIn(former) !== macIn(text)) onChange({ ip, formerMac: macIn(former) });
     return [{ folder: this.#dhcp, key: ip, text }];
   }
 

@@ -1,6 +1,6 @@
 import { type Family, parseAddress } from '../net/address.ts';
 import { formatCidr } from '../net/cidr.ts';
-import type { Entry } from './entry.ts';
+import { type Entry, routedGatewayOf, type Subnet } from './entry.ts';
 import { devicesIn, type OwnAddress } from './interfaces.ts';
 
 /** How many addresses a message names. The size of a header is limited. */
@@ -40,7 +40,8 @@ interface Contest {
  *
  * dnsmasq answers with the first line that has the client's MAC and an address in a subnet of the bridge (`find_config` in its source),
  * and each reload may change the order of the lines. So the address that is being served keeps its line for as long as it exists, and
- * the others get none. Only the files record which address that is, so the choice survives a restart.
+ * the others get none. Only the files record which address that is, so the choice survives a restart. The exception is an address
+ * whose gateway a user has chosen, which replaces the others of its VM.
  */
 export class MacClaims {
   readonly #byAddress = new Map<string, Entry>();
@@ -90,13 +91,15 @@ export class MacClaims {
     let leaseEndOf: ((entry: Entry) => number) | undefined;
     for (const [key, contest] of this.#contests) {
       const entries = this.#byMac.get(key) ?? [];
-      const claims = entries.map((entry) => ({ ...entry, devices: devicesIn(entry.subnet.cidr, own) }));
+      const claims = entries.map((entry) => ({ ...entry, devices: devicesOf(entry.subnet, own) }));
       const devices = JSON.stringify(claims.map((claim) => claim.devices));
       if (devices === contest.devices) continue;
       // If the files have several lines or none, only a lease shows which address a running guest has.
       if (claims.length > 1 && claims.filter(hasLine).length !== 1) leaseEndOf ??= await surroundings.leaseEnds();
       const byLease = (a: Entry, b: Entry) => (leaseEndOf ? leaseEndOf(b) - leaseEndOf(a) : 0);
       claims.sort((a, b) => Number(hasLine(b)) - Number(hasLine(a)) || byLease(a, b) || byRank(a, b));
+      const chosen = claims.findIndex(({ vm, defaultRoute }) => vm === claims[0]?.vm && defaultRoute === 'chosen');
+      if (chosen > 0) claims.unshift(...claims.splice(chosen, 1));
       const served: Claim[] = [];
       for (const claim of claims) {
         // dnsmasq cannot offer an address of a subnet that is on no bridge, so that line can wait until there is one.
@@ -119,6 +122,13 @@ export class MacClaims {
     const contest = this.#contests.get(key);
     if (contest || all.length > 1) this.#contests.set(key, { conflicts: contest?.conflicts ?? [] });
   }
+}
+
+/** If this host is the gateway of a routed subnet, dnsmasq offers its addresses on all interfaces (`complete_context`). */
+function devicesOf(subnet: Subnet, own: readonly OwnAddress[]): string[] {
+  const gateway = routedGatewayOf(subnet);
+  if (!own.some(({ ip }) => ip === gateway)) return devicesIn(subnet.cidr, own);
+  return [...new Set(own.flatMap(({ devices }) => devices))].sort();
 }
 
 /** Orders the addresses of a MAC that no guest is known to have. Every host must come to the same result. */

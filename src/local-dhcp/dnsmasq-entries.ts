@@ -1,14 +1,21 @@
 import { isTenantEvent, type TenantTable } from '../access/tenant-table.ts';
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { Entry, Subnet } from '../dnsmasq/entry.ts';
+import { type DefaultRoute, defaultRouteOf } from '../guest/dhcp.ts';
+import type { Nic } from '../guest/settings.ts';
 import type { RenumberingTable } from '../plan/renumbering/table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import { type Allocation, ownerOf } from '../pool/allocation.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated } from '../pool/events.ts';
+import type { LocatedAllocation } from '../pool/located-allocation.ts';
 import type { Network } from '../pool/network.ts';
 import { storedOwner } from '../pool/normalize.ts';
 import { networkIdsOf } from '../service/core/network-events.ts';
+import { Visibility } from '../service/core/visibility.ts';
 import { isSharedMac, ServedNetworks } from '../service/hosts/served.ts';
+import { guestNicOf, guestNetworkOf } from '../service/vms/guest-settings.ts';
+import { Realms } from '../service/vms/realms.ts';
+import { VmFinder } from '../service/vms/vm.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 
 type AddressEvent = IpAllocated | IpUpdated | IpAdopted | IpReleased;
@@ -29,16 +36,21 @@ export interface DnsmasqEntriesOptions {
 export class DnsmasqEntries {
   readonly #options: DnsmasqEntriesOptions;
   readonly #files: Dnsmasq['files'];
+  readonly #finder: VmFinder;
   #served: ServedNetworks;
   #subnets = new Map<Network, Subnet>();
   /** The MACs that different VMs share, from before their network enforced unique MACs. */
   readonly #sharedMacs = new Map<Network, Set<string>>();
+  /** The NICs of the VMs that the current update has looked at, by tenant and ID; none for a VM without a primary NIC. */
+  readonly #nics = new Map<string, readonly Nic[]>();
   #pending: AddressEvent[] = [];
   #needsRebuild = true;
 
   constructor(options: DnsmasqEntriesOptions, files: Dnsmasq['files']) {
     this.#options = options;
     this.#files = files;
+    const { pool, tenants } = options;
+    this.#finder = new VmFinder({ ...options, visibility: new Visibility(pool, tenants), realms: new Realms(tenants) });
     this.#served = new ServedNetworks([], options.renumberings);
   }
 
@@ -69,10 +81,14 @@ export class DnsmasqEntries {
   /** Brings the entries up to date with the pool. */
   update(): void {
     if (this.#needsRebuild) this.#rebuild();
-    else for (const event of this.#pending) this.#follow(event);
+    else {
+      for (const event of this.#pending) this.#follow(event);
+      this.#followDefaultRoutes();
+    }
     if (this.#pending.length > 0) this.#serveResolvedMacs();
     this.#needsRebuild = false;
     this.#pending = [];
+    this.#nics.clear();
   }
 
   #isToServe(network: Network | undefined): boolean {
@@ -85,7 +101,9 @@ export class DnsmasqEntries {
     const networks = pool.inVrf(vrf).filter((network) => this.#isToServe(network));
     this.#sharedMacs.clear();
     this.#served = new ServedNetworks(networks, renumberings);
-    this.#subnets = new Map(networks.map((network) => [network, subnetOf(network, tenants.nameOf(network))]));
+    this.#subnets = new Map(
+      networks.map((network) => [network, { ...guestNetworkOf(network), realm: tenants.nameOf(network) }]),
+    );
     const entries = networks.flatMap((network) =>
       [...network.allocations()].flatMap((allocation) => this.#entryOf(network, allocation) ?? []),
     );
@@ -106,6 +124,38 @@ export class DnsmasqEntries {
     }
   }
 
+  /** A change of one NIC, even in a network that is not served, may move the default route from or to another NIC of its VM. */
+  #followDefaultRoutes(): void {
+    const owners = this.#pending.flatMap((event) => (event.type === 'ip_adopted' ? [event, event.from] : [event]));
+    for (const vmId of new Set(owners.map(({ vm_id }) => vm_id))) {
+      for (const { network, allocation } of this.#allocationsOf(vmId)) {
+        const entry = this.#subnets.has(network) ? this.#files.get(network.ipAt(allocation.offset)) : undefined;
+        if (entry && entry.defaultRoute !== this.#defaultRouteOf(network, allocation))
+          this.#refresh(network, allocation.offset);
+      }
+    }
+  }
+
+  #allocationsOf(vmId: string): LocatedAllocation[] {
+    const { pool, vrf } = this.#options;
+    return vmId === '' ? [] : pool.ofVm(vmId).filter(({ network }) => network.vrf === vrf);
+  }
+
+  #defaultRouteOf(network: Network, { vm_id, offset }: Allocation): DefaultRoute | undefined {
+    const { tenants } = this.#options;
+    // A VM of another tenant may have the same ID.
+    const tenant = tenants.nameOf(network);
+    const key = `${tenant ?? ''} ${vm_id}`;
+    let nics = this.#nics.get(key);
+    if (!nics) {
+      const all = this.#allocationsOf(vm_id).filter((each) => tenants.nameOf(each.network) === tenant);
+      const hasPrimary = all.some(({ allocation }) => allocation.attributes.meta?.primary);
+      nics = hasPrimary ? this.#finder.assemble(vm_id, all).nics.map(guestNicOf) : [];
+      this.#nics.set(key, nics);
+    }
+    return defaultRouteOf(nics, { vrf: network.vrf, ip: network.ipAt(offset) });
+  }
+
   #refresh(network: Network, offset: bigint): void {
     const macs = new Set([this.#files.get(network.ipAt(offset))?.mac, network.byOffset(offset)?.attributes.mac]);
     const sharing = [...macs].flatMap((mac) => (mac === undefined ? [] : network.byMac(mac)));
@@ -121,7 +171,10 @@ export class DnsmasqEntries {
     const { mac } = allocation.attributes;
     if (address && mac !== undefined && isSharedMac(network, mac))
       this.#sharedMacs.set(network, (this.#sharedMacs.get(network) ?? new Set<string>()).add(mac));
-    return subnet && address && { ...address, subnet, vm: allocation.vm_id };
+    return (
+      subnet &&
+      address && { ...address, subnet, vm: allocation.vm_id, defaultRoute: this.#defaultRouteOf(network, allocation) }
+    );
   }
 
   #serveResolvedMacs(): void {
@@ -133,9 +186,4 @@ export class DnsmasqEntries {
       }
     }
   }
-}
-
-function subnetOf({ cidr, gatewayText, settings }: Network, realm: string | undefined): Subnet {
-  const { dns_servers, domain, mtu, routes } = settings.meta ?? {};
-  return { cidr, gateway: gatewayText, dnsServers: dns_servers, domain, realm, mtu, routes };
 }

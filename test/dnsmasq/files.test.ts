@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import type { Entry, Subnet } from '../../src/dnsmasq/entry.ts';
 import { Files } from '../../src/dnsmasq/files.ts';
+import { configText } from '../../src/dnsmasq/format.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
 
 const subnetOf = (cidr: string, realm: string): Subnet => ({ cidr: parseCidr(cidr) ?? assert.fail(cidr), realm });
@@ -26,8 +27,43 @@ function setUp(t: TestContext) {
     const names = readdirSync(join(dir, 'hosts'));
     return names.map((name) => readFileSync(join(dir, 'hosts', name), 'utf8')).join('');
   };
-  return { open, write };
+  return { dir, open, write };
 }
+
+describe('the options of a NIC', () => {
+  const entry: Entry = { ip: '10.1.0.2', subnet: { ...A, gateway: '10.1.0.1' }, mac: '52:54:00:00:00:01' };
+
+  it("change an earlier release's configuration only when they are first needed", async (t) => {
+    const { dir, open, write } = setUp(t);
+    await write(open([entry]));
+    const path = join(dir, 'ippool.conf');
+    const [current, earlier] = [readFileSync(path, 'utf8'), configText(dir, [A, B])];
+    assert.notEqual(current, earlier);
+    writeFileSync(path, earlier);
+    const files = open([entry]);
+    await write(files);
+    assert.equal(readFileSync(path, 'utf8'), earlier);
+    files.set(entry.ip, { ...entry, defaultRoute: 'withheld' });
+    await write(files);
+    assert.equal(readFileSync(path, 'utf8'), current);
+    await write(open([]));
+    assert.equal(readFileSync(path, 'utf8'), current);
+    assert.deepEqual(readdirSync(join(dir, 'options')), ['ippool-10.1.0.0_24', 'ippool-10.2.0.0_24']);
+  });
+
+  it('release no lease when they or the lease time change', async (t) => {
+    const { open, write } = setUp(t);
+    const files = open([entry]);
+    await write(files);
+    files.set(entry.ip, { ...entry, subnet: { ...entry.subnet, dhcp_lease_seconds: 600 }, defaultRoute: 'withheld' });
+    const changes: object[] = [];
+    await files.write(
+      (change) => changes.push(change),
+      () => 0,
+    );
+    assert.deepEqual(changes, [{ needsReload: true }]);
+  });
+});
 
 describe('a name that two tenants ask for', () => {
   it('stays with the one that had it before a restart, whatever the order of the entries', async (t) => {

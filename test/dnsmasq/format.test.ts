@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { configText, dhcpLine, optionLines } from '../../src/dnsmasq/format.ts';
+import { configText, dhcpLine } from '../../src/dnsmasq/format.ts';
 import { parseLeases } from '../../src/dnsmasq/leases.ts';
+import { optionLines } from '../../src/dnsmasq/options.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
 import { Domains } from '../../src/net/host-name.ts';
 
@@ -35,7 +36,7 @@ describe('the files of dnsmasq', () => {
 
   it('leave out options that are invalid or of the other family', () => {
     const routes = [{ to: 'fd00::/8', via: 'fd00::1' }];
-    const lines = optionLines({ ...SUBNET, dnsServers: ['fd00::53', '10.0.0.53'], domain: 'a,b', routes });
+    const lines = optionLines({ ...SUBNET, dns_servers: ['fd00::53', '10.0.0.53'], domain: 'a,b', routes });
     assert.equal(lines, 'tag:ippool-10.0.0.0_24,option:router\ntag:ippool-10.0.0.0_24,option:dns-server,10.0.0.53\n');
   });
 

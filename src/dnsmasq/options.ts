@@ -1,0 +1,95 @@
+import { dhcp4SettingsOf, dhcp6SettingsOf, encodeRoutes } from '../guest/dhcp.ts';
+import { isDefault, linkRouteTo, type Route } from '../guest/settings.ts';
+import { parseAddress } from '../net/address.ts';
+import { parseCidr } from '../net/cidr.ts';
+import { dnsName } from '../net/host-name.ts';
+import { parseMac } from '../net/mac.ts';
+import type { Entry, Subnet } from './entry.ts';
+import { quoted } from './format.ts';
+import { hexOf, tagOf, tagsOfMac, UEFI_TAG } from './tags.ts';
+
+// The lines for `dhcp-optsdir`; see dnsmasq(8). Every value is checked or quoted, so none can add a field or a line.
+
+/** dnsmasq reads lines of 1024 characters, including the tags and the name of the option. */
+const MAX_VALUE_LENGTH = 860;
+const ALL_ONES = '255.255.255.255';
+
+/** The options of all guests in a subnet. */
+export function optionLines(subnet: Subnet): string {
+  return linesOf([tagOf(subnet.cidr)], subnet.cidr.family === 4 ? ipv4Options(subnet) : ipv6Options(subnet));
+}
+
+/** The options that take the default route from one NIC, if it needs any. dnsmasq prefers them to those with the tag of a range. */
+export function nicOptionLines({ subnet, mac = '', defaultRoute }: Entry): string | undefined {
+  if (defaultRoute !== 'withheld' || subnet.cidr.family === 6) return undefined;
+  const { router, routes } = dhcp4SettingsOf(subnet);
+  const checked = parseMac(mac);
+  if (router === undefined || checked === undefined) return undefined;
+  const others = routes.filter((route) => !isDefault(route));
+  // Only another list replaces the routes of the subnet, and a list cannot be empty.
+  if (routes.length > 0 && others.length === 0) others.push(linkRouteTo(router));
+  return linesOf(tagsOfMac(checked), ['option:router', ...routesOption(others)]);
+}
+
+function ipv4Options(subnet: Subnet): string[] {
+  const { router, routes, dnsServers, domains, ntpServers, mtu, bootServer } = dhcp4SettingsOf(subnet);
+  const { cidr, domain, point_to_point } = subnet;
+  return [
+    ...option('option:server-ip-address', addresses([bootServer])),
+    ...option('option:tftp-server', addresses([bootServer])),
+    ...bootFileOptions(subnet),
+    ...option('option:ntp-server', addresses(ntpServers)),
+    // Without a value, this keeps dnsmasq from announcing itself as the router.
+    ['option:router', ...addresses([router])].join(','),
+    ...option('option:dns-server', addresses(dnsServers)),
+    ...option('option:domain-name', [dnsName(domain)]),
+    ...option('option:domain-search', domains),
+    ...option('option:mtu', [mtu?.toString()]),
+    // dnsmasq fills a message from the last option to the first, and the routes need the most room.
+    ...routesOption(routes),
+    ...(point_to_point ? [`option:netmask,${ALL_ONES}`] : []),
+    // These prefixes have no broadcast address (RFC 3021). dnsmasq would send their last address, and has no name for this option.
+    ...(point_to_point || cidr.prefixLength >= 31 ? [`28,${ALL_ONES}`] : []),
+  ];
+}
+
+function ipv6Options(subnet: Subnet): string[] {
+  const { dnsServers, domains, ntpServers, bootUrl } = dhcp6SettingsOf(subnet);
+  const bracketed = (ips: readonly string[]) => addresses(ips).map((ip) => `[${ip}]`);
+  return [
+    ...option('option6:dns-server', bracketed(dnsServers)),
+    ...option('option6:domain-search', domains),
+    // dhclient asks only for the second, older option.
+    ...option('option6:ntp-server', bracketed(ntpServers)),
+    ...option('option6:sntp-server', bracketed(ntpServers)),
+    ...option('option6:bootfile-url', [bootUrl && quoted(bootUrl)]),
+  ];
+}
+
+function bootFileOptions({ boot_file, boot_file_uefi }: Subnet): string[] {
+  const optionFor = (tag: string, file?: string) => option(`${tag}option:bootfile-name`, [file && quoted(file)]);
+  if (boot_file_uefi === undefined) return optionFor('', boot_file);
+  return [...optionFor(`tag:!${UEFI_TAG},`, boot_file), ...optionFor(`tag:${UEFI_TAG},`, boot_file_uefi)];
+}
+
+function routesOption(all: readonly Route[]): string[] {
+  const routes = all.filter(({ to, via }) => parseCidr(to)?.family === 4 && parseAddress(via)?.family === 4);
+  const values = routes.flatMap(({ to, via }) => [to, via]);
+  const isLong = values.join(',').length > MAX_VALUE_LENGTH;
+  return option('option:classless-static-route', isLong ? [encodeRoutes(routes).map(hexOf).join(':')] : values);
+}
+
+/** Nothing if there is no value. */
+function option(name: string, values: readonly (string | undefined)[]): string[] {
+  const present = values.filter((value) => value !== undefined);
+  return present.length === 0 ? [] : [[name, ...present].join(',')];
+}
+
+function addresses(texts: readonly (string | undefined)[]): string[] {
+  return texts.flatMap((text = '') => (parseAddress(text) ? text : []));
+}
+
+function linesOf(tags: readonly string[], options: readonly string[]): string {
+  const condition = tags.map((tag) => `tag:${tag},`).join('');
+  return options.map((each) => `${condition}${each}\n`).join('');
+}

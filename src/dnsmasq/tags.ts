@@ -1,0 +1,43 @@
+import { type Cidr, formatCidr } from '../net/cidr.ts';
+
+// The tags by which dnsmasq selects the options of a guest.
+//
+// A guest's own DHCP line cannot set one: dnsmasq 2.86 to 2.90 crashes when it reloads a line whose tag it has used. A `dhcp-mac` line
+// can, but is read only at the start. So a file that never changes sets a tag for each byte of any MAC, and six tags select one NIC.
+
+export const UEFI_TAG = 'ippool-uefi';
+
+/** The values of option 93 for UEFI on x86, x64 (two values), ARM, ARM64, and RISC-V 64. */
+const UEFI_ARCHITECTURES = [6, 7, 9, 10, 11, 27];
+
+/** The range of a subnet sets it. */
+export function tagOf(cidr: Cidr): string {
+  return `ippool-${formatCidr(cidr).replaceAll(/[:/]/g, '_')}`;
+}
+
+/** @param mac in the form of `parseMac` */
+export function tagsOfMac(mac: string): string[] {
+  return mac.split(':').map(tagOfByte);
+}
+
+/** The configuration file that sets the tags of MACs and of firmware. */
+export function tagsText(): string {
+  const anyMac = Array<string>(6).fill('*');
+  const bytes = Array.from({ length: 256 }, (_, byte) => hexOf(byte));
+  const lines = [
+    '# Written by ippool. With these tags, options can depend on the firmware or the MAC of a guest.',
+    ...UEFI_ARCHITECTURES.map((number) => `dhcp-match=set:${UEFI_TAG},option:client-arch,${number}`),
+    ...anyMac.flatMap((_, index) =>
+      bytes.map((byte) => `dhcp-mac=set:${tagOfByte(byte, index)},${anyMac.with(index, byte).join(':')}`),
+    ),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+export function hexOf(byte: number): string {
+  return byte.toString(16).padStart(2, '0');
+}
+
+function tagOfByte(byte: string, index: number): string {
+  return `ippool-mac${index}-${byte}`;
+}

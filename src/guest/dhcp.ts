@@ -1,0 +1,184 @@
+import { BITS, formatAddress } from '../net/address.ts';
+import type { Cidr } from '../net/cidr.ts';
+import { dnsName } from '../net/host-name.ts';
+import {
+  defaultNicOf,
+  defaultRoutesOf,
+  familyOf,
+  gatewayOf,
+  isPrimary,
+  linkRouteTo,
+  type NetworkSettings,
+  type Nic,
+  type NicAddress,
+  type Route,
+  settingsOf,
+  type Warn,
+} from './settings.ts';
+
+// The part of a network's settings that DHCP can carry. dnsmasq/ writes it, and the service warns of the rest.
+
+export interface GuestNetwork extends NetworkSettings {
+  readonly cidr: Cidr;
+}
+
+/** All addresses are of the network's family. */
+export interface DhcpSettings {
+  /** None: dnsmasq announces itself. */
+  readonly dnsServers: readonly string[];
+  readonly domains: readonly string[];
+  readonly ntpServers: readonly string[];
+  readonly bootServer: string | undefined;
+}
+
+export interface Dhcp4Settings extends DhcpSettings {
+  readonly router: string | undefined;
+  /** A client that gets routes ignores the router (RFC 3442), so they include the default route. */
+  readonly routes: readonly Route[];
+  readonly mtu: number | undefined;
+}
+
+export interface Dhcp6Settings extends DhcpSettings {
+  readonly bootUrl: string | undefined;
+}
+
+/** For an address of a VM with a primary NIC. `chosen`: its network has the default route. `withheld`: another NIC has it. */
+export type DefaultRoute = 'chosen' | 'withheld';
+
+/** The length of an option is one byte, and dnsmasq does not split long options. */
+const MAX_OPTION_BYTES = 255;
+/** Many clients accept no larger message, and no smaller MTU. */
+const MIN_MESSAGE_BYTES = 576;
+
+const ignore: Warn = () => undefined;
+
+/** A NIC with an address in a network, which stands for that of any guest. */
+export function nicIn({ cidr, ...settings }: GuestNetwork): Nic {
+  const prefix_length = settings.point_to_point ? BITS[cidr.family] : cidr.prefixLength;
+  // The address of a /32 must not be mistaken for its gateway.
+  const ip = formatAddress(cidr.family, settings.point_to_point ? 0n : cidr.base);
+  return { addresses: [{ ...settings, ip, prefix_length }] };
+}
+
+export function dhcp4SettingsOf(network: GuestNetwork, warn = ignore): Dhcp4Settings {
+  const { cidr, gateway_on_link } = network;
+  if (cidr.prefixLength === 0) warn('dnsmasq cannot serve a /0: use smaller networks, or a static configuration');
+  if (cidr.prefixLength === 32 && !gateway_on_link)
+    warn(
+      'dnsmasq serves a /32 only if its host is the gateway: set gateway and gateway_on_link, or use a static configuration',
+    );
+  const settings = settingsOf(nicIn(network));
+  const { gateway4: router, onLink, mtu } = settings;
+  const listed = ofFamily(network, 'routes', network.routes?.map(({ to }) => to) ?? [], warn);
+  const all = [...onLink.map(linkRouteTo), ...settings.routes, ...defaultRoutesOf(settings)];
+  const bytes = encodeRoutes(all).length;
+  const fits = bytes <= MAX_OPTION_BYTES;
+  if (!fits) {
+    const cause = `they take ${bytes} bytes, and the limit is ${MAX_OPTION_BYTES}`;
+    warn(
+      `DHCP leaves out all routes but the default route, because ${cause}: combine routes, or use a static configuration`,
+    );
+  }
+  if (mtu !== undefined && mtu < MIN_MESSAGE_BYTES)
+    warn(`DHCP clients may ignore the MTU ${mtu}: set mtu to at least ${MIN_MESSAGE_BYTES}`);
+  const essential = [...onLink.filter((hop) => hop === router).map(linkRouteTo), ...defaultRoutesOf(settings)];
+  const routes = listed.length + onLink.length === 0 ? [] : fits ? all : essential;
+  const result = { ...commonSettingsOf(network, warn), router, routes, mtu };
+  if (!fitsSmallMessage(network, result))
+    warn(
+      `DHCP may leave out settings, because many clients accept only ${MIN_MESSAGE_BYTES} bytes: use fewer routes, servers, or search_domains`,
+    );
+  return result;
+}
+
+export function dhcp6SettingsOf(network: GuestNetwork, warn = ignore): Dhcp6Settings {
+  if (network.cidr.prefixLength < 64)
+    warn(
+      'Guests get no address by DHCP, because dnsmasq needs a /64 or a longer prefix: use such a network, or a static configuration',
+    );
+  const lost = (['gateway_on_link', 'point_to_point', 'routes', 'mtu'] as const).filter((field) => network[field]);
+  if (lost.length > 0)
+    warn(`DHCPv6 cannot send ${lost.join(', ')}: use router advertisements, or a static configuration`);
+  const common = commonSettingsOf(network, warn);
+  // Only UEFI boots over IPv6, and it takes a URL (RFC 5970).
+  const file = network.boot_file_uefi ?? network.boot_file;
+  if (file === undefined || /^[a-z]+:\/\//i.test(file)) return { ...common, bootUrl: file };
+  if (common.bootServer === undefined)
+    warn('DHCPv6 leaves out the boot file: set boot_server to an IPv6 address, or the file to a URL');
+  const path = file.split('/').map(encodeURIComponent).join('/');
+  return { ...common, bootUrl: common.bootServer && `tftp://[${common.bootServer}]/${path}` };
+}
+
+/** Undefined while no NIC of the VM is primary: DHCP then gives each NIC the gateway of its network. */
+export function defaultRouteOf(
+  nics: readonly Nic[],
+  { vrf, ip }: Pick<NicAddress, 'vrf' | 'ip'>,
+): DefaultRoute | undefined {
+  if (!nics.some(isPrimary)) return undefined;
+  const family = familyOf(ip);
+  const isSame = (each: NicAddress) => each.ip === ip && each.vrf === vrf;
+  const address = defaultNicOf(nics, family)?.addresses.find(isSame);
+  if (address) return address.primary && gatewayOf({ addresses: [address] }, family) ? 'chosen' : undefined;
+  // A running guest may have an address that the VM has lost, perhaps on the primary NIC.
+  return nics.some(({ addresses }) => addresses.some(isSame)) ? 'withheld' : undefined;
+}
+
+/** The bytes of option 121 (RFC 3442): for each route, the prefix length, the bytes that it covers, and the next hop. */
+export function encodeRoutes(routes: readonly Route[]): number[] {
+  return routes.flatMap(({ to, via }) => {
+    const [base = '', length] = to.split('/');
+    return [length, ...base.split('.').slice(0, Math.ceil(Number(length) / 8)), ...via.split('.')].map(Number);
+  });
+}
+
+function commonSettingsOf(network: GuestNetwork, warn: Warn): DhcpSettings {
+  const { dnsServers, domains, ntpServers } = settingsOf(nicIn(network));
+  const fitting = domains.filter((_, index) => sizeOfNames(domains.slice(0, index + 1)) <= MAX_OPTION_BYTES);
+  if (fitting.length < domains.length)
+    warn(
+      `DHCP has room for only the first ${fitting.length} of ${domains.length} search domains: use fewer or shorter ones`,
+    );
+  return {
+    dnsServers: ofFamily(network, 'dns_servers', dnsServers, warn),
+    domains: fitting.flatMap((domain) => dnsName(domain) ?? []),
+    ntpServers: ofFamily(network, 'ntp_servers', ntpServers, warn),
+    bootServer: ofFamily(network, 'boot_server', [network.boot_server ?? []].flat(), warn)[0],
+  };
+}
+
+function ofFamily({ cidr: { family } }: GuestNetwork, field: string, ips: readonly string[], warn: Warn): string[] {
+  const other = ips.find((ip) => familyOf(ip) !== family);
+  if (other !== undefined)
+    warn(
+      `DHCP for IPv${family} leaves out ${other} in ${field}: set it in an IPv${familyOf(other)} network of the same guests`,
+    );
+  return ips.filter((ip) => familyOf(ip) === family);
+}
+
+/** Without compression; RFC 1035, section 3.1. */
+function sizeOfNames(names: readonly string[]): number {
+  return names.reduce((sum, name) => sum + name.length + 2, 0);
+}
+
+/** dnsmasq puts each option into the first of three fields that has room, and drops an option that fits into none. */
+function fitsSmallMessage(
+  { domain = '', boot_file = '', boot_file_uefi = '' }: GuestNetwork,
+  settings: Dhcp4Settings,
+): boolean {
+  const { routes, domains, dnsServers, ntpServers, bootServer } = settings;
+  // `options` has 308 bytes, of which the short options and the longest host name take 125. Booting needs `file` and `sname`.
+  const fields = [308 - 125, boot_file || boot_file_uefi ? 0 : 126, bootServer ? 0 : 62];
+  const sizes = [
+    encodeRoutes(routes).length,
+    sizeOfNames(domains),
+    domain.length,
+    4 * dnsServers.length,
+    4 * ntpServers.length,
+  ];
+  for (const size of sizes.filter(Boolean)) {
+    const index = fields.findIndex((room) => room >= size + 2);
+    if (index === -1) return false;
+    fields[index] = (fields[index] ?? 0) - size - 2;
+  }
+  return true;
+}

@@ -1,0 +1,26 @@
+import type { GuestNetwork } from '../../guest/dhcp.ts';
+import type { Nic, NicAddress } from '../../guest/settings.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { guestMetadataOf } from '../../pool/metadata.ts';
+import { guestPrefixLength } from '../../pool/network-shape.ts';
+import type { Network } from '../../pool/network.ts';
+
+// Networks and allocations in the form that guest/ reads.
+
+export function guestNetworkOf({ cidr, gatewayText, settings }: Network): GuestNetwork {
+  return { cidr, gateway: gatewayText, ...guestMetadataOf(settings.meta) };
+}
+
+export function guestNicOf({ addresses }: { readonly addresses: readonly LocatedAllocation[] }): Nic {
+  return { addresses: addresses.map(guestAddressOf) };
+}
+
+function guestAddressOf({ network, allocation }: LocatedAllocation): NicAddress {
+  return {
+    ...guestNetworkOf(network),
+    ip: network.ipAt(allocation.offset),
+    prefix_length: guestPrefixLength(network),
+    vrf: network.vrf,
+    primary: allocation.attributes.meta?.primary,
+  };
+}
