@@ -71,6 +71,8 @@ export class Domains {
     const host = dnsName(hostName);
     const domain = dnsName(network.domain);
     if (host === undefined || (domain === undefined && host.includes('.'))) return undefined;
+    // A single label is relative even if it equals the domain: `lab` in the domain `lab` is lab.lab.
+    if (host === domain && host.includes('.')) return host;
     const full = domain === undefined || host.endsWith(`.${domain}`) ? host : dnsName(`${host}.${domain}`);
     // Another tenant's domain covers only the names below it, so that it cannot displace a host of the same name.
     if (full === undefined || full === 'localhost' || this.#realms.get(full)?.has(network.realm)) return undefined;

@@ -27,6 +27,8 @@ export interface NameState {
   readonly name: string;
   readonly wanted: Wanted;
   readonly existing: readonly DnsRecord[];
+  /** Whether the name is that of the zone, whose NS records are no delegation. */
+  readonly isApex: boolean;
   /** The name of a delegation or DNAME that hides this name. */
   readonly hiddenBy: string | undefined;
 }
@@ -43,7 +45,7 @@ export function isMarker({ type, data }: DnsRecord, owner: string): boolean {
 }
 
 /** Decides how to change one name. The prerequisites make the server refuse the update if `existing` is out of date. */
-export function planName({ name, wanted, existing, hiddenBy }: NameState, { owner, tenantAt }: Site): Plan {
+export function planName({ name, wanted, existing, isApex, hiddenBy }: NameState, { owner, tenantAt }: Site): Plan {
   const markerOf = ({ data }: DnsRecord) => txtData(MARK + owner, data);
   const texts = existing.filter(({ type }) => type === 'TXT');
   const markers = texts.filter((record) => isMarker(record, owner));
@@ -62,15 +64,17 @@ export function planName({ name, wanted, existing, hiddenBy }: NameState, { owne
     else missing.push({ name, type, ttl: TTL, data });
     if (missing.length > MAX_ADDRESSES) break;
   }
-  const foreign = existing.filter((record) => !own.includes(record) && !markers.includes(record));
+  const isOfZone = ({ type }: DnsRecord) => isApex && (type === 'NS' || type === 'SOA');
+  const foreign = existing.filter((record) => !own.includes(record) && !markers.includes(record) && !isOfZone(record));
   const conflict = missing.length > 0 ? conflictOf(name, foreign, hiddenBy) : undefined;
   const fitting = conflict === undefined ? missing.slice(0, Math.max(0, MAX_ADDRESSES - kept.length)) : [];
   // All TXT records of a name have one TTL, so a marker must not bring its own.
   const ttl = texts[0]?.ttl ?? TTL;
   const added = fitting.flatMap((record): DnsRecord[] => [record, { name, type: 'TXT', ttl, data: markerOf(record) }]);
   const crowded = `${name} has more than ${MAX_ADDRESSES} addresses, and the others are left out. Give the VMs different host names`;
+  const decisive = isApex ? DECISIVE.filter((type) => type !== 'NS') : DECISIVE;
   return {
-    prerequisites: (added.length > 0 ? DECISIVE : ['TXT' as const]).flatMap((type) => unchanged(name, type, existing)),
+    prerequisites: (added.length > 0 ? decisive : ['TXT' as const]).flatMap((type) => unchanged(name, type, existing)),
     changes: [...removed.map((record): DnsRecord => ({ ...record, class: 'NONE', ttl: 0 })), ...added],
     result: [...existing.filter((record) => !removed.includes(record)), ...added],
     problem: conflict ?? excluded ?? (fitting.length < missing.length ? crowded : undefined),

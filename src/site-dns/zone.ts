@@ -225,7 +225,13 @@ export class Zone {
 
   #plan(name: string): Plan {
     const wanted = this.#wanted.get(name) ?? new Map<never, never>();
-    const state = { name, wanted, existing: this.#copy?.get(name) ?? [], hiddenBy: this.#cutAbove(name) };
+    const state = {
+      name,
+      wanted,
+      isApex: name === this.name,
+      existing: this.#copy?.get(name) ?? [],
+      hiddenBy: this.#cutAbove(name),
+    };
     return planName(state, this.#options);
   }
 

@@ -89,6 +89,17 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     assert.doesNotMatch(site.read('8080.log'), /"level":"?(?:40|warn).*DNS/);
   });
 
+  it('give the name of the zone to a VM that is named like its domain', async (t) => {
+    const site = await Site.running(t, { [FORWARD]: OPEN });
+    await site.serve(FORWARD);
+    await site.call('PATCH /networks/default', DOMAIN);
+    await site.allocate('a', FORWARD);
+    await site.host.machine.until(`dig +short @127.0.0.1 ${FORWARD} | grep -x 10.88.0.2`);
+    await site.expect(FORWARD);
+    await site.call('DELETE /vms/a');
+    await site.host.machine.until(`test -z "$(dig +short @127.0.0.1 ${FORWARD} A ${FORWARD} TXT)"`);
+  });
+
   it('catch up after an outage of BIND, and after a crash of ippool', async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.serve(FORWARD);
