@@ -1,6 +1,6 @@
 import { isTenantEvent } from '../access/tenant-table.ts';
 import { type Address, parseAddress } from '../net/address.ts';
-import { Domains, isInDomain, type NameSpace } from '../net/host-name.ts';
+import { dnsName, Domains, isInDomain, type NameSpace, type QualifiedNames } from '../net/host-name.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { RenumberingTable } from '../plan/renumbering/table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
@@ -17,15 +17,20 @@ import type { Zone } from './zone.ts';
 type AddressEvent = IpAllocated | IpUpdated | IpAdopted | IpReleased;
 
 const ADDRESS_EVENTS: ReadonlySet<string> = new Set(['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released']);
-/** For the time slicer: the cost of one address. */
-const STEPS = 100;
+/** For the time slicer: the cost of one address, and of skipping one. */
+const [STEPS, SKIP_STEPS] = [100, 10] as const;
+
+/** The names of an address, and the target of its PTR record. */
+interface Published extends QualifiedNames {
+  readonly ptr: string | undefined;
+}
 
 export interface NamesOptions {
   readonly pool: AddressSpace;
   readonly renumberings: RenumberingTable;
   readonly tenants: { nameOf(network: Network): string | undefined };
   readonly vrf: string;
-  readonly zones: readonly Pick<Zone, 'name' | 'claim' | 'add' | 'remove'>[];
+  readonly zones: readonly Pick<Zone, 'name' | 'claim' | 'add' | 'addAlias' | 'remove'>[];
   readonly slicer: TimeSlicer;
 }
 
@@ -34,7 +39,7 @@ export class Names {
   readonly #options: NamesOptions;
   /** The longest name first, so that a subzone takes precedence. */
   readonly #zones: NamesOptions['zones'];
-  readonly #byAddress = new Map<string, string>();
+  readonly #byAddress = new Map<string, Published>();
   #domains = new Domains();
   #served: ServedNetworks;
   #events: AddressEvent[] = [];
@@ -73,13 +78,13 @@ export class Names {
     const addresses = this.#needsScan ? this.#all() : this.#changedBy(this.#events);
     [this.#needsScan, this.#events] = [false, []];
     for (const ip of addresses) {
-      this.#refresh(ip);
-      if (slicer.isDue(STEPS)) await slicer.pause();
+      if (ip !== undefined) this.#refresh(ip);
+      if (slicer.isDue(ip === undefined ? SKIP_STEPS : STEPS)) await slicer.pause();
     }
   }
 
-  /** Every address that has a name, or should have one. */
-  *#all(): Generator<string> {
+  /** Every address that has a name, or should have one. Undefined stands for one that is skipped. */
+  *#all(): Generator<string | undefined> {
     const { pool, vrf, renumberings } = this.#options;
     // eslint-disable-next-line ippool/no-unfiltered-vrf -- there is no caller: the operator has chosen this VRF
     const networks = pool.inVrf(vrf);
@@ -94,7 +99,10 @@ export class Names {
       renumberings,
     );
     yield* this.#byAddress.keys();
-    for (const network of named) for (const { offset } of network.allocations()) yield network.ipAt(offset);
+    for (const network of networks) {
+      for (const { offset, attributes } of network.allocations())
+        yield (domainOf(network) ?? attributes.meta?.ptr) === undefined ? undefined : network.ipAt(offset);
+    }
   }
 
   /** The address of each event, and the address in the other network of a renumbering that may take its place. */
@@ -112,19 +120,31 @@ export class Names {
   }
 
   #refresh(ip: string): void {
-    const [before, name] = [this.#byAddress.get(ip), this.#nameAt(ip)];
-    const address = name !== before && parseAddress(ip);
+    const [before, after] = [this.#byAddress.get(ip), this.#publishedAt(ip)];
+    const address = !isSame(before, after) && parseAddress(ip);
     if (!address) return;
+    if (before) this.#withdraw(ip, address, before);
+    if (after) this.#publish(ip, address, after);
+  }
+
+  #withdraw(ip: string, address: Address, { name, aliases, ptr }: Published): void {
     const reverse = reverseName(address);
-    if (before !== undefined) {
-      this.#byAddress.delete(ip);
-      this.#zoneOf(before)?.remove(before, ip);
-      this.#zoneOf(reverse)?.remove(reverse, before);
-    }
-    if (name === undefined) return;
-    this.#byAddress.set(ip, name);
-    this.#zoneOf(name)?.add(name, address.family === 4 ? 'A' : 'AAAA', ip);
-    this.#zoneOf(reverse)?.add(reverse, 'PTR', name);
+    this.#byAddress.delete(ip);
+    for (const each of [name, ...aliases]) if (each !== undefined) this.#zoneOf(each)?.remove(each, ip);
+    if (ptr !== undefined) this.#zoneOf(reverse)?.remove(reverse, ptr);
+  }
+
+  #publish(ip: string, address: Address, published: Published): void {
+    const { name, aliases, ptr } = published;
+    const type = address.family === 4 ? 'A' : 'AAAA';
+    this.#byAddress.set(ip, published);
+    if (name !== undefined) this.#zoneOf(name)?.add(name, type, ip);
+    for (const alias of aliases) this.#zoneOf(alias)?.addAlias(alias, type, ip);
+    if (ptr === undefined) return;
+    const reverse = reverseName(address);
+    const zone = this.#zoneOf(reverse);
+    zone?.claim(); // A network without a domain has not claimed it.
+    zone?.add(reverse, 'PTR', ptr);
   }
 
   /** Claims the zones that can have names in a domain. */
@@ -137,13 +157,16 @@ export class Names {
     return this.#options.pool.networksAt(ip, this.#options.vrf)[0];
   }
 
-  #nameAt(ip: string): string | undefined {
+  #publishedAt(ip: string): Published | undefined {
     const network = this.#networkAt(ip);
     const offset = network?.offsetOf(ip);
     const allocation = offset === undefined ? undefined : network?.byOffset(offset);
-    if (!network || !allocation || domainOf(network) === undefined) return undefined;
-    const name = this.#domains.qualify(this.#served.addressOf(network, allocation)?.name, this.#nameSpaceOf(network));
-    return name?.includes('.') ? name : undefined;
+    const served = allocation && network && this.#served.addressOf(network, allocation);
+    if (!served) return undefined;
+    const given = dnsName(domainOf(network)) === undefined ? {} : served;
+    const { name, aliases } = this.#domains.qualifyAll(given, this.#nameSpaceOf(network));
+    const ptr = dnsName(allocation.attributes.meta?.ptr) ?? name;
+    return ptr === undefined && aliases.length === 0 ? undefined : { name, aliases, ptr };
   }
 
   #nameSpaceOf(network: Network): NameSpace {
@@ -153,6 +176,10 @@ export class Names {
   #zoneOf(name: string): NamesOptions['zones'][number] | undefined {
     return this.#zones.find((zone) => isInDomain(name, zone.name));
   }
+}
+
+function isSame(a: Published | undefined, b: Published | undefined): boolean {
+  return a?.name === b?.name && a?.ptr === b?.ptr && a?.aliases.join() === b?.aliases.join();
 }
 
 function domainOf({ settings }: Network): string | undefined {

@@ -81,6 +81,16 @@ export function planName({ name, wanted, existing, isApex, hiddenBy }: NameState
   };
 }
 
+/**
+ * Drops the aliases that a host name of their own tenant displaces. The others come last, so that a host name wins a name that no tenant
+ * has yet.
+ */
+export function withoutDisplaced(wanted: Wanted, aliases: ReadonlySet<string>, { tenantAt }: Site): Wanted {
+  const hosts = [...wanted].filter(([ip]) => !aliases.has(ip));
+  const tenants = new Set(hosts.map(([ip]) => tenantAt(ip)));
+  return new Map([...hosts, ...[...wanted].filter(([ip]) => !tenants.has(tenantAt(ip)))]);
+}
+
 /** The tenants that may add addresses to a name: those whose records it has, while they still use it, or else the first that wants it. */
 function holdersOf(wanted: Wanted, own: readonly DnsRecord[], tenantAt: Site['tenantAt']): (string | undefined)[] {
   const present = own.map(({ data }) => tenantAt(data));

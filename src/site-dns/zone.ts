@@ -2,7 +2,7 @@ import type { DnsZone } from '../api/schemas/dns.ts';
 import { backoffMs } from '../retry.ts';
 import type { TimeSlicer } from '../time-slicer.ts';
 import type { DnsRecord } from './message.ts';
-import { isMarker, type Plan, planName, type Site } from './ownership.ts';
+import { isMarker, type Plan, planName, type Site, withoutDisplaced } from './ownership.ts';
 import type { DnsServer } from './server.ts';
 
 /** The longest time until the next comparison: after an error, while a name has a problem, and otherwise; milliseconds. */
@@ -34,6 +34,8 @@ export class Zone {
   readonly name: string;
   readonly #options: ZoneOptions;
   readonly #wanted = new Map<string, Map<string, 'A' | 'AAAA' | 'PTR'>>();
+  /** Those of the wanted addresses for which a name is only an alias. */
+  readonly #aliases = new Map<string, Set<string>>();
   /** Undefined before the first transfer, and after an error, which leaves the outcome of an update unknown. */
   #copy: Map<string, readonly DnsRecord[]> | undefined;
   /** The names to update, each with the time of its change, the oldest first. */
@@ -84,7 +86,14 @@ export class Zone {
     this.#queue(name);
   }
 
+  addAlias(name: string, type: 'A' | 'AAAA', ip: string): void {
+    this.#aliases.set(name, (this.#aliases.get(name) ?? new Set<string>()).add(ip));
+    this.add(name, type, ip);
+  }
+
   remove(name: string, data: string): void {
+    const aliases = this.#aliases.get(name);
+    if (aliases?.delete(data) && aliases.size === 0) this.#aliases.delete(name);
     const wanted = this.#wanted.get(name);
     if (wanted?.delete(data) && wanted.size === 0) this.#wanted.delete(name);
     this.#queue(name);
@@ -224,7 +233,8 @@ export class Zone {
   }
 
   #plan(name: string): Plan {
-    const wanted = this.#wanted.get(name) ?? new Map<never, never>();
+    const [all, aliases] = [this.#wanted.get(name) ?? new Map<never, never>(), this.#aliases.get(name)];
+    const wanted = aliases ? withoutDisplaced(all, aliases, this.#options) : all;
     const state = {
       name,
       wanted,

@@ -100,6 +100,34 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.host.machine.until(`test -z "$(dig +short @127.0.0.1 ${FORWARD} A ${FORWARD} TXT)"`);
   });
 
+  it('publish aliases inside the domain, and a PTR record outside it', async (t) => {
+    const site = await Site.running(t, { [FORWARD]: OPEN, [REVERSE]: OPEN, 'other.test': OPEN });
+    const zones = `${FORWARD},${REVERSE},other.test`;
+    await site.serve(zones);
+    const { id } = await site.allocate('a', 'mx', {
+      aliases: ['WWW', 'mx', 'mail.other.test'],
+      ptr: 'Mail.other.test',
+    });
+    await site.expect(REVERSE, marked('2.0.88', 'PTR', 'mail.other.test'));
+
+    // A network without a domain keeps its PTR records across a restart.
+    await site.kill('8080.pid');
+    await site.serve(zones);
+    await site.allocate('b', 'www', { ptr: 'b.other.test' });
+    await site.expect(REVERSE, marked('2.0.88', 'PTR', 'mail.other.test'), marked('3.0.88', 'PTR', 'b.other.test'));
+
+    await site.call('PATCH /networks/default', DOMAIN);
+    const undisputed = ['mx', 'mail.other.test'].flatMap((name) => marked(name, 'A', '10.88.0.2'));
+    await site.expect(FORWARD, undisputed, marked('www', 'A', '10.88.0.3'));
+    await site.expect('other.test');
+    await site.call('DELETE /vms/b');
+    await site.expect(FORWARD, undisputed, marked('www', 'A', '10.88.0.2'));
+    await site.call(`PATCH /allocations/${id}`, { ptr: null });
+    await site.expect(REVERSE, marked('2.0.88', 'PTR', 'mx.vm.test'));
+    await site.call('DELETE /vms/a');
+    for (const zone of [FORWARD, REVERSE]) await site.expect(zone);
+  });
+
   it('catch up after an outage of BIND, and after a crash of ippool', async (t) => {
     const site = await Site.running(t, { [FORWARD]: OPEN });
     await site.serve(FORWARD);

@@ -250,6 +250,23 @@ describe('SiteDns', () => {
     assert.deepEqual(state.sent, ['+vm1.vm.test']);
   });
 
+  it('lets a host name displace an alias of its own tenant only', async () => {
+    const { dns, state, apply, tenants } = setUp();
+    apply(networkAdded('lab', '10.1.0.0/24', { domain: 'vm.test' }));
+    tenants.apply({ type: 'tenant_set', name: 'acme', vrfs: [], networks: [['lab', 0]], ...COMMON });
+    const inLab = (ip: string, names: object) =>
+      ({ type: 'ip_allocated', ip, vm_id: ip, nic: '', ...names, ...COMMON, network: 'lab' }) as const;
+    apply(inLab('10.1.0.5', { meta: { aliases: ['vm1', 'vm2'] } }), allocated(1));
+    await dns.sync();
+    assert.deepEqual(state.changes.splice(0).sort(), ['+10.0.0.1', '+10.1.0.5']);
+    apply(allocated(2));
+    await dns.sync();
+    assert.deepEqual(state.changes, []);
+    apply(inLab('10.1.0.6', { hostname: 'vm2' }));
+    await dns.sync();
+    assert.deepEqual(state.changes, ['-10.1.0.5', '+10.1.0.6']);
+  });
+
   it('sends the last changes when it is closed', async () => {
     const { dns, state, apply } = setUp();
     await dns.sync();

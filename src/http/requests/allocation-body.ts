@@ -155,8 +155,16 @@ function requestOf(
 }
 
 /** What a request says about its allocation beside the other attributes. */
-export function metadataOf({ role, purpose, environment, labels, tags }: AllocationChange): MetadataChange | undefined {
-  const meta = { role, purpose, environment, labels: labels ?? tagsAndLabels(tags).pairs ?? labels };
+export function metadataOf({
+  role,
+  purpose,
+  environment,
+  labels,
+  tags,
+  aliases,
+  ptr,
+}: AllocationChange): MetadataChange | undefined {
+  const meta = { role, purpose, environment, aliases, ptr, labels: labels ?? tagsAndLabels(tags).pairs ?? labels };
   return Object.values(meta).some((value) => value !== undefined) ? meta : undefined;
 }
 

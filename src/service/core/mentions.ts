@@ -38,7 +38,7 @@ export function mentions(allocation: Allocation, folded: string): boolean {
 function textsOf({ vm_id, nic, attributes }: Allocation): (string | undefined)[] {
   const { hostname, description, mac, host, linked_uuid, tags = [], meta } = attributes;
   const plain = [vm_id, nic, hostname, description, mac, host, linked_uuid, ...tags];
-  return meta ? [...plain, ...textsOfMetadata(meta)] : plain;
+  return meta ? [...plain, ...textsOfMetadata(meta), ...(meta.aliases ?? [])] : plain;
 }
 
 function* textsOfMetadata(meta: Metadata): Generator<string> {
