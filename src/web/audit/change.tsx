@@ -6,7 +6,7 @@ import { useLoaded } from '../live.ts';
 import { differencesOf, textOf } from '../network/differences.ts';
 import { Problem } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { labelOf } from '../words.ts';
+import { labelOf } from '../../api/field-labels.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
 

@@ -6,7 +6,7 @@ import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { labelOf } from '../words.ts';
+import { labelOf } from '../../api/field-labels.ts';
 import { Change } from './change.tsx';
 
 const FILTERS: readonly Filter[] = [

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Client, Provider } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import { Command, Dialog, Field, Problem, Select } from '../parts.tsx';
-import { labelOf } from '../words.ts';
+import { labelOf } from '../../api/field-labels.ts';
 
 /** By seconds. */
 const INTERVALS = {

@@ -5,7 +5,7 @@ import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { type Filter, filtersIn, NETWORK_FILTERS, searchQuery } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { labelOf } from '../words.ts';
+import { labelOf } from '../../api/field-labels.ts';
 import { PROVIDER_FILTER } from './filters.ts';
 
 type Row = DiscoveredResource;

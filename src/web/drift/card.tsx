@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import type { Drift } from '../../client/client.ts';
 import { formatLabels, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { labelOf } from '../words.ts';
+import { labelOf } from '../../api/field-labels.ts';
 
 const FACTS = ['Addresses', 'Name', 'VM', 'MAC', 'Account', 'Region', 'Tags'] as const;
 type Fact = (typeof FACTS)[number];

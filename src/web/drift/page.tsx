@@ -8,7 +8,7 @@ import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { type Filter, filtersIn, NETWORK_FILTERS } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
-import { labelOf } from '../words.ts';
+import { labelOf } from '../../api/field-labels.ts';
 import { Card } from './card.tsx';
 import { type DriftsProps, Ignore, StopIgnoring } from './ignore.tsx';
 import { type Change, CHANGES, Propose } from './propose.tsx';

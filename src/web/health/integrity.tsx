@@ -4,7 +4,7 @@ import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { counted, Pending, Problem } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
-import { labelOf } from '../words.ts';
+import { labelOf } from '../../api/field-labels.ts';
 import { SubjectTable } from './subject-table.tsx';
 import { Subjects } from './subjects.tsx';
 

@@ -1,4 +1,4 @@
-import { labelOf } from '../words.ts';
+import { labelOf } from '../../api/field-labels.ts';
 
 /** What each health rule finds. */
 const TITLES: ReadonlyMap<string, string> = new Map([

@@ -1,7 +1,7 @@
 import { labelKeyOf } from '../../importer/label-columns.ts';
 import { IGNORE } from '../../input/columns.ts';
 import { SETTINGS } from '../settings/network-settings.ts';
-import { labelOf } from '../words.ts';
+import { labelOf } from '../../api/field-labels.ts';
 
 // The importer names fields as the API does, and choices by their flags. The page has words and controls for them.
 

@@ -6,7 +6,7 @@ import { type Loaded, useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
 import { Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { labelOf } from '../words.ts';
+import { labelOf } from '../../api/field-labels.ts';
 import { differencesOf } from './differences.ts';
 import { LISTED } from './use-changes.ts';
 

@@ -5,7 +5,7 @@ import type { PageProps } from '../page.ts';
 import { amount, Command, Dialog, Pending, Problem, Time } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
 import { LocalTable } from '../table/table.tsx';
-import { labelOf } from '../words.ts';
+import { labelOf } from '../../api/field-labels.ts';
 
 function outcomeOf({ error, counts }: JobResult): string {
   if (error !== null) return `Failed: ${error}`;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { labelOf } from '../../src/web/words.ts';
+import { labelOf } from '../../src/api/field-labels.ts';
 
 describe('labelOf', () => {
   it('turns a key into words', () => {
