@@ -21,6 +21,8 @@ const WORDS: ReadonlyMap<string, string> = new Map([
     'ca',
     'gcp',
     'ipam',
+    'uuid',
+    'ptr',
   ].flatMap((word) => [[word, word.toUpperCase()] as const, [`${word}s`, `${word.toUpperCase()}s`] as const]),
   ['hostname', 'host name'],
   ['cooldown', 'cool-down'],
@@ -30,9 +32,14 @@ const WORDS: ReadonlyMap<string, string> = new Map([
 
 /** A key of the API as a label: `dns_servers` is "DNS servers", and `cooldown_seconds` is "Cool-down seconds". */
 export function labelOf(key: string): string {
-  const text = key
+  const text = wordsOf(key);
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** As {@link labelOf}, for the middle of a sentence. */
+export function wordsOf(key: string): string {
+  return key
     .split(/[_ ]/)
     .map((word) => WORDS.get(word) ?? word)
     .join(' ');
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

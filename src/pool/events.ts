@@ -44,6 +44,8 @@ export interface NetworkAdded extends Origin, NetworkSettings, InNetwork {
 /** All settings after the change. */
 export interface NetworkUpdated extends Origin, NetworkSettings, InNetwork {
   readonly type: 'network_updated';
+  /** The names of the settings that an update changes. Absent in events of earlier releases. */
+  readonly changed?: readonly string[];
   /** Absent: unchanged. */
   readonly cidr?: string;
   /** Null: removed; absent: unchanged. */
@@ -99,6 +101,8 @@ export interface NetworksReshaped extends Origin, InNetwork {
 /** Has all settings of the container. Containers and networks never share an ID; see {@link ./tree/container.ts}. */
 export interface ContainerChanged extends Origin, ContainerSettings, InNetwork {
   readonly type: 'container_added' | 'container_updated';
+  /** The names of the settings that an update changes. Absent in events of earlier releases. */
+  readonly changed?: readonly string[];
   readonly cidr: string;
   /** Of a snapshot or an import, if not at `at`: when it was first added, and last changed. */
   readonly created_at?: number;

@@ -9,6 +9,7 @@ import { type LifecycleSpec, lifecycleOf } from '../network-status.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { restorableFor } from '../snapshot.ts';
 import { assertUniqueName } from './network-validation.ts';
+import { changedSettings } from './changed-settings.ts';
 
 /** Settings of a container as requested. Undefined: unchanged, or none; null: removed. */
 export interface ContainerSpec extends LifecycleSpec {
@@ -75,7 +76,8 @@ export function decideUpdateContainer(
   const settings = settingsOf(spec, before);
   if (JSON.stringify(settings) === JSON.stringify(settingsOf({}, before))) return [];
   assertUniqueName(pool, container, vrf, settings.name);
-  return [{ type: 'container_updated', network: id, ...vrfField, cidr, ...settings, ...origin }];
+  const changed = changedSettings(before, settings);
+  return [{ type: 'container_updated', network: id, ...vrfField, cidr, ...settings, changed, ...origin }];
 }
 
 /** Removes a container. What is in it stays, and belongs to the next larger one. @param keepMs for how long it can be restored */

@@ -18,6 +18,7 @@ import { assertValidNetwork, refuseUnreachable } from './network-validation.ts';
 import { type PoolSpec, poolsFor } from './pools.ts';
 import { decideRelease } from './release.ts';
 import { decideUnreserve } from './reservation.ts';
+import { changedSettings } from './changed-settings.ts';
 
 /** An address, or the first or last host address of the network. */
 export type Gateway = Address | 'first' | 'last';
@@ -128,7 +129,11 @@ export function decideUpdateNetwork(
   refuseUnusable(cidr, settings.meta, { cidr: network.cidr, meta: network.settings.meta });
   // Only the reservations of hosts' own addresses can be outside by now, and no VM can get those addresses any more.
   const ended = reservationsOutside(network, cidr).flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
-  return [...ended, { type: 'network_updated', network: network.id, ...network.vrfField, ...after, ...origin }];
+  const changed = changedSettings(before, after);
+  return [
+    ...ended,
+    { type: 'network_updated', network: network.id, ...network.vrfField, ...after, changed, ...origin },
+  ];
 }
 
 /**

@@ -97,7 +97,7 @@ async function entryBefore(client: Client, entry: AuditEntry): Promise<AuditEntr
 }
 
 /** Metadata is beside the other settings, as in the rest of the API. What the sentence has already is left out. */
-function factsOf({ network: _, vrf: __, ip: ___, meta, ...facts }: Facts): Facts {
+function factsOf({ network: _, vrf: __, ip: ___, changed: ____, meta, ...facts }: Facts): Facts {
   const all = { ...facts, ...(meta as Facts | undefined) };
   return Object.fromEntries(Object.entries(all).filter(([, value]) => textOf(value) !== 'none'));
 }

@@ -52,7 +52,7 @@ const columnsOf = (client: Client): readonly Column<AuditEntry>[] => [
     title: 'Request',
     value: ({ request_id }) => request_id,
     cell: ({ request_id }) => (
-      <a class="short address" title={request_id} href={linkTo('audit', undefined, { request_id })}>
+      <a class="short address request" title={request_id} href={linkTo('audit', undefined, { request_id })}>
         {request_id}
       </a>
     ),

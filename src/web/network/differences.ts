@@ -9,7 +9,7 @@ export interface Difference {
 
 /** Fields of an event that are no settings. */
 const OTHERS: ReadonlySet<string> = new Set([
-  ...['network', 'vrf', 'created_at', 'updated_at', 'restored'],
+  ...['network', 'vrf', 'created_at', 'updated_at', 'restored', 'changed', 'before'],
   // of an allocation
   ...['ip', 'requested', 'selected', 'ttl', 'from', 'allocated_at', 'was_cooling_until', 'pool'],
 ]);

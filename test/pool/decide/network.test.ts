@@ -117,7 +117,7 @@ describe('decideUpdateNetwork', () => {
     const { setting, decide } = used();
     const kept = { type: 'network_updated', network: 'n', cidr: '10.0.0.64/26', excluded: ['10.0.0.90-10.0.0.92'] };
     assert.deepEqual(decide({ strategy: 'lowest' }), [
-      { ...kept, gateway: '10.0.0.65', name: 'lab', strategy: 'lowest', ...setting.origin },
+      { ...kept, gateway: '10.0.0.65', name: 'lab', strategy: 'lowest', changed: ['strategy'], ...setting.origin },
     ]);
     assert.deepEqual(decide({ name: null, gateway: null, tags: ['x'], cooldown_seconds: 9, drain: true }), [
       {
@@ -127,6 +127,7 @@ describe('decideUpdateNetwork', () => {
         tags: ['x'],
         cooldown_seconds: 9,
         drain: true,
+        changed: ['gateway', 'name', 'tags', 'cooldown_seconds', 'drain'],
         ...setting.origin,
       },
     ]);

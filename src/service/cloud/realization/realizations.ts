@@ -178,7 +178,7 @@ export class Realizations {
       origin,
     );
     if (update?.type !== 'network_updated') return added;
-    const { gateway, ...settings } = update;
+    const { gateway, changed: _, ...settings } = update;
     const reserved: NetworkAdded = { ...added, ...settings, type: 'network_added', ...(gateway && { gateway }) };
     if (request.hosts !== undefined) refuseFewerHosts(reserved, request.hosts);
     return reserved;

@@ -1,0 +1,50 @@
+import { wordsOf } from './field-labels.ts';
+
+type Facts = Readonly<Record<string, unknown>>;
+
+/** Attributes that concern only ippool and its agents. */
+const INTERNAL: ReadonlySet<string> = new Set(['epoch', 'allocated_by']);
+/** Longer values are cut; the details of the entry have them in full. */
+const MAX_LENGTH = 60;
+
+/** What an update has changed, such as `host from hv1 to hv2; description removed`. Empty if its event does not record that. */
+export function changesText(details: Facts): string {
+  const { before, changed } = details as { readonly before?: Facts; readonly changed?: readonly string[] };
+  const next = flat(details);
+  if (!before) return (changed ?? []).map((name) => changeText(name, undefined, next[name])).join('; ');
+  const old = flat(before);
+  const names = Object.keys({ ...old, ...('meta' in before && (details.meta as Facts | undefined)) }).filter(
+    (name) => !INTERNAL.has(name) && valueText(old[name]) !== valueText(next[name]),
+  );
+  // Each start of a VM raises its epoch, and often changes nothing else.
+  if (names.length === 0) return 'no setting changed';
+  return names.map((name) => changeText(name, old[name], next[name])).join('; ');
+}
+
+function flat({ meta, ...facts }: Facts): Facts {
+  return { ...facts, ...(meta as Facts | undefined) };
+}
+
+function changeText(name: string, before: unknown, after: unknown): string {
+  const [old, next] = [shortened(valueText(before)), shortened(valueText(after))];
+  if (name === 'migrating_to') return next === '' ? `migration to ${old} ended` : `migration to ${next} began`;
+  if (name === 'missing_since') return next === '' ? 'no longer missing' : 'reported missing';
+  const words = name === 'expires_at' ? 'expiry' : wordsOf(name);
+  if (next === '') return `${words} removed`;
+  return old === '' ? `${words} set to ${next}` : `${words} from ${old} to ${next}`;
+}
+
+function valueText(value: unknown): string {
+  if (value === undefined || value === null) return '';
+  if (typeof value === 'string') return value;
+  if (typeof value !== 'object') return JSON.stringify(value);
+  if (Array.isArray(value)) return value.map(valueText).join(', ');
+  return Object.entries(value)
+    .map(([key, each]) => `${key}=${valueText(each)}`)
+    .join(' ');
+}
+
+function shortened(text: string): string {
+  const characters = Array.from(text.replaceAll(/\s+/g, ' '));
+  return characters.slice(0, MAX_LENGTH).join('') + (characters.length > MAX_LENGTH ? '…' : '');
+}
