@@ -176,7 +176,7 @@ export class Client {
   }
 
   /** How all networks are used, which are the fullest, and what needs attention. @param query selects networks */
-  summary(query: SummaryQuery & { readonly include?: 'cluster' } = {}): Promise<Summary> {
+  summary(query: SummaryQuery & { readonly include?: 'cluster'; readonly vms?: boolean } = {}): Promise<Summary> {
     return this.#transport.json('GET /api/v1/summary', { query: { ...query } });
   }
 

@@ -63,6 +63,7 @@ import { Reservations } from './allocations/reservations.ts';
 import { Reshaping } from './planning/reshaping.ts';
 import { CapacityForecasts } from './reports/capacity-forecasts.ts';
 import { Summaries } from './reports/summaries.ts';
+import { VmCounts } from './reports/vm-counts.ts';
 import { Tokens } from './access/tokens.ts';
 import { Usage } from './reports/usage.ts';
 import { VmAddresses } from './allocations/vm-addresses.ts';
@@ -113,6 +114,7 @@ export interface UseCases
   readonly history: HistoryService;
   readonly usage: Usage;
   readonly summaries: Summaries;
+  readonly vmCounts: VmCounts;
   readonly forecasts: CapacityForecasts;
   readonly checks: Checks;
   readonly recommendations: Recommendations;
@@ -319,6 +321,14 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     usage,
     forecasts: new CapacityForecasts({ usage, tenants: tokens.tenants, now: () => transactions.now() }),
     summaries: new Summaries({ containers, tenants: tokens.tenants, now: () => transactions.now() }),
+    vmCounts: new VmCounts({
+      pool,
+      visibility,
+      tenants: tokens.tenants,
+      allocationsOf: (scope, vmId) => finder.visible(scope, { vmId }),
+      position,
+      now: () => transactions.now(),
+    }),
     checks: healthChecks,
     recommendations: new Recommendations({ ...renumbering, ...advising, system, checks: healthChecks, changes }),
     ...drifting,

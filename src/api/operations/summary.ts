@@ -1,7 +1,7 @@
 import { NetworkSummary } from '../schemas/network-summary.ts';
 import { Summary, SummaryForecast } from '../schemas/summary.ts';
 import type { Operations } from './operation.ts';
-import { NAME, oneOf, query, VRF } from './parameter.ts';
+import { FLAG, NAME, oneOf, query, VRF } from './parameter.ts';
 import { MAP_PARAMETERS } from './search.ts';
 
 const SELECTION = [
@@ -18,7 +18,11 @@ export const SUMMARY_OPERATIONS = {
       summary: 'Get the utilization of all networks, the fullest networks, and what needs attention',
       permission: 'read',
       rateClass: 'read',
-      parameters: [...SELECTION, query('include', 'cluster: include the status of the cluster', oneOf('cluster'))],
+      parameters: [
+        ...SELECTION,
+        query('include', 'cluster: include the status of the cluster', oneOf('cluster')),
+        query('vms', 'also count the VMs, in all and on each host', FLAG),
+      ],
       responses: { 200: Summary },
       errors: [400, 503],
     },

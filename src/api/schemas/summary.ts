@@ -1,6 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { ClusterStatus } from './cluster.ts';
+import { Host } from './hosts.ts';
 import { NetworkStats } from './networks.ts';
 import { ExactCount, HealthReport } from '../schema.ts';
 
@@ -16,6 +17,29 @@ const Group = Type.Object({
 });
 const Groups = (description: string) =>
   Type.Array(Group, { description: `${description}; the 20 with the most allocated addresses` });
+
+const VmCounts = Type.Object(
+  {
+    total: Type.Integer({ description: 'VMs with an address in the selected networks' }),
+    hosts: Type.Array(
+      Type.Object({
+        name: Type.String(),
+        vms: Type.Integer(),
+        status: Type.Optional(
+          Type.Union([Host.properties.status, Type.Null()], {
+            description: 'null if the host has no agent; absent for a limited token',
+          }),
+        ),
+      }),
+      { description: 'all hosts with an agent and up to 20 others, those with the most VMs first' },
+    ),
+    counted_at: Type.String({
+      format: 'date-time',
+      description: 'a count of more than 5000 allocations is reused for one second per 1000',
+    }),
+  },
+  { description: 'only with vms=true; with more than 5000 allocations, absent until the first count has ended' },
+);
 
 export const Summary = Type.Object({
   ...{ status: HealthReport.properties.status, reason: HealthReport.properties.reason },
@@ -77,6 +101,7 @@ export const Summary = Type.Object({
     },
     { description: "covers all hypervisors, regardless of the request's filters; 0 for a limited token" },
   ),
+  vms: Type.Optional(VmCounts),
   groups: Type.Object(
     { vrf: Groups('by VRF'), tenant: Groups('by tenant'), account: Groups('by account'), label: Groups('by label') },
     { description: "covers all networks, regardless of the request's filters" },

@@ -8,6 +8,8 @@ import { labelKeysOf } from '../../service/networks/network-map.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
 import type { Hosts } from '../../service/hosts/hosts.ts';
 import type { NetworkGroup, Summaries } from '../../service/reports/summaries.ts';
+import type { HostStatus } from '../../service/hosts/status.ts';
+import type { VmCount, VmCounts } from '../../service/reports/vm-counts.ts';
 import { sizeOf } from '../../net/cidr.ts';
 import { roundedCounts } from '../../net/count.ts';
 import type { Health } from '../../service/core/health.ts';
@@ -29,7 +31,11 @@ import { Views } from '../views/view.ts';
 import { viewCluster } from './cluster.ts';
 import { creatorFor } from './networks.ts';
 
+/** How many hosts without an agent a summary lists. Any caller can make up such names. */
+const MAX_OTHER_HOSTS = 20;
+
 interface Services {
+  readonly vmCounts: VmCounts;
   readonly summaries: Summaries;
   readonly forecasts: CapacityForecasts;
   readonly reservations: Reservations;
@@ -85,10 +91,12 @@ export function summaryHandlers(
       respondJson(ctx, 200, { network, addresses } satisfies NetworkSummary);
     },
 
-    'GET /api/v1/summary': async (ctx, { query: { include, ...selection } }) => {
+    'GET /api/v1/summary': async (ctx, { query: { include, vms, ...selection } }) => {
       const scope = scopeOf(ctx);
       const included = include && (await clusterFor(scope));
       const { fullest, containers, groups, ...counts } = await summaries.of(scope, selection);
+      const vmCount = vms ? await services.vmCounts.of(scope, selection) : undefined;
+      const hosts = isLimited(scope) ? undefined : services.hosts.list(scope);
       respondJson(ctx, 200, {
         ...health.summary,
         cluster_mode: health.isCluster,
@@ -96,7 +104,8 @@ export function summaryHandlers(
         ...counts,
         critical_drift: await drifts.countLastCritical(scope, { vrf: selection.vrf, account: selection.account }),
         pending_proposals: reviews.countPending(scope),
-        hosts: countHosts(services.hosts, scope),
+        hosts: countHosts(hosts ?? []),
+        ...(vmCount && { vms: viewVms(vmCount, hosts) }),
         addresses: counts.addresses.map(({ family, networks, ...rest }) => ({
           family,
           networks,
@@ -133,9 +142,23 @@ export function summaryHandlers(
 
 const formatDay = (at: number) => new Date(at).toISOString().slice(0, 10);
 
-function countHosts(hosts: Hosts, scope: Scope): Summary['hosts'] {
-  const living = isLimited(scope) ? [] : hosts.list(scope).filter(({ status }) => status !== 'dead');
+function countHosts(hosts: readonly HostStatus[]): Summary['hosts'] {
+  const living = hosts.filter(({ status }) => status !== 'dead');
   return { total: living.length, out_of_step: living.filter(({ isInStep }) => !isInStep).length };
+}
+
+/** @param agents undefined: the caller may not see them */
+function viewVms(
+  { total, byHost, at }: VmCount,
+  agents: readonly HostStatus[] | undefined,
+): NonNullable<Summary['vms']> {
+  const known = new Map(agents?.map(({ name, status }) => [name, status]));
+  const byCount = (a: string, b: string) => (byHost.get(b) ?? 0) - (byHost.get(a) ?? 0) || (a < b ? -1 : 1);
+  const others = [...byHost.keys()].filter((name) => !known.has(name)).sort(byCount);
+  const hosts = [...known.keys(), ...others.slice(0, MAX_OTHER_HOSTS)]
+    .sort(byCount)
+    .map((name) => ({ name, vms: byHost.get(name) ?? 0, ...(agents && { status: known.get(name) ?? null }) }));
+  return { total, hosts, counted_at: new Date(at).toISOString() };
 }
 
 function nameOf({ id, vrf, settings }: { id: string; vrf: string; settings: { readonly name?: string } }) {

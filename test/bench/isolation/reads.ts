@@ -139,7 +139,7 @@ export function readsOf(part: Part): Samples {
     'GET /api/v1/history': queries('ip=10.64.0.3', 'vm_id=large-vm-0'),
     'GET /api/v1/events': queries(PAGE, 'type=network_removed'),
     'GET /api/v1/activity': [{ accept: 'text/event-stream' }],
-    'GET /api/v1/summary': queries('', 'label=none'),
+    'GET /api/v1/summary': queries('', 'label=none', 'vms=true'),
     'GET /api/v1/usage': [
       { name: 'by=network', query: `from=${new Date().toISOString()}&step=week` },
       ...queries('by=vrf'),

@@ -189,7 +189,7 @@ export const SCOPED_REQUESTS: Table = {
   'GET /api/v1/summary/forecast': () => [at('/summary/forecast', {}), at('/summary/forecast', { vrf: 'blue' })],
   'GET /api/v1/summary': () =>
     [...VRFS, { tenant: 'acme' }, { account: 'aws:1' }, { label: 'team' }, { include: 'cluster' }].map((query) =>
-      at('/summary', query),
+      at('/summary', { ...query, vms: 'true' }),
     ),
   'GET /api/v1/drift': ({ networks }) => lists('/drift', { network: networks }),
   'GET /api/v1/drift/summary': ({ networks }) => lists('/drift/summary', { network: networks }),

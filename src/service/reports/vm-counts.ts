@@ -1,0 +1,110 @@
+import type { TenantTable } from '../../access/tenant-table.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Network } from '../../pool/network.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
+import { isSelected, type SummaryFilter } from './summaries.ts';
+
+export interface VmCount {
+  readonly total: number;
+  readonly byHost: ReadonlyMap<string, number>;
+  /** When the count began; milliseconds since 1970. */
+  readonly at: number;
+}
+
+interface VmCountsOptions {
+  readonly pool: Pick<AddressSpace, 'amountOf'>;
+  readonly visibility: Visibility;
+  readonly tenants: TenantTable;
+  /** The allocations of a VM that a scope may see, always in the same order. */
+  readonly allocationsOf: (scope: Scope, vmId: string) => LocatedAllocation[];
+  /** Changes with each commit. */
+  readonly position: () => string;
+  readonly now: () => number;
+}
+
+/** A request waits for a count of up to this many allocations. */
+export const COUNTED_AT_ONCE = 5000;
+/** A larger count is reused for this long per allocation, about 100 times what it took; milliseconds. */
+const REUSE_MS = 1;
+/** The number of scopes and filters whose last count is kept. */
+const MAX_KEPT = 100;
+/** Steps that it takes to look up the VM of an allocation. */
+const LOOKUP = 40;
+/** A VM with more addresses is remembered, instead of being looked up at each of them. */
+const FEW_ADDRESSES = 8;
+
+/**
+ * Counts VMs, in all and on each host. VMs are not stored, and a running total would slow every allocation, so a count reads the
+ * allocations. On a large site, no request waits for that: it gets the last result, and at most one count runs in the background.
+ */
+export class VmCounts {
+  readonly #options: VmCountsOptions;
+  readonly #kept = new Map<string, { readonly count: VmCount; readonly position: string }>();
+  #running: Promise<void> | undefined;
+
+  constructor(options: VmCountsOptions) {
+    this.#options = options;
+  }
+
+  /** The VMs with an address in the selected networks. Undefined until the first count of a large selection has ended. */
+  async of(scope: Scope, filter: SummaryFilter): Promise<VmCount | undefined> {
+    const { visibility, tenants, position, now } = this.#options;
+    const slicer = new TimeSlicer(scope.isAbandoned);
+    const networks = new Set<Network>();
+    let size = 0;
+    await slicer.each(visibility.ordered(scope, filter.vrf), (network) => {
+      if (network.count === 0 || !isSelected(network, tenants.nameOf(network), filter)) return;
+      networks.add(network);
+      size += network.count;
+    });
+    if (size <= COUNTED_AT_ONCE) return this.#count(scope, networks, slicer);
+    const key = JSON.stringify([scope.tenant, scope.host, scope.networks && [...scope.networks], filter]);
+    const last = this.#kept.get(key);
+    if (!last || (last.position !== position() && Math.abs(now() - last.count.at) >= size * REUSE_MS))
+      this.#running ??= this.#recount(key, scope, networks).finally(() => (this.#running = undefined));
+    return last && this.#withoutEmptyHosts(last.count);
+  }
+
+  async #recount(key: string, scope: Scope, networks: ReadonlySet<Network>): Promise<void> {
+    const position = this.#options.position();
+    const count = await this.#count(scope, networks, new TimeSlicer());
+    this.#kept.delete(key);
+    const [oldest = key] = this.#kept.set(key, { count, position }).keys();
+    if (this.#kept.size > MAX_KEPT) this.#kept.delete(oldest);
+  }
+
+  /** Counts each VM at its first address, which needs no set of all IDs. */
+  async #count(scope: Scope, networks: ReadonlySet<Network>, slicer: TimeSlicer): Promise<VmCount> {
+    const { allocationsOf, now } = this.#options;
+    const count = { total: 0, byHost: new Map<string, number>(), at: now() };
+    const isCounted = ({ network, allocation }: LocatedAllocation) =>
+      networks.has(network) && (allocation.attributes.expires_at ?? Infinity) > count.at;
+    const large = new Set<string>();
+    const visit = ({ network, allocation: { vm_id, offset } }: LocatedAllocation) => {
+      if (vm_id === '' || large.has(vm_id)) return;
+      const all = allocationsOf(scope, vm_id);
+      const own = all.filter(isCounted);
+      const [first] = own;
+      if (all.length > FEW_ADDRESSES) for (const { allocation } of all) large.add(allocation.vm_id);
+      else if (first?.network !== network || first.allocation.offset !== offset) return;
+      if (first) count.total++;
+      for (const host of new Set(own.map(({ allocation }) => allocation.attributes.host)))
+        if (host !== undefined) count.byHost.set(host, (count.byHost.get(host) ?? 0) + 1);
+    };
+    for (const network of networks)
+      await slicer.each(network.allocations(), (allocation) => visit({ network, allocation }), LOOKUP);
+    return count;
+  }
+
+  /** The pool always knows whether a host has addresses, so the warning about a dead host ends as soon as its last VM has moved. */
+  #withoutEmptyHosts(count: VmCount): VmCount {
+    const used = [...count.byHost].filter(([host]) => {
+      const { addresses, prefixes } = this.#options.pool.amountOf('host', host);
+      return addresses + prefixes > 0n;
+    });
+    return { ...count, byHost: new Map(used) };
+  }
+}

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import type { Summary } from '../../../src/api/schemas/summary.ts';
+import { COUNTED_AT_ONCE } from '../../../src/service/reports/vm-counts.ts';
+import { ELSEWHERE, SCOPE } from '../../support/service.ts';
+import { startSite, V1 } from '../../support/site.ts';
+
+describe('the count of VMs', () => {
+  it('has each VM once, in the networks that are selected and visible', async () => {
+    const { api, add, give, get, pass, vmCounts } = await startSite();
+    const { id: blue } = await add('10.1.0.0/24', { vrf: 'blue' });
+    await api.put(`${V1}/hosts/idle`).send({ bindings: [] }).expect(200);
+    for (const network of ['default', blue]) await give({ network, vm_id: 'both', host: 'hv1' });
+    for (let nic = 0; nic < 10; nic++) await give({ network: 'default', vm_id: 'many', nic: `eth${nic}`, host: 'hv1' });
+    await give({ network: blue, vm_id: 'nowhere' });
+    await give({ network: blue, vm_id: 'expired', ttl: 1 });
+    await give({ network: blue, hostname: 'printer' });
+    pass(2000);
+    const { vms } = (await get<Summary>('/summary?vms=true')).body;
+    assert.equal(vms?.total, 3);
+    assert.deepEqual(vms.hosts, [
+      { name: 'hv1', vms: 2, status: null },
+      { name: 'idle', vms: 0, status: 'online' },
+    ]);
+    assert.equal((await get<Summary>('/summary?vms=true&vrf=blue')).body.vms?.total, 2);
+    assert.equal((await get<Summary>('/summary')).body.vms, undefined);
+    const limited = await vmCounts.of({ ...SCOPE, networks: new Set([blue]) }, {});
+    assert.deepEqual([limited?.total, limited?.byHost], [2, new Map([['hv1', 1]])]);
+  });
+
+  it('is taken in the background on a large site, and reused for the same scope', async (t) => {
+    const { pool, give, remove, pass, vmCounts } = await startSite({ cidr: '10.0.0.0/16' });
+    const network = pool.network('default');
+    const size = COUNTED_AT_ONCE + 1;
+    for (let index = 0; index < size; index++)
+      pool.apply({
+        ...ELSEWHERE,
+        type: 'ip_allocated',
+        ip: `10.0.${1 + (index >> 8)}.${index & 255}`,
+        vm_id: `vm${index}`,
+      });
+    await give({ network: 'default', vm_id: 'last', host: 'hv1' });
+    const scans = t.mock.method(network, 'allocations').mock;
+    const reaches = async (total: number, scope: Parameters<typeof vmCounts.of>[0] = SCOPE) => {
+      for (let turn = 0; (await vmCounts.of(scope, {}))?.total !== total; turn++) {
+        assert.ok(turn < 10_000, `the count never reached ${total}`);
+        await setImmediate();
+      }
+    };
+    assert.equal(await vmCounts.of(SCOPE, {}), undefined);
+    await reaches(size + 1);
+    await remove('/vms/last').expect(200);
+    const reused = await vmCounts.of(SCOPE, {});
+    assert.deepEqual([reused?.total, reused?.byHost.size, scans.callCount()], [size + 1, 0, 1]);
+    pass(size);
+    await reaches(size);
+    pass(size);
+    await vmCounts.of(SCOPE, {});
+    assert.equal(scans.callCount(), 2, 'nothing has changed since the last count');
+    const limited = { ...SCOPE, networks: new Set(['default']) };
+    assert.equal(await vmCounts.of(limited, {}), undefined);
+    await reaches(size, limited);
+  });
+});
