@@ -26,11 +26,21 @@ export function Problem({ error }: { readonly error: unknown }) {
   );
 }
 
-/** The same action as a command, to copy. */
-export function Command({ method = 'GET', path, body }: { method?: string; path: string; body?: object }) {
+interface Call {
+  readonly method?: string;
+  readonly path: string;
+  readonly body?: object | undefined;
+}
+
+/** A call of the API as a curl command. */
+export function curlOf({ method = 'GET', path, body }: Call): string {
   const data = body ? ` -H 'Content-Type: application/json' -d ${shellQuoted(JSON.stringify(body))}` : '';
-  const text = `curl${method === 'GET' || (method === 'POST' && body) ? '' : ` -X ${method}`}${data} ${shellQuoted(urlOf(path))}`;
-  return <CommandLine text={text} />;
+  return `curl${method === 'GET' || (method === 'POST' && body) ? '' : ` -X ${method}`}${data} ${shellQuoted(urlOf(path))}`;
+}
+
+/** The same action as a command, to copy. A page or a dialog has at most one. */
+export function Command(call: Call) {
+  return <CommandLine text={curlOf(call)} />;
 }
 
 /** Any command, to copy. */

@@ -12,7 +12,6 @@ describe('the page of the API', () => {
     await search('post split');
     await expand('Split a network into smaller ones');
     await shows('the prefix length of each part');
-    await expand('As a command');
     await shows(`-d '{"prefix_length":25,"gateway":"first"}'`);
     await assertAccessible(page);
     assert.deepEqual(problems, []);

@@ -17,6 +17,8 @@ describe('every page of the console', () => {
       await page.goto(`${server.url}/${hash}`);
       for (const selector of selectors) await page.locator(selector).first().waitFor();
       await assertAccessible(page);
+      const commands = await page.locator('summary:not(dialog *)', { hasText: 'As a command' }).count();
+      assert.ok(commands <= 1, `${name} has ${commands} commands`);
       // Some pages poll.
       if (new Set(calls).size > 3) tooMany.push(`${name}: ${calls.join(' ')}`);
       await page.setViewportSize({ width: 360, height: 740 });

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { ApiError, type Client, type HistoryQuery, type Tenure } from '../../client/client.ts';
 import { type Live, useLoaded } from '../live.ts';
-import { Command, Problem, Time } from '../parts.tsx';
+import { Problem, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { readableId, VmLink } from '../vms/vm-link.tsx';
 
@@ -48,7 +48,6 @@ export function Timeline({ client, live, of, title }: TimelineProps) {
     );
   }
   if (error === undefined && value.length === 0) return null;
-  const query = new URLSearchParams(of as Record<string, string>).toString();
   return (
     <section class="timeline">
       <div class="tools">
@@ -85,7 +84,6 @@ export function Timeline({ client, live, of, title }: TimelineProps) {
       {day !== '' && shown.length === 0 && <p class="empty">Nothing is recorded for this day.</p>}
       {shown.length === MAX_ENTRIES && <p class="hint">Only the last {MAX_ENTRIES} are shown.</p>}
       {value.length === SEARCHED && <p class="hint">Only the last {SEARCHED} were searched.</p>}
-      <Command path={`/api/v1/history?${query}`} />
     </section>
   );
 }

@@ -1,11 +1,11 @@
 import type { ComponentChildren } from 'preact';
-import { Command } from '../parts.tsx';
+import { CommandText, CopyButton, curlOf } from '../parts.tsx';
 import { type Call, exampleOf, objectIn, type Schema, typeOf } from './document.ts';
 
 /** One operation: a line, and when it is open, everything about it. */
 export function OperationView({ call: { method, path, operation } }: { readonly call: Call }) {
   const body = operation.requestBody?.content['application/json']?.schema;
-  const example = body && exampleOf(body);
+  const example = curlOf({ method, path, body: body && exampleOf(body) });
   const [good, bad] = [
     Object.entries(operation.responses).filter(isSuccess),
     Object.entries(operation.responses).filter((each) => !isSuccess(each)),
@@ -15,7 +15,10 @@ export function OperationView({ call: { method, path, operation } }: { readonly 
       <summary>
         <b class={`method ${method.toLowerCase()}`}>{method}</b> <code>{path}</code> <span>{operation.summary}</span>
       </summary>
-      <Command method={method} path={path} {...(example && { body: example })} />
+      <div class="command">
+        <CommandText text={example} />
+        <CopyButton text={example} />
+      </div>
       {operation.parameters.length > 0 && (
         <Fields title="Parameters">
           {operation.parameters.map((parameter) => (
