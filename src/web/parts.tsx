@@ -3,12 +3,12 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { roundPercent } from '../api/percent.ts';
 import { ApiError, type NetworkStats } from '../client/client.ts';
 import { shellQuoted } from '../shell-quote.ts';
-import { amount } from './amount.ts';
+import { amount, freeAmount, isPlenty } from './amount.ts';
 import { copyText } from './clipboard.ts';
 import { timeFormat } from './dates.ts';
 import { urlOf } from './root.ts';
 
-export { amount };
+export { amount, freeAmount, isPlenty };
 
 const DAY_AND_TIME = { weekday: 'short', day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' } as const;
 const ofToday = timeFormat({ hour: '2-digit', minute: '2-digit', second: '2-digit' });
@@ -112,6 +112,11 @@ export function percent(value: number): string {
   return `${roundPercent(value)} %`;
 }
 
+/** How full a network is: a percentage, or the number in use if it has plenty of room. */
+export function fullness(stats: Pick<NetworkStats, 'available_ips' | 'allocated_ips' | 'utilization_percent'>): string {
+  return isPlenty(stats.available_ips) ? `${amount(stats.allocated_ips)} used` : percent(stats.utilization_percent);
+}
+
 /** How the addresses of a network are used. */
 export function UseBar({ stats }: { readonly stats: NetworkStats }) {
   const total = Number(stats.total_ips);
@@ -121,7 +126,9 @@ export function UseBar({ stats }: { readonly stats: NetworkStats }) {
     ['reserved', stats.reserved_ips],
     ['free', stats.available_ips],
   ] as const;
-  const label = parts.map(([name, value]) => `${amount(value)} ${name}`).join(', ');
+  const label = parts
+    .map(([name, value]) => `${name === 'free' ? freeAmount(value) : amount(value)} ${name}`)
+    .join(', ');
   return (
     <span class="bar" role="img" aria-label={label} title={label}>
       {parts.slice(0, 3).map(([name, value]) => (

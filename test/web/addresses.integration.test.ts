@@ -116,7 +116,8 @@ describe("the list of a network's addresses", () => {
     await page.getByRole('searchbox').clear();
     await first('many-1000');
     await press('Free');
-    await row('fd00:180::3e9-fd00:180::ffff:ffff:ffff:ffff').getByText('2^64 free addresses').waitFor();
+    await row('fd00:180::3e9-fd00:180::ffff:ffff:ffff:ffff').getByText('Free addresses', { exact: true }).waitFor();
+    assert.doesNotMatch(await page.locator('main').innerText(), /2\^|%/);
     await act('Allocate an address', 'Allocate', { VM: 'the-next' });
     await first('the-next');
     assert.deepEqual(problems, []);

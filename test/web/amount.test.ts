@@ -12,7 +12,9 @@ describe('an amount', () => {
     }
   });
 
-  it('is a power of two if it is very large', () => {
-    assert.equal(amount('18446744073709551616'), '2^64');
+  it('is a number of prefixes if it is very large', () => {
+    assert.equal(amount('18446744073709551616'), '1 × /64');
+    assert.equal(amount(2 ** 72), '256 × /64');
+    assert.equal(amount(3 * 2 ** 80), '3 × /48');
   });
 });

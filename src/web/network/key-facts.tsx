@@ -1,7 +1,7 @@
 import type { Network, NetworkStats } from '../../client/client.ts';
 import { type Fact, FactList } from '../facts.tsx';
 import { fillLook } from '../fill.tsx';
-import { amount, percent, UseBar } from '../parts.tsx';
+import { amount, isPlenty, percent, UseBar } from '../parts.tsx';
 
 /** What one most often wants to know of a network or a container, above everything else. */
 export function KeyFacts({ network, stats }: { readonly network: Network; readonly stats: NetworkStats | undefined }) {
@@ -23,6 +23,15 @@ export function KeyFacts({ network, stats }: { readonly network: Network; readon
 }
 
 function Use({ stats }: { readonly stats: NetworkStats }) {
+  if (isPlenty(stats.available_ips)) {
+    return (
+      <div class="network-use">
+        <strong class="share">
+          {amount(stats.allocated_ips)} <small>in use</small>
+        </strong>
+      </div>
+    );
+  }
   const counts = [
     ['used', stats.allocated_ips, 'in use'],
     ['cooling', stats.cooling_ips, 'cooling'],

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Network, NetworkStats, Reservation } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { amount, Command, Problem } from '../parts.tsx';
+import { amount, Command, freeAmount, Problem } from '../parts.tsx';
 import { SETTINGS } from '../settings/network-settings.ts';
 import { textsOf } from '../settings/setting.ts';
 
@@ -61,7 +61,7 @@ export function Pools({ network, stats }: { readonly network: Network; readonly 
                 </td>
                 <td class="address">{range}</td>
                 <td class="number">{amount(counts?.allocated_ips ?? 0)}</td>
-                <td class="number">{amount(counts?.available_ips ?? 0)}</td>
+                <td class="number">{freeAmount(counts?.available_ips ?? 0)}</td>
               </tr>
             );
           })}

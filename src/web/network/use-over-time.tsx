@@ -6,7 +6,7 @@ import { colorsOf } from '../colors.ts';
 import { formatDay } from '../dates.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { amount, Command, Problem } from '../parts.tsx';
+import { amount, Command, isPlenty, Problem } from '../parts.tsx';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** Days that the chart looks back, and days that it looks ahead at most. */
@@ -143,7 +143,7 @@ function Levels({ reached }: Pick<NetworkForecast, 'reached'>) {
 }
 
 function summaryOf({ allocated, capacity, reached, reason }: NetworkForecast): string {
-  const now = `${amount(allocated)} of ${amount(capacity)} addresses are in use.`;
+  const now = `${amount(allocated)}${isPlenty(capacity) ? '' : ` of ${amount(capacity)}`} addresses are in use.`;
   if (reason !== null) return `${now} There is no forecast yet: ${reason}.`;
   const full = reached.at(-1);
   if (!full?.expected) return `${now} They will not run out within two years.`;

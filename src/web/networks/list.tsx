@@ -3,7 +3,7 @@ import { SORT_FIELDS } from '../../api/network-order.ts';
 import type { ListedNetwork } from '../../client/client.ts';
 import { fillLook, FillTag } from '../fill.tsx';
 import type { PageProps } from '../page.ts';
-import { amount, formatLabels, percent, Time, UseBar } from '../parts.tsx';
+import { formatLabels, freeAmount, fullness, Time, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { changeQuery } from '../table/filter-bar.tsx';
@@ -72,12 +72,12 @@ export const COLUMNS: readonly Column<Row>[] = [
   {
     ...{ name: 'available_ips', title: 'Free', look: 'number medium', canSort: true },
     value: ({ stats }) => stats?.available_ips,
-    cell: ({ stats }) => stats && amount(stats.available_ips),
+    cell: ({ stats }) => stats && freeAmount(stats.available_ips),
   },
   {
     ...{ name: 'utilization_percent', title: 'Full', look: 'number share', canSort: true },
     value: ({ stats }) => stats?.utilization_percent,
-    cell: ({ stats }) => stats && percent(stats.utilization_percent),
+    cell: ({ stats }) => stats && fullness(stats),
   },
   { ...field('created_at', 'Created'), cell: (row) => <Time at={row.created_at} /> },
 ];

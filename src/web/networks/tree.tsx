@@ -1,6 +1,6 @@
 import type { ListedNetwork } from '../../client/client.ts';
 import { fillLook, FillTag } from '../fill.tsx';
-import { amount, percent, UseBar } from '../parts.tsx';
+import { freeAmount, fullness, percent, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { PlaceBar } from './place-bar.tsx';
 import { Pick } from './selection-bar.tsx';
@@ -113,10 +113,10 @@ function Row({ network, details, closed, selection, onToggle, onCarve }: RowProp
         </td>
       ))}
       <td class="medium space">{space ? <PlaceBar space={space} /> : stats && <UseBar stats={stats} />}</td>
-      <td class="number medium">{stats && amount(stats.available_ips)}</td>
+      <td class="number medium">{stats && freeAmount(stats.available_ips)}</td>
       <td class="number share">
         {space && percent(space.share)}
-        {stats && percent(stats.utilization_percent)}
+        {stats && fullness(stats)}
       </td>
     </tr>
   );

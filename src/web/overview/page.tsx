@@ -10,7 +10,7 @@ import { Changes, Containers, Created, FillingFirst, Fullest, Nodes } from './pa
 import { useRecent } from './recent.ts';
 import { Shares } from './shares.tsx';
 import { useSummary } from './summary.ts';
-import { amount, Command, counted, percent, Problem } from '../parts.tsx';
+import { amount, Command, counted, isPlenty, percent, Problem } from '../parts.tsx';
 import { linkTo, setQuery } from '../route.ts';
 import { useDrawn } from '../use-drawn.ts';
 
@@ -119,7 +119,11 @@ function Tiles({ summary: { addresses, networks, levels, expiring, missing }, se
   );
 }
 
-function Space({ family, total, allocated, cooling, reserved, available }: Summary['addresses'][number]) {
+function Space({ family, networks, total, allocated, cooling, reserved, available }: Summary['addresses'][number]) {
+  if (isPlenty(available))
+    return (
+      <Tile name={`IPv${family} addresses`} value={amount(allocated)} note={`in ${counted(networks, 'network')}`} />
+    );
   const capacity = allocated + cooling + available;
   const parts = [
     ['used', allocated],

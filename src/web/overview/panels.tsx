@@ -3,7 +3,7 @@ import type { ClusterStatus, Summary, SummaryForecast } from '../../client/clien
 import { formatDay, formatDayOfYear } from '../dates.ts';
 import { fillLook } from '../fill.tsx';
 import type { Loaded } from '../live.ts';
-import { amount, counted, percent, Problem, Time, UseBar } from '../parts.tsx';
+import { amount, counted, freeAmount, fullness, percent, Problem, Time, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { Columns } from './charts.tsx';
 import type { Change } from './recent.ts';
@@ -80,8 +80,8 @@ export function Fullest({ fullest, isCalm }: Pick<Summary, 'fullest'> & { readon
               <td class="use">
                 <UseBar stats={stats} />
               </td>
-              <td class="number free">{amount(stats.available_ips)}</td>
-              <td class="number share">{percent(stats.utilization_percent)}</td>
+              <td class="number free">{freeAmount(stats.available_ips)}</td>
+              <td class="number share">{fullness(stats)}</td>
             </tr>
           ))}
         </tbody>

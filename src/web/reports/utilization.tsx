@@ -5,7 +5,7 @@ import { useLoaded } from '../live.ts';
 import { idsMatching } from '../networks/matching.ts';
 import { ForecastLink } from '../overview/forecast-link.tsx';
 import type { PageProps } from '../page.ts';
-import { amount, Pending, percent } from '../parts.tsx';
+import { amount, freeAmount, isPlenty, Pending, percent } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
 import { pageOf, type RowsRequest } from '../table/rows.ts';
 import { Table } from '../table/table.tsx';
@@ -55,13 +55,13 @@ const COLUMNS: readonly Column<UseOfNetwork>[] = [
   count('allocated', 'Used'),
   count('cooling', 'Cooling'),
   count('reserved', 'Reserved'),
-  count('available', 'Free'),
+  { ...count('available', 'Free'), cell: ({ available }) => freeAmount(available) },
   count('recent_allocations', 'New in 24 h'),
   count('expiring_soon', 'Expire in 7 d'),
   {
     ...count('utilization_percent', 'Full'),
     look: 'number share',
-    cell: (row) => percent(utilizationOf(row)),
+    cell: (row) => !isPlenty(row.available) && percent(utilizationOf(row)),
   },
 ];
 const FILTERS = [

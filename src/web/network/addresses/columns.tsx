@@ -1,7 +1,7 @@
 import type { Client, ListedAddress, NetworkAllocation } from '../../../client/client.ts';
 import { Age } from '../../age.tsx';
 import { withSameOwner } from '../../allocations/same-owner.ts';
-import { amount, Time } from '../../parts.tsx';
+import { amount, isPlenty, Time } from '../../parts.tsx';
 import { linkTo } from '../../route.ts';
 import type { Column } from '../../table/column.ts';
 import { Editable } from '../../table/editable.tsx';
@@ -143,6 +143,7 @@ function Owner({
   if (reservation)
     return <>{`${reservation.reason}${reservation.vm_id === null ? '' : ` (for ${reservation.vm_id})`}`}</>;
   if (!cooling && last_seen) return <>Unknown device</>;
+  if (!cooling && isPlenty(count)) return <>Free addresses</>;
   if (!cooling) return <>{count === 1 ? '1 free address' : `${amount(count)} free addresses`}</>;
   return (
     <>
