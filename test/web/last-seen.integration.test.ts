@@ -36,6 +36,12 @@ describe('what agents have seen', () => {
     await assertAccessible(page);
     await page.getByRole('link', { name: '10.190.0.3', exact: true }).first().click();
     await page.getByText(`${macOf(8)} (conflict)`).waitFor();
+
+    // The conflict goes on when the owner answers too.
+    await client.hosts.reportSightings('hv1', { seen: [sighting(3, 3)] });
+    assert.equal((await client.allocations.get(id)).last_seen?.expected, true);
+    await page.goBack();
+    assert.match(await row('10.190.0.3').innerText(), /conflict with.*Conflict/s);
     assert.deepEqual(problems, []);
   });
 });

@@ -41,6 +41,10 @@ export class Views {
     this.#sightings = sightings;
   }
 
+  conflict(network: Network, offset: bigint): string | undefined {
+    return this.#sightings?.conflictAt(network, offset);
+  }
+
   lastSeen(network: Network, offset: bigint): LastSeen | undefined {
     const sighting = this.#sightings?.last(network, offset);
     if (!sighting) return undefined;

@@ -21,6 +21,15 @@ export class Sightings implements WireState {
     return this.#sinceChange(network, offset).at(-1);
   }
 
+  /** The MAC of another device that uses an allocated address, even if its owner was seen more recently. */
+  conflictAt(network: Network, offset: bigint): string | undefined {
+    const { observed, now } = this.#options;
+    if (!observed.hasAddresses) return undefined;
+    const isRival = ({ resource, seen_at }: AgentSighting) =>
+      resource.tags.expected === 'no' && seen_at > now() - LAPSE_MS;
+    return this.#sinceChange(network, offset).findLast(isRival)?.resource.mac;
+  }
+
   /** See {@link hostOfGuest}. */
   readonly lastHostOf = (network: Network, mac: string): string | undefined =>
     hostOfGuest(this.#options.observed, network, mac, this.#options.now());
