@@ -75,7 +75,7 @@ describe('the overview', () => {
 
   it('shows the members of a fake cluster, their lag, and the one that is down', async () => {
     const { client, open } = await sampleSite();
-    const summary = { ...(await client.summary()), cluster_mode: true };
+    const summary = { ...(await client.summary({ vms: true })), cluster_mode: true };
     const { page, problems } = await open('#/access/roles');
     const { link, shows, members } = overviewPage(page);
     const fake = [
@@ -84,7 +84,9 @@ describe('the overview', () => {
       { node_id: 3, role: 'follower', responds: false, healthy: false, lag: null },
     ];
     const cluster = { has_leader: true, members: fake, clients: [{}, {}] };
-    await page.route('**/summary?include=cluster', (route) => route.fulfill({ json: { ...summary, cluster } }));
+    await page.route('**/summary?include=cluster&vms=true', (route) =>
+      route.fulfill({ json: { ...summary, cluster } }),
+    );
     await link('Overview').click();
     await shows('2 serve the API');
     assert.deepEqual(await members.allTextContents(), [

@@ -1,9 +1,9 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { Host } from '../../client/client.ts';
+import type { Client, Host } from '../../client/client.ts';
 import { Age } from '../age.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { CommandText, CopyButton, Pending, Problem } from '../parts.tsx';
+import { amount, CommandText, CopyButton, Pending, Problem } from '../parts.tsx';
 import { urlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
@@ -11,18 +11,17 @@ import { TEXT_FILTER } from '../table/filter.ts';
 import { LocalTable } from '../table/table.tsx';
 import { DeclareDead, RemoveHost } from './forms.tsx';
 import { Holds, MissingVms } from './kept.tsx';
+import { AgentStatus } from './status.tsx';
 
 /** An agent that falls silent causes no event, so the page asks again after this time; milliseconds. */
 const POLL_MS = 10_000;
 
-/** The title and the look of each status. */
-const STATUSES = {
-  online: ['Online', 'good'],
-  offline: ['Offline', 'alarm'],
-  dead: ['Declared dead', ''],
-} as const;
+interface Row extends Host {
+  /** Undefined while a large site is being counted. */
+  readonly vms: number | undefined;
+}
 
-const COLUMNS: readonly Column<Host>[] = [
+const COLUMNS: readonly Column<Row>[] = [
   {
     name: 'name',
     title: 'Hypervisor',
@@ -36,11 +35,19 @@ const COLUMNS: readonly Column<Host>[] = [
     ),
   },
   {
+    name: 'vms',
+    title: 'VMs',
+    look: 'number vm-count',
+    canSort: true,
+    value: ({ vms }) => vms,
+    cell: ({ vms }) => (vms === undefined ? '…' : amount(vms)),
+  },
+  {
     name: 'status',
     title: 'Agent',
     canSort: true,
     value: ({ status }) => status,
-    cell: ({ status }) => <small class={`pill ${STATUSES[status][1]}`}>{STATUSES[status][0]}</small>,
+    cell: ({ status }) => <AgentStatus status={status} />,
   },
   {
     name: 'agent_version',
@@ -74,12 +81,12 @@ const COLUMNS: readonly Column<Host>[] = [
     value: ({ networks }) => networks.map(({ cidr }) => cidr).join(' '),
     cell: ({ networks }) =>
       networks.map(({ id, cidr, vrf }) => (
-        <div key={id}>
+        <span key={id} class="served">
           <a class="address" href={linkTo('networks', id)}>
             {cidr}
           </a>{' '}
           {vrf !== 'default' && <small class="tag">VRF {vrf}</small>}
-        </div>
+        </span>
       )),
   },
 ];
@@ -122,14 +129,20 @@ function HowToConnect() {
   );
 }
 
+async function loadRows(client: Client): Promise<Row[]> {
+  const [hosts, { vms }] = await Promise.all([client.hosts.list(), client.summary({ vms: true })]);
+  const counts = new Map(vms?.hosts.map((host) => [host.name, host.vms]));
+  return hosts.map((host) => ({ ...host, vms: counts.get(host.name) }));
+}
+
 /** The hypervisors that run an agent. */
 export function HypervisorsPage({ client, live, route, can }: PageProps) {
   const [round, setRound] = useState(0);
   const { value, error } = useLoaded(
     live,
-    () => client.hosts.list(),
+    () => loadRows(client),
     [round],
-    ({ type }) => /^(?:host|reservation)_/.test(type),
+    ({ type }) => /^(?:host|ip|reservation)_/.test(type),
   );
   useEffect(() => {
     const timer = setTimeout(() => setRound(round + 1), POLL_MS);
@@ -137,7 +150,7 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
   }, [round]);
   const [chosen, choose] = useState<Host>();
   if (!value) return <Pending error={error} />;
-  const actions: Column<Host> = {
+  const actions: Column<Row> = {
     name: 'actions',
     title: '',
     look: 'actions',

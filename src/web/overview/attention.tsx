@@ -35,7 +35,7 @@ export function Attention({ summary, selection, cluster }: AttentionProps) {
 }
 
 function concernsOf(
-  { status, reason, levels, missing, critical_drift, pending_proposals, hosts }: Summary,
+  { status, reason, levels, missing, critical_drift, pending_proposals, hosts, vms }: Summary,
   { vrf = '', account = '' }: FacetSelection,
 ): Concern[] {
   const [nearly = 0, full = 0] = [90, 100].map((level) => levels.find(({ percent }) => percent === level)?.networks);
@@ -45,6 +45,13 @@ function concernsOf(
   if (full > 0) found.push({ text: `${networks(full)} full`, href: fullest, isUrgent: true });
   if (hosts.out_of_step > 0) {
     const text = `${counted(hosts.out_of_step, 'hypervisor')} ${hosts.out_of_step === 1 ? 'is' : 'are'} offline or out of step`;
+    found.push({ text, href: linkTo('hypervisors'), isUrgent: true });
+  }
+  const dead = vms?.hosts.filter((host) => host.status === 'dead' && host.vms > 0) ?? [];
+  if (dead[0]) {
+    const left = dead.reduce((sum, host) => sum + host.vms, 0);
+    const where = dead.length === 1 ? `the dead hypervisor ${dead[0].name}` : counted(dead.length, 'dead hypervisor');
+    const text = `${counted(left, 'VM')} ${left === 1 ? 'is' : 'are'} left on ${where}`;
     found.push({ text, href: linkTo('hypervisors'), isUrgent: true });
   }
   if (critical_drift > 0) {

@@ -6,6 +6,7 @@ import { useLoaded } from '../live.ts';
 import { Attention } from './attention.tsx';
 import { Columns } from './charts.tsx';
 import { Facets, type FacetSelection, selectionIn } from './facets.tsx';
+import { Hypervisors } from './hypervisors.tsx';
 import { Changes, Containers, Created, FillingFirst, Fullest, Nodes } from './panels.tsx';
 import { useRecent } from './recent.ts';
 import { Shares } from './shares.tsx';
@@ -52,18 +53,19 @@ export function OverviewPage(props: PageProps) {
             <div>
               <FillingFirst {...forecast} fullest={summary.fullest} />
               <Fullest fullest={summary.fullest} isCalm={forecast.value?.networks.length === 0} />
+              <Containers containers={summary.containers} />
             </div>
             <div>
               <Created days={forecast.value?.days ?? []} />
+              <Hypervisors hosts={summary.vms?.hosts ?? []} />
               <Shares summary={summary} onSelect={(by, name) => setQuery({ ...selection, [by]: name })} />
-              <Containers containers={summary.containers} />
             </div>
             <div>
               {cluster && <Nodes cluster={cluster} />}
               {recent && isDrawn && <Changes changes={recent.changes} />}
             </div>
           </div>
-          <Command path={`/api/v1/summary${key === '{}' ? '' : `?${new URLSearchParams(route.query).toString()}`}`} />
+          <Command path={`/api/v1/summary?${new URLSearchParams([...route.query, ['vms', 'true']]).toString()}`} />
         </>
       )}
     </div>
@@ -77,12 +79,28 @@ interface TilesProps {
   readonly perMinute: readonly number[] | undefined;
 }
 
-function Tiles({ summary: { addresses, networks, levels, expiring, missing }, selection, perMinute }: TilesProps) {
+function Tiles({ summary, selection, perMinute }: TilesProps) {
+  const { addresses, networks, levels, expiring, missing, vms, hosts } = summary;
   const nearly = levels.find((level) => level.percent === 90)?.networks ?? 0;
   const { vrf = '', account = '' } = selection;
   const listOf = (filter: FacetSelection) => linkTo('allocations', undefined, { ...filter, vrf, account });
   return (
     <dl class="tiles">
+      <Tile
+        name="VMs"
+        value={vms ? amount(vms.total) : '…'}
+        note={vms ? 'with an address' : 'being counted'}
+        href={linkTo('vms', undefined, { vrf })}
+      />
+      {hosts.total > 0 && (
+        <Tile
+          name="Hypervisors"
+          value={amount(hosts.total)}
+          note={hosts.out_of_step === 0 ? 'all in step' : `${amount(hosts.out_of_step)} not in step`}
+          isBad={hosts.out_of_step > 0}
+          href={linkTo('hypervisors')}
+        />
+      )}
       {addresses.map((family) => (
         <Space key={family.family} {...family} />
       ))}

@@ -20,7 +20,7 @@ export interface Recent {
   readonly perMinute: readonly number[];
 }
 
-const SHOWN = 8;
+const SHOWN = 10;
 const MINUTES = 15;
 const MINUTE_MS = 60_000;
 /** Entries of the audit log with which it begins, and goes on after a lost connection. */

@@ -6,6 +6,8 @@ import type { FacetSelection } from './facets.tsx';
 
 /** A failing cluster member or a silent agent causes no event, so the page asks again after this time; milliseconds. */
 const POLL_MS = 10_000;
+/** While the service counts the VMs of a large site for the first time; milliseconds. */
+const COUNTING_MS = 2000;
 
 /** The summary of the selected networks, with the members of the cluster if there is one. */
 export function useSummary(
@@ -13,12 +15,12 @@ export function useSummary(
   selection: FacetSelection,
 ): Loaded<Summary> {
   const [round, setRound] = useState(0);
-  const load = () => client.summary({ ...selection, include: 'cluster' });
+  const load = () => client.summary({ ...selection, include: 'cluster', vms: true });
   const loaded = useLoaded(live, load, [client, JSON.stringify(selection), round]);
   useEffect(() => {
     const { value } = loaded;
-    if (!value || (!value.cluster_mode && value.hosts.total === 0)) return;
-    const timer = setTimeout(() => setRound((last) => last + 1), POLL_MS);
+    if (!value || (value.vms && !value.cluster_mode && value.hosts.total === 0)) return;
+    const timer = setTimeout(() => setRound((last) => last + 1), value.vms ? POLL_MS : COUNTING_MS);
     return () => clearTimeout(timer);
   }, [loaded]);
   return loaded;

@@ -1,0 +1,15 @@
+import type { Host } from '../../client/client.ts';
+
+/** The title and the look of each status. */
+const STATUSES = {
+  online: ['Online', 'good'],
+  offline: ['Offline', 'alarm'],
+  dead: ['Declared dead', ''],
+  none: ['No agent', ''],
+} as const;
+
+/** @param props.status null: the hypervisor has no agent */
+export function AgentStatus({ status }: { readonly status: Host['status'] | null }) {
+  const [title, look] = STATUSES[status ?? 'none'];
+  return <small class={`pill ${look}`}>{title}</small>;
+}

@@ -1,0 +1,35 @@
+import type { Summary } from '../../client/client.ts';
+import { AgentStatus } from '../hypervisors/status.tsx';
+import { amount } from '../parts.tsx';
+import { HostLink } from '../vms/vm-link.tsx';
+import { Panel } from './panels.tsx';
+
+const SHOWN = 6;
+
+/** The hypervisors with the most VMs. */
+export function Hypervisors({ hosts }: Pick<NonNullable<Summary['vms']>, 'hosts'>) {
+  if (hosts.length === 0) return null;
+  const most = Math.max(1, hosts[0]?.vms ?? 0);
+  return (
+    <Panel
+      title="VMs by hypervisor"
+      note={hosts.length > SHOWN ? `the ${SHOWN} with the most` : undefined}
+      look="by-host"
+    >
+      <ul>
+        {hosts.slice(0, SHOWN).map(({ name, vms, status }) => (
+          <li key={name}>
+            <span>
+              <HostLink host={name} />
+              {status !== undefined && status !== 'online' && <AgentStatus status={status} />}
+            </span>
+            <span class="bar" aria-hidden="true">
+              <span class="used" style={{ width: `${(vms / most) * 100}%` }} />
+            </span>
+            <b class="number">{amount(vms)}</b>
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  );
+}
