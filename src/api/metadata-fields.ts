@@ -4,7 +4,7 @@
 export interface MetadataField {
   /** What a value is: `text` has at most 64 characters, `file` is a path or URL, and a plural is a list or a map. */
   readonly kind:
-    'text' | 'domain' | 'address' | 'file' | 'whole' | 'flag' | 'labels' | 'domains' | 'addresses' | 'routes';
+    'text' | 'domain' | 'address' | 'file' | 'whole' | 'flag' | 'labels' | 'domains' | 'addresses' | 'routes' | 'macs';
   /** For error messages and the OpenAPI document: it must be … */
   readonly rule: string;
   /** The only values. */
@@ -107,6 +107,11 @@ export const METADATA_FIELDS = {
     kind: 'file',
     rule: 'a path or URL of at most 127 printable ASCII characters, such as ipxe.efi',
     help: 'File for network boot with UEFI (default: the boot file)',
+  },
+  fixed_macs: {
+    kind: 'macs',
+    rule: 'at most 256 addresses, each with the only MAC that may use it, such as {"203.0.113.7":"00:50:56:00:00:07"}',
+    help: 'Addresses that need a certain MAC, as IP=MAC, separated by commas',
   },
 } as const satisfies Readonly<Record<string, MetadataField>>;
 

@@ -10,13 +10,13 @@ export function parseMetadata({ kind }: MetadataField, text: string): unknown {
   if (kind === 'addresses' || kind === 'domains') return items;
   const pairs = items.map((item) => [item.slice(0, item.indexOf('=')), item.slice(item.indexOf('=') + 1)] as const);
   if (items.some((item) => !item.includes('='))) return undefined;
-  return kind === 'labels' ? Object.fromEntries(pairs) : pairs.map(([to, via]) => ({ to, via }));
+  return kind === 'labels' || kind === 'macs' ? Object.fromEntries(pairs) : pairs.map(([to, via]) => ({ to, via }));
 }
 
 /** The text that {@link parseMetadata} takes back. @param between the items of a list */
 export function formatMetadata(kind: MetadataField['kind'], value: unknown, between = ','): string {
   if (value === undefined || value === null) return '';
-  if (kind === 'labels') return pairsOf(Object.entries(value as Record<string, string>), between);
+  if (kind === 'labels' || kind === 'macs') return pairsOf(Object.entries(value as Record<string, string>), between);
   if (kind === 'routes')
     return pairsOf(
       (value as { to: string; via: string }[]).map(({ to, via }) => [to, via] as const),

@@ -47,6 +47,7 @@ const NAMES: Readonly<Record<string, string>> = {
   vlan: 'VLAN',
   mtu: 'MTU',
   dns_servers: 'DNS servers',
+  fixed_macs: 'Fixed MACs',
   ntp_servers: 'NTP servers',
   dhcp_lease_seconds: 'DHCP lease (s)',
   boot_file_uefi: 'UEFI boot file',

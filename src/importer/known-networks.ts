@@ -2,6 +2,7 @@ import type { Network } from '../client/client.ts';
 import { isObject } from '../input/json.ts';
 import { BITS, formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress, overlaps, parseCidr } from '../net/cidr.ts';
+import { parseRange, type Range } from '../net/range.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { Warn } from '../input/decode.ts';
 import { MAX_NETWORKS } from './batches.ts';
@@ -14,6 +15,8 @@ interface Known {
   readonly cidr: Cidr;
   readonly vrf: unknown;
   readonly gateway: unknown;
+  /** The addresses of a point-to-point network, whose CIDR may cover those of all other VRFs. */
+  readonly ranges?: readonly Range[];
 }
 
 /** The networks of the service and of a file. The service is asked once, and only if a file needs it. */
@@ -38,7 +41,11 @@ export class KnownNetworks {
     for (const network of implied) {
       if (known.length > limit) return; // the file is refused, and comparing each with all others would take long
       const { cidr, vrf, gateway } = network;
-      const other = known.find((each) => (vrf === undefined || each.vrf === vrf) && overlaps(each.cidr, cidr));
+      const other = known.find(
+        (each) =>
+          overlaps(each.cidr, cidr) &&
+          (each.vrf === (vrf ?? DEFAULT_VRF) || (vrf === undefined && hasAddressIn(each, cidr))),
+      );
       const text = formatCidr(cidr);
       if (other && other.cidr.prefixLength !== cidr.prefixLength)
         warn(`The file's network ${text} is not added, because it overlaps ${formatCidr(other.cidr)}`);
@@ -124,9 +131,15 @@ export class KnownNetworks {
     return [...existing, ...networks.indexes().map((index) => networks.at(index))].flatMap((row) => {
       if (!isObject(row) || row.kind === 'container' || typeof row.cidr !== 'string') return [];
       const cidr = parseCidr(row.cidr);
-      return cidr ? { cidr, vrf: row.vrf ?? DEFAULT_VRF, gateway: row.gateway } : [];
+      const texts: readonly unknown[] = row.point_to_point && Array.isArray(row.ranges) ? row.ranges : [];
+      const ranges = texts.flatMap((text) => parseRange(String(text)) ?? []);
+      return cidr ? { cidr, vrf: row.vrf ?? DEFAULT_VRF, gateway: row.gateway, ranges } : [];
     });
   }
+}
+
+function hasAddressIn({ ranges = [] }: Known, cidr: Cidr): boolean {
+  return ranges.length === 0 || ranges.some(({ first, last }) => first <= lastAddress(cidr) && last >= cidr.base);
 }
 
 function otherGateway(cidr: Cidr, gateway: string): string {

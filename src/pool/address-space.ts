@@ -19,6 +19,7 @@ import { cursorAt } from './space/network-pools.ts';
 import { NetworkIndex } from './tree/network-index.ts';
 import { Replacement } from './replacement.ts';
 import { copyCursors, findSharedOwner } from './reshape.ts';
+import { withoutMereCovers } from './scattered.ts';
 import type { Strangers } from './strangers.ts';
 import { AllocationRecords } from './table/allocation-records.ts';
 import type { Amount } from './table/amount.ts';
@@ -110,7 +111,7 @@ export class AddressSpace {
   /** The networks that contain an address, at most one in each VRF; none when the text is not an address. */
   networksAt(ip: string, vrf?: string): readonly Network[] {
     const address = parseAddress(ip);
-    return address ? this.#networks.containing(address, vrf) : [];
+    return address ? withoutMereCovers(this.#networks.containing(address, vrf), ip) : [];
   }
 
   /** The networks of a VRF that have addresses in common with a CIDR, in order. */

@@ -11,6 +11,8 @@ export interface Metadata extends GuestMetadata {
   readonly account?: string;
   readonly vlan?: number;
   readonly labels?: Readonly<Record<string, string>>;
+  /** By address, the only MAC that may use it; see decide/fixed-macs.ts. */
+  readonly fixed_macs?: Readonly<Record<string, string>>;
 }
 
 /** The settings that a VM gets together with an address. */

@@ -13,6 +13,7 @@ interface KindValues {
   readonly flag: boolean;
   readonly domains: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
+  readonly macs: Readonly<Record<string, string>>;
   readonly addresses: readonly string[];
   readonly routes: readonly { readonly to: string; readonly via: string }[];
 }
@@ -45,6 +46,12 @@ const KINDS: Readonly<Record<MetadataField['kind'], (field: MetadataField) => ob
       required: ['to', 'via'],
       additionalProperties: false,
     },
+  }),
+  macs: () => ({
+    type: 'object',
+    maxProperties: 256,
+    patternProperties: { '^.{1,64}$': { type: 'string', maxLength: 24 } },
+    additionalProperties: false,
   }),
   labels: () => ({
     type: 'object',

@@ -1,4 +1,4 @@
-import { addressField, cidrField, invalid } from '../../api/fields.ts';
+import { addressField, cidrField, invalid, macField } from '../../api/fields.ts';
 import { METADATA_FIELDS, type MetadataField } from '../../api/metadata-fields.ts';
 import { formatAddress } from '../../net/address.ts';
 import { formatCidr } from '../../net/cidr.ts';
@@ -30,7 +30,18 @@ function canonical(name: string, value: unknown): unknown {
     return (value as string[]).map((text) => addressText(name, text));
   if (name === 'boot_server') return addressText(name, value as string);
   if (name === 'routes') return (value as Route[]).map(routeOf);
+  if (name === 'fixed_macs') return fixedMacsOf(value as Record<string, string>);
   return value;
+}
+
+function fixedMacsOf(requested: Readonly<Record<string, string>>): Record<string, string> {
+  const macs: Record<string, string> = {};
+  for (const [text, mac] of Object.entries(requested)) {
+    const ip = addressText('fixed_macs', text);
+    if (ip in macs) throw invalid('fixed_macs', `it lists ${ip} twice`);
+    macs[ip] = macField('fixed_macs', mac);
+  }
+  return macs;
 }
 
 function addressText(field: string, text: string): string {

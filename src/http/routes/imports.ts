@@ -113,7 +113,8 @@ function* importRowsOf({ networks = [], allocations = [] }: ImportBody, ignored:
 /** The networks of an import in which all rows were valid. */
 function cidrsOf({ networks = [] }: ImportBody): Cidr[] {
   return networks.flatMap((row) => {
-    const { cidr } = (row ?? {}) as { readonly cidr?: unknown };
+    const { cidr, point_to_point } = (row ?? {}) as Readonly<Record<string, unknown>>;
+    if (point_to_point) return []; // no guest sees its CIDR
     return typeof cidr === 'string' ? (parseCidr(cidr) ?? []) : [];
   });
 }

@@ -8,7 +8,7 @@ import { matcherOf } from '../../service/core/network-filter.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { sortTree } from '../../service/networks/tree-order.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
-import type { Networks } from '../../service/networks/networks.ts';
+import { blocksOf, type Networks } from '../../service/networks/networks.ts';
 import type { Carving } from '../../service/networks/carving.ts';
 import type { DeletedNetworks } from '../../service/networks/deleted-networks.ts';
 import type { Deletions } from '../../service/networks/deletions.ts';
@@ -149,7 +149,7 @@ export function networkHandlers(
       refuseRealizing(realizing);
       const network = await networks.add(scopeOf(ctx), spec);
       ctx.set('Location', `${prefixOf(ctx)}/api/v1/networks/${network.id}`);
-      warnOfUse(ctx, [network.cidr]);
+      warnOfUse(ctx, blocksOf(network.cidr, network.settings));
       respondTagged(ctx, 201, shown(ctx, network));
     },
 
@@ -189,7 +189,7 @@ export function networkHandlers(
         return;
       }
       const network = await networks.update(scopeOf(ctx), params.network, change, vrf, precondition);
-      if (cidr !== undefined) warnOfUse(ctx, [network.cidr]);
+      if (cidr !== undefined) warnOfUse(ctx, blocksOf(network.cidr, network.settings));
       respondTagged(ctx, 200, shown(ctx, network));
     },
 

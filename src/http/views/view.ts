@@ -16,7 +16,13 @@ import type { PastAllocation } from '../../service/history/history.ts';
 import { endOf } from '../../service/history/tenure.ts';
 import type { Block, TreeEntry } from '../../service/networks/containers.ts';
 import type { DeletedBlock } from '../../service/networks/deleted-networks.ts';
-import { guestMetadataOf, guestPrefixLength, type Network, statusOf } from '../../service/networks/networks.ts';
+import {
+  blocksOf,
+  guestMetadataOf,
+  guestPrefixLength,
+  type Network,
+  statusOf,
+} from '../../service/networks/networks.ts';
 import type { LocatedReservation } from '../../service/allocations/reservations.ts';
 import { TimeFormatter } from './time-formatter.ts';
 
@@ -185,7 +191,9 @@ export class Views {
       unique_mac: settings.unique_mac ?? false,
       max_addresses: settings.max_addresses ?? null,
       max_prefixes: settings.max_prefixes ?? null,
-      ...(findSpecialUse(network.cidr)?.isUnreachable ? { special: true } : {}),
+      ...(blocksOf(network.cidr, settings).some((block) => findSpecialUse(block)?.isUnreachable)
+        ? { special: true }
+        : {}),
       ranges: [...(settings.ranges ?? [])],
       excluded: [...settings.excluded],
       ...settings.meta,

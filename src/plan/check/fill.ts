@@ -4,6 +4,7 @@ import { assertValidNetwork, refuseUnreachable } from '../../pool/decide/network
 import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import { statsOutsidePools } from '../../pool/space/pool-stats.ts';
+import { isScattered } from '../../pool/scattered.ts';
 import { blockAt } from '../../pool/tree/blocks.ts';
 import { findRoom, growsIntoOccupied, type Surroundings } from '../surroundings.ts';
 import { capacityOf, type Finding, findingOf, type Remedy, subjectOf } from './finding.ts';
@@ -44,8 +45,8 @@ export function undersized(
   isRealized: boolean,
 ): Finding {
   const { cidr, cidrText } = network;
-  const larger = blockAt(cidr, cidr.base, cidr.prefixLength - 1);
-  const block = around && !isRealized && canGrow(around, network, larger) ? formatCidr(larger) : undefined;
+  const larger = isScattered(cidr, network.settings) ? undefined : blockAt(cidr, cidr.base, cidr.prefixLength - 1);
+  const block = larger && around && !isRealized && canGrow(around, network, larger) ? formatCidr(larger) : undefined;
   const where = isOutsidePools ? ' outside its pools, where a request without a pool gets its address' : '';
   return findingOf(
     'undersized',
@@ -60,6 +61,8 @@ export function undersized(
 function remedyFor(network: Network, larger: string | undefined, around: Surroundings | undefined): Remedy {
   const { id, vrf, cidr } = network;
   if (!around) return ['Release unused addresses, or ask for a larger network', `ippool list -n ${id}`];
+  if (isScattered(cidr, network.settings))
+    return ['Order more addresses, and add them to its ranges', `ippool network update ${id} --range RANGES`];
   if (larger !== undefined)
     return ['Let it grow, or add another network', `ippool network resize ${id} --cidr ${larger} --dry-run`];
   const remedy = 'It cannot grow: add another network';
@@ -72,7 +75,7 @@ function remedyFor(network: Network, larger: string | undefined, around: Surroun
 
 function canGrow(around: Surroundings, network: Network, larger: Cidr): boolean {
   try {
-    refuseUnreachable(larger);
+    refuseUnreachable(larger, network.settings);
     assertValidNetwork(around.pool, network, network.vrf, larger, network.settings);
     return !growsIntoOccupied(around, network, larger);
   } catch (error) {

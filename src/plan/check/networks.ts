@@ -5,6 +5,7 @@ import type { Network } from '../../pool/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import type { Reservation } from '../../pool/reservation.ts';
+import { blocksOf } from '../../pool/scattered.ts';
 import { amount, DAY_MS, type Finding, findingOf, type FindingSubject, subjectOf } from './finding.ts';
 
 /** After this time, a network that gives no new addresses should be empty, and a VM should use what is reserved for it. */
@@ -42,7 +43,7 @@ function checkName(block: Block, names: RegExp | undefined): Finding | undefined
 
 function checkSpace(block: Block): Finding | undefined {
   const { cidr, cidrText } = block;
-  const use = findRegisteredUse(cidr);
+  const use = blocksOf(cidr, block.settings).map(findRegisteredUse).find(Boolean);
   if (use) {
     const problem = `${cidrText} has addresses of ${use.cidr}, which is for ${use.name}`;
     return findingOf('special_use', [subjectOf(block)], problem, [

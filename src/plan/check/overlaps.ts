@@ -1,5 +1,6 @@
 import { contains } from '../../net/cidr.ts';
 import type { Network } from '../../pool/network.ts';
+import { isScattered } from '../../pool/scattered.ts';
 import { type Finding, findingOf, subjectOf } from './finding.ts';
 
 /**
@@ -13,6 +14,7 @@ export function* checkOverlaps(networks: readonly Network[]): Generator<Finding 
   /** Each is around the next one, so they are of different VRFs. */
   const around: Network[] = [];
   for (const network of networks) {
+    if (isScattered(network.cidr, network.settings)) continue; // its CIDR says nothing about its addresses
     while (around.length > 0 && !contains(around.at(-1)?.cidr ?? network.cidr, network.cidr)) around.pop();
     const other = around.at(-1);
     around.push(network);

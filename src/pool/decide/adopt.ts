@@ -5,6 +5,7 @@ import { unmarkDeclared } from '../declaration.ts';
 import type { Attributes, IpAdopted, Origin, Owner, PoolEvent } from '../events.ts';
 import type { Network } from '../network.ts';
 import { isSameVm } from '../normalize.ts';
+import { withFixedMac } from './fixed-macs.ts';
 import { type HostReport, hostChange } from './host.ts';
 import { findConflictingMac, refuseSameMac } from './mac.ts';
 import { placeOf } from './release.ts';
@@ -111,7 +112,7 @@ function adoptionOf(
     ...identityOf(allocation),
     ...owner,
     from: ownerOf(allocation),
-    ...attributes,
+    ...withFixedMac(network, allocation, attributes),
     allocated_at: allocation.allocated_at,
     ...origin,
   };

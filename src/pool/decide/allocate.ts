@@ -11,6 +11,7 @@ import { refuseInactive } from '../network-status.ts';
 import { type NetworkPool, poolField } from '../space/network-pools.ts';
 import type { AddressSpace } from '../address-space.ts';
 import type { Strategy } from '../space/strategy.ts';
+import { fixedMacAt, macChoiceIn, withFixedMac } from './fixed-macs.ts';
 import { hostChange, type HostReport, standsForHost } from './host.ts';
 import { refuseSameMac } from './mac.ts';
 import { findPlace, type Placement } from './place.ts';
@@ -95,6 +96,7 @@ export function decideAllocate(
       standsFor,
       strangers,
       mac,
+      macChoice: macChoiceIn(network, mac, size),
     },
     strategy,
     origin.at,
@@ -126,8 +128,9 @@ export function decideAllocate(
     place.requested ? REQUESTED : undefined,
     place.requested ? endedCooling(network, place) : undefined,
   );
-  refuseSameMac(network, event);
-  return [event];
+  const allocated = withFixedMac(network, place, event);
+  refuseSameMac(network, allocated);
+  return [allocated];
 }
 
 /** The owner for which a place is found. The holds of a linked VM name its domain, so it gets a held address back under that UUID. */
@@ -236,7 +239,7 @@ function refuseOther(
   });
 }
 
-/** A MAC derived from the address that no other allocation of the VRF has; undefined unless the request is for `auto`. */
+/** The fixed MAC of an address, or a derived one that no other allocation of the VRF has; undefined unless the request is for `auto`. */
 export function macFor(
   pool: AddressSpace,
   network: Network,
@@ -244,6 +247,8 @@ export function macFor(
   { attributes }: Pick<AllocationSpec, 'attributes'>,
 ): string | undefined {
   if (attributes.mac !== 'auto') return undefined;
+  const fixed = fixedMacAt(network, offset);
+  if (fixed !== undefined) return fixed;
   const { family } = network.cidr;
   for (let attempt = firstAttemptIn(network.vrf); ; attempt++) {
     const mac = macOf(family, network.origin + offset, attempt);

@@ -100,6 +100,10 @@ function settingsOf(spec: ContainerSpec, before: ContainerSettings): ContainerSe
   const description = spec.description === undefined ? before.description : spec.description;
   const tags = spec.tags ?? before.tags ?? [];
   const meta = changeMetadata(before.meta, spec.meta);
+  if (meta?.fixed_macs) {
+    const text = 'fixed_macs cannot be set on a container, which provides no addresses: set it on a network';
+    throw new PoolError('invalid_request', text, { field: 'fixed_macs' });
+  }
   return {
     ...(name ? { name } : {}),
     ...(description ? { description } : {}),

@@ -11,6 +11,7 @@ import type { AddressSpace } from '../address-space.ts';
 import { findPoolConflict } from '../pool-settings.ts';
 import { misplacedIn } from '../reshape.ts';
 import { isInside, refuseUnusable } from './announced.ts';
+import { refuseInvalidFixedMacs } from './fixed-macs.ts';
 import { inUseError, NAMED } from './in-use.ts';
 import { PREFIX_LENGTHS } from './network-validation.ts';
 import { type Gateway, gatewayIn } from './network.ts';
@@ -23,7 +24,16 @@ export interface MergeSpec {
 }
 
 /** What may differ: one is chosen, or both apply. */
-const OWN: ReadonlySet<string> = new Set(['name', 'description', 'tags', 'flags', 'excluded', 'ranges', 'pools']);
+const OWN: ReadonlySet<string> = new Set([
+  'name',
+  'description',
+  'tags',
+  'flags',
+  'excluded',
+  'ranges',
+  'pools',
+  'fixed_macs',
+]);
 
 /**
  * Merges a network with its neighbors, which together are a larger block. It keeps its id, name, description, tags, and gateway.
@@ -62,6 +72,7 @@ export function draftMerge(pool: AddressSpace, network: Network, spec: MergeSpec
     if (misplaced.length > 0) throw inUseError(each, misplaced, `${what}: release them, or choose another gateway`);
   }
   const meta = mergedMetadata(network, others);
+  refuseInvalidFixedMacs(block, meta);
   refuseUnusable(block, meta, { cidr, meta: settings.meta });
   const part = {
     network: id,
@@ -114,7 +125,7 @@ function refuseDifference(network: Network, other: Network): void {
   throw new PoolError('network_in_use', text, { network: id, settings: differing });
 }
 
-/** The metadata of a network with the routes of the others. Routes to one destination must agree, unless both go via the gateway. */
+/** The metadata of a network with the routes and fixed MACs of the others. Routes to one destination must agree, unless both go via the gateway. */
 function mergedMetadata(network: Network, others: readonly Network[]): Metadata | undefined {
   const { meta } = network.settings;
   const all = [network, ...others];
@@ -131,7 +142,8 @@ function mergedMetadata(network: Network, others: readonly Network[]): Metadata 
       }
     }
   }
-  return routes.length === 0 ? meta : changeMetadata(meta, { routes });
+  const fixed = all.flatMap(({ settings }) => Object.entries(settings.meta?.fixed_macs ?? {}));
+  return changeMetadata(meta, { routes, fixed_macs: Object.fromEntries(fixed) });
 }
 
 /** The ranges, exclusions, and pools of networks together. */

@@ -4,6 +4,7 @@ import { findSpecialUse } from '../../net/special-use.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import type { Network } from '../network.ts';
 import type { AddressSpace } from '../address-space.ts';
+import { blocksOf, isScattered } from '../scattered.ts';
 import type { Block } from '../tree/tree.ts';
 
 /** Prefix lengths of networks: from the largest to the smallest. */
@@ -20,19 +21,22 @@ export function assertValidNetwork(
   network: Network | undefined,
   vrf: string,
   cidr: Cidr,
-  { name }: NetworkSettings,
+  settings: NetworkSettings,
 ): void {
+  const { name } = settings;
   const { family, prefixLength } = cidr;
   const text = formatCidr(cidr);
   const [largest, smallest] = PREFIX_LENGTHS[family];
-  if (prefixLength < largest || prefixLength > smallest) {
-    const error = `cidr ${text} must be from /${largest} to /${smallest}`;
+  if ((prefixLength < largest && !isScattered(cidr, settings)) || prefixLength > smallest) {
+    const unless = family === 4 ? ', unless the network has point_to_point and ranges' : '';
+    const error = `cidr ${text} must be from /${largest} to /${smallest}${unless}`;
     throw new PoolError('invalid_request', error, { field: 'cidr' });
   }
   const other = pool.overlapping(cidr, vrf, network);
   if (other) {
     const called = other.settings.name === undefined ? other.id : `${other.id} (${other.settings.name})`;
-    throw new PoolError('network_overlap', `cidr ${text} overlaps ${other.cidrText} of network ${called}`, {
+    const remedy = isScattered(cidr, settings) ? ': put scattered addresses in a VRF of their own' : '';
+    throw new PoolError('network_overlap', `cidr ${text} overlaps ${other.cidrText} of network ${called}${remedy}`, {
       field: 'cidr',
       network: other.id,
       cidr: other.cidrText,
@@ -76,10 +80,13 @@ export function findNamesake(pool: AddressSpace, own: Block | undefined, vrf: st
 }
 
 /** @throws PoolError `invalid_request` for a network with addresses that no VM can use, such as 127.0.0.0/8 */
-export function refuseUnreachable(cidr: Cidr): void {
-  const use = findSpecialUse(cidr);
-  if (!use?.isUnreachable) return;
-  const what = `cidr ${formatCidr(cidr)} overlaps ${use.cidr} (${use.name}), which VMs cannot use`;
+export function refuseUnreachable(cidr: Cidr, settings: NetworkSettings): void {
+  const use = blocksOf(cidr, settings)
+    .map(findSpecialUse)
+    .find((each) => each?.isUnreachable);
+  if (!use) return;
+  const subject = isScattered(cidr, settings) ? 'One of the ranges' : `cidr ${formatCidr(cidr)}`;
+  const what = `${subject} overlaps ${use.cidr} (${use.name}), which VMs cannot use`;
   const text = `${what}: choose another, or add it with "special": true (ippool network add --special)`;
   throw new PoolError('invalid_request', text, { field: 'cidr', special_use: use.name });
 }

@@ -10,9 +10,11 @@ import { changeMetadata, type MetadataChange } from '../metadata.ts';
 import type { Network } from '../network.ts';
 import { type LifecycleSpec, lifecycleOf } from '../network-status.ts';
 import type { AddressSpace } from '../address-space.ts';
+import { isScattered } from '../scattered.ts';
 import { restorableFor } from '../snapshot.ts';
 import { Assignable } from '../space/assignable.ts';
 import { refuseUnusable } from './announced.ts';
+import { refuseInvalidFixedMacs, refuseOtherMacs } from './fixed-macs.ts';
 import { inUseError, refuseOrphans, reservationsOutside } from './in-use.ts';
 import { assertValidNetwork, refuseUnreachable } from './network-validation.ts';
 import { type PoolSpec, poolsFor } from './pools.ts';
@@ -78,7 +80,7 @@ export function decideAddNetwork(
   const gateway = gatewayIn(spec.cidr, spec.gateway ?? undefined, spec.meta);
   const settings = settingsOf({ ...spec, excluded }, spec.cidr, gateway, { excluded: [], strategy: 'round-robin' });
   refuseInvalidEnd(spec, settings, origin);
-  if (!spec.special) refuseUnreachable(spec.cidr);
+  if (!spec.special) refuseUnreachable(spec.cidr, settings);
   assertValidNetwork(pool, undefined, vrf, spec.cidr, settings);
   if (!spec.special) refuseUnusable(spec.cidr, settings.meta); // a restore takes a network as it was
   return [
@@ -121,11 +123,14 @@ export function decideUpdateNetwork(
     ...settings,
   };
   if (canonical(before) === canonical(after)) return [];
-  if (after.cidr !== before.cidr && !spec.special) refuseUnreachable(cidr);
+  const hasOtherSpace =
+    after.cidr !== before.cidr || (isScattered(cidr, settings) && String(after.ranges) !== String(before.ranges));
+  if (hasOtherSpace && !spec.special) refuseUnreachable(cidr, settings);
   assertValidNetwork(pool, network, network.vrf, cidr, settings);
   if (spec.gateway === undefined && gateway !== undefined)
     gatewayIn(cidr, { family: cidr.family, value: gateway }, meta);
   refuseOrphans(network, cidr, gateway, settings);
+  refuseOtherMacs(network, settings.meta);
   refuseUnusable(cidr, settings.meta, { cidr: network.cidr, meta: network.settings.meta });
   // Only the reservations of hosts' own addresses can be outside by now, and no VM can get those addresses any more.
   const ended = reservationsOutside(network, cidr).flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
@@ -220,6 +225,7 @@ function settingsOf(
   const expires_at = lifecycle.status === 'reserved' ? either(spec.expires_at, before.expires_at) : undefined;
   const flags = spec.flags ?? before.flags;
   const meta = changeMetadata(before.meta, spec.meta);
+  refuseInvalidFixedMacs(cidr, meta);
   const excluded = spec.excluded ? rangeTexts(cidr, spec.excluded, 'excluded') : before.excluded;
   const assignable = () => new Assignable(cidr, gateway, { ranges, excluded, ...(meta && { meta }) }, [], 0n).spans;
   const pools = poolsFor(cidr, spec.pools, before.pools ?? [], assignable);

@@ -12,6 +12,7 @@ import { type FindObstacle, skipping } from '../space/skipping.ts';
 import type { Strangers } from '../strangers.ts';
 import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
 import { lowest, pickOne, pickRun, pickWithin, type Searchable, type Strategy } from '../space/strategy.ts';
+import type { MacChoice } from './fixed-macs.ts';
 
 /** What an owner needs. */
 interface Need {
@@ -31,6 +32,8 @@ interface Need {
   readonly strangers?: Strangers | undefined;
   /** As in the request. */
   readonly mac?: string | null | undefined;
+  /** Undefined: the network has no fixed MACs. */
+  readonly macChoice?: MacChoice | undefined;
 }
 
 /** A place in a network. */
@@ -41,7 +44,7 @@ export interface Placement {
   readonly requested: boolean;
 }
 
-/** Finds a place, in this order: the requested one, a reserved one, the previous one, and what the strategy chooses. */
+/** Finds a place, in this order: the requested one, a reserved one, the one with the NIC's MAC, the previous one, and what the strategy chooses. */
 export function findPlace(network: Network, need: Need, strategy: Strategy, now: number): Placement {
   const { owner, ip, size } = need;
   if (ip !== undefined) return named(network, ip, need);
@@ -51,6 +54,7 @@ export function findPlace(network: Network, need: Need, strategy: Strategy, now:
   const isNear = previous !== undefined && isIn(region, { first: previous, last: previous + size - 1n });
   const own =
     reservedFor(network, assignable, need, previous) ??
+    fixedFor(network, assignable, need) ??
     (isNear && !isLost(network, need, previous) ? previous : undefined);
   if (own !== undefined) return { offset: own, last: own + size - 1n, requested: true };
   const place = need.strangers
@@ -60,8 +64,17 @@ export function findPlace(network: Network, need: Need, strategy: Strategy, now:
   return place;
 }
 
-/** Whether another device has taken an owner's previous address. Without a MAC to compare, that device may be the owner. */
-function isLost(network: Network, { strangers, mac }: Need, previous: bigint): boolean {
+/** The address whose fixed MAC the NIC has, if it is available. Like a reserved one, it may be in any pool. */
+function fixedFor(network: Network, assignable: AssignableTo, { owner, pool, macChoice }: Need): bigint | undefined {
+  if (macChoice?.own === undefined) return undefined;
+  const span = { first: macChoice.own, last: macChoice.own };
+  const isOpen = isIn(pool, span) && assignable.firstUnassignable(span, false) === undefined;
+  return isOpen && !isClaimed(network, span, owner) ? span.first : undefined;
+}
+
+/** Whether an owner's previous address needs another MAC, or another device has taken it. Without a MAC to compare, that device may be the owner. */
+function isLost(network: Network, { strangers, mac, macChoice, size }: Need, previous: bigint): boolean {
+  if (macChoice?.findObstacle({ first: previous, last: previous + size - 1n }) !== undefined) return true;
   return (
     strangers !== undefined &&
     typeof mac === 'string' &&
@@ -89,9 +102,10 @@ function choose(
   need: Need,
   strategy: Strategy,
   region: Region | undefined,
-  findObstacle?: FindObstacle,
+  findStranger?: FindObstacle,
 ): Placement | undefined {
-  const { size } = need;
+  const { size, macChoice } = need;
+  const findObstacle = macChoice ? (span: Span) => macChoice.findObstacle(span) ?? findStranger?.(span) : findStranger;
   const { sticky } = network.cooldown;
   const picked = pick(network, skipping(sticky.preferred, findObstacle), need, strategy, region);
   if (picked !== undefined) return { offset: picked, last: picked + size - 1n, requested: false };
@@ -309,7 +323,7 @@ function oldestCooling(
 /** The message begins as that of other products, whose clients compare it. */
 function exhausted(
   network: Network,
-  { owner, size, isPrefix, pool, strangers }: Need,
+  { owner, size, isPrefix, pool, strangers, macChoice }: Need,
   now: number,
   region: Region | undefined,
 ): PoolError {
@@ -317,13 +331,16 @@ function exhausted(
   const isHere = ({ offset }: CoolingSpan) => isIn(region, { first: offset, last: offset });
   const next = cooling > 0n ? network.cooldown.oldest(isHere)?.cooling_until : undefined;
   const hasRoomElsewhere = !pool && region !== undefined && size === 1n && network.free.count > 0n;
-  const isWithheld =
-    strangers && size === 1n && pick(network, network.free, { size, isPrefix }, lowest, region) !== undefined;
-  const advice = isWithheld
-    ? ': unknown devices use the free addresses; see ippool drift list'
-    : hasRoomElsewhere
-      ? ': the free addresses are in pools that a request must name; set pool, or change the pools'
-      : '';
+  const hasRoom = (findObstacle?: FindObstacle) =>
+    size === 1n &&
+    pick(network, skipping(network.free, findObstacle), { size, isPrefix }, lowest, region) !== undefined;
+  let advice = '';
+  if (strangers && hasRoom(macChoice?.findObstacle))
+    advice = ': unknown devices use the free addresses; see ippool drift list';
+  else if (macChoice && hasRoom())
+    advice = ': the free addresses have fixed MACs; give the NIC one of those MACs, or omit mac';
+  else if (hasRoomElsewhere)
+    advice = ': the free addresses are in pools that a request must name; set pool, or change the pools';
   const text = `No available IPs in pool${advice}`;
   return new PoolError(
     'pool_exhausted',

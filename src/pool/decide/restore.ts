@@ -20,6 +20,7 @@ import type { NetworkSettings } from '../network-settings.ts';
 import type { Network } from '../network.ts';
 import { settingsOf } from '../network-settings.ts';
 import { isSameVm } from '../normalize.ts';
+import { withFixedMac } from './fixed-macs.ts';
 import { placeOf } from './release.ts';
 
 // Turns the records of an export into events with the same outcome: the same owner, time, and end of a lease. The rules for
@@ -177,7 +178,7 @@ export function restoreAllocation(
     ...at,
     ...storedIdOf(spec, { vrf: network.vrf, ip: at.ip, allocated_at }),
     ...ownerOf(spec),
-    ...attributesOf(spec),
+    ...withFixedMac(network, place, attributesOf(spec)),
     allocated_at,
     requested: true,
     ...origin,

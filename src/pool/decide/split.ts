@@ -9,6 +9,7 @@ import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import { misplacedIn, type Part, spanOf } from '../reshape.ts';
 import { isInside, refuseUnusable } from './announced.ts';
+import { refuseInvalidFixedMacs } from './fixed-macs.ts';
 import { inUseError, NAMED } from './in-use.ts';
 import { PREFIX_LENGTHS } from './network-validation.ts';
 import { gatewayIn } from './network.ts';
@@ -70,9 +71,9 @@ const movedOf = (moved: number) => (moved === 0 ? {} : { moved });
 
 function refuseLength({ cidr, cidrText }: Network, length: number): void {
   const longest = Math.min(PREFIX_LENGTHS[cidr.family][1], cidr.prefixLength + Math.log2(MAX_PARTS));
-  if (length > cidr.prefixLength && length <= longest) return;
-  const rule =
-    longest === cidr.prefixLength ? 'cannot be split' : `can be split into /${cidr.prefixLength + 1} to /${longest}`;
+  const shortest = Math.max(PREFIX_LENGTHS[cidr.family][0], cidr.prefixLength + 1);
+  if (length >= shortest && length <= longest) return;
+  const rule = longest === cidr.prefixLength ? 'cannot be split' : `can be split into /${shortest} to /${longest}`;
   throw invalid('prefix_length', `${cidrText} ${rule}`);
 }
 
@@ -146,7 +147,9 @@ function metadataIn({ cidr, gatewayText, settings: { meta } }: Network, part: Pa
     const hasGateway = route.via === gatewayText && part.gateway !== undefined;
     return hasGateway ? { ...route, via: formatAddress(cidr.family, part.gateway) } : [];
   });
-  const own = routes ? changeMetadata(meta, { routes }) : meta;
+  const fixed = Object.entries(meta?.fixed_macs ?? {}).filter(([ip]) => isInside(part.cidr, ip));
+  const own = changeMetadata(meta, { routes, fixed_macs: Object.fromEntries(fixed) });
+  refuseInvalidFixedMacs(part.cidr, own);
   return own ? { meta: own } : {};
 }
 

@@ -2,6 +2,7 @@ import { type Allocation, attributesOf, identityOf, ownerOf } from '../allocatio
 import type { Attributes, IpUpdated, Origin, PoolEvent } from '../events.ts';
 import { changeMetadata, type MetadataChange } from '../metadata.ts';
 import type { Network } from '../network.ts';
+import { withFixedMac } from './fixed-macs.ts';
 import { refuseSameMac } from './mac.ts';
 import { placeOf } from './release.ts';
 
@@ -10,7 +11,7 @@ export type AttributesSpec = {
   readonly [Name in Exclude<keyof Attributes, 'meta'>]?: Attributes[Name] | null | undefined;
 } & { readonly meta?: MetadataChange | undefined };
 
-/** Changes attributes of an allocation; no event when nothing differs. @throws PoolError `mac_taken` */
+/** Changes attributes of an allocation; no event when nothing differs. @throws PoolError `mac_taken`, `address_reserved` */
 export function decideUpdate(
   network: Network,
   allocation: Allocation,
@@ -18,7 +19,8 @@ export function decideUpdate(
   origin: Origin,
 ): PoolEvent[] {
   const before = allocation.attributes;
-  const after = merge(before, spec);
+  const merged = merge(before, spec);
+  const after = merged.mac === before.mac ? merged : attributesOf(withFixedMac(network, allocation, merged));
   if (JSON.stringify(after) === JSON.stringify(before)) return [];
   if (after.mac !== before.mac) refuseSameMac(network, { vm_id: allocation.vm_id, mac: after.mac });
   return [updateOf(network, allocation, after, origin)];

@@ -9,6 +9,8 @@ import type { Network } from '../network.ts';
 
 /** What allocations in a network depend on: its CIDR, gateway, ranges, exclusions, reservations, and drain. */
 export const shapeOf = (network: string) => `shape/${network}`;
+/** Which addresses of a network have fixed MACs. */
+export const fixedMacsOf = (network: string) => `fixed-macs/${network}`;
 /** Which networks a VRF has. */
 export const networksOf = (vrf: string) => `networks/${vrf}`;
 /** Whether there is a container with an id. */

@@ -7,8 +7,18 @@ import { ownerKey } from '../allocation.ts';
 import { AllocationIds } from '../allocation-id.ts';
 import { Assignable } from '../space/assignable.ts';
 import type { Span } from '../../collections/span.ts';
-import { containerOf, freezeClaim, type LimitsOf, networksOf, placeOf, shapeOf, spanOf } from './claim-keys.ts';
+import {
+  containerOf,
+  fixedMacsOf,
+  freezeClaim,
+  type LimitsOf,
+  networksOf,
+  placeOf,
+  shapeOf,
+  spanOf,
+} from './claim-keys.ts';
 import { IDS, MACS, NETWORKS, OWNERS } from './claimed-pool.ts';
+import { fixedIn, fixedMacAt } from '../decide/fixed-macs.ts';
 import { findSameMac } from '../decide/mac.ts';
 import { placeOf as placeIn } from '../decide/release.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, NetworkUpdated, PoolEvent } from '../events.ts';
@@ -89,10 +99,12 @@ class Draft {
         this.#allocate(event);
         return;
       case 'ip_updated':
+        if (event.before?.mac !== undefined) this.#keep(fixedMacsOf(network));
         this.#requireIntact(event);
         this.#ownMac(event);
         return;
       case 'ip_adopted':
+        this.#keep(fixedMacsOf(network));
         this.#requireIntact(event);
         this.#free(OWNERS + network, ownerKey(event.from));
         this.#ownOwner(event, this.#pool.find(network));
@@ -213,6 +225,11 @@ class Draft {
     if (!network) return;
     const { id, vrf, settings } = network;
     this.#change(shapeOf(id));
+    for (const { first, mac } of fixedIn(network, event.meta)) {
+      if (mac === fixedMacAt(network, first)) continue;
+      this.#change(fixedMacsOf(id));
+      this.#freeze(id, { first: network.origin + first, last: network.origin + first });
+    }
     const cidr = (event.cidr === undefined ? undefined : parseCidr(event.cidr)) ?? network.cidr;
     const gateway = event.gateway === undefined ? network.gatewayText : (event.gateway ?? undefined);
     const isMoved = event.cidr !== undefined && event.cidr !== network.cidrText;

@@ -1,6 +1,7 @@
 import { finish, type Steps } from '../../collections/steps.ts';
 import { nextSlice } from '../../time-slicer.ts';
 import { macFor } from '../../pool/decide/allocate.ts';
+import { fixedMacsFirst } from '../../pool/decide/fixed-macs.ts';
 import { decideAdopt } from '../../pool/decide/adopt.ts';
 import { decideHostRelease } from '../../pool/decide/host.ts';
 import { decideRenew } from '../../pool/decide/lease.ts';
@@ -142,7 +143,7 @@ export class Allocations {
     const isOneNic = parts.length > 1 && isDual(parts);
     const events: PoolEvent[] = [];
     const results = new Map<RequestPart, AllocationResult>();
-    for (const part of parts) {
+    for (const part of isOneNic ? fixedMacsFirst(parts) : parts) {
       const decision = this.#decide(part, mac, origin, parts.length);
       earmark(decision.events);
       if (isOneNic) mac ??= decision.result.allocation.attributes.mac;

@@ -1,4 +1,5 @@
 import { type ErrorCode, PoolError } from '../../errors.ts';
+import { hasFixedMacs } from '../../pool/decide/fixed-macs.ts';
 import type { AllocationRequest } from './allocation-request.ts';
 import type { Feed, Subscription } from '../core/feed.ts';
 import type { Scope } from '../core/scope.ts';
@@ -77,7 +78,15 @@ export class AllocationWaitQueue {
   ): Promise<T> {
     const caller = scope.role && (scope.tenant ?? scope.actor);
     const networks = select ? undefined : this.#networksOf(scope, requests);
-    const needs = requests.map(({ pool, count, prefixLength }) => [pool, count, prefixLength]);
+    // An address with a fixed MAC may suit a later request although it does not suit the first.
+    const macOf = ({ network, vrf, attributes }: AllocationRequest) => {
+      if (!attributes.mac) return undefined;
+      const candidates = select
+        ? this.#visibility.networks(scope, vrf, select)
+        : this.#visibility.named(scope, network, vrf);
+      return candidates.some(hasFixedMacs) ? attributes.mac : undefined;
+    };
+    const needs = requests.map((request) => [request.pool, request.count, request.prefixLength, macOf(request)]);
     const name = JSON.stringify([
       needs,
       networks ?? [select, requests[0]?.vrf, scope.tenant, scope.networks && caller],

@@ -8,13 +8,14 @@ import {
 } from '../../pool/decide/network.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
+import { blocksOf } from '../../pool/scattered.ts';
 import { guestPrefixLength, innerGateway } from '../../pool/network-shape.ts';
 import { changeMetadata, guestMetadataOf, type MetadataChange, type Route } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
 import { lifecycleOf, statusOf } from '../../pool/network-status.ts';
 import { hostOf } from '../../pool/reservation.ts';
 
-export { changeMetadata, guestMetadataOf, guestPrefixLength, hostOf, innerGateway, lifecycleOf, statusOf };
+export { blocksOf, changeMetadata, guestMetadataOf, guestPrefixLength, hostOf, innerGateway, lifecycleOf, statusOf };
 export type { MetadataChange, Route, Network };
 import type { Span } from '../../collections/span.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';

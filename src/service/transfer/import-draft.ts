@@ -10,6 +10,7 @@ import type { NetworkAdded, Origin, Owner, PoolEvent } from '../../pool/events.t
 import type { Network } from '../../pool/network.ts';
 import { AddressSpace } from '../../pool/address-space.ts';
 import { storedOwner } from '../../pool/normalize.ts';
+import { withoutMereCovers } from '../../pool/scattered.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
 import type { Earmark } from '../core/decision.ts';
@@ -174,7 +175,7 @@ export class ImportDraft {
     const find = (all: Visibility, by: Scope) =>
       text === undefined ? all.containing(by, ip, vrf) : all.named(by, text, vrf);
     const fresh = find(this.#freshVisibility, this.#freshScope);
-    const network = onlyNetwork([...fresh, ...find(visibility, scope)], text ?? ip);
+    const network = onlyNetwork(withoutMereCovers([...fresh, ...find(visibility, scope)], ip), text ?? ip);
     if (network) return { pool: fresh.includes(network) ? this.#fresh : pool, network };
     if (text !== undefined) {
       const error = `No existing or imported network has the id, name or CIDR ${text}: add it first`;

@@ -1,5 +1,6 @@
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { formatCidr, overlaps, parseCidr } from '../../net/cidr.ts';
+import { parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { PoolError } from '../../errors.ts';
 import { refuseContainers } from '../../pool/decide/container.ts';
@@ -125,7 +126,8 @@ export class RestoreNetworks {
     // The rules for new networks, among those of this import. Running services may hold exclusions that are outside.
     const [cidr, gateway] = [parseCidr(spec.cidr), spec.gateway === undefined ? undefined : parseAddress(spec.gateway)];
     const { id, vrf, name, meta } = spec;
-    if (cidr) decideAddNetwork(this.#added, id, { cidr, gateway, vrf, name, meta, special: true }, origin);
+    const ranges = meta?.point_to_point ? spec.ranges?.flatMap((text) => parseRange(text) ?? []) : undefined;
+    if (cidr) decideAddNetwork(this.#added, id, { cidr, gateway, vrf, name, meta, ranges, special: true }, origin);
     const added = restoreNetwork(spec, spec.vrf === DEFAULT_VRF ? {} : { vrf: spec.vrf }, origin);
     const problem = violation(this.#added, added);
     if (problem !== undefined) throw new PoolError('invalid_request', problem, { field: 'networks' });

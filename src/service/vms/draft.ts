@@ -4,6 +4,7 @@ import type { Allocation } from '../../pool/allocation.ts';
 import { attachmentKeysOf, labelsDeclared } from '../../pool/attachment.ts';
 import { decideRename } from '../../pool/decide/adopt.ts';
 import { decideAllocate, leaseOf, macFor } from '../../pool/decide/allocate.ts';
+import { fixedMacsFirst } from '../../pool/decide/fixed-macs.ts';
 import { leaseWithin } from '../../pool/decide/lease.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
@@ -56,11 +57,12 @@ export class Draft {
    * @param mac `auto` derives it from the first address
    */
   addNic(slots: readonly Slot[], mac: string | undefined): void {
-    for (const slot of slots) {
+    for (const slot of fixedMacsFirst(slots)) {
       const result = slot.current ? this.#keep(slot, slot.current, mac) : this.#allocate(slot, mac);
       this.#options.declaration.check?.(result);
       this.declared.push(result);
       if (mac === 'auto') mac = result.allocation.attributes.mac ?? mac;
+      if (result.created) mac ??= result.allocation.attributes.mac;
     }
   }
 

@@ -32,6 +32,7 @@ function metadata(name: MetadataName, label: string, example = ''): Setting {
     addresses: 'list',
     text: 'text',
     labels: 'labels',
+    macs: 'labels',
     routes: 'routes',
   } as const;
   return { name, label, example, kind: kinds[kind] };
@@ -79,6 +80,7 @@ export const SECTIONS: readonly Section[] = [
         hint: 'Allows a gateway outside the network, such as fe80::1.',
       },
       { ...metadata('point_to_point', 'Point to point'), hint: 'Each VM gets a /32 or /128.' },
+      metadata('fixed_macs', 'Fixed MACs', '203.0.113.7=00:50:56:00:00:07'),
     ],
   },
   {
@@ -192,7 +194,7 @@ export const ONLY_WHEN_NEW: readonly string[] = ['vrf', 'reserve_first', 'reserv
 /** A container has no addresses, and so only these. */
 export const OF_CONTAINERS: readonly string[] = [
   ...['cidr', 'name', 'vrf', 'description', 'status', 'tags', 'template'],
-  ...Object.keys(METADATA_FIELDS),
+  ...Object.keys(METADATA_FIELDS).filter((name) => name !== 'fixed_macs'),
 ];
 
 /** The first two are always in view. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Network } from '../../../src/api/schemas/networks.ts';
+import { startNetbox } from '../../integration/netbox/site.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 import { startVmSite } from '../vms/site.ts';
@@ -71,6 +72,15 @@ describe('a gateway outside its network', () => {
     await remove('/networks/routed');
     assert.equal((await patch('/networks/upper', { excluded: [] })).status, 200);
     await refused(post('/networks/routed/restore'));
+  });
+
+  it('is not an address of its prefix in the NetBox API, which can replace it', async () => {
+    const { add, get, netbox } = await startNetbox();
+    await add('10.5.0.0/24', routed('10.4.0.1'));
+    assert.deepEqual(await netbox.addresses(), ['172.16.0.1/24']);
+    await netbox.create('/prefixes/', { prefix: '10.5.0.0/24' });
+    await netbox.create('/ip-addresses/', { address: '10.5.0.1/24', description: 'gateway' });
+    assert.equal((await get('/networks/routed')).body.gateway, '10.5.0.1');
   });
 
   it('cannot be chosen by a token that is limited to the network', async () => {

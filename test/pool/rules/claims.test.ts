@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PoolError } from '../../../src/errors.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
-import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
+import { decideAddNetwork, decideUpdateNetwork } from '../../../src/pool/decide/network.ts';
+import { decideUpdate } from '../../../src/pool/decide/update.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { PoolReducer } from '../../../src/pool/reducer.ts';
 import type { Unit } from '../../../src/store/replicated/record.ts';
@@ -41,6 +42,53 @@ describe(`claims, seed ${SEED}`, () => {
     );
     assert.ok(Math.min(counts.admitted, counts.refused) > sized(100, 500), JSON.stringify(counts));
   });
+});
+
+describe('the claims of routed addresses', () => {
+  const origin = { at: EPOCH, actor: 'test', request_id: 'q' };
+  const mac = '00:50:56:00:00:07';
+  const allocation = (ip: string, more = {}) => [
+    { type: 'ip_allocated', network: 'lan', ip, vm_id: ip, nic: '', ...more, ...origin },
+  ];
+  const update = (pool, spec) => decideUpdateNetwork(pool, pool.network('lan'), spec, origin);
+  const fix = (pool, ip: string) => update(pool, { meta: { fixed_macs: { [ip]: mac } } });
+  const router = { family: 4, value: 0x0a_00_00_09n };
+  const RACES = {
+    'a fixed MAC and an allocation': (pool) => [fix(pool, '10.0.0.3'), allocation('10.0.0.3')],
+    'a fixed MAC and another MAC': (pool) => [
+      fix(pool, '10.0.0.2'),
+      decideUpdate(pool.network('lan'), pool.network('lan').byOffset(2n), { mac: null }, origin),
+    ],
+    'an outside gateway and the end of its exclusion': (pool) => [
+      decideAddNetwork(
+        pool,
+        'routed',
+        { cidr: parseCidr('10.5.0.0/24'), gateway: router, meta: { gateway_on_link: true } },
+        origin,
+      ),
+      update(pool, { excluded: [] }),
+    ],
+  };
+
+  for (const [name, race] of Object.entries(RACES)) {
+    it(`admit only the first of ${name}`, () => {
+      for (const order of [
+        [0, 1],
+        [1, 0],
+      ]) {
+        const log = new UnitLog();
+        const { pool } = log.reducer;
+        const excluded = [{ family: 4, first: router.value, last: router.value }];
+        log.admit(log.unit(decideAddNetwork(pool, 'lan', { cidr: parseCidr('10.0.0.0/24'), excluded }, origin)));
+        log.admit(log.unit(allocation('10.0.0.2', { mac })));
+        const units = race(pool).map((events) => log.unit(events));
+        assert.deepEqual(
+          order.map((index) => log.admit(units[index])),
+          [true, false],
+        );
+      }
+    });
+  }
 });
 
 describe('the claims of an import that keeps a UUID in both cases', () => {

@@ -32,6 +32,15 @@ async function start(t: TestContext) {
 }
 
 describe('hosts', () => {
+  it('start a VM at the address of its fixed MAC, and leave its NIC primary', async (t) => {
+    const { admin, hv1 } = await start(t);
+    await admin.networks.update('lan', { fixed_macs: { '10.9.0.3': macOf(3) } });
+    assert.deepEqual([await hv1.declare(2), await hv1.declare(3)], ['10.9.0.4', '10.9.0.3']);
+    await admin.vms.set('vm3', { nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(3), primary: true }] });
+    await hv1.declare(3);
+    assert.equal((await hv1.hosts.getVm('hv1', 'vm3')).vm.nics[0]?.primary, true);
+  });
+
   it('keep a released address from other VMs until each host that served it has confirmed (rule 1)', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv2.declare(1, { reason: 'migrate' });

@@ -1,5 +1,5 @@
-import type { Address } from '../../../src/net/address.ts';
-import { lastAddress, parseCidr, sizeOf } from '../../../src/net/cidr.ts';
+import { type Address, formatAddress } from '../../../src/net/address.ts';
+import { firstHost, lastAddress, parseCidr, sizeOf } from '../../../src/net/cidr.ts';
 import type { Range } from '../../../src/net/range.ts';
 import { PoolError } from '../../../src/errors.ts';
 import { decideAdopt } from '../../../src/pool/decide/adopt.ts';
@@ -184,12 +184,17 @@ class World implements RandomState {
       unique_mac: dice.chance(0.2),
       max_addresses: dice.maybe(() => 1),
       max_prefixes: dice.maybe(() => 1),
-      meta: dice.maybe(() => this.#metadata()),
+      meta: dice.maybe(() => ({ ...this.#metadata(), ...this.#fixedMacs(cidr) })),
       pools: dice.maybe(() => [
         { name: 'a', range: this.#range(cidr), strategy: dice.maybe(() => dice.pick(STRATEGY_NAMES)), ttl: 7200 },
         { name: 'b', share: 1, purpose: 'é', max_addresses: dice.pick([null, 1000]), cooldown_seconds: 60 },
       ]),
     };
+  }
+
+  #fixedMacs(cidr: NonNullable<NetworkSpec['cidr']>): MetadataChange {
+    const ip = formatAddress(cidr.family, firstHost(cidr) + 1n);
+    return this.#count % 3 === 0 ? { fixed_macs: { [ip]: '00:50:56:00:00:07' } } : {};
   }
 
   #lifecycle() {

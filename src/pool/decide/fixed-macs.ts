@@ -1,0 +1,106 @@
+import { clipSpans, type Span } from '../../collections/span.ts';
+import { invalid, PoolError } from '../../errors.ts';
+import { parseAddress } from '../../net/address.ts';
+import { type Cidr, firstHost, formatCidr, lastHost } from '../../net/cidr.ts';
+import type { Attributes } from '../attributes.ts';
+import type { Metadata } from '../metadata.ts';
+import type { Network } from '../network.ts';
+import type { FindObstacle } from '../space/skipping.ts';
+import { inUseError } from './in-use.ts';
+
+// A provider may deliver the traffic of an address to only one MAC. An allocation of such an address always has that MAC.
+
+/** Every change of a network stores all of them. */
+const MAX_FIXED = 256;
+
+interface Place {
+  readonly offset: bigint;
+  readonly last: bigint;
+}
+
+export function hasFixedMacs({ settings }: Network): boolean {
+  return settings.meta?.fixed_macs !== undefined;
+}
+
+export function fixedMacAt(network: Network, offset: bigint): string | undefined {
+  return network.settings.meta?.fixed_macs?.[network.ipAt(offset)];
+}
+
+/**
+ * The rule, for every decision that makes or changes an allocation: it gets the MAC of its address, and can have no other.
+ *
+ * @throws PoolError `address_reserved`
+ */
+export function withFixedMac<T extends Attributes>(network: Network, { offset, last }: Place, attributes: T): T {
+  if (!hasFixedMacs(network)) return attributes;
+  const at = offset === last ? offset : fixedIn(network).find(({ first }) => offset <= first && first <= last)?.first;
+  const mac = at === undefined ? undefined : fixedMacAt(network, at);
+  if (at === undefined || mac === undefined) return attributes;
+  if (offset === last && (attributes.mac ?? mac) === mac) return { ...attributes, mac };
+  const ip = network.ipAt(at);
+  const remedy =
+    offset === last ? 'give the NIC that MAC, or choose another address' : 'it cannot be part of a range or prefix';
+  const details = { field: offset === last ? 'mac' : 'ip', ip, mac, network: network.id };
+  throw new PoolError('address_reserved', `ip ${ip} has the fixed MAC ${mac}: ${remedy}`, details);
+}
+
+/** How fixed MACs steer the choice of an address. */
+export interface MacChoice {
+  /** The address that has the MAC of the request. */
+  readonly own: bigint | undefined;
+  /** Finds the addresses that the request cannot have. */
+  readonly findObstacle: FindObstacle;
+}
+
+/** @param mac as in the request */
+export function macChoiceIn(network: Network, mac: string | null | undefined, size: bigint): MacChoice | undefined {
+  if (!hasFixedMacs(network)) return undefined;
+  const all = fixedIn(network);
+  // A NIC without a MAC must not get one that another NIC already has.
+  const suits = (fixed: string) =>
+    size === 1n && (mac && mac !== 'auto' ? fixed === mac : network.countByMac(fixed) === 0);
+  const unsuitable = all.filter((each) => !suits(each.mac));
+  return {
+    own: size === 1n ? all.find((each) => each.mac === mac)?.first : undefined,
+    findObstacle: ({ first, last }) => [...clipSpans(unsuitable, first, last)].at(-1)?.last,
+  };
+}
+
+/** Orders the networks of one NIC so that an address with a fixed MAC is chosen first, and the others can share its MAC. */
+export function fixedMacsFirst<T extends { readonly network: Network }>(parts: readonly T[]): T[] {
+  return [...parts].sort((a, b) => Number(hasFixedMacs(b.network)) - Number(hasFixedMacs(a.network)));
+}
+
+/** @throws PoolError `invalid_request` */
+export function refuseInvalidFixedMacs(cidr: Cidr, { fixed_macs = {} }: Metadata = {}): void {
+  const ips = new Map<string, string>();
+  for (const [ip, mac] of Object.entries(fixed_macs)) {
+    const address = parseAddress(ip);
+    if (address?.family !== cidr.family || address.value < firstHost(cidr) || address.value > lastHost(cidr))
+      throw invalid('fixed_macs', `${ip} is not a host address of ${formatCidr(cidr)}`);
+    const other = ips.get(mac);
+    if (other !== undefined)
+      throw invalid('fixed_macs', `${other} and ${ip} both have ${mac}, so two VMs could get that MAC`);
+    ips.set(mac, ip);
+  }
+  if (ips.size > MAX_FIXED) throw invalid('fixed_macs', `a network can have at most ${MAX_FIXED}`);
+}
+
+/** Refuses to fix a MAC that the allocation at its address does not have. @throws PoolError `network_in_use` */
+export function refuseOtherMacs(network: Network, meta: Metadata = {}): void {
+  for (const { first, mac } of fixedIn(network, meta)) {
+    const allocation = network.byOffset(first);
+    if (!allocation || (allocation.size === 1n && allocation.attributes.mac === mac)) continue;
+    const what = `has an allocation at ${network.ipAt(first)} that is not a single address with the MAC ${mac}`;
+    throw inUseError(network, [allocation], `${what}: first change its MAC, or release it`);
+  }
+}
+
+/** The offsets with a fixed MAC, in order. */
+export function fixedIn(network: Network, meta = network.settings.meta): (Span & { readonly mac: string })[] {
+  const spans = Object.entries(meta?.fixed_macs ?? {}).flatMap(([ip, mac]) => {
+    const offset = network.offsetOf(ip);
+    return offset === undefined ? [] : { first: offset, last: offset, mac };
+  });
+  return spans.sort((a, b) => Number(a.first - b.first));
+}
