@@ -4,6 +4,7 @@ export type FailureKind =
   | 'unreadable log'
   | 'two owners'
   | 'not held'
+  | 'not routable'
   | 'lost'
   | 'half applied'
   | 'always conflicts'

@@ -6,6 +6,7 @@ import { Random } from '../random.ts';
 import { checkAnswers, checkGate, checkVerify } from './checks/answers.ts';
 import { Holds } from './checks/holds.ts';
 import { checkPromises } from './checks/promises.ts';
+import { checkRouted } from './checks/routed.ts';
 import { checkClaims, checkContinues, checkReplay, readStored, type Stored } from './checks/stored.ts';
 import { Client } from './client.ts';
 import type { World } from './draw.ts';
@@ -101,7 +102,7 @@ class Run {
     await this.#check('before the restart');
     const stored = this.#stored!;
     this.#failures.push(...checkPromises(this.#history.exchanges, stored));
-    this.#failures.push(...new Holds(stored.log).failures, ...checkClaims(stored));
+    this.#failures.push(...new Holds(stored.log).failures, ...checkClaims(stored), ...checkRouted(stored));
     await this.#stop();
     await this.#start();
     await this.#check('after the restart');

@@ -12,6 +12,9 @@ function settings(draw: Draw, cidr: string) {
     { status: 'active' },
     { status: 'reserved', expires_at: draw.soon() },
     { gateway: draw.pick([null, draw.ip({ cidr }, 1), draw.ip({ cidr })]) },
+    { gateway: draw.ip(draw.anyNetwork(), draw.pick([1, draw.offset()])), gateway_on_link: draw.chance(0.9) },
+    { fixed_macs: Object.fromEntries(draw.some(2, () => [draw.ip({ cidr }), draw.mac()])) },
+    { point_to_point: draw.chance(0.5), fixed_macs: null },
     { excluded: draw.maybe(0.5, [draw.ip({ cidr })]) ?? [] },
     { pools: draw.maybe(0.6, [{ name: 'small', range: draw.range({ cidr }), ttl: draw.ttl() }]) ?? null },
   ]);

@@ -32,7 +32,11 @@ export const VMS: readonly Operation[] = [
       path: [vm],
       query: { instance: instance(draw) },
       body: {
-        nics: nics(draw, vm).map((nic) => ({ ...nic, mac: draw.maybe('mac', nic.mac) })),
+        nics: nics(draw, vm).map((nic) => ({
+          ...nic,
+          mac: draw.maybe('mac', nic.mac),
+          primary: draw.maybe(0.2, true),
+        })),
         ttl: draw.ttl(),
         ...draw.maybe('host', { host: draw.host(), ...draw.pick([{}, { force: true }, { migrating: true }]) }),
       },
