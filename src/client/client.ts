@@ -93,7 +93,7 @@ export type { DiscoveredResource, ObservationRequest, Resource } from '../api/sc
 export type { ResourceFilter } from './discovery.ts';
 export type { AddressReport, ListedAddress, SearchResult } from '../api/schemas/search.ts';
 export type { NewToken, Tenant, Token, TokenRequest } from '../api/schemas/tokens.ts';
-export type { DeclaredVm, DeletedVm, Vm, VmRequest } from '../api/schemas/vms.ts';
+export type { DeclaredVm, DeletedVm, MovedVm, RestoredVm, Vm, VmRequest } from '../api/schemas/vms.ts';
 export type { Host } from '../api/schemas/hosts.ts';
 export type { FailedEvent, Webhook } from '../api/schemas/webhooks.ts';
 export type { Allocation, ErrorBody, HealthReport, Released, Stats } from '../api/schema.ts';

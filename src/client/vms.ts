@@ -1,5 +1,15 @@
 import type { ConfigFormat } from '../api/config-formats.ts';
-import type { DeclaredVm, DeletedVm, Vm, VmRequest } from '../api/schemas/vms.ts';
+import type {
+  AddressReplacement,
+  DeclaredVm,
+  DeletedVm,
+  MovedVm,
+  RestoredVm,
+  Vm,
+  VmMove,
+  VmRequest,
+} from '../api/schemas/vms.ts';
+import { ApiError } from './errors.ts';
 import type { Page, Transport } from './transport.ts';
 
 interface VmFilter {
@@ -20,10 +30,13 @@ interface VmOptions {
   readonly vrf?: string | undefined;
 }
 
-interface ChangeOptions extends VmOptions {
+interface DryRunOptions extends VmOptions {
+  readonly dry_run?: boolean | undefined;
+}
+
+interface ChangeOptions extends DryRunOptions {
   /** An ID for one instance of the VM. `delete` releases nothing if `set` has since named another instance. */
   readonly instance?: string | undefined;
-  readonly dry_run?: boolean | undefined;
 }
 
 interface DeleteOptions extends ChangeOptions {
@@ -37,6 +50,11 @@ interface ConfigOptions extends VmOptions {
   /** Only the NIC with this name. */
   readonly nic?: string | undefined;
   readonly family?: 4 | 6 | undefined;
+}
+
+interface Moves {
+  readonly moved: MovedVm[];
+  readonly refused: { readonly vm_id: string; readonly error: ApiError }[];
 }
 
 /** The number of VMs in a page. */
@@ -84,6 +102,44 @@ export class VmsClient {
       query: { ...options },
       body: request,
     });
+  }
+
+  /** Replaces the addresses that a VM has in the networks of `ips`, and keeps everything else. Safe to repeat. */
+  replaceAddresses(vmId: string, request: AddressReplacement, options: DryRunOptions = {}): Promise<DeclaredVm> {
+    return this.#transport.json('POST /api/v1/vms/{vm_id}/replace-addresses', {
+      params: { vm_id: vmId },
+      query: { ...options },
+      body: request,
+    });
+  }
+
+  /** Assigns a VM to another host, and releases nothing. It needs `force` unless the VM's host is dead. Safe to repeat. */
+  move(vmId: string, request: VmMove, options: DryRunOptions = {}): Promise<MovedVm> {
+    return this.#transport.json('POST /api/v1/vms/{vm_id}/move', {
+      params: { vm_id: vmId },
+      query: { ...options },
+      body: request,
+    });
+  }
+
+  /** Moves all VMs of a host, one by one. A refusal that concerns only one VM does not stop the others. Safe to repeat. */
+  async moveAll(request: VmMove & { readonly from: string }, options: DryRunOptions = {}): Promise<Moves> {
+    const moves: Moves = { moved: [], refused: [] };
+    for await (const { vm_id, migrating_to } of this.list({ host: request.from, vrf: options.vrf })) {
+      if (migrating_to === request.from) continue;
+      try {
+        moves.moved.push(await this.move(vm_id, request, options));
+      } catch (error) {
+        if (!(error instanceof ApiError) || error.details.vm_id === undefined) throw error;
+        moves.refused.push({ vm_id, error });
+      }
+    }
+    return moves;
+  }
+
+  /** Gives a deleted VM its addresses and metadata back, all or none. Safe to repeat. */
+  restore(vmId: string, options: DryRunOptions = {}): Promise<RestoredVm> {
+    return this.#transport.json('POST /api/v1/vms/{vm_id}/restore', { params: { vm_id: vmId }, query: { ...options } });
   }
 
   /** Releases all addresses of a VM, and returns the VM as it was. */

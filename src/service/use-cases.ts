@@ -277,7 +277,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const healthChecks = new Checks({ ...advising, transactions, visibility, tenants: tokens.tenants, settings, random });
   const providerEnds = (provider: string | undefined) => endsKeptBy(observed, provider);
   const executing = executionUseCases({ ...shared, ...discovering, ...proposing, ...realizing, clock });
-  const { finder, realms, ...vms } = vmUseCases({ ...renumbering, listing, counters });
+  const { finder, realms, ...vms } = vmUseCases({ ...renumbering, listing, counters, agents, history: store.history });
   const hosting = { ...renumbering, ...vms, finder, realms, changes, feed, agents, isShared: store.isShared === true };
   return {
     allocations,

@@ -14,19 +14,7 @@ import { seededRandom } from '../support/site.ts';
 import { sampled } from '../support/size.ts';
 import { ALONE, type Call, FULL, NAMES, RUNNING, STATE } from './calls.ts';
 import { assertDescribed, assertLinesDescribed, type Document, documentOf, operationsOf } from './document.ts';
-
-class FailingStore extends MemoryStore {
-  readonly #error: Error;
-
-  constructor(error: Error) {
-    super();
-    this.#error = error;
-  }
-
-  override commit(): Promise<void> {
-    return Promise.reject(this.#error);
-  }
-}
+import { VM_CALLS_BEFORE_FULL } from './vm-calls.ts';
 
 /** Nobody needs a token, and everybody may approve. */
 const anybody: typeof anonymous = (request, id) => ({ ...anonymous(request, id), person: 'https://login.test#1' });
@@ -37,6 +25,16 @@ async function start(store = new MemoryStore(), identify = anybody) {
   const app = await createTestApp({ cidr: '10.0.0.0/30', store, cluster, identify, random: seededRandom() });
   for (const event of STATE) app.reducers.apply(event);
   return { ...app, api: request(app.handler) };
+}
+
+/** A service whose store fails after some calls have given it a history. */
+async function startFailing(error: Error) {
+  const store = new MemoryStore();
+  const app = await start(store);
+  for (const [name, status, where, body] of VM_CALLS_BEFORE_FULL)
+    await ask(app.api, name, where).send(body).expect(status);
+  store.commit = () => Promise.reject(error);
+  return app;
 }
 
 type Api = ReturnType<typeof request>;
@@ -132,7 +130,7 @@ describe('every response', () => {
     const given = new Set(await made(document, running.api, RUNNING));
     const loading = await start();
     loading.health.phase = 'loading';
-    const full = await start(new FailingStore(new PoolError('storage_full', 'no room')));
+    const full = await startFailing(new PoolError('storage_full', 'no room'));
     for (const what of await made(document, full.api, FULL)) given.add(what);
     const alone = request((await createTestApp()).handler);
     for (const what of await made(document, alone, ALONE)) given.add(what);
@@ -228,7 +226,7 @@ describe('every response', () => {
   });
 
   it('to an internal error is 500, without its message', async () => {
-    const broken = await start(new FailingStore(new TypeError('cannot read x of undefined')));
+    const broken = await startFailing(new TypeError('cannot read x of undefined'));
     const document = await documentOf(broken.handler);
     for (const [name, , where, body] of FULL) {
       const answer = await ask(broken.api, name, where).send(body);

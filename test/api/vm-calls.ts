@@ -17,12 +17,30 @@ export const VM_CALLS: readonly Call[] = [
   [`get ${VMS}`, 200],
   [`get ${VMS}`, 404, '?network=nowhere'],
   [`get ${VMS}`, 409, '?network=twin'],
+  [`post ${VM}/replace-addresses`, 200, 'web?dry_run=true', { ips: ['10.200.1.6'] }],
+  [`post ${VM}/replace-addresses`, 404, 'nobody', { ips: ['10.200.1.6'] }],
+  [`post ${VM}/replace-addresses`, 409, 'web', { ips: ['10.200.1.2'] }],
+  [`post ${VM}/move`, 200, 'web', { host: 'hv-1' }],
+  [`post ${VM}/move`, 404, 'nobody', { host: 'hv-1' }],
+  [`post ${VM}/move`, 409, 'web', { host: 'hv-2', from: 'hv-3' }],
+  [`post ${VM}/restore`, 404, 'nobody'],
+  [`post ${VM}/restore`, 409, 'web'],
   [`delete ${VM}`, 409, 'web?host=hv-2'],
   [`delete ${VM}`, 200, 'web'],
+  [`post ${VM}/restore`, 200, 'web?dry_run=true'],
   [`delete ${VM}`, 404, 'web'],
+];
+
+export const VM_CALLS_BEFORE_FULL: readonly Call[] = [
+  [`put ${VM}`, 201, 'vm-22', inNetwork('new')],
+  [`put ${VM}`, 201, 'vm-23', inNetwork('new')],
+  [`delete ${VM}`, 200, 'vm-23'],
 ];
 
 export const VM_CALLS_WHEN_FULL: readonly Call[] = [
   [`put ${VM}`, 507, 'web', inNetwork('vms')],
+  [`post ${VM}/replace-addresses`, 507, 'vm-22', { ips: ['10.200.1.6'] }],
+  [`post ${VM}/move`, 507, 'vm-1', { host: 'hv-2' }],
+  [`post ${VM}/restore`, 507, 'vm-23'],
   [`delete ${VM}`, 507],
 ];

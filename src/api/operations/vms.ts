@@ -1,7 +1,17 @@
 import { CONFIG_FORMATS } from '../config-formats.ts';
 import { invalid } from '../fields.ts';
 import { ordersOf, VM_SORT_FIELDS } from '../list-orders.ts';
-import { DeclaredVm, DeletedVm, Vm, VmList, VmRequest } from '../schemas/vms.ts';
+import {
+  AddressReplacement,
+  DeclaredVm,
+  DeletedVm,
+  MovedVm,
+  RestoredVm,
+  Vm,
+  VmList,
+  VmMove,
+  VmRequest,
+} from '../schemas/vms.ts';
 import { ACTOR, CHANGE, HOST_QUERY, type Operations, PAGE } from './operation.ts';
 import {
   FLAG,
@@ -97,6 +107,38 @@ export const VM_OPERATIONS = {
         ACTOR,
       ],
       responses: { 200: DeletedVm },
+      errors: [400, 404, 409, ...CHANGE],
+    },
+  },
+  '/api/v1/vms/{vm_id}/replace-addresses': {
+    post: {
+      summary: 'Replace addresses of a VM, and keep everything else; the old ones stay held or reserved',
+      permission: 'allocate',
+      rateClass: 'allocate',
+      parameters: [vmId, vrf, dryRun, ACTOR],
+      body: AddressReplacement,
+      responses: { 200: DeclaredVm },
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
+    },
+  },
+  '/api/v1/vms/{vm_id}/move': {
+    post: {
+      summary: 'Assign a VM to another host, and release nothing',
+      permission: 'allocate',
+      rateClass: 'allocate',
+      parameters: [vmId, vrf, dryRun, ACTOR],
+      body: VmMove,
+      responses: { 200: MovedVm },
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
+    },
+  },
+  '/api/v1/vms/{vm_id}/restore': {
+    post: {
+      summary: 'Restore a deleted VM from the history, with its addresses and metadata',
+      permission: 'allocate',
+      rateClass: 'allocate',
+      parameters: [vmId, vrf, dryRun, ACTOR],
+      responses: { 200: RestoredVm },
       errors: [400, 404, 409, ...CHANGE],
     },
   },

@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { HOST_REPORT, Hostname, HOSTNAME_RULE, nullable, PoolOfRequest } from '../schema.ts';
+import { HOST_REPORT, HOST_RULE, Hostname, HOSTNAME_RULE, nullable, PoolOfRequest } from '../schema.ts';
 import { ALLOCATION_METADATA, GUEST_METADATA } from './metadata.ts';
 import { Vrf } from './networks.ts';
 
@@ -52,6 +52,9 @@ export const VmRequest = Type.Object(
     force: Type.Optional(
       nullable(Type.Boolean(), 'true or false; true moves the VM from another host to host without a migration'),
     ),
+    replace: Type.Optional(
+      nullable(Type.Boolean(), 'true or false; true lets the ips of a NIC replace the addresses that it has'),
+    ),
     ttl: Type.Optional(
       nullable(
         Type.Integer({ minimum: 1, maximum: 315_360_000 }),
@@ -62,6 +65,37 @@ export const VmRequest = Type.Object(
   { description: 'a JSON object such as {"nics":[{"name":"eth0","networks":["lan"]}]}' },
 );
 export type VmRequest = Static<typeof VmRequest>;
+
+export const AddressReplacement = Type.Object(
+  {
+    ips: Type.Array(Reference, {
+      minItems: 1,
+      maxItems: 16,
+      description: "a list of 1 to 16 addresses, each of which replaces the VM's address in the same network",
+    }),
+    nic: Type.Optional(
+      nullable(Type.String({ maxLength: 64 }), 'the name or MAC of the NIC, if the VM has several in one network'),
+    ),
+  },
+  { description: 'a JSON object such as {"ips":["10.1.0.50"]}' },
+);
+export type AddressReplacement = Static<typeof AddressReplacement>;
+
+const HOST_PATTERN = '^[!-~]{1,255}$';
+
+export const VmMove = Type.Object(
+  {
+    host: Type.String({ pattern: HOST_PATTERN, description: `the hypervisor that gets the VM: ${HOST_RULE}` }),
+    from: Type.Optional(
+      nullable(Type.String({ pattern: HOST_PATTERN }), `the hypervisor that must have the VM now: ${HOST_RULE}`),
+    ),
+    force: Type.Optional(
+      nullable(Type.Boolean(), 'true or false; true also takes the VM from a host that was not declared dead'),
+    ),
+  },
+  { description: 'a JSON object such as {"host":"hv2"}' },
+);
+export type VmMove = Static<typeof VmMove>;
 
 const OptionalText = Type.Union([Type.String(), Type.Null()]);
 
@@ -111,14 +145,42 @@ export const Vm = Type.Object({
 export type Vm = Static<typeof Vm>;
 export const VmList = Type.Array(Vm);
 
+const ReleasedAddress = Type.Object({
+  nic: Type.String(),
+  ip: Type.String(),
+  network_id: Type.String(),
+  replaced_by: Type.Optional(Type.String({ description: 'the address that has replaced it' })),
+  reservation: Type.Optional(
+    Type.String({
+      description: 'the ID of the reservation that keeps a replaced address, if no agent watches its guest',
+    }),
+  ),
+});
+
 export const DeclaredVm = Type.Object({
   ...Vm.properties,
-  released: Type.Array(Type.Object({ nic: Type.String(), ip: Type.String(), network_id: Type.String() }), {
-    description: 'the addresses that this request released',
-  }),
+  released: Type.Array(ReleasedAddress, { description: 'the addresses that this request released' }),
   dry_run: Type.Boolean(),
 });
 export type DeclaredVm = Static<typeof DeclaredVm>;
 
 export const DeletedVm = Type.Object({ ...Vm.properties, dry_run: Type.Boolean() });
 export type DeletedVm = Static<typeof DeletedVm>;
+
+export const MovedVm = Type.Object({
+  ...Vm.properties,
+  moved_from: Type.Union([Type.String(), Type.Null()], { description: 'the host that had the VM before the request' }),
+  dry_run: Type.Boolean(),
+});
+export type MovedVm = Static<typeof MovedVm>;
+
+export const RestoredVm = Type.Object({
+  ...Vm.properties,
+  deleted_at: Type.String({ format: 'date-time' }),
+  restored: Type.Boolean({ description: 'false if the VM already had all these addresses again' }),
+  skipped: Type.Array(Type.Object({ ip: Type.String(), reason: Type.Enum(['floating', 'expired']) }), {
+    description: 'the addresses of the deleted VM that are not restored',
+  }),
+  dry_run: Type.Boolean(),
+});
+export type RestoredVm = Static<typeof RestoredVm>;

@@ -24,6 +24,7 @@ export function declarationOf(reference: VmReference, body: VmRequest): Declarat
     hostname: body.hostname === '' ? null : body.hostname,
     report: hostReportOf(body),
     force: body.force ?? false,
+    replace: body.replace ?? false,
     ttl: body.ttl ?? undefined,
   };
 }

@@ -1,5 +1,5 @@
 import type { VM_OPERATIONS } from '../../api/operations/vms.ts';
-import type { DeclaredVm, DeletedVm } from '../../api/schemas/vms.ts';
+import type { DeclaredVm, DeletedVm, MovedVm, RestoredVm } from '../../api/schemas/vms.ts';
 import { renderConfig } from '../../guest/render.ts';
 import { parseListPosition } from '../../service/allocations/list-position.ts';
 import type { SightingUseCases } from '../../service/cloud/sightings/use-cases.ts';
@@ -22,7 +22,7 @@ const TAKEN_OVER =
 
 /** The handlers of VMs. */
 export function vmHandlers(
-  { vmDirectory, vmChanges, strangers }: VmUseCases & SightingUseCases,
+  { vmDirectory, vmChanges, readdressing, vmMoves, vmRestores, strangers }: VmUseCases & SightingUseCases,
   log: Log,
 ): Handlers<typeof VM_OPERATIONS> {
   const view = new VmViews();
@@ -66,6 +66,39 @@ export function vmHandlers(
       warnOfStrangers(ctx, strangers, declared);
       const response: DeclaredVm = { ...view.vm(vm), released: released.map(view.released), dry_run };
       respondJson(ctx, created && !dry_run ? 201 : 200, response);
+    },
+
+    'POST /api/v1/vms/{vm_id}/replace-addresses': async (ctx, { params, query: { vrf, dry_run = false }, body }) => {
+      const request = { vmId: params.vm_id, vrf, ips: body.ips, nic: body.nic ?? undefined };
+      const { vm, declared, released } = await readdressing.replace(scopeOf(ctx), request, { dryRun: dry_run });
+      warnOfStrangers(ctx, strangers, declared);
+      respondJson(ctx, 200, { ...view.vm(vm), released: released.map(view.released), dry_run } satisfies DeclaredVm);
+    },
+
+    'POST /api/v1/vms/{vm_id}/move': async (ctx, { params, query: { vrf, dry_run = false }, body }) => {
+      const move = {
+        vmId: params.vm_id,
+        vrf,
+        host: body.host,
+        from: body.from ?? undefined,
+        force: body.force ?? false,
+      };
+      const { vm, from } = await vmMoves.move(scopeOf(ctx), move, { dryRun: dry_run });
+      respondJson(ctx, 200, { ...view.vm(vm), moved_from: from ?? null, dry_run } satisfies MovedVm);
+    },
+
+    'POST /api/v1/vms/{vm_id}/restore': async (ctx, { params, query: { vrf, dry_run = false } }) => {
+      const [scope, reference] = [scopeOf(ctx), { vmId: params.vm_id, vrf }];
+      const { vm, deletedAt, allocated, skipped } = await vmRestores.restore(scope, reference, { dryRun: dry_run });
+      if (!dry_run) new SameMacs(log).add(allocated).report(ctx);
+      warnOfStrangers(ctx, strangers, allocated);
+      respondJson(ctx, 200, {
+        ...view.vm(vm),
+        deleted_at: new Date(deletedAt).toISOString(),
+        restored: allocated.length > 0,
+        skipped: [...skipped],
+        dry_run,
+      } satisfies RestoredVm);
     },
 
     'DELETE /api/v1/vms/{vm_id}': async (

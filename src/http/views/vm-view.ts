@@ -1,6 +1,6 @@
 import type { DeclaredVm, Vm as VmResponse } from '../../api/schemas/vms.ts';
 import { AllocationIds } from '../../pool/allocation-id.ts';
-import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Released } from '../../service/vms/replacer.ts';
 import { guestMetadataOf, guestPrefixLength } from '../../service/networks/networks.ts';
 import { primaryIndexOf } from '../../service/vms/primary.ts';
 import type { Vm, VmAddress } from '../../service/vms/vm.ts';
@@ -26,10 +26,12 @@ export class VmViews {
     })),
   });
 
-  readonly released = ({ network, allocation }: LocatedAllocation): DeclaredVm['released'][number] => ({
+  readonly released = ({ network, allocation, replacedBy, reservation }: Released): DeclaredVm['released'][number] => ({
     nic: allocation.nic,
     ip: network.ipAt(allocation.offset),
     network_id: network.id,
+    ...(replacedBy !== undefined && { replaced_by: replacedBy }),
+    ...(reservation !== undefined && { reservation }),
   });
 
   #address(address: VmAddress, vmName: string | undefined): AddressResponse {

@@ -42,6 +42,8 @@ export interface AllocationSpec {
   readonly report?: HostReport | undefined;
   /** The address is already in use and only gets recorded, which a network that is not active allows too. */
   readonly isInUse?: boolean;
+  /** The same commit first releases the allocation that the owner has. */
+  readonly isReplacement?: boolean;
 }
 
 /**
@@ -63,7 +65,7 @@ export function decideAllocate(
   const from = spec.pool === undefined ? undefined : resolvePool(network, spec.pool);
   const current = network.byOwner(spec.owner);
   const lease = leaseOf(spec, current, origin.at);
-  if (current) {
+  if (current && !spec.isReplacement) {
     refuseOther(network, current, spec, size);
     const limited = leaseWithin(network, current.offset, lease, origin.at, false);
     const mac = spec.attributes.mac === 'auto' ? current.attributes.mac : spec.attributes.mac;

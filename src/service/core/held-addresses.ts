@@ -2,7 +2,7 @@ import { invalid } from '../../errors.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import { HOLD_REASON, holdFields } from '../../pool/hold.ts';
 import type { Network } from '../../pool/network.ts';
-import type { Reservation } from '../../pool/reservation.ts';
+import { hostOf, type Reservation } from '../../pool/reservation.ts';
 import { newId, numbersFrom } from './id.ts';
 
 /**
@@ -53,6 +53,13 @@ export function isReservedByUser(network: Network, offset: bigint): boolean {
   for (const each of network.reservations.values())
     if (each.first <= offset && offset <= each.last && !holdOf(network, each)) return true;
   return false;
+}
+
+/** The reservation that includes an address, other than a hold or that of a host's own address, which both end without a user. */
+export function userReservationAt(network: Network, offset: bigint): Reservation | undefined {
+  for (const each of network.reservations.values())
+    if (each.first <= offset && offset <= each.last && !each.held_for && hostOf(each) === undefined) return each;
+  return undefined;
 }
 
 /**

@@ -8,7 +8,7 @@ import { foldVm, isUuid } from '../../pool/uuid.ts';
 import type { History } from '../../store/history.ts';
 import { heldAt, heldOfVm } from '../core/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
-import { placedOn } from '../core/serving-hosts.ts';
+import { livingRivalOf } from '../vms/placement.ts';
 import { epochOf, isLinked, isSameAllocation } from '../vms/vm.ts';
 import type { LocalVms, LocalVmsOptions } from './local-vm.ts';
 import type { ResolvedNic } from './nic-names.ts';
@@ -173,19 +173,19 @@ function refuseOtherDomain(match: Match, all: readonly LocatedAllocation[]): voi
 }
 
 function refuseOtherHost(
-  { lastHostOf }: LinkingOptions,
+  { hosts, lastHostOf }: LinkingOptions,
   { local: { name }, force }: Domain,
   matches: readonly Match[],
   all: readonly LocatedAllocation[],
 ): void {
-  const host = all.flatMap(({ allocation }) => placedOn(allocation.attributes)).find((each) => each !== name);
+  const host = livingRivalOf(hosts, all, name);
   for (const match of matches) {
     if (host !== undefined)
       throw refusal(match, `not on ${name}: if it is this domain, import or declare it again with the host ${name}`, {
         host,
       });
     const seen_on = force ? undefined : lastHostOf?.(match.network, match.mac);
-    if (seen_on !== undefined && seen_on !== name)
+    if (seen_on !== undefined && seen_on !== name && !hosts.isDead(seen_on))
       throw refusal(match, `and was last seen on host ${seen_on}: stop the guest there, and force the start`, {
         seen_on,
       });

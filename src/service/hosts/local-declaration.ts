@@ -8,6 +8,7 @@ import { foldVm } from '../../pool/uuid.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { heldAt, isReservedByUser } from '../core/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
+import { placedOn } from '../core/serving-hosts.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { placementOf } from '../vms/placement.ts';
@@ -104,7 +105,7 @@ export function declarationFor(
   const holders = existing.flatMap(({ allocation: { attributes } }) =>
     attributes.host === undefined || isOnHost(attributes, local.name) ? [] : [attributes.host],
   );
-  const isOrphan = holders.length > 0 && holders.every((holder) => hosts.all.get(holder)?.death);
+  const isOrphan = holders.length > 0 && holders.every((holder) => hosts.isDead(holder));
   const known = here.length > 0 ? (local.epochOf(vmId) ?? 0) : 0;
   const stored = agents.hasEpochs ? Math.max(epochOf(existing), known) : undefined;
   const situation = { local, request, nics, existing, holders, isOrphan, stored };
@@ -191,7 +192,7 @@ function refuseStranger(hosts: HostTable, { local: { name }, nics, existing, hol
 function refuseSecondStart(hosts: HostTable, situation: Situation): void {
   const { local, request, existing } = situation;
   const migrating = existing.flatMap(({ allocation: { attributes } }) =>
-    attributes.migrating_to === undefined ? [] : [attributes.host, attributes.migrating_to],
+    attributes.migrating_to === undefined ? [] : placedOn(attributes).filter((host) => !hosts.isDead(host)),
   );
   const host = [...migrating, ...rivalsOf(hosts, situation)].find((other) => other !== local.name);
   if (host === undefined) return;

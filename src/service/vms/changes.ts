@@ -3,8 +3,10 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideHostRelease } from '../../pool/decide/host.ts';
 import { declaredPosition, instanceOf } from '../../pool/declaration.ts';
 import type { Origin } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
 import { storedOwner } from '../../pool/normalize.ts';
 import { foldVm } from '../../pool/uuid.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
 import type { AllocationResult } from '../allocations/allocation-request.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
 import type { Affected, Assurances, Decision, Earmark } from '../core/decision.ts';
@@ -15,9 +17,10 @@ import type { Transactions } from '../core/transactions.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import { Draft } from './draft.ts';
-import { placementOf, refuseReleaseInMigration } from './placement.ts';
+import { isStranded, placementOf, refuseReleaseInMigration, refuseReplacementInMigration } from './placement.ts';
 import { type Realms, severalRealmsError } from './realms.ts';
-import type { Slot, SlotMatcher } from './slots.ts';
+import type { Released, Replacement, Replacer } from './replacer.ts';
+import { type Slot, type SlotMatcher, withPredecessors } from './slots.ts';
 import { isSameAllocation, macsOf, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
 
 /** The outcome of a declaration. */
@@ -26,7 +29,7 @@ export interface Declared {
   /** Whether the VM had no address before, and has one now. */
   readonly created: boolean;
   readonly declared: readonly AllocationResult[];
-  readonly released: readonly LocatedAllocation[];
+  readonly released: readonly Released[];
 }
 
 interface Removal extends VmReference {
@@ -43,6 +46,8 @@ interface VmChangesOptions {
   readonly finder: VmFinder;
   readonly matcher: SlotMatcher;
   readonly realms: Realms;
+  readonly replacer: Replacer;
+  readonly hosts: HostTable;
   readonly transactions: Transactions;
   readonly counters: AllocationCounters;
   /** Uniform in [0, 1). */
@@ -179,15 +184,21 @@ export class VmChanges {
     const releasable = existing.filter(
       (located) => isDeclared(located) && !located.allocation.attributes.floating && !finder.isBeingRenumbered(located),
     );
-    return { ...affectedOf(vmId, existing, slots), slots, existing, releasable };
+    const filled = declaration.replace ? withPredecessors(slots, releasable) : slots;
+    return { ...affectedOf(vmId, existing, slots), slots: filled, existing, releasable };
   }
 
   #decide(scope: Scope, request: Declaration, subject: Subject, origin: Origin, earmark: Earmark): Decision<Declared> {
-    const { pool, finder, random } = this.#options;
+    const { pool, finder, random, replacer, hosts } = this.#options;
     const { slots, existing, releasable } = subject;
-    const placement = placementOf(scope, request, existing);
+    const force = request.force === true || isStranded(hosts, existing, request.report);
+    const placement = placementOf(scope, { ...request, force }, existing);
+    const replace = (replacement: Replacement) => {
+      refuseReplacementInMigration(request, existing);
+      return replacer.decide(scope, replacement, origin);
+    };
     const before = finder.assemble(request.vmId, existing);
-    const draft = new Draft({ pool, random, origin, earmark, declaration: request, before, placement, slots });
+    const draft = new Draft({ pool, random, origin, earmark, replace, declaration: request, before, placement, slots });
     for (const located of existing) {
       if (slots.some(({ current }) => current && isSameAllocation(current, located))) continue;
       if (releasable.includes(located)) draft.release(located);
@@ -230,7 +241,11 @@ function refuseSeveralMacs(slots: readonly Slot[]): void {
 }
 
 /** What a change of a VM waits for. */
-export function affectedOf(vm_id: string, existing: readonly LocatedAllocation[], slots: readonly Slot[]): Affected {
+export function affectedOf(
+  vm_id: string,
+  existing: readonly LocatedAllocation[],
+  slots: readonly { readonly network: Network; readonly nic: Pick<DeclaredNic, 'name'> }[],
+): Affected {
   const owners = [
     `\0vm/${foldVm(vm_id)}`,
     ...existing.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []),

@@ -22,6 +22,7 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Declaration } from './declaration.ts';
 import type { Placement } from './placement.ts';
 import { isPrimarySlot, losesPrimary } from './primary.ts';
+import type { Released, Replaced, Replacement } from './replacer.ts';
 import type { Slot } from './slots.ts';
 import type { Vm } from './vm.ts';
 
@@ -30,6 +31,7 @@ interface DraftOptions {
   readonly random: () => number;
   readonly origin: Origin;
   readonly earmark: Earmark;
+  readonly replace: (replacement: Replacement) => Replaced;
   readonly declaration: Declaration;
   /** The VM until now. New addresses get its spelling of the ID, and its host name unless the declaration has one. */
   readonly before: Vm;
@@ -44,7 +46,7 @@ export class Draft {
   readonly declared: AllocationResult[] = [];
   /** The allocations that stay although the declaration does not list them. */
   readonly others: LocatedAllocation[] = [];
-  readonly released: LocatedAllocation[] = [];
+  readonly released: Released[] = [];
   readonly #options: DraftOptions;
 
   constructor(options: DraftOptions) {
@@ -103,7 +105,7 @@ export class Draft {
     const spec = {
       owner: storedOwner(network, { vm_id: link ? declaration.vmId : before.id, nic: nic.name }),
       attributes: { hostname, mac, host, migrating_to, epoch, linked_uuid, meta: this.#withPrimary(meta, slot) },
-      pool: nic.pool !== undefined && network.pools?.named(nic.pool) ? nic.pool : undefined,
+      pool: poolOf(slot),
       ip,
       ttl,
     };
@@ -122,18 +124,30 @@ export class Draft {
   #keep(slot: Slot, current: LocatedAllocation, mac: string | undefined): AllocationResult {
     const { network, allocation } = current;
     const { origin } = this.#options;
-    refuseOtherAddress(slot, current);
     // A floating address belongs to a service, so it keeps its own name, MAC, and lease.
     const own = allocation.attributes.floating
       ? { ...this.#hostChange(), ...this.#instanceChange(allocation.attributes) }
       : this.#changeOf(slot, current, mac);
     const change = { ...own, ...this.#linkChange(allocation), meta: this.#withPrimary(own.meta, slot) };
+    if (slot.ip !== undefined && network.offsetOf(slot.ip) !== allocation.offset)
+      return this.#replace(slot, slot.ip, current, change);
     const [event] = this.#add(
       allocation.nic === slot.nic.name
         ? decideUpdate(network, allocation, change, origin)
         : decideRename(network, allocation, slot.nic.name, change, origin),
     );
     return { network, allocation: allocationAfter(allocation, event), created: false };
+  }
+
+  #replace(slot: Slot, ip: string, old: LocatedAllocation, change: AttributesSpec): AllocationResult {
+    const { declaration, replace } = this.#options;
+    if (!declaration.replace) throw otherAddressError(slot, ip, old);
+    const { nic, position, network } = slot;
+    const wishes = { nic: nic.name, pool: poolOf(slot), ttl: declaration.ttl, change };
+    const { events, allocated, released } = replace({ old, network, ip, field: `nics[${position}].ips`, ...wishes });
+    this.#add(events);
+    this.released.push(released);
+    return allocated;
   }
 
   #changeOf(
@@ -187,9 +201,12 @@ export class Draft {
   }
 }
 
-function refuseOtherAddress({ nic, position, ip }: Slot, { network, allocation }: LocatedAllocation): void {
-  if (ip === undefined || network.offsetOf(ip) === allocation.offset) return;
+function poolOf({ nic: { pool }, network }: Slot): string | undefined {
+  return pool !== undefined && network.pools?.named(pool) ? pool : undefined;
+}
+
+function otherAddressError({ nic, position }: Slot, ip: string, { network, allocation }: LocatedAllocation): PoolError {
   const current = network.ipAt(allocation.offset);
-  const text = `${nic.name} already has ${current}, not ${ip}: release ${current} once the guest has stopped using it`;
-  throw new PoolError('address_mismatch', text, { field: `nics[${position}].ips`, network: network.id, ip: current });
+  const text = `${nic.name} already has ${current}, not ${ip}: to change its address, declare the VM with replace (--replace)`;
+  return new PoolError('address_mismatch', text, { field: `nics[${position}].ips`, network: network.id, ip: current });
 }

@@ -3,7 +3,9 @@ import { hostChange, type HostReport, isOnHost } from '../../pool/decide/host.ts
 import { type AttributesSpec, merge } from '../../pool/decide/update.ts';
 import type { Attributes } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
+import { placedOn } from '../core/serving-hosts.ts';
 import type { Declaration } from './declaration.ts';
 import { epochOf } from './vm.ts';
 
@@ -45,6 +47,29 @@ export function placementOf(
   return { host, migrating_to, epoch: epoch === 0 ? undefined : epoch, isReported: report !== undefined };
 }
 
+/** A host other than the target on which a VM may be running: one that has it or is receiving it, and was not declared dead. */
+export function livingRivalOf(
+  hosts: HostTable,
+  allocations: readonly LocatedAllocation[],
+  target: string,
+): string | undefined {
+  return allocations
+    .flatMap(({ allocation }) => placedOn(allocation.attributes))
+    .find((host) => host !== target && !hosts.isDead(host));
+}
+
+/** Whether a report takes a VM only from dead hosts, which needs no force. */
+export function isStranded(
+  hosts: HostTable,
+  allocations: readonly LocatedAllocation[],
+  report: HostReport | undefined,
+): boolean {
+  if (!report || livingRivalOf(hosts, allocations, report.host) !== undefined) return false;
+  return allocations.some(
+    ({ allocation: { attributes } }) => attributes.host !== undefined && !isOnHost(attributes, report.host),
+  );
+}
+
 /**
  * For a declaration that would release addresses. Until a migration has ended, either host may be running the guest.
  *
@@ -55,13 +80,28 @@ export function refuseReleaseInMigration(
   { vmId, report }: Declaration,
   allocations: readonly LocatedAllocation[],
 ): void {
-  const isMigrating = ({ host, migrating_to }: Attributes) =>
-    migrating_to !== undefined || (report?.migrating === true && host !== undefined && host !== report.host);
-  if (!allocations.some(({ allocation }) => isMigrating(allocation.attributes))) return;
+  if (!isMigrating(allocations, report)) return;
   const text =
     `Nothing was changed: ${vmId} cannot lose an address during a migration. ` +
     'List all its NICs and networks, and remove them in another request after the migration has ended';
   throw new PoolError('host_mismatch', text, { field: 'nics', vm_id: vmId });
+}
+
+/** As {@link refuseReleaseInMigration}, for a request that would replace an address. */
+export function refuseReplacementInMigration(
+  { vmId, report }: Pick<Declaration, 'vmId' | 'report'>,
+  allocations: readonly LocatedAllocation[],
+): void {
+  if (!isMigrating(allocations, report)) return;
+  const text = `Nothing was changed: ${vmId} is migrating. Replace its address after the migration has ended`;
+  throw new PoolError('host_mismatch', text, { vm_id: vmId });
+}
+
+function isMigrating(allocations: readonly LocatedAllocation[], report: HostReport | undefined): boolean {
+  return allocations.some(({ allocation }) => {
+    const { host, migrating_to } = allocation.attributes;
+    return migrating_to !== undefined || (report?.migrating === true && host !== undefined && host !== report.host);
+  });
 }
 
 function changeOf(before: Attributes, report: HostReport | undefined, { force }: Declaration): AttributesSpec {

@@ -18,7 +18,7 @@ export interface Slot {
   readonly ip: string | undefined;
   /** Whether the NIC names the network among its `primaryNetworks`. */
   readonly isPreferred: boolean;
-  /** The allocation that the slot keeps, perhaps under another NIC name until now; undefined: it needs a new one. */
+  /** The allocation that the slot keeps or replaces, perhaps under another NIC name until now; undefined: it needs a new one. */
   readonly current: LocatedAllocation | undefined;
 }
 
@@ -63,7 +63,7 @@ export class SlotMatcher {
       return { wish, candidates, current: identified(wish, candidates) };
     });
     for (const each of matched) {
-      const unnamed = each.candidates.find((candidate) => isUnnamedFor(each.wish, candidate));
+      const unnamed = each.candidates.find((candidate) => isUnnamedFor(each.wish, candidate, declaration));
       const isTaken = matched.some(({ wish, current }) => current === unnamed && wish.nic !== each.wish.nic);
       if (!isTaken) each.current ??= unnamed;
     }
@@ -117,6 +117,23 @@ export class SlotMatcher {
   }
 }
 
+/** Lets the address that a NIC requests in a new network replace the one of the same family and VRF that it gives up. */
+export function withPredecessors(slots: readonly Slot[], releasable: readonly LocatedAllocation[]): Slot[] {
+  const givenUp = new Set(
+    releasable.filter((each) => !slots.some(({ current }) => current && isSameAllocation(current, each))),
+  );
+  return slots.map((slot) => {
+    if (slot.current || slot.ip === undefined) return slot;
+    const { vrf, cidr } = slot.network;
+    const current = [...givenUp].find(
+      ({ network, allocation }) =>
+        allocation.nic === slot.nic.name && network.vrf === vrf && network.cidr.family === cidr.family,
+    );
+    if (current) givenUp.delete(current);
+    return { ...slot, current };
+  });
+}
+
 /** The allocation with the MAC or the IP of a wish, or else with its name. */
 function identified(wish: Wish, candidates: readonly LocatedAllocation[]): LocatedAllocation | undefined {
   const { nic, ip } = wish;
@@ -131,10 +148,14 @@ function identified(wish: Wish, candidates: readonly LocatedAllocation[]): Locat
   return own ?? other;
 }
 
-function isUnnamedFor({ nic: { mac = 'auto' }, ip }: Wish, located: LocatedAllocation): boolean {
+function isUnnamedFor(
+  { nic: { mac = 'auto' }, ip }: Wish,
+  located: LocatedAllocation,
+  { replace }: Declaration,
+): boolean {
   const { nic, attributes } = located.allocation;
   const isOtherMac = mac !== 'auto' && attributes.mac !== undefined;
-  return nic === '' && ip === undefined && !isOtherMac && isRenamable(located);
+  return nic === '' && (ip === undefined || replace === true) && !isOtherMac && isRenamable(located);
 }
 
 /** Floating addresses and lists are found by their NIC name, and a range or a prefix is not the address of a NIC. */

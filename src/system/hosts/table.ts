@@ -25,6 +25,10 @@ export class HostTable {
     return host !== undefined && !host.death && host.report.networks.includes(network);
   }
 
+  isDead(name: string): boolean {
+    return this.#hosts.get(name)?.death !== undefined;
+  }
+
   /** Whether any host {@link serves} a network. */
   isServed(network: string): boolean {
     return this.#serving.has(network);

@@ -55,6 +55,11 @@ function allocationSamples(part: Part): Samples {
     const { id, ip } = await call<{ id: string; ip: string }>(door, 'POST', '/allocations', body);
     return { id, ip, vm_id };
   };
+  const deleted = async (door: Door) => {
+    const values = await prepare(door);
+    await call(door, 'DELETE', `/vms/${values.vm_id}`);
+    return values;
+  };
   const requests = (prefix: string) => list(part(BULK_LIMIT), (n) => ({ network: 'large', vm_id: `${prefix}-${n}` }));
   const nics = list(16, (n) => ({ name: `eth${n}`, networks: [`net-${n}`], mac: 'auto' }));
   return {
@@ -74,6 +79,9 @@ function allocationSamples(part: Part): Samples {
     'POST /api/v1/allocations/{id}/release': [{ prepare }],
     'PUT /api/v1/vms/{vm_id}': [{ path: { vm_id: 'declared' }, body: () => ({ nics }) }],
     'DELETE /api/v1/vms/{vm_id}': [{ prepare, query: 'all_vrfs=true' }],
+    'POST /api/v1/vms/{vm_id}/replace-addresses': [{ prepare, body: () => ({ ips: ['10.127.255.200'] }) }],
+    'POST /api/v1/vms/{vm_id}/move': [{ prepare, body: () => ({ host: 'target' }) }],
+    'POST /api/v1/vms/{vm_id}/restore': [{ prepare: deleted }],
     'POST /api/v1/reconcile': [{ body: () => ({ live: list(part(200_000), (n) => `large-vm-${n}`) }) }],
   };
 }

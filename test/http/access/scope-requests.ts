@@ -301,6 +301,11 @@ export const SCOPED_REQUESTS: Table = {
       })),
     ),
   ],
+  'POST /api/v1/vms/{vm_id}/replace-addresses': ({ vms, addresses }) =>
+    vms.flatMap((vm) => addresses.map((ip) => ({ at: `/vms/${vm}/replace-addresses`, body: { ips: [ip] } }))),
+  'POST /api/v1/vms/{vm_id}/move': ({ vms }) =>
+    vms.map((vm) => ({ at: `/vms/${vm}/move`, body: { host: 'hv', force: true } })),
+  'POST /api/v1/vms/{vm_id}/restore': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}/restore`, {})),
   'DELETE /api/v1/vms/{vm_id}': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}`, { all_vrfs: ['true'] })),
   'GET /api/v1/allocations/{id}': (targets) => ['', '?names=dotmac'].flatMap((query) => ofAllocations(query)(targets)),
   'PATCH /api/v1/allocations/{id}': (targets) => [

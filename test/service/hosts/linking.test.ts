@@ -307,6 +307,7 @@ describe('a domain is not linked', () => {
     const resolved = pool.ofVm('web1').map(({ network }) => network);
     const realms = new Realms(new TenantTable());
     const finder = new VmFinder({ pool, realms, visibility: new Visibility(pool) });
+    const hosts = { isDead: (name: string) => name === 'dead' };
     const link = (seenOn: string | undefined, force = false) => {
       const lastHostOf = (_: unknown, mac: string) => (mac === macOf(1) ? seenOn : undefined);
       const domain = {
@@ -315,10 +316,10 @@ describe('a domain is not linked', () => {
         nics: [{ ...nicOf(1), resolved }],
         force,
       };
-      return allocationsToLink({ finder, realms, lastHostOf }, {}, domain, []).length;
+      return allocationsToLink({ finder, realms, hosts, lastHostOf }, {}, domain, []).length;
     };
     assert.throws(() => link('hv2'), { ...REFUSED, message: /web1 .* last seen on host hv2/ });
-    assert.deepEqual([link('hv2', true), link('hv1'), link(undefined)], [1, 1, 1]);
+    assert.deepEqual([link('hv2', true), link('hv1'), link('dead'), link(undefined)], [1, 1, 1, 1]);
   });
 
   it('while a cluster has a node that would drop the link', async (t) => {

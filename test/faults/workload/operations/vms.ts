@@ -38,6 +38,7 @@ export const VMS: readonly Operation[] = [
           primary: draw.maybe(0.2, true),
         })),
         ttl: draw.ttl(),
+        replace: draw.maybe(0.5, true),
         ...draw.maybe('host', { host: draw.host(), ...draw.pick([{}, { force: true }, { migrating: true }]) }),
       },
       token: limitedToken(draw),
@@ -46,6 +47,29 @@ export const VMS: readonly Operation[] = [
       released: releasedOf(vm),
     };
   }),
+  api('POST /vms/{vm_id}/replace-addresses', 2, (draw) => {
+    const vm = draw.vm();
+    return {
+      path: [vm],
+      onlyOf: vm,
+      body: { ips: draw.some(2, () => draw.ip()), nic: draw.maybe(0.3, 'eth0') },
+      token: limitedToken(draw),
+      granted: addressesOf,
+      released: releasedOf(vm),
+    };
+  }),
+  api('POST /vms/{vm_id}/move', 1, (draw) => ({
+    path: [draw.vm()],
+    body: { host: draw.host(), from: draw.maybe(0.3, draw.host()), force: draw.chance(0.5) },
+    onlyOf: 'no VM',
+    granted: addressesOf,
+  })),
+  api('POST /vms/{vm_id}/restore', 2, (draw) => ({
+    path: [draw.vm()],
+    token: limitedToken(draw),
+    onlyOf: 'no VM',
+    granted: addressesOf,
+  })),
   api('DELETE /vms/{vm_id}', 2, (draw) => {
     const vm = draw.vm();
     const query = { all_vrfs: draw.maybe(0.5, true), instance: instance(draw) };

@@ -1,0 +1,66 @@
+import type { IpReleased } from '../../pool/events.ts';
+import { isSameVm } from '../../pool/normalize.ts';
+import { isPoolEvent } from '../../pool/reducer.ts';
+import { foldVm, isUuid } from '../../pool/uuid.ts';
+import type { History, HistoryQuery } from '../../store/history.ts';
+import type { DomainEvent } from '../../store/reducers.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
+import type { VmReference } from './vm.ts';
+
+/** Clients choose their request IDs and may reuse them, so releases that are further apart are separate deletions; milliseconds. */
+const SAME_DELETION_MS = 60_000;
+
+export interface DeletionSource {
+  readonly history: Pick<History, 'search'>;
+  readonly visibility: Visibility;
+}
+
+/**
+ * The releases with which a VM last lost fixed addresses, newest first, and those of its floating addresses since. An address that an
+ * earlier request released was no longer part of the VM.
+ */
+export async function findLastDeletion(
+  source: DeletionSource,
+  scope: Scope,
+  { vmId, vrf }: VmReference,
+): Promise<IpReleased[]> {
+  const within = source.visibility.within(scope);
+  const types = ['ip_allocated', 'ip_adopted', 'ip_released'];
+  const query = { types, ...(within && { within }), ...(vrf !== undefined && { vrf }) };
+  const own = await search(source, scope, { ...query, vm_id: vmId });
+  if (own.length > 0 || !isUuid(vmId)) return own;
+  const [linked] = await search(source, scope, { ...query, linked_uuid: foldVm(vmId) });
+  return linked ? search(source, scope, { ...query, vm_id: linked.vm_id }) : [];
+}
+
+async function search(
+  { history, visibility }: DeletionSource,
+  scope: Scope,
+  query: HistoryQuery,
+): Promise<IpReleased[]> {
+  const releases = new Map<string, IpReleased>();
+  let last: IpReleased | undefined;
+  for await (const { event } of history.search(query)) {
+    if (!visibility.canSeeEvent(scope, event)) continue;
+    // If the VM's last address went straight to another VM, older releases must not pass for its deletion.
+    if (isGivenAway(event, query.vm_id)) break;
+    const release = isPoolEvent(event) && event.type === 'ip_released' ? event : undefined;
+    if (last && !(release && isSameDeletion(last, release))) break;
+    if (!release) continue;
+    if (!release.floating) last ??= release;
+    releases.set(`${release.network} ${release.ip}`, release);
+  }
+  return [...releases.values()];
+}
+
+/** A reconciliation may take one request for each network. */
+function isSameDeletion(last: IpReleased, earlier: IpReleased): boolean {
+  const isReconciled = last.reason === 'reconciled' && earlier.reason === 'reconciled';
+  return (isReconciled || last.request_id === earlier.request_id) && last.at - earlier.at <= SAME_DELETION_MS;
+}
+
+function isGivenAway(event: DomainEvent, vmId: string | undefined): boolean {
+  if (!isPoolEvent(event) || event.type !== 'ip_adopted' || event.floating) return false;
+  return vmId !== undefined && !isSameVm(event.vm_id, vmId);
+}

@@ -1,0 +1,117 @@
+import { PoolError } from '../../errors.ts';
+import { decideUpdate } from '../../pool/decide/update.ts';
+import type { Origin } from '../../pool/events.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import { allocationAfter } from '../allocations/allocation-request.ts';
+import type { Decision } from '../core/decision.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import { affectedOf } from './changes.ts';
+import { type ChangeOptions, commitOnLatest } from './commit.ts';
+import { livingRivalOf } from './placement.ts';
+import { type Realms, severalRealmsError } from './realms.ts';
+import { factsOf, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
+
+interface Move extends VmReference {
+  readonly host: string;
+  /** Move the VM only if it is on this host. */
+  readonly from: string | undefined;
+  /** The caller vouches that the guest runs on no other host. */
+  readonly force: boolean;
+}
+
+interface Moved {
+  readonly vm: Vm;
+  /** The host that had the VM before the request. */
+  readonly from: string | undefined;
+}
+
+interface VmMovesOptions {
+  readonly finder: VmFinder;
+  readonly realms: Realms;
+  readonly hosts: HostTable;
+  readonly transactions: Transactions;
+}
+
+/** Assigns a VM to another host, and changes nothing else. The agent guard holds its addresses for a former host that is alive. */
+export class VmMoves {
+  readonly #options: VmMovesOptions;
+
+  constructor(options: VmMovesOptions) {
+    this.#options = options;
+  }
+
+  /** @throws PoolError `allocation_not_found`, `ambiguous_vrf`, `host_mismatch`, `host_not_found` */
+  move(scope: Scope, move: Move, options: ChangeOptions): Promise<Moved> {
+    const { finder, transactions } = this.#options;
+    const affected = () => {
+      const all = finder.visible(scope, move);
+      return { ...affectedOf(move.vmId, all, []), all };
+    };
+    return commitOnLatest(
+      transactions,
+      scope,
+      affected,
+      (origin, _, { all }) => this.#decide(move, all, origin),
+      options,
+    );
+  }
+
+  #decide(move: Move, all: readonly LocatedAllocation[], origin: Origin): Decision<Moved> {
+    const { vmId, host, force } = move;
+    if (all.length === 0) throw vmNotFoundError(vmId);
+    const moving = this.#movingOf(move, all);
+    const from = factsOf(moving).host;
+    this.#checkTarget(move, from);
+    if (!force) this.#refuseLiving(move, moving);
+    const updates = all.map((located) => {
+      const { network, allocation } = located;
+      const events = moving.includes(located)
+        ? decideUpdate(network, allocation, { host, migrating_to: null }, origin)
+        : [];
+      return { events, network, allocation: allocationAfter(allocation, events[0]) };
+    });
+    const vm = this.#options.finder.assemble(vmId, updates);
+    return { events: updates.flatMap(({ events }) => events), result: { vm, from } };
+  }
+
+  /** The allocations that get the new host. One that names no host is served wherever the others are, and stays as it is. */
+  #movingOf({ vmId, host, from }: Move, all: readonly LocatedAllocation[]): readonly LocatedAllocation[] {
+    const { realms } = this.#options;
+    const placed = all.filter(({ allocation }) => allocation.attributes.host !== undefined);
+    if (from === undefined) {
+      if (realms.of(all).length > 1) throw severalRealmsError(vmId, all, 'name its current host in from (--from)');
+      const fixed = all.filter(({ allocation }) => !allocation.attributes.floating);
+      return [placed, fixed].find(({ length }) => length > 0) ?? all;
+    }
+    const on = (name: string) => placed.filter(({ allocation }) => allocation.attributes.host === name);
+    // A repeated request finds the VM on its target.
+    const own = realms.of(on(from).length > 0 ? on(from) : on(host));
+    if (own.length > 0) return placed.filter(({ network }) => own.includes(realms.keyOf(network)));
+    const current = factsOf(all).host;
+    const text = `Nothing was moved: ${vmId} is on ${current ?? 'no host'}, not on ${from}`;
+    throw new PoolError('host_mismatch', text, { field: 'from', vm_id: vmId, host: current });
+  }
+
+  #checkTarget({ host, force }: Move, from: string | undefined): void {
+    const { hosts } = this.#options;
+    if (hosts.isDead(host)) {
+      const text = `Host ${host} was declared dead: choose another host, or start its agent first`;
+      throw new PoolError('host_mismatch', text, { field: 'host', host });
+    }
+    // A misspelled host can never be declared dead, so only force would get the VM back from it.
+    if (force || from === undefined || !hosts.all.has(from) || hosts.all.has(host)) return;
+    const text = `No agent has registered the host ${host}: check its name with ippool host list, or force the move`;
+    throw new PoolError('host_not_found', text, { field: 'host', host });
+  }
+
+  #refuseLiving({ vmId, host: target }: Move, moving: readonly LocatedAllocation[]): void {
+    const host = livingRivalOf(this.#options.hosts, moving, target);
+    if (host === undefined) return;
+    const text = moving.some(({ allocation }) => allocation.attributes.migrating_to !== undefined)
+      ? `${vmId} is migrating, and may be running on host ${host}: wait until the migration has ended, or force the move if it does not run there`
+      : `${vmId} may be running on host ${host}: stop it there and force the move (--force), or declare ${host} dead if it is off`;
+    throw new PoolError('host_mismatch', text, { field: 'force', vm_id: vmId, host });
+  }
+}

@@ -1,0 +1,34 @@
+import { PoolError } from '../../errors.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import { type AllocationSpec, decideAllocate } from '../../pool/decide/allocate.ts';
+import type { Attributes, IpAllocated, Origin } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import { storedOwner } from '../../pool/normalize.ts';
+import { lowest } from '../../pool/space/strategy.ts';
+
+interface Reallocation extends Pick<AllocationSpec, 'owner' | 'count' | 'pool' | 'isReplacement'> {
+  readonly network: Network;
+  readonly ip: string;
+  readonly attributes: Attributes;
+}
+
+/**
+ * Allocates an address with all attributes of an earlier allocation, under the same rules as any requested address.
+ *
+ * @throws PoolError as {@link decideAllocate}
+ */
+export function decideReallocation(pool: AddressSpace, request: Reallocation, origin: Origin): IpAllocated {
+  const { network, owner, count } = request;
+  const { expires_at, ttl, prefix_length, missing_since, ...attributes } = request.attributes;
+  const spec = {
+    ...request,
+    owner: storedOwner(network, owner),
+    attributes,
+    ...(expires_at !== undefined && { expires_at, ttl }),
+    count: prefix_length === undefined ? count : undefined,
+    prefixLength: prefix_length,
+  };
+  const [event] = decideAllocate(pool, network, spec, lowest, origin);
+  if (event?.type !== 'ip_allocated') throw new PoolError('internal', 'The owner of a reallocation has an address');
+  return event;
+}

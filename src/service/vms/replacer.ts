@@ -1,0 +1,161 @@
+import { isPermitted } from '../../access/permissions.ts';
+import { PoolError } from '../../errors.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import { attachmentKeysOf } from '../../pool/attachment.ts';
+import { leaseOf } from '../../pool/decide/allocate.ts';
+import { decideRelease } from '../../pool/decide/release.ts';
+import { decideUnreserve } from '../../pool/decide/reservation.ts';
+import { type AttributesSpec, merge } from '../../pool/decide/update.ts';
+import { allocationOf } from '../../pool/event-records.ts';
+import type { Origin, Owner, PoolEvent, ReservationAdded } from '../../pool/events.ts';
+import { guestIdOf } from '../../pool/link.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Network } from '../../pool/network.ts';
+import type { AllocationResult } from '../allocations/allocation-request.ts';
+import type { AgentGuard } from '../core/agent-guard.ts';
+import { userReservationAt } from '../core/held-addresses.ts';
+import { newId } from '../core/id.ts';
+import type { Quotas } from '../core/quotas.ts';
+import type { Scope } from '../core/scope.ts';
+import { decideReallocation } from './reallocation.ts';
+import type { Realms } from './realms.ts';
+import { epochOf, isLinked, type VmFinder } from './vm.ts';
+
+/** Stored reservations are recognized by this reason, so its wording must not change. */
+const FORMER_ADDRESS = 'Former address, which the guest may still be using';
+
+/** A new address for an allocation. */
+export interface Replacement {
+  readonly old: LocatedAllocation;
+  readonly network: Network;
+  readonly ip: string;
+  /** The field of the request that errors name. */
+  readonly field: string;
+  /** A declaration may change these at the same time. */
+  readonly nic?: string;
+  readonly pool?: string | undefined;
+  readonly ttl?: number | undefined;
+  readonly change?: AttributesSpec;
+}
+
+/** An address that a VM has given up. */
+export interface Released extends LocatedAllocation {
+  readonly replacedBy?: string;
+  /** The ID of the reservation that keeps a replaced address from other VMs, if no agent watches its guest. */
+  readonly reservation?: string | undefined;
+}
+
+export interface Replaced {
+  readonly events: PoolEvent[];
+  readonly allocated: AllocationResult;
+  readonly released: Released;
+}
+
+interface ReplacerOptions {
+  readonly pool: AddressSpace;
+  readonly finder: VmFinder;
+  readonly realms: Realms;
+  readonly agents: AgentGuard;
+  readonly quotas: Quotas;
+  readonly random: () => number;
+}
+
+/**
+ * Exchanges the address of an allocation, and keeps its attributes. The guest goes on using the old address for a while. If an agent
+ * watches that guest, the usual hold is enough. Otherwise only a user can tell when it is free, so it is reserved.
+ */
+export class Replacer {
+  readonly #options: ReplacerOptions;
+
+  constructor(options: ReplacerOptions) {
+    this.#options = options;
+  }
+
+  /** @throws PoolError `address_mismatch`, `renumbering_conflict`, `forbidden`, and as an allocation */
+  decide(scope: Scope, replacement: Replacement, origin: Origin): Replaced {
+    const { old, network, ip, pool, nic = old.allocation.nic } = replacement;
+    this.#refuseIrreplaceable(replacement);
+    const owner = { vm_id: old.allocation.vm_id, nic };
+    const attributes = merge(old.allocation.attributes, { ...replacement.change, ...leaseChange(replacement, origin) });
+    const request = { network, ip, pool, owner, attributes, isReplacement: network === old.network };
+    const event = decideReallocation(this.#options.pool, request, origin);
+    const allocation = allocationOf(network, event);
+    const returnedTo = userReservationAt(network, allocation.offset);
+    const isHeld = this.#isWatched(scope, old);
+    const existing = isHeld ? undefined : userReservationAt(old.network, old.allocation.offset);
+    const added = isHeld || existing ? undefined : this.#reserve(scope, old, owner, origin);
+    return {
+      events: [
+        ...decideRelease(old.network, old.allocation, 'released', origin),
+        event,
+        ...(added ? [added] : []),
+        ...(returnedTo?.reason === FORMER_ADDRESS ? decideUnreserve(network, returnedTo.id, 'removed', origin) : []),
+      ],
+      allocated: { network, allocation, created: true },
+      released: { ...old, replacedBy: event.ip, reservation: existing?.id ?? added?.reservation },
+    };
+  }
+
+  /** Whether an agent holds the address and knows its guest. An agent without a hook knows none, and confirms a hold at once. */
+  #isWatched(scope: Scope, { network, allocation }: LocatedAllocation): boolean {
+    const { agents, finder, realms } = this.#options;
+    const own = finder
+      .ofGuest(scope, guestIdOf(allocation))
+      .filter((each) => realms.keyOf(each.network) === realms.keyOf(network));
+    return agents.protects(network, allocation) && (epochOf(own) > 0 || own.some(isLinked));
+  }
+
+  #refuseIrreplaceable({ old, field }: Replacement): void {
+    const { network, allocation } = old;
+    const ip = network.ipAt(allocation.offset);
+    const details = { field, network: network.id, ip };
+    if (!isFixedAddress(old)) {
+      const text = `${ip} is a floating address, a range, or a prefix, and cannot be replaced: release it, and allocate another`;
+      throw new PoolError('address_mismatch', text, details);
+    }
+    if (attachmentKeysOf(allocation.attributes).length > 0)
+      throw new PoolError('address_mismatch', `${ip} is attached through CNI: stop its guest first`, details);
+    if (this.#options.finder.isBeingRenumbered(old)) {
+      const text = `${ip} is part of a renumbering, and cannot be replaced: confirm the move of this VM, or abort the renumbering`;
+      throw new PoolError('renumbering_conflict', text, details);
+    }
+  }
+
+  #reserve(scope: Scope, { network, allocation }: LocatedAllocation, owner: Owner, origin: Origin): ReservationAdded {
+    const { quotas, random } = this.#options;
+    const { role } = scope;
+    const range = network.ipAt(allocation.offset);
+    // No quota counts reservations, so repeated replacements could take a whole network.
+    if (role && !isPermitted({ role }, { permission: 'operate' }) && quotas.lockKeysOf(scope, [network]).length > 0) {
+      const text = `No agent watches the guest of ${range}, so replacing that address would reserve it. Where a quota applies, that requires the role operator`;
+      throw new PoolError('forbidden', text, { ip: range, network: network.id });
+    }
+    return {
+      type: 'reservation_added',
+      network: network.id,
+      ...network.vrfField,
+      reservation: newId('res', random),
+      range,
+      reason: FORMER_ADDRESS,
+      ...owner,
+      ...origin,
+    };
+  }
+}
+
+/** Whether an allocation is a single address that stays with its VM. */
+export function isFixedAddress({ allocation: { size, attributes } }: LocatedAllocation): boolean {
+  return size === 1n && attributes.prefix_length === undefined && !attributes.floating;
+}
+
+/** An agent renews a lease only in a pool that requires one, so such a lease must not follow the VM out of these pools. */
+function leaseChange({ old, network, ip, ttl }: Replacement, { at }: Origin): AttributesSpec {
+  if (ttl !== undefined) return leaseOf({ ttl }, undefined, at);
+  const leavesPool = requiresLease(old.network, old.allocation.offset) && !requiresLease(network, network.offsetOf(ip));
+  return leavesPool ? { expires_at: null, ttl: null } : {};
+}
+
+function requiresLease({ pools }: Network, offset: bigint | undefined): boolean {
+  const limits = offset === undefined ? undefined : pools?.at(offset)?.settings;
+  return (limits?.ttl ?? limits?.max_ttl) !== undefined;
+}

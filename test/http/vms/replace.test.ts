@@ -1,0 +1,118 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { ipsOf, MAC, nic, OTHER_MAC, startVmSite } from './site.ts';
+
+const [OLD, NEW] = ['10.1.0.2', '10.1.0.50'];
+const DETAILS = { mac: MAC, hostname: 'www', host: 'hv1', description: 'shop', tags: ['a'], labels: { team: 'web' } };
+
+/** A plain allocation has made the VM `web`, so its NIC has no name. */
+async function start(more = {}) {
+  const site = await startVmSite();
+  await site.give({ network: 'lan', vm_id: 'web', ip: OLD, ...DETAILS, ...more });
+  return {
+    ...site,
+    replace: (ips: string[], rest = {}, query = '') =>
+      site.post(`/vms/web/replace-addresses${query}`, { ips, ...rest }),
+    reserved: async () => (await site.get('/networks/lan/reservations')).body.map(({ range }) => range),
+    stored: () => site.pool.ofVm('web').map(({ allocation: { nic, attributes } }) => ({ nic, ...attributes })),
+  };
+}
+
+describe('replacing an address', () => {
+  it('keeps everything else, and reserves the old address until a user removes the reservation', async () => {
+    const { replace, stored, post, remove, give, pass } = await start({ ttl: 600, role: 'web' });
+    const before = stored();
+    pass(1000);
+    const { body } = await replace([NEW]);
+    assert.deepEqual([ipsOf(body), stored()], [{ '': [NEW] }, before]);
+    const [{ ip, replaced_by, reservation }] = body.released;
+    assert.deepEqual([ip, replaced_by], [OLD, NEW]);
+    const other = { network: 'lan', vm_id: 'other', ip: OLD };
+    assert.equal((await post('/allocations', other)).body.code, 'address_reserved');
+    await remove(`/networks/lan/reservations/${reservation}`);
+    await give(other);
+  });
+
+  it('can be previewed, repeated, and undone, despite a cool-down and a full quota', async () => {
+    const { replace, reserved, patch, ips } = await start();
+    assert.equal((await patch('/networks/lan', { cooldown_seconds: 600, max_addresses: 1 })).status, 200);
+    assert.deepEqual(ipsOf((await replace([NEW], {}, '?dry_run=true')).body), { '': [NEW] });
+    assert.deepEqual([await ips(''), await reserved()], [[OLD], []]);
+    const both = await Promise.all([replace([NEW]), replace([NEW])]);
+    assert.deepEqual(both.map(({ body }) => body.released.length).sort(), [0, 1]);
+    await replace([OLD]);
+    assert.deepEqual([await ips(''), await reserved()], [[OLD], [NEW]]);
+  });
+
+  it('replaces all addresses of a request or none', async () => {
+    const { replace, give, reserved, vm } = await start();
+    await give({ network: 'lan6', vm_id: 'web', ip: 'fd00:1::5' });
+    await give({ network: 'lan6', vm_id: 'other', ip: 'fd00:1::6' });
+    for (const [second, code] of [
+      ['fd00:1::6', 'address_taken'],
+      ['fd00:1::1', 'address_reserved'],
+      ['10.2.0.7', 'invalid_address'],
+      ['nonsense', 'invalid_address'],
+      ['10.1.0.51', 'invalid_request'],
+    ])
+      assert.equal((await replace([NEW, second])).body.code, code, second);
+    assert.deepEqual([ipsOf(await vm('web')), await reserved()], [{ '': [OLD, 'fd00:1::5'] }, []]);
+    assert.deepEqual(ipsOf((await replace([NEW, 'FD00:1::7'])).body), { '': [NEW, 'fd00:1::7'] });
+  });
+
+  it('needs the name or MAC of one of several NICs, and never takes a floating address', async () => {
+    const { replace, give } = await start();
+    await give({ network: 'lan', vm_id: 'web', nic: 'vip', ip: '10.1.0.99', floating: true });
+    assert.equal((await replace([NEW], { nic: 'vip' })).body.code, 'address_mismatch');
+    assert.equal((await replace([NEW])).body.released[0].ip, OLD);
+    await give({ network: 'lan', vm_id: 'web', nic: 'eth1', mac: OTHER_MAC });
+    assert.equal((await replace(['10.1.0.60'])).body.code, 'address_mismatch');
+    assert.equal((await replace(['10.1.0.60'], { nic: 'eth7' })).body.code, 'invalid_request');
+    await replace(['10.1.0.60'], { nic: 'eth1' });
+    const { body } = await replace(['10.1.0.61'], { nic: MAC });
+    assert.deepEqual(ipsOf(body), { '': ['10.1.0.61'], eth1: ['10.1.0.60'], vip: ['10.1.0.99'] });
+  });
+
+  it('is refused during a migration and a renumbering', async () => {
+    const { replace, declare, put, post } = await start();
+    const codes = async () =>
+      [await replace([NEW]), await put('web', { nics: [nic('eth0', { ips: [NEW] })], replace: true })].map(
+        ({ body }) => body.code,
+      );
+    await declare('web', [nic('eth0')], { host: 'hv2', migrating: true });
+    assert.deepEqual(await codes(), ['host_mismatch', 'host_mismatch']);
+    await declare('web', [nic('eth0')], { host: 'hv2', migrating: false });
+    await post('/networks/lan/renumbering', { to: 'wan' });
+    assert.deepEqual(await codes(), ['renumbering_conflict', 'renumbering_conflict']);
+  });
+
+  it('has the lease of a pool only inside that pool', async () => {
+    const { replace, patch, stored } = await start();
+    await patch('/networks/lan', { pools: [{ name: 'leased', range: '10.1.0.50-10.1.0.59', ttl: 60 }] });
+    await replace([NEW]);
+    assert.equal(stored()[0].ttl, 60);
+    await replace(['10.1.0.70']);
+    assert.equal(stored()[0].expires_at, undefined);
+  });
+
+  it('does not let an allocator collect reservations beyond a quota', async () => {
+    const { replace, patch, limit } = await start();
+    await patch('/networks/lan', { max_addresses: 5 });
+    limit({ role: 'allocator' });
+    assert.equal((await replace([NEW])).body.code, 'forbidden');
+    limit({ role: 'operator' });
+    assert.equal((await replace([NEW])).status, 200);
+  });
+
+  it('works in a declaration only with replace, also into another network', async () => {
+    const { declare, put, stored, reserved } = await start();
+    const replaced = await declare('web', [nic('eth0', { ips: [NEW] })], { replace: true, hostname: 'new' });
+    assert.deepEqual(ipsOf(replaced), { eth0: [NEW] });
+    const [{ mac, hostname, host, tags, meta }] = stored();
+    assert.deepEqual([mac, hostname, host, tags, meta.labels.team], [MAC, 'new', 'hv1', ['a'], 'web']);
+    assert.equal((await put('web', { nics: [nic('eth0', { ips: [OLD] })] })).body.code, 'address_mismatch');
+    const before = stored();
+    const moved = await declare('web', [nic('eth0', { networks: ['wan'], ips: ['10.2.0.7'] })], { replace: true });
+    assert.deepEqual([ipsOf(moved), stored(), await reserved()], [{ eth0: ['10.2.0.7'] }, before, [OLD, NEW]]);
+  });
+});
