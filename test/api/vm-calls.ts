@@ -17,7 +17,7 @@ export const VM_CALLS: readonly Call[] = [
   [`get ${VMS}`, 200],
   [`get ${VMS}`, 404, '?network=nowhere'],
   [`get ${VMS}`, 409, '?network=twin'],
-  [`post ${VM}/replace-addresses`, 200, 'web?dry_run=true', { ips: ['10.200.1.6'] }],
+  [`post ${VM}/replace-addresses`, 200, 'web', { ips: ['10.200.1.6'] }],
   [`post ${VM}/replace-addresses`, 404, 'nobody', { ips: ['10.200.1.6'] }],
   [`post ${VM}/replace-addresses`, 409, 'web', { ips: ['10.200.1.2'] }],
   [`post ${VM}/move`, 200, 'web', { host: 'hv-1' }],
@@ -27,7 +27,8 @@ export const VM_CALLS: readonly Call[] = [
   [`post ${VM}/restore`, 409, 'web'],
   [`delete ${VM}`, 409, 'web?host=hv-2'],
   [`delete ${VM}`, 200, 'web'],
-  [`post ${VM}/restore`, 200, 'web?dry_run=true'],
+  [`post ${VM}/restore`, 200, 'web'],
+  [`delete ${VM}`, 200, 'web'],
   [`delete ${VM}`, 404, 'web'],
 ];
 
