@@ -22,7 +22,23 @@ export async function vmIdOf(client: Client, text: string, vrf?: string): Promis
   const past = await client.history({ vm_id: text, limit: 1 }).catch(refusalOf);
   if (!(past instanceof ApiError) && past.length > 0) return text;
   if (second === undefined) return id;
-  throw new PoolError('allocation_not_found', hintOf(text, ids), { hostname: text, vm_ids: ids.slice(0, MAX_NAMED) });
+  throw ambiguousError(text, ids);
+}
+
+/**
+ * As {@link vmIdOf}, among all VMs of the history. Existing VMs count too, so that a repeated restore never reaches a second VM.
+ *
+ * @throws PoolError `allocation_not_found` if several VMs have had that name
+ */
+export async function formerVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
+  const own = await client.allocations.page({ vm_id: text, all: true }, { limit: 1 }).catch(refusalOf);
+  if (!(own instanceof ApiError) && own.rows.length > 0) return text;
+  const found = new Set<string>();
+  for await (const { vm_id, floating } of client.allocations.list({ hostname: text, vrf, all: true }))
+    if (vm_id && !floating && found.add(vm_id).size > MAX_NAMED) break;
+  const ids = [...found];
+  if (ids.length > 1) throw ambiguousError(text, ids);
+  return ids[0] ?? text;
 }
 
 /** The VM that `--vm` limits a list to. An ambiguous name is only a warning, because a list without matches succeeds. */
@@ -49,6 +65,10 @@ export async function withIdHint(client: Context['client'], error: unknown): Pro
 async function idsNamed(client: Client, hostname: string, vrf?: string): Promise<string[]> {
   const page = await client.vms.page({ hostname, vrf }, { limit: MAX_NAMED + 1 }).catch(refusalOf);
   return page instanceof ApiError ? [] : page.rows.map(({ vm_id }) => vm_id);
+}
+
+function ambiguousError(hostname: string, ids: readonly string[]): PoolError {
+  return new PoolError('allocation_not_found', hintOf(hostname, ids), { hostname, vm_ids: ids.slice(0, MAX_NAMED) });
 }
 
 function hintOf(name: string, ids: readonly string[]): string {

@@ -1,8 +1,9 @@
 import { CONFIG_FORMATS } from '../../api/config-formats.ts';
-import type { Vm, VmRequest } from '../../client/client.ts';
+import type { DeclaredVm, MovedVm, Vm, VmRequest } from '../../client/client.ts';
 import { VM_WIDTH } from '../allocation.ts';
-import { type Command, NETWORK_FLAG } from '../command.ts';
-import { vmIdOf } from '../find-vm.ts';
+import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
+import { exitCodeOf } from '../exit.ts';
+import { formerVmIdOf, vmIdOf } from '../find-vm.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import type { Flag } from '../parse/flag.ts';
@@ -13,6 +14,7 @@ import { writeSeed } from '../seed.ts';
 type NicRequest = VmRequest['nics'][number];
 
 const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' };
+const DRY_RUN_FLAG: Flag = { name: 'dry-run', kind: 'switch', help: 'Show the result without changing anything' };
 const FAMILIES = { '4': 4, '6': 6 } as const;
 const NIC_KEYS = ['network', 'mac', 'ip', 'pool', 'vrf', 'primary'] as const;
 
@@ -41,7 +43,12 @@ const vmSet: Command = {
   flags: [
     { ...NETWORK_FLAG, kind: 'list', help: 'Networks of a VM whose only NIC is eth0' },
     { name: 'mac', kind: 'text', help: 'With --network: MAC address, or auto' },
-    { name: 'ip', kind: 'list', help: 'With --network: request these addresses' },
+    { name: 'ip', kind: 'list', help: 'With --network or --replace: request these addresses' },
+    {
+      name: 'replace',
+      kind: 'switch',
+      help: 'Change addresses to those of --ip, and keep everything else; --nic NAME chooses a NIC',
+    },
     { name: 'pool', kind: 'text', help: 'With --network: allocate from this pool' },
     {
       name: 'nic',
@@ -54,26 +61,98 @@ const vmSet: Command = {
     { name: 'force', kind: 'switch', help: 'Move the VM to --host without a migration' },
     { name: 'ttl', short: 'T', kind: 'text', help: 'Expire after this long: seconds, 90m, 12h, 7d' },
     VRF_FLAG,
-    { name: 'dry-run', kind: 'switch', help: 'Show the result without changing anything' },
+    DRY_RUN_FLAG,
   ],
   examples: [
     'vm set web1 --network lan,lan6 --mac auto --hostname web1',
     'vm set db1 --nic eth0,network=lan,mac=auto --nic eth1,network=storage,ip=10.2.0.7',
+    'vm set web1 --ip 10.1.0.50 --replace',
   ],
+  run: async (context) => {
+    const { input, out } = context;
+    const listsNics = input.list('network') !== undefined || input.list('nic')?.some((part) => part.includes('='));
+    const vm = await (input.on('replace') && !listsNics ? replaceAddresses(context) : declare(context));
+    await out.value(vm, titleOf(`VM ${vm.vm_id}`, vm), [...factsOf(vm), ...releasesOf(vm)]);
+    return 0;
+  },
+};
+
+async function declare({ input, client }: Context): Promise<DeclaredVm> {
+  const request = defined({
+    hostname: input.text('hostname'),
+    host: input.text('host'),
+    migrating: input.switch('migrating'),
+    force: input.switch('force'),
+    replace: input.switch('replace'),
+    ttl: input.seconds('ttl'),
+  });
+  const nics = nicsOf(input);
+  const id = input.operand ?? '';
+  const { vms } = await client();
+  // A host name in the place of the ID would otherwise create a second VM.
+  if (request.replace) await vms.get(id, { vrf: input.text('vrf') });
+  return vms.set(id, { ...request, nics }, optionsOf(input));
+}
+
+async function replaceAddresses({ input, client }: Context): Promise<DeclaredVm> {
+  const ips = input.list('ip');
+  const [nic, second] = input.list('nic') ?? [];
+  if (!ips) throw missingInputError('the new address', 'vm set web1 --ip 10.1.0.50 --replace');
+  if (second !== undefined) throw flagError('nic', 'can choose only one NIC for --ip');
+  const allowed = ['ip', 'replace', 'nic', 'vrf', 'dry-run'];
+  const other = vmSet.flags.find(({ name }) => !allowed.includes(name) && input.flags[name] !== undefined);
+  if (other) throw flagError(other.name, 'needs the NICs of the VM: list them with --network or --nic, or omit it');
+  return (await client()).vms.replaceAddresses(input.operand ?? '', { ips, ...defined({ nic }) }, optionsOf(input));
+}
+
+const vmMove: Command = {
+  words: 'vm move',
+  group: 'Addresses',
+  operand: '[vm]',
+  help: 'Assign a VM, or all VMs of a hypervisor, to another hypervisor',
+  flags: [
+    { name: 'to', kind: 'text', help: 'Hypervisor that gets the VMs' },
+    { name: 'from', kind: 'text', help: 'Move all VMs of this hypervisor, or the given VM only if it is there' },
+    { name: 'force', kind: 'switch', help: 'Even if their hypervisor was not declared dead; stop the guests first' },
+    VRF_FLAG,
+    DRY_RUN_FLAG,
+  ],
+  examples: ['vm move web1 --to hv2', 'vm move --from hv1 --to hv2'],
+  run: async ({ input, out, client, printError }) => {
+    const [host, from, options] = [input.text('to'), input.text('from'), optionsOf(input)];
+    if (host === undefined) throw missingInputError('the new hypervisor', 'vm move web1 --to hv2');
+    const request = { host, force: input.on('force') };
+    if (input.operand !== undefined) {
+      const id = await vmIdOf(await client(), input.operand, options.vrf);
+      const vm = await (await client()).vms.move(id, { ...request, ...defined({ from }) }, options);
+      await out.value(vm, describeMove(vm, host));
+      return 0;
+    }
+    if (from === undefined) throw missingInputError('a VM or --from', 'vm move --from hv1 --to hv2');
+    const { moved, refused } = await (await client()).vms.moveAll({ ...request, from }, options);
+    if (out.isJson) await out.json({ moved, refused: refused.map(({ vm_id }) => vm_id) });
+    else if (moved.length + refused.length === 0) await out.line(`Host ${from} has no VMs.`);
+    else for (const vm of moved) await out.value(vm, describeMove(vm, host));
+    for (const { error } of refused) printError(error);
+    return refused[0] ? exitCodeOf(refused[0].error) : 0;
+  },
+};
+
+const vmRestore: Command = {
+  words: 'vm restore',
+  group: 'Addresses',
+  operand: '<vm>',
+  help: 'Bring back a deleted VM with its addresses, by ID or host name',
+  flags: [VRF_FLAG, DRY_RUN_FLAG],
+  examples: ['vm restore web1'],
   run: async ({ input, out, client }) => {
-    const request = defined({
-      hostname: input.text('hostname'),
-      host: input.text('host'),
-      migrating: input.switch('migrating'),
-      force: input.switch('force'),
-      ttl: input.seconds('ttl'),
-    });
-    const nics = nicsOf(input);
-    const options = { vrf: input.text('vrf'), dry_run: input.switch('dry-run') };
-    const vm = await (await client()).vms.set(input.operand ?? '', { ...request, nics }, options);
-    const released = vm.released.map(({ ip }) => ip).join(', ');
-    const title = `VM ${vm.vm_id}${vm.dry_run ? ' (dry run, nothing was changed)' : ''}`;
-    await out.value(vm, title, [...factsOf(vm), ['Released', released]]);
+    const [service, options] = [await client(), optionsOf(input)];
+    const vm = await service.vms.restore(await formerVmIdOf(service, input.operand ?? '', options.vrf), options);
+    await out.value(vm, titleOf(`VM ${vm.vm_id} ${vm.restored ? 'restored' : 'was already restored'}`, vm), [
+      ...factsOf(vm),
+      ['Deleted at', vm.deleted_at],
+      ['Left out', vm.skipped.map(({ ip, reason }) => `${ip} (${reason})`).join(', ')],
+    ]);
     return 0;
   },
 };
@@ -169,7 +248,36 @@ const vmConfig: Command = {
   },
 };
 
-export const VM_COMMANDS: readonly Command[] = [vmSet, vmShow, vmList, vmConfig, vmDelete];
+export const VM_COMMANDS: readonly Command[] = [vmSet, vmShow, vmList, vmConfig, vmMove, vmDelete, vmRestore];
+
+function optionsOf(input: Input): { readonly vrf: string | undefined; readonly dry_run: boolean | undefined } {
+  return { vrf: input.text('vrf'), dry_run: input.switch('dry-run') };
+}
+
+function titleOf(text: string, { dry_run }: { readonly dry_run: boolean }): string {
+  return dry_run ? `${text} (dry run, nothing was changed)` : text;
+}
+
+function describeMove(vm: MovedVm, host: string): string {
+  const { vm_id, hostname, moved_from } = vm;
+  const name = hostname === null || hostname === vm_id ? vm_id : `${vm_id} (${hostname})`;
+  const source = moved_from === null ? '' : ` from ${moved_from}`;
+  return titleOf(moved_from === host ? `VM ${name} stays on ${host}` : `VM ${name} moved${source} to ${host}`, vm);
+}
+
+function releasesOf({ released }: DeclaredVm): [string, string][] {
+  const dropped = released.filter(({ replaced_by }) => replaced_by === undefined);
+  const replaced = released.filter(({ replaced_by }) => replaced_by !== undefined);
+  return [
+    ['Released', dropped.map(({ ip }) => ip).join(', ')],
+    ...replaced.map(({ ip, reservation }): [string, string] => [
+      'Replaced',
+      reservation === undefined
+        ? `${ip}, which stays held until the guest has stopped or has renewed the lease of its new address`
+        : `${ip}, which stays reserved. When the guest no longer uses it, run: ippool reservation delete ${reservation}`,
+    ]),
+  ];
+}
 
 function factsOf({ hostname, linked_uuid, host, migrating_to, nics }: Vm): [string, string | undefined][] {
   return [
@@ -203,6 +311,7 @@ function nicsOf(input: Input): NicRequest[] {
   const details = defined({ mac: input.text('mac'), ips: input.list('ip'), pool: input.text('pool') });
   if (networks && parts) throw flagError('nic', 'cannot be combined with --network');
   if (networks) return [{ name: 'eth0', networks, ...details }];
+  if (!parts && details.ips) throw flagError('ip', 'needs --network, or --replace to change the address of a VM');
   if (!parts) throw missingInputError('the NICs of the VM', 'vm set web1 --network lan');
   if (Object.keys(details).length > 0) throw flagError('nic', 'cannot be combined with --mac, --ip, or --pool');
   return parseNics(parts);

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { served } from './served.ts';
+
+const service = served('10.50.0.0/24');
+const output = (line: string) => service.output(...line.split(' '));
+
+async function refusal(line: string): Promise<string> {
+  const { code, stderr } = await service.run(...line.split(' '));
+  assert.notEqual(code, 0, line);
+  return stderr;
+}
+
+describe('ippool vm set --replace', () => {
+  it('changes an address without the NICs, and prints the command that frees the old one', async () => {
+    await output('allocate --network default --vm vm-1 --hostname shop --mac 52:54:00:00:00:01');
+    const shown = await output('vm set vm-1 --ip 10.50.0.50 --replace');
+    assert.match(
+      shown,
+      /Hostname: +shop\n +NIC: +10\.50\.0\.50\/24, MAC 52:54:00:00:00:01\n +Replaced: +10\.50\.0\.2,/,
+    );
+    await output(/run: ippool (.*)/.exec(shown)[1]);
+    await output('vm set vm-1 --nic eth0,network=default,ip=10.50.0.51 --replace');
+    assert.match(await output('vm set vm-1 --nic eth0 --ip 10.50.0.52 --replace'), /Replaced: +10\.50\.0\.51,/);
+  });
+
+  it('suggests the ID for a host name, and ignores no flag', async () => {
+    await output('vm set vm-2 -n default --hostname blog');
+    for (const nics of ['', ' -n default'])
+      assert.match(await refusal(`vm set blog --ip 10.50.0.60 --replace${nics}`), /host name of VM vm-2/);
+    assert.match(await refusal('vm set vm-2 --ip 10.50.0.60 --replace --host hv1'), /--host needs the NICs/);
+    assert.match(await refusal('vm set vm-2 --ip 10.50.0.60'), /--replace/);
+    assert.match(await refusal('vm set vm-2 --replace'), /the new address/);
+  });
+});
+
+describe('ippool vm move', () => {
+  it('moves one VM by its name, or all VMs of a host', async () => {
+    await output('vm set vm-3 -n default --hostname mail');
+    await output('vm set vm-4 -n default --host hv1');
+    assert.equal(await output('vm move mail --to hv1'), 'VM vm-3 (mail) moved to hv1\n');
+    assert.match(await refusal('vm move --to hv2'), /--from/);
+    assert.match(await refusal('vm move --from hv1 --to hv2'), /vm-3 may be running.*vm-4 may be running/s);
+    assert.match(await output('vm move --from hv1 --to hv2 --force'), /vm-3.*\nVM vm-4 moved from hv1 to hv2\n$/);
+    assert.equal(await output('vm move --from hv1 --to hv2'), 'Host hv1 has no VMs.\n');
+  });
+});
+
+describe('ippool vm restore', () => {
+  it('takes a host name unless several VMs have had it, or it was an ID', async () => {
+    await output('vm set vm-5 -n default --hostname wiki');
+    await output('vm delete vm-5');
+    assert.match(await output('vm restore wiki'), /^VM vm-5 restored:/);
+    assert.match(await output('vm restore wiki'), /^VM vm-5 was already restored:/);
+    await output('vm set vm-6 -n default --hostname wiki');
+    await output('vm delete vm-6');
+    assert.match(await refusal('vm restore wiki'), /several VMs \(vm-5, vm-6\)/);
+    await output('vm set wiki -n default');
+    await output('vm delete wiki');
+    assert.match(await output('vm restore wiki'), /^VM wiki restored:/);
+  });
+});
