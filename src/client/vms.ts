@@ -3,6 +3,7 @@ import type {
   AddressReplacement,
   DeclaredVm,
   DeletedVm,
+  ListedVm,
   MovedVm,
   RestoredVm,
   Vm,
@@ -69,13 +70,16 @@ export class VmsClient {
   }
 
   /** Lists VMs in the order of their first matching address, unless the filter has `sort`. */
-  async *list(filter: VmFilter = {}): AsyncGenerator<Vm, void> {
+  async *list(filter: VmFilter = {}): AsyncGenerator<ListedVm, void> {
     for await (const page of this.#transport.pages('GET /api/v1/vms', { query: { ...filter, limit: PAGE } }))
       yield* page;
   }
 
   /** One page of the list. @param where.cursor the `next` of the page before */
-  page(filter: VmFilter, where: { readonly cursor?: string | undefined; readonly limit: number }): Promise<Page<Vm>> {
+  page(
+    filter: VmFilter,
+    where: { readonly cursor?: string | undefined; readonly limit: number },
+  ): Promise<Page<ListedVm>> {
     return this.#transport.page('GET /api/v1/vms', { query: { ...filter, ...where } });
   }
 

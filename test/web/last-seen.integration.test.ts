@@ -42,6 +42,9 @@ describe('what agents have seen', () => {
     assert.equal((await client.allocations.get(id)).last_seen?.expected, true);
     await page.goBack();
     assert.match(await row('10.190.0.3').innerText(), /conflict with.*Conflict/s);
+    await page.goto(new URL(`#/vms?network=${network}`, page.url()).href);
+    await page.getByRole('row', { name: /^db Conflict/ }).waitFor();
+    await page.getByRole('row', { name: /^web Seen/ }).waitFor();
     assert.deepEqual(problems, []);
   });
 });

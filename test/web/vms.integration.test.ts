@@ -11,7 +11,7 @@ describe('the pages of VMs', () => {
   it('list them by name, with their hypervisor and their addresses', async () => {
     const { page, problems } = await (await sampleSite()).open('#/vms?network=servers');
     const { row, rows, link, heading } = tablePage(page);
-    assert.match(await row(MAIL.name).innerText(), /^mail\s+hv-1\s+10\.70\.0\.\d+\s+10\.70\.1\.\d+/);
+    assert.match(await row(MAIL.name).innerText(), /^mail\s.*\shv-1\s+10\.70\.0\.\d+\s+10\.70\.1\.\d+/);
     const names = ['ci-runner-1', 'ci-runner-2', 'git', 'mail', 'monitoring', 'wiki'];
     assert.deepEqual(await rows.locator('.lead').allTextContents(), names);
     await page.getByRole('searchbox').fill('WIK');

@@ -2,7 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { HOST_REPORT, HOST_RULE, Hostname, HOSTNAME_RULE, nullable, PoolOfRequest } from '../schema.ts';
 import { ALLOCATION_METADATA, GUEST_METADATA } from './metadata.ts';
-import { Vrf } from './networks.ts';
+import { Description, Vrf } from './networks.ts';
 
 // A VM with all its NICs: requests and responses.
 
@@ -55,6 +55,7 @@ export const VmRequest = Type.Object(
     replace: Type.Optional(
       nullable(Type.Boolean(), 'true or false; true lets the ips of a NIC replace the addresses that it has'),
     ),
+    description: Type.Optional(nullable(Description)),
     ttl: Type.Optional(
       nullable(
         Type.Integer({ minimum: 1, maximum: 315_360_000 }),
@@ -127,6 +128,9 @@ export const Vm = Type.Object({
   hostname: OptionalText,
   host: OptionalText,
   migrating_to: OptionalText,
+  description: Type.Optional(
+    Type.String({ description: 'that of the first address that has one and is not floating' }),
+  ),
   nics: Type.Array(
     Type.Object({
       name: Type.String({
@@ -143,7 +147,19 @@ export const Vm = Type.Object({
   ),
 });
 export type Vm = Static<typeof Vm>;
-export const VmList = Type.Array(Vm);
+
+export const ListedVm = Type.Object({
+  ...Vm.properties,
+  seen_at: Type.Optional(
+    Type.String({ format: 'date-time', description: 'when an agent last saw the guest; updated about once an hour' }),
+  ),
+  conflict_with: Type.Optional(
+    Type.String({ description: 'the MAC of another device that uses one of its addresses' }),
+  ),
+  missing: Type.Optional(Type.Boolean({ description: 'true if the last list of live VMs lacked it' })),
+});
+export type ListedVm = Static<typeof ListedVm>;
+export const VmList = Type.Array(ListedVm);
 
 const ReleasedAddress = Type.Object({
   nic: Type.String(),

@@ -25,6 +25,7 @@ export function declarationOf(reference: VmReference, body: VmRequest): Declarat
     report: hostReportOf(body),
     force: body.force ?? false,
     replace: body.replace ?? false,
+    description: body.description === '' ? null : body.description,
     ttl: body.ttl ?? undefined,
   };
 }

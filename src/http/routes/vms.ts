@@ -13,6 +13,7 @@ import { declarationOf } from '../requests/vm-body.ts';
 import { respondJson } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
 import { warnOfStrangers } from '../stranger-warning.ts';
+import { viewObserved } from '../views/listed-vm-view.ts';
 import { VmViews } from '../views/vm-view.ts';
 import { warningOf } from '../warning.ts';
 
@@ -22,7 +23,7 @@ const TAKEN_OVER =
 
 /** The handlers of VMs. */
 export function vmHandlers(
-  { vmDirectory, vmChanges, readdressing, vmMoves, vmRestores, strangers }: VmUseCases & SightingUseCases,
+  { vmDirectory, vmChanges, readdressing, vmMoves, vmRestores, sightings, strangers }: VmUseCases & SightingUseCases,
   log: Log,
 ): Handlers<typeof VM_OPERATIONS> {
   const view = new VmViews();
@@ -40,7 +41,7 @@ export function vmHandlers(
         sort === undefined
           ? inOrderOfAddresses()
           : vmDirectory.sorted(scope, filter, { sort, limit, after: parseCursor(cursor, parseSortKey) }),
-        ({ vm }) => view.vm(vm),
+        ({ vm }) => Object.assign(view.vm(vm), viewObserved(sightings, vm)),
         ({ position }) => position,
       );
     },

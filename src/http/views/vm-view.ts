@@ -17,6 +17,7 @@ export class VmViews {
     hostname: hostname ?? null,
     host: host ?? null,
     migrating_to: migratingTo ?? null,
+    ...descriptionOf(nics),
     nics: nics.map(({ name, mac, position, addresses }, index) => ({
       name,
       mac: mac ?? null,
@@ -55,4 +56,13 @@ export class VmViews {
       ...(replacedBy !== undefined && { replaced_by: replacedBy }),
     };
   }
+}
+
+/** The description of a floating address is about a service, not about the VM. */
+function descriptionOf(nics: Vm['nics']): Pick<VmResponse, 'description'> {
+  for (const { allocation } of nics.flatMap(({ addresses }) => addresses)) {
+    const { description, floating } = allocation.attributes;
+    if (description && !floating) return { description };
+  }
+  return {};
 }

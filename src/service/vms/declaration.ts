@@ -10,6 +10,8 @@ export interface Declaration extends VmReference {
   readonly hostname?: string | null | undefined;
   /** Takes the VM over from the instance that declared it before, whose removal then releases nothing. Undefined: unchanged. */
   readonly instance?: string | undefined;
+  /** Of each listed address. Undefined: unchanged; null: removed. */
+  readonly description?: string | null | undefined;
   /** Where the VM runs; undefined: unchanged. */
   readonly report?: HostReport | undefined;
   /** The host from which the VM migrates, if its addresses do not name that host. Only the requests of agents set it. */

@@ -104,7 +104,16 @@ export class Draft {
     const { host, migrating_to, epoch } = placement;
     const spec = {
       owner: storedOwner(network, { vm_id: link ? declaration.vmId : before.id, nic: nic.name }),
-      attributes: { hostname, mac, host, migrating_to, epoch, linked_uuid, meta: this.#withPrimary(meta, slot) },
+      attributes: {
+        hostname,
+        description: declaration.description,
+        mac,
+        host,
+        migrating_to,
+        epoch,
+        linked_uuid,
+        meta: this.#withPrimary(meta, slot),
+      },
       pool: poolOf(slot),
       ip,
       ttl,
@@ -163,6 +172,7 @@ export class Draft {
       hostname: link ? (attributes.hostname ?? before.hostname ?? hostname) : hostname,
       mac: macFor(pool, network, offset, { attributes: { mac } }) ?? mac,
       meta: link ? undefined : this.#metaOf(attributes, nic.position ?? position),
+      description: declaration.description,
       missing_since: null,
       ...leaseWithin(network, offset, leaseOf(declaration, allocation, origin.at), origin.at, false),
       ...this.#hostChange(),

@@ -43,6 +43,7 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
                   'Hypervisor',
                   vm.host === null ? 'not reported' : <HostLink host={vm.host} target={vm.migrating_to} />,
                 ],
+                ['Description', vm.description],
                 ['ID', <span class="address">{vm.vm_id}</span>],
                 ['Linked to', vm.linked_uuid && <span class="address">{vm.linked_uuid}</span>],
               ]}

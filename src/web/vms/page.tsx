@@ -1,9 +1,13 @@
-import type { Vm } from '../../client/client.ts';
+import type { ListedVm } from '../../api/schemas/vms.ts';
+import type { Host, Vm } from '../../client/client.ts';
+import { Age } from '../age.tsx';
+import { useHosts } from '../hypervisors/use-hosts.ts';
 import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { type Filter, filtersIn, searchQuery } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
+import { stateOf } from './state.ts';
 import { HostLink } from './vm-link.tsx';
 
 const FILTERS: readonly Filter[] = [
@@ -16,7 +20,7 @@ const FILTERS: readonly Filter[] = [
 const addressesOf = ({ nics }: Vm) => nics.flatMap(({ addresses }) => addresses);
 const macsOf = ({ nics }: Vm) => nics.flatMap(({ mac }) => mac ?? []);
 
-const COLUMNS: readonly Column<Vm>[] = [
+const columnsOf = (hosts: readonly Host[]): readonly Column<ListedVm>[] => [
   {
     name: 'name',
     title: 'Name',
@@ -24,10 +28,24 @@ const COLUMNS: readonly Column<Vm>[] = [
     canSort: true,
     value: ({ hostname, vm_id }) => hostname ?? vm_id,
     cell: ({ hostname, vm_id }) => (
-      <a class="lead" href={linkTo('vms', vm_id)}>
+      <a class="lead" href={linkTo('vms', vm_id)} title={vm_id}>
         {hostname ?? vm_id}
       </a>
     ),
+  },
+  {
+    name: 'state',
+    title: 'State',
+    look: 'medium',
+    value: (vm) => stateOf(vm, hosts)[0],
+    cell: (vm) => {
+      const [title, look] = stateOf(vm, hosts);
+      return (
+        <small class={`pill ${look}`}>
+          {title} {look === 'good' && vm.seen_at && <Age since={vm.seen_at} suffix=" ago" />}
+        </small>
+      );
+    },
   },
   {
     name: 'host',
@@ -61,17 +79,13 @@ const COLUMNS: readonly Column<Vm>[] = [
     value: (vm) => macsOf(vm).join(' '),
     cell: (vm) => macsOf(vm).map((mac) => <div>{mac}</div>),
   },
-  {
-    name: 'vm_id',
-    title: 'ID',
-    look: 'wide',
-    value: ({ vm_id }) => vm_id,
-    cell: ({ vm_id }) => <small class="address">{vm_id}</small>,
-  },
+  { name: 'description', title: 'Description', look: 'wide text', value: ({ description }) => description },
+  { name: 'vm_id', value: ({ vm_id }) => vm_id },
 ];
 
 /** The VMs that have an address, by name. */
 export function VmsPage({ client, live, route }: PageProps) {
+  const hosts = useHosts(client, live);
   const query = { ...searchQuery(filtersIn(route.query, FILTERS)), sort: route.query.get('sort') ?? 'name' };
   return (
     <div class="inventory">
@@ -79,7 +93,7 @@ export function VmsPage({ client, live, route }: PageProps) {
         title="VMs"
         route={route}
         live={live}
-        columns={COLUMNS}
+        columns={columnsOf(hosts)}
         filters={FILTERS}
         defaultSort="name"
         isSlow

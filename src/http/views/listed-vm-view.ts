@@ -1,0 +1,19 @@
+import type { ListedVm, Vm as VmResponse } from '../../api/schemas/vms.ts';
+import type { Sightings } from '../../service/cloud/sightings/sightings.ts';
+import type { Vm } from '../../service/vms/vm.ts';
+
+/** What agents and lists of live VMs have reported about a VM. */
+export function viewObserved(sightings: Sightings, { nics }: Vm): Omit<ListedVm, keyof VmResponse> {
+  const observed: Omit<ListedVm, keyof VmResponse> = {};
+  let seenAt = 0;
+  for (const { network, allocation } of nics.flatMap(({ addresses }) => addresses)) {
+    if (allocation.attributes.missing_since !== undefined) observed.missing = true;
+    const last = sightings.last(network, allocation.offset);
+    if (!last) continue;
+    if (last.resource.tags.expected === 'yes') seenAt = Math.max(seenAt, last.seen_at);
+    const rival = sightings.conflictAt(network, allocation.offset);
+    if (rival !== undefined) observed.conflict_with = rival;
+  }
+  if (seenAt > 0) observed.seen_at = new Date(seenAt).toISOString();
+  return observed;
+}
