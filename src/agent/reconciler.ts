@@ -128,8 +128,8 @@ export class Reconciler {
     const told = await this.#tell(wasForgotten ? { ...before, wasForgotten } : before, view);
     const recovery = await this.#recover(hasStayed ? { ...told, isStopUnexplained: undefined } : told);
     let record = await records.put(recovery.record);
-    const hold = this.#lostHolds(record);
-    if (hold.length > 0) record = await records.put({ ...record, view: await this.#update(record, { hold }) });
+    for (const place of this.#lostHolds(record))
+      record = await records.put({ ...record, view: await this.#holdAgain(record, place) });
     const holds = records.areChecked ? needlessHolds(record) : [];
     if (holds.length > 0) {
       await this.#withdraw();
@@ -171,6 +171,17 @@ export class Reconciler {
   #lostHolds(record: VmRecord): Place[] {
     if (record.view.awaited !== 'this_host') return [];
     return unprotectedOf(record).filter((place) => this.#options.book.includes(place));
+  }
+
+  /** @throws Error that names the address, which a refusal for the token of a host does not */
+  async #holdAgain(record: VmRecord, place: Place): Promise<HostVm> {
+    try {
+      return await this.#update(record, { hold: [place] });
+    } catch (error) {
+      if (!isRefusal(error) || error.code !== 'address_taken') throw error;
+      const text = `${place.ip} cannot be held for it, because it is allocated to another owner: release that allocation if it is outdated, or else stop one of the two guests`;
+      throw new Error(text, { cause: error });
+    }
   }
 
   #update({ id, view: { epoch } }: VmRecord, change: HostVmChange): Promise<HostVm> {

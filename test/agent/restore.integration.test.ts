@@ -104,3 +104,23 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     await eventually(() => assert.deepEqual(stale.lines('dhcp'), []));
   });
 });
+
+describe('a replaced address that a restored backup gives to another VM', () => {
+  it('is named by its host, and is held again once an operator has released it', async (t) => {
+    const { app, admin, url, tokenOf } = await startLan(t);
+    const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
+    await hv.boot(1);
+    await admin.vms.replaceAddresses('vm1', { ips: ['10.9.0.6'] });
+    await eventually(() => assert.match(hv.lines('dhcp').join(), /10\.9\.0\.6/));
+    await hv.stop();
+    await admin.hosts.declareDead('hv1', { force: true });
+    await admin.allocations.create({ network: 'lan', vm_id: 'outdated', ip: '10.9.0.2' });
+    app.pass(1000);
+    const restored = { networks: ['default'], problems: [], restored_at: app.clock.now, at: app.clock.now };
+    app.reducers.apply({ type: 'host_reported', name: 'hv1', ...restored, actor: 'test', request_id: 'restore' });
+    await hv.start();
+    await eventually(() => assert.match(hv.agent.status().problems.join(), /vm1: 10\.9\.0\.2 cannot be held/));
+    await admin.vms.delete('outdated');
+    await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 1));
+  });
+});

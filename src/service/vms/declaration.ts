@@ -18,7 +18,7 @@ export interface Declaration extends VmReference {
   readonly source?: string | undefined;
   /** Takes the VM from the host that has it, without a migration. */
   readonly force?: boolean | undefined;
-  /** Lets the `ips` of a NIC replace the addresses that it has. */
+  /** Lets the `ips` of a NIC replace the addresses that it has. Undefined: the caller, such as an agent, has no such option. */
   readonly replace?: boolean | undefined;
   /** The new epoch of all addresses that name a host. Only the requests of agents set it. */
   readonly epoch?: number | undefined;

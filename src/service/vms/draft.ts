@@ -150,7 +150,7 @@ export class Draft {
 
   #replace(slot: Slot, ip: string, old: LocatedAllocation, change: AttributesSpec): AllocationResult {
     const { declaration, replace } = this.#options;
-    if (!declaration.replace) throw otherAddressError(slot, ip, old);
+    if (!declaration.replace) throw otherAddressError(slot, ip, old, declaration);
     const { nic, position, network } = slot;
     const wishes = { nic: nic.name, pool: poolOf(slot), ttl: declaration.ttl, change };
     const { events, allocated, released } = replace({ old, network, ip, field: `nics[${position}].ips`, ...wishes });
@@ -215,8 +215,17 @@ function poolOf({ nic: { pool }, network }: Slot): string | undefined {
   return pool !== undefined && network.pools?.named(pool) ? pool : undefined;
 }
 
-function otherAddressError({ nic, position }: Slot, ip: string, { network, allocation }: LocatedAllocation): PoolError {
+function otherAddressError(
+  { nic, position }: Slot,
+  ip: string,
+  { network, allocation }: LocatedAllocation,
+  { replace }: Declaration,
+): PoolError {
   const current = network.ipAt(allocation.offset);
-  const text = `${nic.name} already has ${current}, not ${ip}: to change its address, declare the VM with replace (--replace)`;
+  const remedy =
+    replace === undefined
+      ? `release ${current} once the guest has stopped using it`
+      : 'to change its address, set replace (--replace)';
+  const text = `${nic.name || 'The NIC'} already has ${current}, not ${ip}: ${remedy}`;
   return new PoolError('address_mismatch', text, { field: `nics[${position}].ips`, network: network.id, ip: current });
 }
