@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { formatAddress, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, firstHost } from '../net/cidr.ts';
 import { readIfExists } from './folder.ts';
+import { readOwnAddresses } from './interfaces.ts';
 import { type Lease, releaseOf } from './leases.ts';
 
 // What we send to dnsmasq. Every datagram goes to an address of this host.
@@ -20,7 +21,14 @@ export class NoAnswer extends Error {}
 
 /** The address of this host in a subnet; undefined if it has none. Sends nothing. */
 export async function localAddressIn(cidr: Cidr): Promise<string | undefined> {
-  const ip = formatAddress(cidr.family, firstHost(cidr));
+  const local = await sourceTowards(formatAddress(cidr.family, firstHost(cidr)), cidr);
+  if (local !== undefined) return local;
+  // After a subnet has grown downwards, the bridge does not reach its first address until it gets the new netmask.
+  const own = readOwnAddresses().find((address) => contains(cidr, address) && address.devices.length > 0);
+  return own && sourceTowards(own.ip, cidr);
+}
+
+async function sourceTowards(ip: string, cidr: Cidr): Promise<string | undefined> {
   // Not os.networkInterfaces(), which omits a bridge that has no running guest.
   const local = await connected(ip, 9, (socket) => socket.address().address).catch(() => undefined);
   // Any other address is that of the interface towards a router, where another DNS or DHCP server may listen.

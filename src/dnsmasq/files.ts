@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { unwritableText } from '../host/folder.ts';
 import { parseAddress } from '../net/address.ts';
-import { formatCidr } from '../net/cidr.ts';
+import { formatCidr, overlaps, parseCidr } from '../net/cidr.ts';
 import { Domains } from '../net/host-name.ts';
 import { isReloadCheaper } from './cost.ts';
 import type { Entry, OwnFiles, Subnet } from './entry.ts';
@@ -212,6 +212,7 @@ export class Files {
     this.#updateConfig();
     const options = new Map(this.#subnets.map((subnet) => [formatCidr(subnet.cidr), optionLines(subnet)]));
     for (const key of new Set([...this.#options.keys, ...options.keys()])) {
+      if (!options.has(key) && this.#isResized(key)) continue;
       if (parseAddress(key)) this.#dirty.add(key);
       else if (this.#options.set(key, options.get(key))) onChange({ needsReload: true });
     }
@@ -224,6 +225,12 @@ export class Files {
     const entry = this.#macs.servedAt(ip);
     const text = entry && nicOptionLines(entry);
     return text === this.#options.get(ip) ? [] : [{ folder: this.#options, key: ip, text }];
+  }
+
+  /** Until its restart, dnsmasq selects the options by the former CIDR. Without them, it would announce itself as the router. */
+  #isResized(former: string): boolean {
+    const cidr = parseCidr(former);
+    return cidr !== undefined && this.#subnets.some((subnet) => overlaps(subnet.cidr, cidr));
   }
 
   #dhcpEdit(ip: string, onChange: (change: Change) => void): Edit[] {
