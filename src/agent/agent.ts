@@ -372,6 +372,7 @@ export class Agent {
         ...this.#reconciler.problems,
       ],
       addresses: this.#ownAddresses(),
+      subnets: this.#book.segments.flatMap(({ vrf, coverage }) => coverage.map((each) => ({ vrf, ...each }))),
       kept: all.flatMap(areChecked ? keptHolds : unchecked),
       missing: this.#missing.filter(({ vm_id }) => this.#records.find(vm_id)),
     };

@@ -1,4 +1,4 @@
-import { type HostReport, MAX_KEPT, type RegisteredHost } from '../api/schemas/hosts.ts';
+import { type HostReport, MAX_KEPT, MAX_SUBNETS, type RegisteredHost } from '../api/schemas/hosts.ts';
 import { ApiError } from '../client/client.ts';
 import type { HostsClient } from '../client/hosts.ts';
 import type { AddressBook } from './address-book.ts';
@@ -8,7 +8,7 @@ import type { Ownership } from './ownership.ts';
 const [MAX_CONFIRMED, MAX_PROBLEMS, MAX_PROBLEM_LENGTH] = [100, 20, 1000] as const;
 
 /** What a report says about the state of the host. */
-export type HostState = Required<Pick<HostReport, 'problems' | 'addresses' | 'kept' | 'missing'>>;
+export type HostState = Required<Pick<HostReport, 'problems' | 'addresses' | 'subnets' | 'kept' | 'missing'>>;
 
 interface ReporterOptions {
   readonly hosts: HostsClient;
@@ -82,7 +82,7 @@ export class Reporter {
 
   async #send(): Promise<RegisteredHost> {
     const { book, ownership, state, recoveredFrom, onChange } = this.#options;
-    const { problems, addresses, kept, missing } = state();
+    const { problems, addresses, subnets, kept, missing } = state();
     const confirmed = [...this.#confirmed].slice(0, MAX_CONFIRMED);
     const recovered_from = recoveredFrom();
     const report = {
@@ -95,7 +95,13 @@ export class Reporter {
       ...(kept.length > 0 && { kept: kept.slice(0, MAX_KEPT) }),
       ...(missing.length > 0 && { missing: missing.slice(0, MAX_KEPT) }),
     };
-    const versions = [{ ...report, ...details, addresses }, { ...report, ...details }, report] as const;
+    const newest = {
+      ...report,
+      ...details,
+      addresses,
+      ...(subnets.length > 0 && { subnets: subnets.slice(0, MAX_SUBNETS) }),
+    };
+    const versions = [newest, { ...report, ...details, addresses }, { ...report, ...details }, report] as const;
     const response = await this.#put(versions).catch(async (error: unknown) => {
       await this.#noteRefusal(error);
       throw error;

@@ -57,6 +57,10 @@ export class Segment {
     return this.#networks;
   }
 
+  get coverage(): DhcpServer['coverage'] {
+    return this.#dnsmasq.coverage;
+  }
+
   /** Whether no files were ever written. */
   get isNew(): boolean {
     return this.#dnsmasq.isNew;

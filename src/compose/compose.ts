@@ -217,6 +217,7 @@ async function build(
     applier,
     log,
     onCommit: dnsmasq?.noteCommit,
+    localDhcp: dnsmasq,
     heapShare: heap && (() => heap.share),
     clock,
     random: Math.random,

@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAddress } from '../net/address.ts';
-import { type Cidr, lastAddress } from '../net/cidr.ts';
+import { type Cidr, contains, lastAddress } from '../net/cidr.ts';
+import { netmaskOf } from '../net/netmask.ts';
 
 // The configuration of a running dnsmasq, from its command line and its files; see dnsmasq(8).
 
@@ -64,6 +65,16 @@ export function isDynamicIn(cidr: Cidr, range: string): boolean {
   return (
     first?.family === cidr.family && last !== undefined && first.value <= lastAddress(cidr) && last.value >= cidr.base
   );
+}
+
+/** Whether a static range serves all of a subnet. Without a netmask, an IPv4 range has that of its interface, and an IPv6 range is a /64. */
+export function isStaticFor(cidr: Cidr, range: string): boolean {
+  const fields = range.split(',').map((field) => field.trim());
+  const mode = fields.indexOf('static');
+  const [start, size = ''] = [parseAddress(fields[mode - 1] ?? ''), fields[mode + 1]];
+  if (!start || !contains(cidr, start)) return false;
+  if (cidr.family === 4) return !parseAddress(size) || size === netmaskOf(cidr.prefixLength);
+  return (/^\d+$/.test(size) && Number(size) <= 128 ? Number(size) : 64) <= cidr.prefixLength;
 }
 
 /** @param value `DIR[,.ignored][,*.required]` */

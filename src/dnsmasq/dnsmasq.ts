@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { PoolError } from '../errors.ts';
 import { lockFolder } from '../host/folder.ts';
 import { type Cidr, formatCidr, parseCidr } from '../net/cidr.ts';
-import { type Configuration, configurationOf, isDynamicIn, staticHostsOf } from './configuration.ts';
+import { type Configuration, configurationOf, isDynamicIn, isStaticFor, staticHostsOf } from './configuration.ts';
 import {
   drainDhcp,
   hasTentativeAddress,
@@ -17,7 +17,7 @@ import {
 import { type Entry, type OwnFiles, routedGatewayOf, type Subnet } from './entry.ts';
 import { type Change, Files, unwritable } from './files.ts';
 import { createFolder, readIfExists } from './folder.ts';
-import { readOwnAddresses } from './interfaces.ts';
+import { readOwnAddresses, spansSubnet } from './interfaces.ts';
 import { type Lease, parseExpiries, parseLeases } from './leases.ts';
 import type { MacConflict } from './mac-claims.ts';
 import { findDnsmasq, reload } from './process.ts';
@@ -27,6 +27,15 @@ interface Server {
   readonly cidr: Cidr;
   readonly ip: string;
   readonly answer: Buffer;
+}
+
+/** Where a running dnsmasq has its ranges from: our configuration file as it is or as it was, or the files of another program. */
+type Source = 'current' | 'outdated' | 'foreign';
+
+/** What this host needs before it serves all of a subnet: another netmask on the bridge, or a restart of dnsmasq. */
+interface Coverage {
+  readonly cidr: string;
+  readonly needs: ('netmask' | 'restart')[];
 }
 
 /** Keeps a dnsmasq that somebody else runs in step with a list of entries: change {@link files}, and then call {@link sync}. */
@@ -50,6 +59,8 @@ export class Dnsmasq {
   #unreached: readonly Cidr[] = [];
   /** Those of the unreached subnets that dnsmasq will reach by itself, when a guest starts. */
   #idle: readonly Cidr[] = [];
+  /** The CIDRs of the subnets whose ranges the running dnsmasq has read. */
+  #loaded: ReadonlySet<string> = new Set();
   #pid: number | undefined;
   #configuration: Configuration | undefined;
   #isBehind = true;
@@ -114,6 +125,16 @@ export class Dnsmasq {
     return this.#unreached.filter((cidr) => !this.#idle.includes(cidr)).map(formatCidr);
   }
 
+  /** For each subnet. */
+  get coverage(): Coverage[] {
+    const addresses = readOwnAddresses();
+    return this.#files.subnets.map(({ cidr }) => {
+      const needs: Coverage['needs'] = spansSubnet(cidr, addresses) ? [] : ['netmask'];
+      if (!this.#isServing || !this.#loaded.has(formatCidr(cidr))) needs.push('restart');
+      return { cidr: formatCidr(cidr), needs };
+    });
+  }
+
   /** The MACs that dnsmasq cannot serve properly. */
   get conflicts(): readonly MacConflict[] {
     return [...this.#files.conflicts, ...this.#staticConflicts];
@@ -167,6 +188,8 @@ export class Dnsmasq {
 
   /** @returns why dnsmasq does not serve all entries, although it has forgotten the removed ones */
   async #pass(): Promise<string | undefined> {
+    // Subnets that are set during this pass may not be in the files yet.
+    const written = this.#files.subnets;
     await this.#files.write(this.#note, () => parseLeases(this.#readLeases()).length);
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) {
@@ -185,7 +208,18 @@ export class Dnsmasq {
     if (pid !== this.#pid || this.#needsReload) this.#reload(pid);
     if (!this.#isSettled) await this.#settle(pid);
     this.#isServing = true;
-    return this.#misconfiguration(this.#configuration);
+    const { ranges } = this.#configuration;
+    const source = this.#sourceOf(this.#configuration);
+    const isLoaded = ({ cidr }: Subnet) =>
+      source === 'foreign' ? ranges.some((range) => isStaticFor(cidr, range)) : source === 'current';
+    this.#loaded = new Set(written.filter(isLoaded).map(({ cidr }) => formatCidr(cidr)));
+    return this.#misconfiguration(this.#configuration, source);
+  }
+
+  #sourceOf({ files }: Configuration): Source {
+    const { configPath } = this.#files;
+    if (this.#own.pidFile !== undefined && !files.includes(configPath)) return 'foreign';
+    return statSync(configPath).mtimeMs > statSync(this.#pidFile).mtimeMs ? 'outdated' : 'current';
   }
 
   #reload(pid: number): void {
@@ -196,7 +230,7 @@ export class Dnsmasq {
     this.#hasDroppedName = false;
   }
 
-  #misconfiguration({ files, ranges }: Configuration): string | undefined {
+  #misconfiguration({ files, ranges }: Configuration, source: Source): string | undefined {
     const { configPath, tagsPath, subnets } = this.#files;
     for (const { cidr } of subnets) {
       const range = ranges.find((each) => isDynamicIn(cidr, each));
@@ -204,11 +238,9 @@ export class Dnsmasq {
       const cause = `dnsmasq has a dynamic range in ${formatCidr(cidr)} (dhcp-range=${range}), so guests may get other addresses than theirs`;
       return `${cause}. Remove that range, and restart dnsmasq`;
     }
-    const isOurs = this.#own.pidFile === undefined || files.includes(configPath);
-    if (!isOurs && !files.includes(tagsPath) && this.#files.needsTags)
+    if (source === 'foreign' && !files.includes(tagsPath) && this.#files.needsTags)
       return `dnsmasq ignores primary NICs and boot_file_uefi. Add conf-file=${tagsPath} to its configuration, and restart it`;
-    const isOutdated = isOurs && statSync(configPath).mtimeMs > statSync(this.#pidFile).mtimeMs;
-    return isOutdated ? `${configPath} has changed since dnsmasq started. Restart dnsmasq` : undefined;
+    return source === 'outdated' ? `${configPath} has changed since dnsmasq started. Restart dnsmasq` : undefined;
   }
 
   readonly #note = ({ ip, formerMac, needsReload = false, dropsName = false }: Change): void => {

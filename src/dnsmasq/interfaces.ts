@@ -13,6 +13,8 @@ export interface OwnAddress extends Address {
   readonly ip: string;
   /** The interfaces that are attached to its subnet. There are none for an IPv4 address whose interface is switched off. */
   readonly devices: readonly string[];
+  /** That of the largest subnet around it on those interfaces. */
+  readonly prefixLength: number;
 }
 
 /** The addresses of all interfaces, in ascending order, except those that are valid only on this machine or on one link. */
@@ -31,6 +33,16 @@ export function devicesIn(cidr: Cidr, addresses: readonly OwnAddress[]): string[
   return [...new Set(addresses.filter((address) => contains(cidr, address)).flatMap(({ devices }) => devices))].sort();
 }
 
+/** Whether this machine has an address in a subnet, and each interface with such an address reaches all of the subnet directly. */
+export function spansSubnet(cidr: Cidr, addresses: readonly OwnAddress[]): boolean {
+  const devices = devicesIn(cidr, addresses).filter((device) => device !== 'lo');
+  const wide = devicesIn(
+    cidr,
+    addresses.filter(({ prefixLength }) => prefixLength <= cidr.prefixLength),
+  );
+  return devices.length > 0 && devices.every((device) => wide.includes(device));
+}
+
 /** The trie of routes has a local route for each address, but only the routing table names interfaces. */
 function ipv4Addresses(trie: string, table = ''): OwnAddress[] {
   // INTERFACE DESTINATION GATEWAY FLAGS REFERENCES USES METRIC MASK, with hexadecimal numbers.
@@ -45,7 +57,11 @@ function ipv4Addresses(trie: string, table = ''): OwnAddress[] {
     const value = parseAddress(ip)?.value ?? 0n;
     const matching = routes.filter(({ base, mask }) => mask > 0n && (value & mask) === base);
     const longest = matching.filter(({ mask }) => matching.every((other) => other.mask <= mask));
-    return { family: 4, value, ip, devices: longest.map(({ device }) => device) };
+    const devices = longest.map(({ device }) => device);
+    const lengths = matching
+      .filter(({ device }) => devices.includes(device))
+      .map(({ mask }) => Math.clz32(~Number(mask)));
+    return { family: 4, value, ip, devices, prefixLength: Math.min(32, ...lengths) };
   });
 }
 
@@ -53,9 +69,10 @@ function ipv4Addresses(trie: string, table = ''): OwnAddress[] {
 function activeIpv4Addresses(): OwnAddress[] {
   try {
     return Object.entries(networkInterfaces()).flatMap(([name, all = []]) =>
-      all.flatMap(({ address: ip }) => {
+      all.flatMap(({ address: ip, cidr }) => {
         const address = parseAddress(ip);
-        return address?.family === 4 ? [{ ...address, ip, devices: name.split(':', 1) }] : [];
+        const prefixLength = Number(cidr?.split('/')[1] ?? 32);
+        return address?.family === 4 ? [{ ...address, ip, devices: name.split(':', 1), prefixLength }] : [];
       }),
     );
   } catch {
@@ -66,12 +83,22 @@ function activeIpv4Addresses(): OwnAddress[] {
 function ipv6Addresses(table = ''): OwnAddress[] {
   const [HOST, LINK] = ['10', '20'];
   // ADDRESS INDEX PREFIX-LENGTH SCOPE FLAGS INTERFACE, with hexadecimal numbers.
-  return [...table.matchAll(/^(\w{32}) \w+ \w+ (\w+) \w+ +(\S+)/gm)].flatMap(([, hex = '', scope, device = '']) => {
-    const value = BigInt(`0x${hex}`);
-    return scope === HOST || scope === LINK
-      ? []
-      : [{ family: 6, value, ip: formatAddress(6, value), devices: [device] }];
-  });
+  return [...table.matchAll(/^(\w{32}) \w+ (\w+) (\w+) \w+ +(\S+)/gm)].flatMap(
+    ([, hex = '', length = '', scope, device = '']) => {
+      const value = BigInt(`0x${hex}`);
+      return scope === HOST || scope === LINK
+        ? []
+        : [
+            {
+              family: 6,
+              value,
+              ip: formatAddress(6, value),
+              devices: [device],
+              prefixLength: Number.parseInt(length, 16),
+            },
+          ];
+    },
+  );
 }
 
 function fromHostOrder(hex: string): bigint {

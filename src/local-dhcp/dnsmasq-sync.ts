@@ -3,6 +3,8 @@ import type { DnsmasqSettings } from '../config/dnsmasq-settings.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
 import { Keeper, type Log } from '../dnsmasq/keeper.ts';
+import type { Network } from '../pool/network.ts';
+import { type DhcpServer, type LocalDhcp, SERVER } from '../service/core/dhcp-servers.ts';
 import { hostAddressProblems } from '../service/core/host-addresses.ts';
 import { isLimited, type Scope } from '../service/core/scope.ts';
 import type { Hosts } from '../service/hosts/hosts.ts';
@@ -19,11 +21,9 @@ const GENERIC = 'Ask the operator of ippool, whose log has the cause';
 /** The size of a header is limited. The log has all warnings. */
 const MAX_WARNINGS = 4;
 
-/** Names this machine in the reservations of its addresses. Unlike a host name, it never changes, and no agent can have it. */
-const SERVER = 'the server of ippool';
 const SCOPE: Scope = { actor: 'ippool', requestId: 'dnsmasq' };
 
-type Target = Pick<Dnsmasq, 'files' | 'unreached' | 'conflicts' | 'sync' | 'repair' | 'close'>;
+type Target = Pick<Dnsmasq, 'files' | 'unreached' | 'conflicts' | 'coverage' | 'sync' | 'repair' | 'close'>;
 
 /** @throws PoolError as {@link Dnsmasq.open} */
 export async function openDnsmasqSync(
@@ -35,7 +35,7 @@ export async function openDnsmasqSync(
 }
 
 /** Keeps dnsmasq in step with the pool, for `serve --dnsmasq`. */
-export class DnsmasqSync {
+export class DnsmasqSync implements LocalDhcp {
   readonly #dnsmasq: Target;
   readonly #keeper: Keeper;
   readonly #entries: DnsmasqEntries;
@@ -112,6 +112,14 @@ export class DnsmasqSync {
     const shown = isLimited(scope) ? [GENERIC] : texts.slice(0, MAX_WARNINGS);
     return ['DHCP and DNS may be out of date', ...shown].join('. ');
   };
+
+  serves(id: string): boolean {
+    return this.#entries.serves(id);
+  }
+
+  needsOf({ cidrText }: Network): DhcpServer['needs'] {
+    return this.#dnsmasq.coverage.find(({ cidr }) => cidr === cidrText)?.needs;
+  }
 
   async close(): Promise<void> {
     await this.#keeper.close();

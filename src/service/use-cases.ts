@@ -50,6 +50,8 @@ import { RenumberingMirror } from './core/renumbering-mirror.ts';
 import { Transactions, type TransactionsOptions } from './core/transactions.ts';
 import { THRESHOLDS, type Thresholds } from './core/thresholds.ts';
 import { DecisionChecks, type DecisionChecksOptions } from './core/checks.ts';
+import type { LocalDhcp } from './core/dhcp-servers.ts';
+import { GrowthGuard } from './core/growth-guard.ts';
 import { Gate, type GateOptions } from './core/gate.ts';
 import { Quotas } from './core/quotas.ts';
 import { RealizationGuard } from './cloud/realization/guard.ts';
@@ -160,6 +162,7 @@ export interface UseCasesOptions {
   readonly applier?: GateOptions['applier'];
   readonly log?: GateOptions['log'];
   readonly onCommit?: TransactionsOptions['onCommit'];
+  readonly localDhcp?: LocalDhcp | undefined;
   readonly heapShare?: DecisionChecksOptions['heapShare'];
   readonly clock: Clock;
   /** Uniform in [0, 1). */
@@ -200,7 +203,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const mirror = new RenumberingMirror(pool, visibility, renumberings);
   const { hosts = new HostTable() } = options;
   const agents = new AgentGuard({ pool, hosts, store, realms: new Realms(tokens.tenants) });
-  const { heapShare, onCommit, applier, log } = options;
+  const { heapShare, onCommit, localDhcp, applier, log } = options;
+  const growth = new GrowthGuard({ pool, hosts, localDhcp });
   const gate = new Gate({ store: options.store, reducers, applier, log });
   const checks = new DecisionChecks({
     pool,
@@ -210,6 +214,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     mirror,
     guard,
     agents,
+    growth,
     heapShare,
   });
   const transactions = new Transactions({
@@ -278,7 +283,17 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const providerEnds = (provider: string | undefined) => endsKeptBy(observed, provider);
   const executing = executionUseCases({ ...shared, ...discovering, ...proposing, ...realizing, clock });
   const { finder, realms, ...vms } = vmUseCases({ ...renumbering, listing, counters, agents, history: store.history });
-  const hosting = { ...renumbering, ...vms, finder, realms, changes, feed, agents, isShared: store.isShared === true };
+  const hosting = {
+    ...renumbering,
+    ...vms,
+    finder,
+    realms,
+    changes,
+    feed,
+    agents,
+    growth,
+    isShared: store.isShared === true,
+  };
   return {
     allocations,
     dryAllocations: new Allocations({ ...allocating, transactions: withoutCommit(transactions) }),
@@ -315,7 +330,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     }),
     renumberings: new Renumberings(renumbering),
     renumberingJob: new RenumberingJob(renumbering, batch),
-    reshaping: new Reshaping({ ...renumbering, checks, defaultGateway }),
+    reshaping: new Reshaping({ ...renumbering, checks, growth, hosts, localDhcp, defaultGateway }),
     reservations: new Reservations({ transactions, visibility, random }),
     history: new HistoryService({ pool, history: store.history, listing, transactions, visibility }),
     usage,

@@ -17,6 +17,7 @@ describe('a network that an agent serves', () => {
   it('cannot be split, merged, or moved, and a dry run says so', async (t) => {
     const { admin } = await start(t, 'lan');
     await admin.networks.update('lan', { cidr: '10.9.0.0/25' });
+    for (const { id } of await admin.networks.reservations('lan')) await admin.networks.unreserve('lan', id);
     const settings = { strategy: 'lowest', sticky_seconds: 0, unique_mac: true } as const;
     await admin.networks.add({ name: 'beside', cidr: '10.9.0.128/25', ...settings });
     for (const dry_run of [false, true]) {
@@ -27,22 +28,14 @@ describe('a network that an agent serves', () => {
     }
   });
 
-  it('cannot be resized while the agent knows it by its CIDR', async (t) => {
-    const { admin, hv } = await start(t, '10.9.0.0/29');
-    const cidr = '10.9.0.0/24';
-    for (const dry_run of [true, false]) await assert.rejects(admin.networks.resize('lan', { cidr, dry_run }), IN_USE);
-    await assert.rejects(admin.networks.update('lan', { cidr }), IN_USE);
-    await admin.networks.update('lan', { mtu: 1400 });
-    assert.equal(await hv.boot(2), '10.9.0.3');
-    await hv.stop();
-    await admin.hosts.declareDead('hv1', { force: true });
-    await admin.networks.resize('lan', { cidr });
-  });
-
-  it('can be resized if the agent knows it by its name', async (t) => {
-    const { admin, hv } = await start(t, 'lan');
-    await admin.networks.resize('lan', { cidr: '10.9.0.0/24' });
-    await eventually(() => assert.deepEqual(hv.agent.status().bindings[0]?.networks, ['10.9.0.0/24']));
-    assert.equal(await hv.boot(2), '10.9.0.3');
-  });
+  for (const binding of ['lan', '10.9.0.0/29']) {
+    it(`can be resized if the agent knows it as ${binding}`, async (t) => {
+      const { admin, hv } = await start(t, binding);
+      await admin.networks.resize('lan', { cidr: '10.9.0.0/24' });
+      await eventually(() => assert.deepEqual(hv.agent.status().bindings[0]?.networks, ['10.9.0.0/24']));
+      assert.equal(await hv.boot(2), '10.9.0.3');
+      await hv.reconnect();
+      assert.equal(await hv.boot(3), '10.9.0.4');
+    });
+  }
 });

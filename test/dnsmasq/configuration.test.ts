@@ -3,12 +3,25 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { isDynamicIn, parseConfiguration } from '../../src/dnsmasq/configuration.ts';
+import { isDynamicIn, isStaticFor, parseConfiguration } from '../../src/dnsmasq/configuration.ts';
 import { configText } from '../../src/dnsmasq/format.ts';
 import { parseLeases } from '../../src/dnsmasq/leases.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
 
 describe('the configuration of a dnsmasq', () => {
+  it('serves a subnet only with a static range of its size', () => {
+    for (const [cidr, range, expected] of [
+      ['10.0.0.0/23', '10.0.1.1,static', true],
+      ['10.0.0.0/23', 'set:a,10.0.0.0,static,255.255.254.0,1h', true],
+      ['10.0.0.0/23', '10.0.0.0,static,255.255.255.0', false],
+      ['10.0.0.0/23', '10.0.2.1,static', false],
+      ['10.0.0.0/23', '10.0.0.2,10.0.0.9', false],
+      ['fd00::/64', 'fd00::,static,3600', true],
+      ['fd00::/64', 'fd00::,static,120,1h', false],
+    ] as const)
+      assert.equal(isStaticFor(parseCidr(cidr)!, range), expected, range);
+  });
+
   it('has the ranges of its command line, its files, and its folders', (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'ippool-conf-'));
     t.after(() => rmSync(dir, { recursive: true }));

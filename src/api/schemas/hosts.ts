@@ -80,6 +80,22 @@ export const Host = Type.Object({
 export type Host = Static<typeof Host>;
 export const HostList = Type.Array(Host);
 
+/** The limit of subnets in a report. */
+export const MAX_SUBNETS = 1024;
+
+const SubnetState = Type.Object(
+  {
+    vrf: Vrf,
+    cidr: Type.String({ maxLength: 64, description: 'the CIDR of a served network' }),
+    needs: Type.Array(Type.Enum(['netmask', 'restart'], { description: 'netmask or restart' }), {
+      maxItems: 2,
+      description:
+        'a list with netmask if the bridge does not span the subnet, and restart if dnsmasq has not loaded it',
+    }),
+  },
+  { description: 'a JSON object such as {"vrf":"default","cidr":"10.0.0.0/23","needs":[]}' },
+);
+
 export const HostReport = Type.Object(
   {
     bindings: Type.Array(
@@ -99,6 +115,12 @@ export const HostReport = Type.Object(
       Type.Array(Type.String({ maxLength: 64 }), {
         maxItems: MAX_ADDRESSES,
         description: `a list of at most ${MAX_ADDRESSES} IP addresses of the host itself; those in its networks are reserved`,
+      }),
+    ),
+    subnets: Type.Optional(
+      Type.Array(SubnetState, {
+        maxItems: MAX_SUBNETS,
+        description: `a list of at most ${MAX_SUBNETS} subnets, each with what the host needs to serve all of it`,
       }),
     ),
     confirmed: Type.Optional(

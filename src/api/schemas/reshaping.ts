@@ -62,9 +62,23 @@ const ReshapedNetwork = Type.Object({
 });
 export type ReshapedNetwork = Static<typeof ReshapedNetwork>;
 
+const texts = (description: string) => Type.Array(Type.String(), { description });
+
+const Growth = Type.Object(
+  {
+    reserved: texts('the added ranges, which stay reserved until every host reports that it serves them'),
+    held_back: texts('the former network and broadcast addresses, which stay reserved until a user frees them'),
+    waiting_for: texts('the hosts that do not serve the added ranges yet; empty for a limited token'),
+    steps: texts('what the operator must still do, in order'),
+  },
+  { description: 'present while a network that DHCP serves has grown, and its hosts have not followed' },
+);
+export type Growth = Static<typeof Growth>;
+
 export const Reshaped = Type.Object({
   dry_run: Type.Boolean({ description: 'whether this was a dry run, which changes nothing' }),
   before: Type.Array(ReshapedNetwork, { description: 'empty if there is nothing to change' }),
   after: Type.Array(ReshapedNetwork),
+  growth: Type.Optional(Growth),
 });
 export type Reshaped = Static<typeof Reshaped>;

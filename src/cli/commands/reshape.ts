@@ -1,6 +1,9 @@
+import { growthNotes } from '../../api/growth-text.ts';
+import type { Growth } from '../../api/schemas/reshaping.ts';
 import type { Reshaped } from '../../client/client.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
 import { IF_MATCH_FLAG, ifMatch } from '../etag.ts';
+import { wrap } from '../help/wrap.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, missingInputError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
@@ -35,7 +38,7 @@ const ROWS: Listed<Row> = {
 
 /** Shows the networks that there were, and those in their place. */
 async function show({ out }: Context, reshaped: Reshaped): Promise<number> {
-  const { dry_run, before, after } = reshaped;
+  const { dry_run, before, after, growth } = reshaped;
   if (out.isJson) {
     await out.json(reshaped);
     return 0;
@@ -46,8 +49,18 @@ async function show({ out }: Context, reshaped: Reshaped): Promise<number> {
   ];
   if (before.length > 0) await out.list(rows.flat(), ROWS);
   else await out.line(`Nothing to change: ${after.map(({ cidr }) => cidr).join(', ')} is there already.`);
+  if (growth) showGrowth(out, growth, dry_run && before.length > 0 ? 'After the resize:' : 'Still to do:');
   if (dry_run && before.length > 0 && out.isTable) await out.line('Nothing was changed: this was a dry run.');
   return 0;
+}
+
+/** The text goes to stderr, so that a script still reads only the rows. */
+function showGrowth(out: Context['out'], growth: Growth, title: string): void {
+  const steps = growth.steps.map((step, index) => `  ${index + 1}. ${wrap(step, 5, out.columns)}`);
+  const notes = [...growthNotes(growth), 'Repeat the command at any time to see what is left.'].map((note) =>
+    wrap(note, 0, out.columns),
+  );
+  out.note(['', title, ...steps, '', ...notes].join('\n'));
 }
 
 const whereOf = (input: Input) => ({ vrf: input.text('vrf'), ifMatch: ifMatch(input) });

@@ -34,6 +34,7 @@ export function hostHandlers(
       const recoveredFrom = recovered_from === undefined ? undefined : timeField('recovered_from', recovered_from);
       const report = {
         bindings: body.bindings,
+        subnets: body.subnets,
         problems,
         addresses: body.addresses?.map((ip, index) => {
           const { family, value } = addressField(`addresses[${index}]`, ip);

@@ -29,11 +29,19 @@ export function reshapingHandlers({ reshaping }: Services): Handlers<typeof RESH
     reshape: (scope: Scope, options: ReshapeOptions) => Promise<ReshapedNetworks>,
   ) => {
     const options = { vrf, isDryRun, precondition: ifMatch(ctx, views.network) };
-    const { before, after } = await reshape(scopeOf(ctx), options);
+    const { before, after, growth } = await reshape(scopeOf(ctx), options);
     respondJson(ctx, 200, {
       dry_run: isDryRun,
       before: viewOf(before),
       after: viewOf(after),
+      ...(growth && {
+        growth: {
+          reserved: growth.reserved,
+          held_back: growth.heldBack,
+          waiting_for: growth.waitingFor,
+          steps: growth.steps,
+        },
+      }),
     } satisfies Serializable<Reshaped>);
   };
 

@@ -1,6 +1,7 @@
-import { type Cidr, contains, lastAddress } from '../../net/cidr.ts';
+import { type Cidr, contains, firstHost, lastAddress, lastHost } from '../../net/cidr.ts';
 import type { Allocation } from '../allocation.ts';
 import { PoolError } from '../../errors.ts';
+import { isFromGrowth } from '../growth.ts';
 import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import { hostOf, type Reservation } from '../reservation.ts';
@@ -34,7 +35,9 @@ export function refuseOrphans(
         'has an allocation at the new gateway address: release it, or choose another gateway',
       );
   }
-  const outside = reservationsOutside(network, cidr).filter((each) => hostOf(each) === undefined);
+  const outside = reservationsOutside(network, cidr).filter(
+    (each) => hostOf(each) === undefined && !isFromGrowth(each),
+  );
   if (outside.length > 0) {
     const reservations = outside.slice(0, NAMED).map(({ id }) => id);
     const text = `Network ${network.id} has reservations that would be outside the new CIDR: remove them first`;
@@ -51,10 +54,14 @@ export function refuseOrphans(
     );
 }
 
-/** The reservations that a network would have outside a new CIDR. */
+/** The reservations that a network would have outside a new CIDR. Those from its growth must also avoid both of its ends. */
 export function reservationsOutside({ reservations, origin }: Network, cidr: Cidr): Reservation[] {
   const ends = { first: cidr.base - origin, last: lastAddress(cidr) - origin };
-  return [...reservations.values()].filter(({ first, last }) => first < ends.first || last > ends.last);
+  const hosts = { first: firstHost(cidr) - origin, last: lastHost(cidr) - origin };
+  return [...reservations.values()].filter((each) => {
+    const { first, last } = isFromGrowth(each) ? hosts : ends;
+    return each.first < first || each.last > last;
+  });
 }
 
 /** The refusal of a change of a network, because of allocations. */

@@ -132,8 +132,9 @@ export function decideUpdateNetwork(
   refuseOrphans(network, cidr, gateway, settings);
   refuseOtherMacs(network, settings.meta);
   refuseUnusable(cidr, settings.meta, { cidr: network.cidr, meta: network.settings.meta });
-  // Only the reservations of hosts' own addresses can be outside by now, and no VM can get those addresses any more.
-  const ended = reservationsOutside(network, cidr).flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
+  // Only the reservations that ippool has made for hosts' own addresses or for a growth can be outside by now.
+  const outside = after.cidr === before.cidr ? [] : reservationsOutside(network, cidr);
+  const ended = outside.flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
   const changed = changedSettings(before, after);
   return [
     ...ended,

@@ -1,4 +1,5 @@
 import { SetMap } from '../../collections/set-map.ts';
+import { isFromGrowth } from '../growth.ts';
 import { hostOf, type Reservation } from '../reservation.ts';
 import { foldVm } from '../uuid.ts';
 
@@ -8,6 +9,12 @@ export class ReservationIndex {
   readonly #holdsByVm = new SetMap<string, Reservation>();
   readonly #holdsByHost = new SetMap<string, Reservation>();
   readonly #addressesByHost = new SetMap<string, Reservation>();
+  #fromGrowth: readonly Reservation[] = [];
+
+  /** See {@link ../growth.ts}. */
+  get fromGrowth(): readonly Reservation[] {
+    return this.#fromGrowth;
+  }
 
   holdAt(offset: bigint): Reservation | undefined {
     return this.#holdsByOffset.get(offset)[0];
@@ -28,10 +35,12 @@ export class ReservationIndex {
 
   add(reservation: Reservation): void {
     this.#change('add', reservation);
+    if (isFromGrowth(reservation)) this.#fromGrowth = [...this.#fromGrowth, reservation];
   }
 
   delete(reservation: Reservation): void {
     this.#change('delete', reservation);
+    if (isFromGrowth(reservation)) this.#fromGrowth = this.#fromGrowth.filter(({ id }) => id !== reservation.id);
   }
 
   #change(method: 'add' | 'delete', reservation: Reservation): void {

@@ -1,4 +1,5 @@
 import { PoolError } from '../../errors.ts';
+import { overlaps, parseCidr } from '../../net/cidr.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import type { NetworkUpdated, Origin, PoolEvent, ReservationAdded } from '../../pool/events.ts';
@@ -18,6 +19,8 @@ import { isHostless, ServingHosts, type ServingHostsOptions } from './serving-ho
 const GUARDED_FORMAT = 7;
 /** From this format on, all nodes keep links. */
 const LINKED_FORMAT = 8;
+/** From this format on, all nodes find an agent's network by its former CIDR, and keep what the agent reports about its growth. */
+const RESIZING_FORMAT = 9;
 
 export interface AgentGuardOptions extends ServingHostsOptions {
   readonly store: Pick<Store, 'sharedFormat'>;
@@ -50,6 +53,11 @@ export class AgentGuard {
   /** Whether the store can keep links, which a node of an earlier release would drop. */
   get #canLink(): boolean {
     return (this.#store.sharedFormat ?? Infinity) >= LINKED_FORMAT;
+  }
+
+  /** Whether all nodes let agents follow a resize. */
+  get followsResizes(): boolean {
+    return (this.#store.sharedFormat ?? Infinity) >= RESIZING_FORMAT;
   }
 
   /** Whether a cluster has a node of an earlier release. */
@@ -155,14 +163,16 @@ export class AgentGuard {
   #checkNetwork(network: Network, event: PoolEvent): void {
     if (event.type === 'network_updated' && !event.unique_mac && network.settings.unique_mac)
       this.#refuseServed(network, 'must enforce unique MACs', { field: 'unique_mac' });
-    if (isResize(network, event)) this.#refuseNamedByCidr(network);
+    if (event.type === 'network_updated' && isResize(network, event)) this.#refuseNamedByCidr(network, event);
     if (event.type === 'network_removed') this.#refuseServed(network, 'cannot be deleted');
     if (event.type !== 'networks_reshaped') return;
     for (const each of [network, ...(event.merged ?? []).flatMap((id) => this.#pool.find(id) ?? [])])
       this.#refuseServed(each, 'cannot be split, merged, or moved');
   }
 
-  #refuseNamedByCidr({ id, cidrText }: Network): void {
+  /** An agent finds its network by a former CIDR only if the two overlap. */
+  #refuseNamedByCidr({ id, cidr, cidrText }: Network, update: NetworkUpdated): void {
+    if (this.followsResizes && overlaps(cidr, parseCidr(update.cidr ?? '') ?? cidr)) return;
     for (const [host, { report, death }] of this.#hosts.all) {
       if (death || !report.named_by_cidr?.includes(id)) continue;
       const text =

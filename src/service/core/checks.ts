@@ -3,6 +3,7 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { AgentGuard } from './agent-guard.ts';
 import { type Affected, type Decision, hasEvents } from './decision.ts';
+import type { GrowthGuard } from './growth-guard.ts';
 import { refuseFirstUse, refuseGrowth } from './heap-limit.ts';
 import { refuseExposedGateways } from './outside-gateways.ts';
 import type { Quotas } from './quotas.ts';
@@ -26,6 +27,7 @@ export interface DecisionChecksOptions {
   readonly mirror: RenumberingMirror;
   readonly guard: NetworkGuard;
   readonly agents: AgentGuard;
+  readonly growth: GrowthGuard;
   /** How much of the heap's limit is in use, from 0 to 1. Without it, the heap is not watched. */
   readonly heapShare?: (() => number) | undefined;
 }
@@ -53,13 +55,14 @@ export class DecisionChecks {
   /** Returns the decision as it is committed, with the events that the policies add. @throws PoolError if a policy refuses it */
   run<T>(scope: Scope, decided: Decision<T>, origin: Origin): Decision<T> {
     if (!hasEvents(decided)) return decided;
-    const { pool, guard, mirror, agents, visibility, quotas, heapShare } = this.#options;
+    const { pool, guard, mirror, agents, growth, visibility, quotas, heapShare } = this.#options;
     refuseForeignVms(this.#options, scope, decided);
     refuseForeignDomains(this.#options, scope, decided.events);
     refuseExposedGateways(this.#options, scope, decided.events);
     const decision = guard.permit(scope, decided);
     let events = mirror.withMirroredEvents(scope, decision.events, origin);
     events = agents.protect(events, origin, decision.assurances);
+    events = growth.protect(events, origin);
     events = visibility.requireAccounts(scope, events);
     events = quotas.charge(scope, events);
     if (heapShare) {

@@ -1,5 +1,6 @@
 import { PoolError } from '../../errors.ts';
-import { parseCidr } from '../../net/cidr.ts';
+import { formatAddress } from '../../net/address.ts';
+import { contains, overlaps, parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { isUnderWay } from '../../plan/renumbering/events.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
@@ -29,10 +30,12 @@ export interface BindingOptions {
   readonly renumberings: RenumberingTable;
 }
 
+/** @param served the networks that the host has served until now */
 export function resolveBinding(
   { visibility, renumberings }: BindingOptions,
   scope: Scope,
   { vrf = DEFAULT_VRF, networks: texts }: BindingRequest,
+  served: readonly Network[],
 ): ResolvedBinding {
   const problems: string[] = [];
   const namedByCidr: string[] = [];
@@ -40,7 +43,7 @@ export function resolveBinding(
   if (!texts && wanted.size === 0)
     problems.push(`No network of the VRF ${vrf} enforces unique MACs: run ippool network update NETWORK --unique-mac`);
   for (const text of texts ?? []) {
-    const network = visibility.findNetwork(scope, text, vrf);
+    const network = visibility.findNetwork(scope, text, vrf) ?? findResized(visibility, scope, { text, vrf }, served);
     if (network && parseCidr(text)) namedByCidr.push(network.id);
     if (network) wanted.add(network);
     else problems.push(`Network ${text} not found in the VRF ${vrf}: add it, or correct the settings of the agent`);
@@ -57,6 +60,24 @@ export function resolveBinding(
   }
   for (const network of wanted) if (!hasUniqueMacs(network)) problems.push(sharedMacsError(network).message);
   return { networks: [...wanted].filter(hasUniqueMacs), namedByCidr, problems };
+}
+
+/**
+ * The network that an agent means by a CIDR which no network has any more: the one that has grown around it, or the one that has
+ * shrunk inside it while the host served it.
+ */
+export function findResized(
+  visibility: Visibility,
+  scope: Scope,
+  { text, vrf }: { readonly text: string; readonly vrf: string },
+  served: readonly Network[],
+): Network | undefined {
+  const cidr = parseCidr(text);
+  if (!cidr) return undefined;
+  const around = visibility.networkAt(scope, formatAddress(cidr.family, cidr.base), vrf);
+  if (around && contains(around.cidr, cidr)) return around;
+  const inside = served.filter((network) => network.vrf === vrf && overlaps(network.cidr, cidr));
+  return inside.length === 1 ? inside[0] : undefined;
 }
 
 /** The networks that the agent of a host has registered, as far as the scope may see them. */

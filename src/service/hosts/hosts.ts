@@ -6,6 +6,7 @@ import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts
 import type { HostEvent } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import type { AgentGuard } from '../core/agent-guard.ts';
+import type { GrowthGuard } from '../core/growth-guard.ts';
 import { heldFor } from '../core/held-addresses.ts';
 import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '../core/host-addresses.ts';
 import { ALL } from '../core/inflight.ts';
@@ -26,7 +27,7 @@ import { type HostStatus, statusOf, type StatusOptions } from './status.ts';
 export type HostsOptions = BindingOptions &
   HoldTransfersOptions &
   IdentityOptions &
-  StatusOptions & { readonly agents: AgentGuard };
+  StatusOptions & { readonly agents: AgentGuard; readonly growth: GrowthGuard };
 
 /** The use cases of hosts: the reports of their agents, and what an operator does about a host that is gone. */
 export class Hosts {
@@ -57,9 +58,10 @@ export class Hosts {
    * @throws PoolError `host_conflict`, `stale_request`
    */
   report(scope: Scope, agent: Agent, report: AgentReport) {
-    const { agents, hosts, changes, transactions } = this.#options;
+    const { agents, hosts, changes, transactions, visibility } = this.#options;
     // A node of an earlier release makes no hold for an address that lies in a reservation, and expects none to overlap.
     const addresses = agents.hasEarlierNode ? [] : report.addresses;
+    const subnets = agents.followsResizes ? report.subnets : undefined;
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
       let bindings: ResolvedBinding[] = [];
@@ -68,11 +70,13 @@ export class Hosts {
         refuseOtherMachine(hosts.all.get(agent.host), agent);
         refuseLateReport(hosts.all.get(agent.host), agent, report);
         former = hosts.all.get(agent.host)?.report.networks ?? [];
-        bindings = report.bindings.map((binding) => resolveBinding(this.#options, scope, binding));
-        return decideReport(this.#options, agent, { ...report, addresses }, bindings, origin);
+        const served = former.flatMap((id) => visibility.find(scope, id) ?? []);
+        bindings = report.bindings.map((binding) => resolveBinding(this.#options, scope, binding, served));
+        return decideReport(this.#options, agent, { ...report, addresses, subnets }, bindings, origin);
       });
       this.#seen.set(agent.host, transactions.now());
       await this.#followAddresses(scope, { name: agent.host, addresses }, former);
+      await this.#openAddedRanges(scope, agent.host, former);
       await this.#confirm(scope, agent, report.confirmed);
       return { host: this.#statusOf(scope, requireHost(hosts, scope, agent.host)), bindings };
     });
@@ -130,6 +134,7 @@ export class Hosts {
       return { events, also: [death], assurances: { withdrawnOn: name }, result: undefined };
     };
     await changes.exclusively(() => transactions.commitExclusive(scope, () => ALL, decide));
+    await this.#openAddedRanges(scope, name);
     return this.get(scope, name);
   }
 
@@ -148,11 +153,19 @@ export class Hosts {
     await this.#followAddresses(scope, { name }, ids);
   }
 
-  /** Reserves the addresses of the server's own machine in the networks that its dnsmasq serves. */
+  /** Reserves the addresses of the server's own machine in the networks that its dnsmasq serves, and opens their added ranges. */
   async reserveAddresses(scope: Scope, host: HostAddresses, ids: readonly string[]): Promise<void> {
     await this.#changeReservations(scope, host.name, ids, (network, origin) =>
       decideHostAddresses(network, host, origin),
     );
+    await this.#openAddedRanges(scope, host.name, ids);
+  }
+
+  /** Ends the wait of the grown networks for which a host was the last. @param others IDs besides those in its report */
+  #openAddedRanges(scope: Scope, name: string, others: readonly string[] = []): Promise<void> {
+    const { hosts, growth } = this.#options;
+    const ids = new Set([...others, ...(hosts.all.get(name)?.report.networks ?? [])]);
+    return this.#changeReservations(scope, name, [...ids], (network, origin) => growth.decideOpening(network, origin));
   }
 
   /**

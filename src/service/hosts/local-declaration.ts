@@ -13,7 +13,7 @@ import type { Transactions } from '../core/transactions.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { placementOf } from '../vms/placement.ts';
 import { epochOf, isLinked } from '../vms/vm.ts';
-import { hasUniqueMacs, sharedMacsError } from './bindings.ts';
+import { findResized, hasUniqueMacs, sharedMacsError } from './bindings.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { formerHostsOf } from './holds.ts';
 import { allocationsToLink, type Domain, type LinkingOptions, refuseNamesake, refuseUserId } from './linking.ts';
@@ -61,7 +61,12 @@ type Terms = Pick<Declaration, 'report' | 'source' | 'force' | 'epoch'>;
 export function domainOf({ visibility }: LinkingOptions, scope: Scope, local: LocalVms, request: LocalRequest): Domain {
   const nics = request.nics.map((nic) => {
     const vrf = nic.vrf ?? DEFAULT_VRF;
-    return { ...nic, vrf, resolved: nic.networks.map((text) => visibility.resolveNetwork(scope, text, vrf)) };
+    const current = (text: string) =>
+      visibility.findNetwork(scope, text, vrf)
+        ? text
+        : (findResized(visibility, scope, { text, vrf }, local.served.all)?.cidrText ?? text);
+    const networks = [...new Set(nic.networks.map(current))];
+    return { ...nic, vrf, networks, resolved: networks.map((text) => visibility.resolveNetwork(scope, text, vrf)) };
   });
   const isRestored = request.reason === 'recover' && local.awaited === 'this_host';
   return { id: request.vmId, local, nics, force: request.force, isRestored };

@@ -1,7 +1,8 @@
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Origin } from '../../pool/events.ts';
-import type { HostReported, KeptHold, MissingVm } from '../../system/hosts/events.ts';
+import type { Network } from '../../pool/network.ts';
+import type { HostReported, KeptHold, MissingVm, ReportedSubnet, SubnetNeed } from '../../system/hosts/events.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import type { BindingRequest, ResolvedBinding } from './bindings.ts';
 import { type Agent, refusedMachineOf } from './identity.ts';
@@ -13,6 +14,9 @@ export interface AgentReport {
   readonly problems: readonly string[];
   /** The host's own addresses, in the form of `formatAddress`. Undefined: unchanged. */
   readonly addresses?: readonly string[] | undefined;
+  /** How far each dnsmasq serves its subnets. Older agents do not report that. */
+  readonly subnets?:
+    readonly { readonly vrf: string; readonly cidr: string; readonly needs: readonly SubnetNeed[] }[] | undefined;
   /** The IDs of the holds that the host does not need. */
   readonly confirmed: readonly string[];
   readonly kept: readonly KeptHold[];
@@ -39,7 +43,7 @@ export function refuseLateReport(host: Host | undefined, agent: Agent, { epoch }
 export function decideReport(
   { hosts, pool }: { readonly hosts: HostTable; readonly pool: AddressSpace },
   { host: name, version, machine: marks }: Agent,
-  { problems, addresses: sent, kept, missing, recoveredFrom }: AgentReport,
+  { problems, addresses: sent, subnets: coverage, kept, missing, recoveredFrom }: AgentReport,
   bindings: readonly ResolvedBinding[],
   origin: Origin,
 ): HostReported[] {
@@ -56,11 +60,13 @@ export function decideReport(
   const networks = [...new Set([...current, ...former])].sort();
   const isServed = (ip: string) => networks.some((id) => pool.find(id)?.offsetOf(ip) !== undefined);
   const addresses = [...new Set(sent ?? before?.addresses)].filter(isServed);
+  const subnets = networks.flatMap((id) => grownSubnetOf(pool.find(id), coverage) ?? []);
   const event: HostReported = {
     type: 'host_reported',
     name,
     networks,
     ...(named_by_cidr.length > 0 && { named_by_cidr }),
+    ...(subnets.length > 0 && { subnets }),
     ...(addresses.length > 0 && { addresses }),
     problems: [...new Set([...unresolved, ...problems])],
     ...(restored_at !== undefined && { restored_at }),
@@ -75,7 +81,30 @@ export function decideReport(
   return isRecent && contentOf(before) === contentOf(event) ? [] : [event];
 }
 
+/** Several bindings may serve one network, and all of them must follow it. */
+function grownSubnetOf(
+  network: Network | undefined,
+  coverage: AgentReport['subnets'] = [],
+): ReportedSubnet | undefined {
+  if (!network || network.reservationIndex.fromGrowth.length === 0) return undefined;
+  const own = coverage.filter(({ vrf, cidr }) => vrf === network.vrf && cidr === network.cidrText);
+  const needs = [...new Set(own.flatMap((each) => each.needs))];
+  return own.length === 0 ? undefined : { network: network.id, cidr: network.cidrText, needs };
+}
+
 function contentOf(report: HostReported): string {
-  const { networks, named_by_cidr, addresses, problems, restored_at, version, machine, kept, missing } = report;
-  return JSON.stringify([networks, named_by_cidr, addresses, problems, restored_at, version, machine, kept, missing]);
+  const { networks, named_by_cidr, subnets, addresses, problems, restored_at, version, machine, kept, missing } =
+    report;
+  return JSON.stringify([
+    networks,
+    named_by_cidr,
+    subnets,
+    addresses,
+    problems,
+    restored_at,
+    version,
+    machine,
+    kept,
+    missing,
+  ]);
 }

@@ -1,6 +1,7 @@
 import type { Network } from '../../pool/network.ts';
 import type { KeptHold, MissingVm } from '../../system/hosts/events.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
+import { growthProblems } from '../core/dhcp-servers.ts';
 import { type HeldAddress, heldFor } from '../core/held-addresses.ts';
 import { hostAddressProblems } from '../core/host-addresses.ts';
 import type { Scope } from '../core/scope.ts';
@@ -58,6 +59,7 @@ export function statusOf(
   const problems = [
     ...(refusedMachineOf(host, now) ? [conflictProblem(name)] : []),
     ...active.flatMap((network) => hostAddressProblems(network, report, scope.host === undefined)),
+    ...(death ? [] : networks.flatMap((network) => growthProblems(network, report))),
     ...report.problems,
   ];
   const reasons = new Map(kept.map((each) => [each.id, each]));

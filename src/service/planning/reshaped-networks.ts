@@ -3,6 +3,7 @@ import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { spanOf } from '../../pool/reshape.ts';
 import { networkAdded, stateOf } from '../../pool/snapshot.ts';
+import type { Growth } from './growth-steps.ts';
 
 /** A network with the number of what lies in it. */
 export interface CountedNetwork {
@@ -16,10 +17,13 @@ export interface ReshapedNetworks {
   /** Empty: there was nothing to change. */
   readonly before: readonly CountedNetwork[];
   readonly after: readonly CountedNetwork[];
+  readonly growth?: Growth | undefined;
 }
 
-/** What an event does to a network. It need not be applied, so that a dry run shows the same. @param event undefined: nothing */
-export function reshapedBy(pool: AddressSpace, network: Network, event: PoolEvent | undefined): ReshapedNetworks {
+/** What a commit does to a network. It need not be applied, so that a dry run shows the same. */
+export function reshapedBy(pool: AddressSpace, network: Network, events: readonly PoolEvent[]): ReshapedNetworks {
+  const event = events.find(({ type }) => type === 'networks_reshaped' || type === 'network_updated');
+  const countOf = (wanted: PoolEvent['type']) => events.filter(({ type }) => type === wanted).length;
   const isReshaped = event?.type === 'networks_reshaped';
   const networks = [network, ...((isReshaped && event.merged) || []).flatMap((id) => pool.find(id) ?? [])];
   const before = networks.map((each) => ({
@@ -36,7 +40,8 @@ export function reshapedBy(pool: AddressSpace, network: Network, event: PoolEven
     const where = { vrf, cidr, ...(typeof gateway === 'string' && { gateway }) };
     const times = { at: updated_at, created_at, updated_at };
     const part = stateOf([{ ...settings, ...where, type: 'network_added', actor, request_id, ...times }]).network(id);
-    return { network: part, ...countIn(networks, part) };
+    const reservations = network.reservations.size + countOf('reservation_added') - countOf('reservation_removed');
+    return { network: part, ...countIn(networks, part), ...(!isReshaped && { reservations }) };
   });
   return { before, after };
 }

@@ -12,10 +12,13 @@ import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { DecisionChecks } from '../core/checks.ts';
+import type { DhcpServersOptions } from '../core/dhcp-servers.ts';
+import type { GrowthGuard } from '../core/growth-guard.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 import { ALL } from '../core/inflight.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Quotas } from '../core/quotas.ts';
+import { growthOf } from './growth-steps.ts';
 import { type ReshapedNetworks, reshapedBy } from './reshaped-networks.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
@@ -38,11 +41,12 @@ export interface ReshapeOptions {
   readonly precondition?: Precondition<Network> | undefined;
 }
 
-export interface ReshapingOptions {
+export interface ReshapingOptions extends DhcpServersOptions {
   readonly pool: AddressSpace;
   readonly tokens: TokenTable;
   readonly quotas: Quotas;
   readonly checks: DecisionChecks;
+  readonly growth: GrowthGuard;
   readonly renumberings: RenumberingTable;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
@@ -128,7 +132,7 @@ export class Reshaping {
     alone?: typeof ALL,
     draft = decide,
   ): Promise<ReshapedNetworks> {
-    const { pool, transactions, visibility, renumberings, checks } = this.#options;
+    const { transactions, visibility, renumberings, checks, growth } = this.#options;
     const find = () => visibility.resolveNetwork(scope, text, vrf);
     const permitted = (by: typeof decide, origin: Origin) => {
       const network = find();
@@ -146,17 +150,24 @@ export class Reshaping {
       () => alone ?? find().id,
       (origin) => {
         const events = permitted(decide, origin);
-        return { events, isDryRun, result: reshapedBy(pool, find(), events.at(-1)) };
+        return { events, isDryRun, result: this.#outcomeOf(scope, find(), growth.protect(events, origin)) };
       },
       (origin) => {
         const events = permitted(draft, origin);
         // The preparation makes allocations wait, so a change that will be refused must not get that far.
         checks.run(scope, { events, isDryRun: true, result: undefined }, origin);
-        const [event] = events;
+        const [event] = growth.protect(events, origin);
         // Of the dry runs, only that of a merge has work to do: it compares the owners.
         return event?.type === 'networks_reshaped' && (!isDryRun || event.merged) ? event : undefined;
       },
     );
+  }
+
+  #outcomeOf(scope: Scope, before: Network, events: readonly PoolEvent[]): ReshapedNetworks {
+    const reshaped = reshapedBy(this.#options.pool, before, events);
+    const after = reshaped.after[0]?.network;
+    if (!after || events[0]?.type === 'networks_reshaped') return reshaped;
+    return { ...reshaped, growth: growthOf(this.#options, scope, { before, after, events }) };
   }
 
   /** Ids of networks that take the place of one: the same ones in a dry run as in the request that follows it. */

@@ -9,6 +9,7 @@ import { type NetworkToRestore, restoreNetwork } from '../../pool/decide/restore
 import type { Deletion } from '../../pool/deleted.ts';
 import { findSameId } from '../../pool/allocation-id.ts';
 import type { ContainerEvent, IpAllocated, NetworkAdded, Origin, PoolEvent } from '../../pool/events.ts';
+import { isFormerEnd } from '../../pool/growth.ts';
 import { violation } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
 import { AddressSpace } from '../../pool/address-space.ts';
@@ -139,8 +140,8 @@ export class RestoreNetworks {
   }
 
   #isUnused({ id, count, reservations, cooldown }: Network): boolean {
-    // A host reserves its own addresses again in the network that takes the place of this one.
-    const isReserved = [...reservations.values()].some((each) => hostOf(each) === undefined);
+    // A host reserves its own addresses again in the network that takes the place of this one. No guest has an old netmask here.
+    const isReserved = [...reservations.values()].some((each) => hostOf(each) === undefined && !isFormerEnd(each));
     return count === 0 && !isReserved && cooldown.isEmpty && !this.#options.realized.has(id);
   }
 

@@ -14,6 +14,16 @@ export interface MissingVm {
   readonly remedy: string;
 }
 
+/** What keeps a host from serving all of a network: the netmask of its bridge, or a restart of dnsmasq. */
+export type SubnetNeed = 'netmask' | 'restart';
+
+/** How far a host has followed a network to a CIDR. */
+export interface ReportedSubnet {
+  readonly network: string;
+  readonly cidr: string;
+  readonly needs: readonly SubnetNeed[];
+}
+
 /** A machine that has used the name of a host which belongs to another machine. */
 export interface RefusedMachine {
   readonly machine: readonly string[];
@@ -27,8 +37,10 @@ export interface HostReported extends Origin {
   readonly name: string;
   /** The IDs of the networks for which the agent feeds DHCP and DNS. */
   readonly networks: readonly string[];
-  /** Those of them that the agent's settings name by CIDR, so that it would lose them in a resize. Absent: none. */
+  /** Those of them that the agent's settings name by CIDR. Absent: none. */
   readonly named_by_cidr?: readonly string[];
+  /** Only for the networks that have reservations from a growth. */
+  readonly subnets?: readonly ReportedSubnet[];
   /** The host's own addresses in those networks. Absent: none, or the agent does not report them. */
   readonly addresses?: readonly string[];
   /** Why DHCP and DNS are not in step with the pool. */

@@ -29,6 +29,11 @@ export class HostTable {
     return this.#hosts.get(name)?.death !== undefined;
   }
 
+  /** The hosts that {@link serves} is true for. */
+  namesServing(network: string): readonly string[] {
+    return this.#serving.get(network);
+  }
+
   /** Whether any host {@link serves} a network. */
   isServed(network: string): boolean {
     return this.#serving.has(network);

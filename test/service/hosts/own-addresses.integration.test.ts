@@ -109,10 +109,13 @@ describe("a host's own address", () => {
   it('does not keep a network from shrinking', async (t) => {
     const { admin, hv1, reserved } = await setUp(t);
     await admin.networks.update('lan', { cidr: '10.9.0.0/24' });
-    await hv1.report({ addresses: ['10.9.0.2', '10.9.0.200'] });
+    await hv1.report({
+      addresses: ['10.9.0.2', '10.9.0.200'],
+      subnets: [{ vrf: 'default', cidr: '10.9.0.0/24', needs: [] }],
+    });
     const { after } = await admin.networks.resize('lan', { cidr: '10.9.0.0/25' });
     assert.equal(after[0]?.cidr, '10.9.0.0/25');
-    assert.deepEqual(await reserved(), ['10.9.0.2']);
+    assert.deepEqual(await reserved(), ['10.9.0.2', '10.9.0.7']);
   });
 
   it('is no finding of a verification, however long it is reserved', async (t) => {

@@ -1,5 +1,6 @@
 import type { DhcpServer } from '../../../../src/agent/segment.ts';
 import type { Entry } from '../../../../src/dnsmasq/entry.ts';
+import { type Cidr, formatCidr } from '../../../../src/net/cidr.ts';
 import type { Process, Stage } from '../stage.ts';
 
 /** The dnsmasq of one host in one network. It serves what an agent has synced last, also after a reboot. */
@@ -8,6 +9,8 @@ export class Dnsmasq {
   entries: readonly Entry[] | undefined;
   /** The DNS names, by address. */
   names: ReadonlyMap<string, string | undefined> = new Map();
+  /** That of the bridge, and of the range that dnsmasq has read. */
+  prefixLength = 28;
   readonly #stage: Stage;
   readonly #host: string;
   /** By address. */
@@ -30,6 +33,7 @@ export class Dnsmasq {
   /** What an agent gets instead of src/dnsmasq/dnsmasq.ts. */
   openFor(process: Process): DhcpServer {
     const wanted = new Map<string, Entry>();
+    let cidrs: readonly Cidr[] = [];
     let isChanged = true;
     const sync = async () => {
       if (!isChanged) return undefined;
@@ -39,6 +43,11 @@ export class Dnsmasq {
       this.#serve([...wanted.values()].filter(({ mac }) => mac !== undefined));
       return undefined;
     };
+    const coverage = (): DhcpServer['coverage'] =>
+      cidrs.map((cidr) => ({
+        cidr: formatCidr(cidr),
+        needs: cidr.prefixLength < this.prefixLength ? ['netmask', 'restart'] : [],
+      }));
     const hasFiles = () => this.entries !== undefined;
     return {
       files: {
@@ -47,7 +56,8 @@ export class Dnsmasq {
           if (entry) wanted.set(ip, entry);
           else wanted.delete(ip);
         },
-        replace(_, entries) {
+        replace(subnets, entries) {
+          cidrs = subnets.map(({ cidr }) => cidr);
           isChanged = true;
           wanted.clear();
           for (const entry of entries) wanted.set(entry.ip, entry);
@@ -56,6 +66,9 @@ export class Dnsmasq {
       sync,
       unreached: [],
       conflicts: [],
+      get coverage() {
+        return coverage();
+      },
       isBehind: false,
       isServing: true,
       isSilent: false,

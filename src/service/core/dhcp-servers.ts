@@ -1,0 +1,65 @@
+// Which machines serve a network by DHCP, and whether they have followed its growth.
+import { isAddedRange } from '../../pool/growth.ts';
+import type { Network } from '../../pool/network.ts';
+import type { HostReported, SubnetNeed } from '../../system/hosts/events.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+
+/** Names the machine of `serve --dnsmasq`, also in stored reservations. Unlike a host name, it never changes, and no agent can have it. */
+export const SERVER = 'the server of ippool';
+
+/** The dnsmasq of `serve --dnsmasq`. */
+export interface LocalDhcp {
+  serves(id: string): boolean;
+  /** See {@link DhcpServer.needs}. */
+  needsOf(network: Network): readonly SubnetNeed[] | undefined;
+}
+
+export interface DhcpServersOptions {
+  readonly hosts: HostTable;
+  readonly localDhcp?: LocalDhcp | undefined;
+}
+
+export interface DhcpServer {
+  readonly name: string;
+  /** What keeps it from serving all of the network. Undefined: it has not reported on the current CIDR. */
+  readonly needs: readonly SubnetNeed[] | undefined;
+}
+
+/** By name. It includes the hosts that are offline, but not those that were declared dead. */
+export function dhcpServersOf({ hosts, localDhcp }: DhcpServersOptions, network: Network): DhcpServer[] {
+  const agents = [...hosts.namesServing(network.id)]
+    .sort()
+    .map((name) => serverOf(name, network, reportedNeeds(hosts.all.get(name)?.report, network)));
+  return localDhcp?.serves(network.id) ? [...agents, serverOf(SERVER, network, localDhcp.needsOf(network))] : agents;
+}
+
+export function isReady({ needs }: DhcpServer): boolean {
+  return needs?.length === 0;
+}
+
+/** Describes what a host must still do about a network that has grown. */
+export function growthProblems(network: Network, report: HostReported): string[] {
+  const { cidr, cidrText, reservationIndex } = network;
+  const { needs } = serverOf(report.name, network, reportedNeeds(report, network));
+  const remedy = `Give the bridge's address the prefix length /${cidr.prefixLength}, and then restart dnsmasq`;
+  if (needs?.includes('netmask')) return [`The network has grown to ${cidrText}, but the bridge has not. ${remedy}`];
+  if (needs?.length === 0 || !reservationIndex.fromGrowth.some(isAddedRange)) return [];
+  const cause = `The added range of ${cidrText} stays reserved until`;
+  if (needs) return [`${cause} dnsmasq is restarted on this host`];
+  return [
+    `${cause} this host reports that it serves it. ${remedy}. If the agent is older than the service, upgrade it`,
+  ];
+}
+
+function reportedNeeds(report: HostReported | undefined, { id, cidrText }: Network): DhcpServer['needs'] {
+  return report?.subnets?.find(({ network, cidr }) => network === id && cidr === cidrText)?.needs;
+}
+
+function serverOf(name: string, network: Network, needs: DhcpServer['needs']): DhcpServer {
+  return { name, needs: isRouted(network) ? needs?.filter((need) => need !== 'netmask') : needs };
+}
+
+/** Whether the hosts route to the guests, so that a bridge need not have an address with the netmask of the network. */
+export function isRouted({ settings: { meta } }: Network): boolean {
+  return meta?.point_to_point === true || meta?.gateway_on_link === true;
+}

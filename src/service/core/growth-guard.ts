@@ -1,0 +1,148 @@
+import { clipSpans, joinSpans, type Span, subtractSpans } from '../../collections/span.ts';
+import { PoolError } from '../../errors.ts';
+import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost, parseCidr } from '../../net/cidr.ts';
+import { formatRange, normalizeRanges, parseRange } from '../../net/range.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import { decideUnreserve } from '../../pool/decide/reservation.ts';
+import type { NetworkAdded, NetworksReshaped, Origin, PoolEvent } from '../../pool/events.ts';
+import { ADDED_RANGE_REASON, FORMER_END_REASON, isAddedRange } from '../../pool/growth.ts';
+import type { Network } from '../../pool/network.ts';
+import { hostOf } from '../../pool/reservation.ts';
+import { dhcpServersOf, type DhcpServersOptions, isReady } from './dhcp-servers.ts';
+import { newId, numbersFrom } from './id.ts';
+
+/** dnsmasq offers no DHCPv6 in a larger network. */
+const MIN_IPV6_PREFIX_LENGTH = 64;
+
+interface GrowthGuardOptions extends DhcpServersOptions {
+  readonly pool: AddressSpace;
+}
+
+/**
+ * When a served network grows, its bridges, dnsmasq processes, and guests still have the old netmask. This guard sees every change of
+ * the pool, and keeps VMs from the addresses that would not work yet; see {@link ../../pool/growth.ts}.
+ */
+export class GrowthGuard {
+  readonly #options: GrowthGuardOptions;
+
+  constructor(options: GrowthGuardOptions) {
+    this.#options = options;
+  }
+
+  /** The events, with the reservations that each resize needs, and the exclusions of a merge. @throws PoolError `network_in_use` */
+  protect(events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
+    let cidrs: Map<string, string> | undefined;
+    for (const event of events) {
+      // This is always the only event of its commit.
+      if (event.type === 'networks_reshaped' && event.merged) return [this.#protectMerge(event)];
+      if (event.type === 'network_added') this.#refuseReplacement(event);
+      if (event.type === 'network_removed') cidrs?.delete(event.network);
+      if (event.type === 'network_updated' && event.cidr !== undefined)
+        (cidrs ??= new Map()).set(event.network, event.cidr);
+    }
+    if (!cidrs) return events;
+    return [...events, ...[...cidrs].flatMap(([id, cidr]) => this.#decideResized(id, cidr, events, origin))];
+  }
+
+  /** Removes the reservations of the added ranges, if the network waits for no host any more. */
+  decideOpening(network: Network, origin: Origin): PoolEvent[] {
+    const added = network.reservationIndex.fromGrowth.filter(isAddedRange);
+    if (added.length === 0) return [];
+    if (!this.#isRestored(network) && !dhcpServersOf(this.#options, network).every(isReady)) return [];
+    return added.flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
+  }
+
+  /** After a restore, guests may already be running in an added range, and no reservation may keep them from registering. */
+  #isRestored(network: Network): boolean {
+    return this.#options.hosts.awaitsAnyIn([network]);
+  }
+
+  #namesOf(network: Network): string[] {
+    return dhcpServersOf(this.#options, network).map(({ name }) => name);
+  }
+
+  #decideResized(id: string, cidrText: string, events: readonly PoolEvent[], origin: Origin): PoolEvent[] {
+    const [network, cidr] = [this.#options.pool.find(id), parseCidr(cidrText)];
+    if (!network || !cidr || cidrText === network.cidrText || this.#namesOf(network).length === 0) return [];
+    const reserve = (reason: string, spans: readonly Span[]) =>
+      [...clipSpans(spans, firstHost(cidr), lastHost(cidr))].map((span) =>
+        reservationOf(network, span, reason, origin),
+      );
+    if (!contains(cidr, network.cidr)) return reserve(ADDED_RANGE_REASON, removedRangesOf(network, events));
+    refuseTooLarge(network, cidr);
+    const added = this.#isRestored(network) ? [] : subtractSpans([spanOf(cidr)], [spanOf(network.cidr)]);
+    const ends = endsOf(network.cidr).filter(({ first }) => !isTaken(network, first - network.origin));
+    return [...reserve(ADDED_RANGE_REASON, added), ...reserve(FORMER_END_REASON, ends)];
+  }
+
+  /** A merge cannot add reservations. So every host must serve all its networks already, and their ends become exclusions. */
+  #protectMerge(event: NetworksReshaped): NetworksReshaped {
+    const networks = [event.network, ...(event.merged ?? [])].flatMap((id) => this.#options.pool.find(id) ?? []);
+    const served = networks.find((network) => this.#namesOf(network).length > 0);
+    const [part] = event.parts;
+    const cidr = part && parseCidr(part.cidr);
+    if (!served || !cidr) return event;
+    refuseTooLarge(served, cidr);
+    const other = networks.find((network) => String(this.#namesOf(network)) !== String(this.#namesOf(served)));
+    if (other) {
+      const text =
+        `${served.cidrText} and ${other.cidrText} are not served by the same hosts, so they cannot be merged. ` +
+        `Delete the other networks in ${part.cidr}, and run ippool network resize ${served.id} --cidr ${part.cidr}`;
+      throw new PoolError('network_in_use', text, { network: served.id });
+    }
+    const ends = clipSpans(joinSpans(networks.flatMap((each) => endsOf(each.cidr))), firstHost(cidr), lastHost(cidr));
+    const excluded = normalizeRanges([
+      ...part.excluded.flatMap((text) => parseRange(text) ?? []),
+      ...Array.from(ends, (span) => ({ family: cidr.family, ...span })),
+    ]);
+    return { ...event, parts: [{ ...part, excluded: excluded.map(formatRange) }] };
+  }
+
+  /** An import replaces an unused network under its ID. It may bring allocations in the added range, which rules out a reservation. */
+  #refuseReplacement({ network: id, cidr: cidrText, vrf = DEFAULT_VRF }: NetworkAdded): void {
+    const network = this.#options.pool.find(id);
+    const cidr = network?.vrf === vrf && network.cidrText !== cidrText ? parseCidr(cidrText) : undefined;
+    if (!network || !cidr || !contains(cidr, network.cidr) || this.#namesOf(network).length === 0) return;
+    const text =
+      `DHCP serves ${network.cidrText}, so an import cannot enlarge it. ` +
+      `Run ippool network resize ${id} --cidr ${cidrText}, follow its steps, and import again`;
+    throw new PoolError('network_in_use', text, { field: 'cidr', network: id });
+  }
+}
+
+function refuseTooLarge({ id, cidr: before, cidrText }: Network, cidr: Cidr): void {
+  const isServable = ({ family, prefixLength }: Cidr) => family === 4 || prefixLength >= MIN_IPV6_PREFIX_LENGTH;
+  if (isServable(cidr) || !isServable(before)) return;
+  const text = `The guests of ${cidrText} would lose DHCP in ${formatCidr(cidr)}, because dnsmasq serves at most a /64. Add another network instead`;
+  throw new PoolError('network_in_use', text, { field: 'cidr', network: id });
+}
+
+/** The added ranges that a shrinking network removes. Parts of them may remain in the network. */
+function removedRangesOf({ reservationIndex, origin }: Network, events: readonly PoolEvent[]): Span[] {
+  const ids = events.flatMap((event) => (event.type === 'reservation_removed' ? event.reservation : []));
+  const removed = reservationIndex.fromGrowth.filter((each) => isAddedRange(each) && ids.includes(each.id));
+  return joinSpans(removed.map(({ first, last }) => ({ first: origin + first, last: origin + last })));
+}
+
+/** A delegated prefix may include the network address, and a user's reservation either end. */
+function isTaken(network: Network, offset: bigint): boolean {
+  const reserved = network.assignable.reservedAt(offset)?.reservation;
+  if (reserved && hostOf(reserved) === undefined) return true;
+  return network.within({ first: offset, last: offset }) !== undefined;
+}
+
+function spanOf(cidr: Cidr): Span {
+  return { first: cidr.base, last: lastAddress(cidr) };
+}
+
+/** The network address and the broadcast address, as far as a CIDR has them. */
+function endsOf(cidr: Cidr): Span[] {
+  return subtractSpans([spanOf(cidr)], [{ first: firstHost(cidr), last: lastHost(cidr) }]);
+}
+
+function reservationOf({ id, cidr, vrfField }: Network, span: Span, reason: string, origin: Origin): PoolEvent {
+  const range = formatRange({ family: cidr.family, ...span });
+  const reservation = newId('res', numbersFrom([id, range, origin.at, origin.request_id].join(' ')));
+  return { type: 'reservation_added', network: id, ...vrfField, reservation, range, reason, ...origin };
+}

@@ -1,0 +1,80 @@
+import { netmaskOf } from '../../net/netmask.ts';
+import { formatRange } from '../../net/range.ts';
+import type { PoolEvent } from '../../pool/events.ts';
+import { ADDED_RANGE_REASON, FORMER_END_REASON } from '../../pool/growth.ts';
+import type { Network } from '../../pool/network.ts';
+import type { SubnetNeed } from '../../system/hosts/events.ts';
+import { type DhcpServer, dhcpServersOf, type DhcpServersOptions, isReady, isRouted } from '../core/dhcp-servers.ts';
+import { isLimited, type Scope } from '../core/scope.ts';
+
+/** How many hosts a step names. */
+const MAX_LISTED = 8;
+
+/** What is left to do after a served network has grown. */
+export interface Growth {
+  /** The added ranges. */
+  readonly reserved: readonly string[];
+  /** The former network and broadcast addresses. */
+  readonly heldBack: readonly string[];
+  /** The hosts that do not serve the added ranges yet. Empty for a caller that may not list hosts. */
+  readonly waitingFor: readonly string[];
+  readonly steps: readonly string[];
+}
+
+/** A resize that has not been applied. Without events, both networks are the same. */
+interface Resize {
+  readonly before: Network;
+  readonly after: Network;
+  readonly events: readonly PoolEvent[];
+}
+
+/** Undefined if no added range is reserved after the resize. */
+export function growthOf(options: DhcpServersOptions, scope: Scope, resize: Resize): Growth | undefined {
+  const reserved = rangesWith(ADDED_RANGE_REASON, resize);
+  if (reserved.length === 0) return undefined;
+  const heldBack = rangesWith(FORMER_END_REASON, resize);
+  const { id, cidr, gatewayText, settings } = resize.after;
+  const waiting = dhcpServersOf(options, resize.after).filter((server) => !isReady(server));
+  const on = (need: SubnetNeed, text: string) => {
+    const servers = waiting.filter(({ needs }) => needs?.includes(need) ?? true);
+    return servers.length > 0 && `On ${isLimited(scope) ? 'each host' : listOf(servers)}, ${text}`;
+  };
+  const length = `/${cidr.prefixLength}`;
+  const mask = cidr.family === 4 ? `${length} (netmask ${netmaskOf(cidr.prefixLength)})` : length;
+  const router = gatewayText === undefined ? 'any router' : `the router (${gatewayText})`;
+  const masks = [
+    `On ${router} and on machines with a static address, change the prefix length to ${mask}. ` +
+      'Also widen routes, firewall rules, and NAT. Do this first: ippool cannot check it.',
+    on(
+      'netmask',
+      `change the prefix length of the bridge's address to ${length}. For a libvirt network, use virsh net-edit.`,
+    ),
+  ];
+  const steps = [
+    ...(isRouted(resize.after) ? [`Route ${reserved.join(' and ')} to the bridge of the guests.`] : masks),
+    on(
+      'restart',
+      'restart dnsmasq: systemctl restart ippool-dnsmasq@BRIDGE, if ippool setup installed it. ' +
+        'For a libvirt network, run virsh net-destroy and net-start. That disconnects its VMs, so restart them afterwards.',
+    ),
+    settings.ranges !== undefined &&
+      `The network allocates only from its ranges. Extend them: ippool network update ${id} --range ${[...settings.ranges, ...reserved].join()}`,
+  ];
+  const waitingFor = isLimited(scope) ? [] : waiting.map(({ name }) => name);
+  return { reserved, heldBack, waitingFor, steps: steps.filter((step) => step !== false) };
+}
+
+function rangesWith(reason: string, { before: { reservationIndex, cidr, origin }, events }: Resize): string[] {
+  const removed = events.flatMap((event) => (event.type === 'reservation_removed' ? event.reservation : []));
+  const kept = reservationIndex.fromGrowth.filter((each) => each.reason === reason && !removed.includes(each.id));
+  return [
+    ...kept.map(({ first, last }) => formatRange({ family: cidr.family, first: origin + first, last: origin + last })),
+    ...events.flatMap((event) => (event.type === 'reservation_added' && event.reason === reason ? event.range : [])),
+  ];
+}
+
+function listOf(servers: readonly DhcpServer[]): string {
+  const names = servers.slice(0, MAX_LISTED).map(({ name }) => name);
+  const rest = servers.length - names.length;
+  return new Intl.ListFormat('en').format(rest > 0 ? [...names, `${rest} more (see ippool host list)`] : names);
+}

@@ -1,0 +1,194 @@
+// `lan` begins as 10.9.0.0/29.
+import assert from 'node:assert/strict';
+import { text } from 'node:stream/consumers';
+import { describe, it } from 'node:test';
+import { MemoryStore } from '../../../src/store/memory.ts';
+import { machineOf, nicOf, startSite } from '../hosts/site.ts';
+
+const [SMALL, LARGE, LARGER] = ['10.9.0.0/29', '10.9.0.0/28', '10.9.0.0/27'];
+const [END, ADDED] = ['10.9.0.7', '10.9.0.8-10.9.0.14'];
+const RESERVED = { code: 'address_reserved' };
+const IN_USE = { code: 'network_in_use' };
+
+const serving = (cidr: string, ...needs: ('netmask' | 'restart')[]) => ({ subnets: [{ vrf: 'default', cidr, needs }] });
+
+async function setUp(...options: Parameters<typeof startSite>) {
+  const site = await startSite(...options);
+  const { networks, allocations } = site.admin;
+  return {
+    ...site,
+    resize: (cidr: string, dry_run = false) => networks.resize('lan', { cidr, dry_run }),
+    reserved: async (network = 'lan') => (await networks.reservations(network)).map(({ range }) => range).sort(),
+    allocate: (ip: string) => allocations.create({ network: 'lan', ip }),
+  };
+}
+
+describe('a served network that grows', () => {
+  it('reserves the added range until every host serves it, and keeps the former broadcast address', async (t) => {
+    const { admin, register, resize, reserved, allocate } = await setUp(t);
+    const [hv1, hv2] = [await register(1), await register(2)];
+    const preview = await resize(LARGE, true);
+    assert.deepEqual(await reserved(), []);
+    const { growth, after } = await resize(LARGE);
+    assert.deepEqual(growth, preview.growth);
+    assert.deepEqual([growth?.reserved, growth?.held_back, growth?.waiting_for], [[ADDED], [END], ['hv1', 'hv2']]);
+    assert.equal(after[0]?.reservations, 2);
+    assert.equal((await hv1.report(serving(LARGE))).in_step, true);
+    for (const report of [{}, serving(SMALL), serving(LARGE, 'netmask'), serving(LARGE, 'restart')]) {
+      assert.equal((await hv2.report(report)).in_step, false);
+      await assert.rejects(allocate('10.9.0.8'), RESERVED);
+    }
+    const { steps = [] } = (await resize(LARGE)).growth ?? {};
+    assert.match(steps.join('\n'), /^On the router .*255\.255\.255\.240.*\nOn hv2, restart dnsmasq.*$/);
+    await hv2.report(serving(LARGE));
+    await allocate('10.9.0.8');
+    await assert.rejects(allocate(END), RESERVED);
+    assert.equal((await resize(LARGE)).growth, undefined);
+    const late = await register(3);
+    assert.match(String((await late.report(serving(LARGE, 'netmask'))).problems), /prefix length \/28/);
+    await admin.networks.unreserve('lan', (await admin.networks.reservations('lan'))[0]!.id);
+    await allocate(END);
+  });
+
+  it('reserves nothing if nobody serves it', async (t) => {
+    const { resize, reserved } = await setUp(t);
+    assert.deepEqual([(await resize(LARGE)).growth, await reserved()], [undefined, []]);
+  });
+
+  it('waits for an offline and a new host, but not for one that is dead or has left', async (t) => {
+    const { app, admin, register, reserved } = await setUp(t);
+    const [hv1] = [await register(1), await register(2)];
+    app.pass(600_000);
+    await admin.networks.update('lan', { cidr: LARGE });
+    await hv1.report(serving(LARGE));
+    const hv3 = await register(3);
+    await admin.hosts.declareDead('hv2');
+    assert.deepEqual(await reserved(), [END, ADDED]);
+    await hv3.report({ bindings: [] });
+    assert.deepEqual(await reserved(), [END]);
+    await admin.networks.update('lan', { cidr: LARGER });
+    await admin.hosts.declareDead('hv1', { force: true });
+    assert.deepEqual(await reserved(), ['10.9.0.15', END]);
+  });
+
+  it('can grow again, and shrink back', async (t) => {
+    const { register, resize, reserved } = await setUp(t);
+    const hv1 = await register(1);
+    await resize(LARGE);
+    await resize(LARGER);
+    await hv1.report(serving(LARGE));
+    assert.deepEqual(await reserved(), ['10.9.0.15', '10.9.0.16-10.9.0.30', END, ADDED]);
+    await resize(SMALL);
+    assert.deepEqual(await reserved(), []);
+    await resize(LARGER);
+    await resize(LARGE);
+    assert.deepEqual(await reserved(), [END, ADDED]);
+  });
+
+  for (const [cidr, larger, expected] of [
+    ['10.8.1.0/24', '10.8.0.0/23', ['10.8.0.1-10.8.0.255', '10.8.1.0']],
+    ['10.8.1.0/24', '10.8.0.0/22', ['10.8.0.1-10.8.0.255', '10.8.1.0', '10.8.1.255', '10.8.2.0-10.8.3.254']],
+    ['fd09::100/120', 'fd09::/64', ['fd09::1-fd09::ff', 'fd09::100', 'fd09::200-fd09::ffff:ffff:ffff:ffff']],
+  ] as const) {
+    it(`from ${cidr} to ${larger} is still found by its former CIDR`, async (t) => {
+      const { admin, register, reserved } = await setUp(t);
+      await admin.networks.add({ name: 'other', cidr, unique_mac: true });
+      const hv1 = await register(1, { networks: [cidr] });
+      await admin.networks.resize('other', { cidr: larger });
+      assert.deepEqual(await reserved('other'), expected);
+      assert.equal((await hv1.report()).bindings[0]?.networks[0]?.cidr, larger);
+      assert.equal((await hv1.declare(1, { nics: [nicOf(1, cidr)] })).dhcp[0]?.network, larger);
+      const hv2 = await register(2, { networks: [larger] });
+      await admin.networks.resize('other', { cidr });
+      assert.deepEqual((await hv2.report()).problems, []);
+      assert.equal((await hv2.declare(2, { nics: [nicOf(2, larger)] })).dhcp[0]?.network, cidr);
+    });
+  }
+
+  it('cannot become larger than a /64, or leave the CIDR by which an agent knows it', async (t) => {
+    const { admin, register } = await setUp(t);
+    await admin.networks.add({ name: 'v6', cidr: 'fd09::/64', gateway: 'none', unique_mac: true });
+    await register(1, { networks: ['fd09::/64'] });
+    for (const cidr of ['fd09::/63', 'fd08::/64']) await assert.rejects(admin.networks.resize('v6', { cidr }), IN_USE);
+  });
+
+  it("says that its ranges must be extended, and does not overlap a user's reservation", async (t) => {
+    const { admin, register, resize, reserved } = await setUp(t);
+    await register(1);
+    await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.4'] });
+    await admin.networks.reserve('lan', { range: '10.9.0.6-10.9.0.7', reason: 'switches' });
+    assert.ok((await resize(LARGE)).growth?.steps.at(-1)?.endsWith(`--range 10.9.0.2-10.9.0.4,${ADDED}`));
+    assert.deepEqual(await reserved(), ['10.9.0.6-10.9.0.7', ADDED]);
+  });
+
+  it('needs no netmask on the bridges if it is routed', async (t) => {
+    const { admin, register, resize, reserved } = await setUp(t);
+    const hv1 = await register(1);
+    await admin.networks.update('lan', { point_to_point: true });
+    assert.doesNotMatch(String((await resize(LARGE)).growth?.steps), /prefix length/);
+    await hv1.report(serving(LARGE, 'netmask'));
+    assert.deepEqual(await reserved(), [END]);
+  });
+
+  it('names no host to a limited token', async (t) => {
+    const { admin, clientWith, register, resize } = await setUp(t);
+    await register(1);
+    await resize(LARGE);
+    const { secret } = await admin.tokens.create({ name: 'limited', role: 'operator', networks: ['lan'] });
+    const { growth } = await clientWith(secret).networks.resize('lan', { cidr: LARGE });
+    assert.deepEqual(growth?.reserved, [ADDED]);
+    assert.doesNotMatch(JSON.stringify(growth), /hv1/);
+  });
+
+  it('by a merge needs the same hosts in all parts, and excludes their former ends', async (t) => {
+    const { admin, register } = await setUp(t);
+    const settings = { gateway: 'none', strategy: 'lowest', sticky_seconds: 0, unique_mac: true } as const;
+    await admin.networks.add({ name: 'beside', cidr: '10.9.0.8/29', ...settings });
+    const hv1 = await register(1);
+    const merge = () => admin.networks.merge('lan', { prefix_length: 28 });
+    await assert.rejects(merge(), { ...IN_USE, message: /resize/ });
+    await hv1.report({ bindings: [{}] });
+    assert.deepEqual((await merge()).after[0]?.excluded, ['10.9.0.7-10.9.0.8']);
+    assert.deepEqual((await admin.networks.get('lan')).excluded, ['10.9.0.7-10.9.0.8']);
+  });
+
+  it('keeps waiting after an export and import, which cannot enlarge a served network', async (t) => {
+    const [source, target] = [await setUp(t), await setUp(t)];
+    await source.register(1);
+    await source.resize(LARGE);
+    const exported = JSON.parse(await text(source.admin.export()));
+    const hv1 = await target.register(1);
+    await assert.rejects(target.admin.import(exported), IN_USE);
+    await target.resize(LARGE);
+    await hv1.report(serving(LARGE));
+    await target.admin.import(exported);
+    assert.deepEqual(await target.reserved(), [END, ADDED]);
+    await hv1.report(serving(LARGE));
+    assert.deepEqual(await target.reserved(), [END]);
+  });
+
+  it('lets a guest in the added range register after a restore', async (t) => {
+    const { register, resize, restore } = await setUp(t);
+    const [hv1] = [await register(1), await register(2)];
+    await resize(LARGE);
+    restore();
+    await hv1.report();
+    const { dhcp } = await hv1.declare(1, { reason: 'recover', nics: [{ ...nicOf(1), ips: ['10.9.0.9'] }] });
+    assert.equal(dhcp[0]?.ip, '10.9.0.9');
+  });
+
+  it('waits until a cluster has no node of an earlier release', async (t) => {
+    const store = Object.assign(new MemoryStore(), { sharedFormat: 8 });
+    const { register, resize, reserved } = await setUp(t, { store });
+    const hv1 = await register(1, { identity: machineOf(1), networks: [SMALL] });
+    await assert.rejects(resize(LARGE), IN_USE);
+    const bindings = [{ networks: ['lan'] }];
+    await hv1.report({ bindings });
+    await resize(LARGE);
+    await hv1.report({ bindings, ...serving(LARGE) });
+    assert.deepEqual(await reserved(), [END, ADDED]);
+    store.sharedFormat = 9;
+    await hv1.report({ bindings, ...serving(LARGE) });
+    assert.deepEqual(await reserved(), [END]);
+  });
+});
