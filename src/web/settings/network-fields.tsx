@@ -1,6 +1,7 @@
 import { useContext, useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
 import { parseCidr, sizeOf } from '../../net/cidr.ts';
+import { GrowthSteps } from '../network/growth.tsx';
 import { useSubnet } from '../networks/subnet-fields.tsx';
 import { Check } from '../parts.tsx';
 import { StoreContext } from '../store.ts';
@@ -71,6 +72,7 @@ export function useNetworkFields(client: Client, network?: Network) {
         )}
         {[MAIN.vlan, MAIN.vrf, MAIN.description].map(fieldOf)}
       </div>
+      {network && <GrowthSteps client={client} network={network} cidr={texts.cidr?.trim() ?? ''} />}
       {!isContainer && (
         <Check
           label="Sticky addresses"

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { networkPage } from './pages/network.ts';
+import { consoleSite } from './site.ts';
+
+describe('the form of a served network', () => {
+  it('shows the steps of a growth before it is saved, and those that are left afterwards', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: '10.174.0.0/24', gateway: 'first', unique_mac: true });
+    const cidr = '10.174.0.0/23';
+    const bindings = [{ networks: ['10.174.0.0/24'] }];
+    for (const name of ['hv1', 'hv2']) await client.hosts.report(name, { bindings });
+    const { page } = await open(`#/networks/${id}?tab=settings`);
+    const { form, press, shows } = networkPage(page);
+    await press('Edit');
+    await form.fill({ CIDR: cidr });
+    await shows('netmask 255.255.254.0');
+    await shows('On hv1 and hv2, restart dnsmasq');
+    assert.deepEqual(await client.networks.reservations(id), []);
+    await form.submit('Save');
+    await shows(cidr);
+    const ranges = (await client.networks.reservations(id)).map(({ range }) => range);
+    assert.deepEqual(ranges, ['10.174.1.0-10.174.1.254', '10.174.0.255']);
+    await client.hosts.report('hv1', { bindings, subnets: [{ vrf: 'default', cidr, needs: [] }] });
+    await press('Edit');
+    await shows('On hv2, restart dnsmasq');
+  });
+});
