@@ -3,6 +3,7 @@ import { clientOf } from '../../agent/connect.ts';
 import { ApiError, type Client } from '../../client/client.ts';
 import { type AgentStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
 import { dnsmasqUnit, isRunning } from '../setup/dnsmasq.ts';
+import { currentCidrOf } from '../setup/networks.ts';
 import { Programs } from '../setup/programs.ts';
 import { readRecord, type Segment } from '../setup/record.ts';
 import { ifPermitted } from '../setup/service.ts';
@@ -117,10 +118,11 @@ async function checkAccess(settings: AgentSettings, server: string): Promise<Dia
   const { token_file, bindings } = settings;
   try {
     const client = clientOf({ ...settings, server });
-    await client.networks.list();
+    const all = await client.networks.list();
     const findings = [ok(about, `${server} accepts it, ${token_file ? `with ${token_file}` : 'without a token'}`)];
     for (const { networks = [], vrf = 'default' } of bindings)
-      for (const network of networks) findings.push(await checkNetwork(client, network, vrf, repairOf(settings)));
+      for (const network of networks)
+        findings.push(await checkNetwork(client, currentCidrOf(all, network, vrf), vrf, repairOf(settings)));
     return findings;
   } catch (error) {
     if (error instanceof ApiError && error.status === 401) {

@@ -62,10 +62,24 @@ export function findNetwork(networks: readonly Network[], cidr: string, vrf: str
   return networks.find((network) => network.kind === 'network' && network.cidr === cidr && network.vrf === vrf);
 }
 
+/** The CIDR that a network has now, if it has been resized since the host was set up. The agent follows it by itself. */
+export function currentCidrOf(networks: readonly Network[], cidr: string, vrf: string): string {
+  const [only, another] = networks.filter(
+    (each) => each.kind === 'network' && each.vrf === vrf && isOverlap(each.cidr, cidr),
+  );
+  return only && !another ? only.cidr : cidr;
+}
+
+/** A segment with the {@link currentCidrOf} each network. */
+export function withCurrentCidrs(segment: Segment, existing: readonly Network[]): Segment {
+  const networks = segment.networks.map((each) => ({ ...each, cidr: currentCidrOf(existing, each.cidr, segment.vrf) }));
+  return { ...segment, networks };
+}
+
 /** Creates the missing networks of a segment, and prepares the existing ones for DHCP. */
 export function networkSteps(segment: Segment, existing: readonly Network[], client: Client): Step[] {
   const { vrf } = segment;
-  return segment.networks.flatMap((request): Step[] => {
+  return withCurrentCidrs(segment, existing).networks.flatMap((request): Step[] => {
     const title = `the ippool network ${request.cidr}${vrf === DEFAULT_VRF ? '' : ` in the VRF ${vrf}`}`;
     const network = findNetwork(existing, request.cidr, vrf);
     if (!network) return [{ text: `Create ${title}`, run: () => client.networks.add(request) }];

@@ -12,7 +12,7 @@ import { dnsmasqSteps } from './dnsmasq.ts';
 import { writeSteps } from './files.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { isOurService, planServiceStart, planServiceUpkeep } from './local-service.ts';
-import { networkSteps, placeSegment } from './networks.ts';
+import { networkSteps, placeSegment, withCurrentCidrs } from './networks.ts';
 import type { Programs } from './programs.ts';
 import { bindingOf, labelOf, readRecord, recordSteps, type Segment, type SetupRecord } from './record.ts';
 import { CA_PATH, type Service } from './service.ts';
@@ -72,8 +72,9 @@ export async function planSegments(
   const [adoptions, connections, notes]: [Step[], Step[], string[]] = [[], [], []];
   for (const segment of record.segments) {
     const plan = await hypervisor.planSegment(segment);
-    adoptions.push(...(await adoptionSteps(segment, plan.used, site)));
-    const adopted = await adoption.plan(segment, site, former.bindings);
+    const current = withCurrentCidrs(segment, site.networks);
+    adoptions.push(...(await adoptionSteps(current, plan.used, site)));
+    const adopted = await adoption.plan(current, site, former.bindings);
     adoptions.push(...adopted.steps);
     connections.push(...plan.steps);
     if (segment.libvirt_network === undefined) connections.push(...(await dnsmasqSteps(segment, programs)));

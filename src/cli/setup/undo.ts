@@ -9,7 +9,7 @@ import { appArmorRemovalSteps } from './confinement.ts';
 import { dnsmasqRemovalSteps, dnsmasqUnit } from './dnsmasq.ts';
 import { removeSteps } from './files.ts';
 import { planServiceRemoval } from './local-service.ts';
-import { findNetwork } from './networks.ts';
+import { findNetwork, withCurrentCidrs } from './networks.ts';
 import { planSegments, type Setup } from './plan.ts';
 import { bindingOf, labelOf, readRecord, RECORD_PATH, type Segment } from './record.ts';
 import { CA_PATH, ifPermitted, type Service, TOKEN_PATH } from './service.ts';
@@ -95,7 +95,7 @@ async function planNetworkRemoval(
   const [steps, notes]: [Step[], string[]] = [[], []];
   // The agent's own token, which setup falls back on, cannot delete networks.
   const isAdmin = (await ifPermitted(client.tokens.list())) !== undefined;
-  for (const { networks, created, vrf, is_local } of segments) {
+  for (const { networks, created, vrf, is_local } of segments.map((each) => withCurrentCidrs(each, existing))) {
     for (const { cidr } of networks) {
       const network = findNetwork(existing, cidr, vrf);
       if (!network) continue;
