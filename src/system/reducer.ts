@@ -28,6 +28,7 @@ const UPKEEP: ReadonlySet<string> = new Set([
   'job_begun',
   'job_finished',
   'host_reported',
+  'guests_reported',
 ]);
 /** The aspects of the state that decisions depend on. */
 const [WEBHOOKS, ACCOUNTS, JOBS, ADVICE, CLUSTER] = ['webhooks', 'accounts', 'jobs', 'advice', 'cluster'] as const;

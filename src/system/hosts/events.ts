@@ -56,6 +56,8 @@ export interface HostReported extends Origin {
   readonly seen_at?: number;
   readonly kept?: readonly KeptHold[];
   readonly missing?: readonly MissingVm[];
+  /** Whether the agent keeps the state of its guests up to date; see {@link ./guests.ts}. */
+  readonly reports_guests?: true;
 }
 
 /** An operator vouches that neither the host's guests nor its dnsmasq run. The next report revives the host. */

@@ -1,10 +1,13 @@
 import { NOTHING_CLAIMED, type Requirements } from '../../claim.ts';
 import type { HostEvent } from './events.ts';
+import type { GuestsReported } from './guests.ts';
 import { HostTable } from './table.ts';
+
+type FamilyEvent = HostEvent | GuestsReported;
 
 const TYPES: readonly HostEvent['type'][] = ['host_reported', 'host_declared_dead', 'host_removed'];
 
-/** Whether an event belongs to this family. */
+/** Whether an event changes a host itself, rather than what is known about its guests. */
 export function isHostEvent(event: { readonly type: string }): event is HostEvent {
   return (TYPES as readonly string[]).includes(event.type);
 }
@@ -12,7 +15,7 @@ export function isHostEvent(event: { readonly type: string }): event is HostEven
 /** The event family of hosts; see {@link ../../store/reducers.ts}. */
 export class HostReducer {
   readonly name = 'hosts';
-  readonly types = TYPES;
+  readonly types: readonly FamilyEvent['type'][] = [...TYPES, 'guests_reported'];
   readonly claimed = NOTHING_CLAIMED;
   readonly #hosts: HostTable;
 
@@ -20,7 +23,7 @@ export class HostReducer {
     this.#hosts = hosts;
   }
 
-  requirementsOf(events: readonly HostEvent[]): Requirements {
+  requirementsOf(events: readonly FamilyEvent[]): Requirements {
     const aspects = [...new Set(events.map(({ name }) => `hosts/${name}`))];
     return { claims: aspects.map((aspect) => ['same', aspect] as const), changes: aspects };
   }
@@ -30,12 +33,17 @@ export class HostReducer {
     return undefined;
   }
 
-  apply(event: HostEvent): void {
-    this.#hosts.apply(event);
+  apply(event: FamilyEvent): void {
+    if (event.type === 'guests_reported') this.#hosts.applyGuests(event);
+    else this.#hosts.apply(event);
   }
 
-  snapshot(): Iterable<HostEvent> {
-    return [...this.#hosts.all.values()].flatMap(({ report, death }) => (death ? [report, death] : [report]));
+  snapshot(): Iterable<FamilyEvent> {
+    return [...this.#hosts.all.values()].flatMap(({ report, death }) => [
+      report,
+      ...(death ? [death] : []),
+      ...(this.#hosts.guests.get(report.name)?.snapshot(report) ?? []),
+    ]);
   }
 
   /** Agents register themselves, so an export needs no hosts. */
@@ -48,10 +56,10 @@ export class HostReducer {
     return {
       empty: () => new HostReducer(),
       isEmpty: () => true,
-      kindOf: ({ type }: HostEvent) => (type === 'host_reported' ? 'hosts' : undefined),
-      afterReplay: (event: HostEvent) => event,
-      afterMove: (event: HostEvent) => event,
-      notAfter: (event: HostEvent, time: number) => (event.at <= time ? event : movedBack(event, time)),
+      kindOf: ({ type }: FamilyEvent) => (type === 'host_reported' ? 'hosts' : undefined),
+      afterReplay: (event: FamilyEvent) => event,
+      afterMove: (event: FamilyEvent) => event,
+      notAfter: (event: FamilyEvent, time: number) => (event.at <= time ? event : movedBack(event, time)),
       afterRestore: (restored_at: number) =>
         [...hosts.all.values()].flatMap(({ report, death }) => (death ? [] : [{ ...report, restored_at }])),
     };
@@ -59,7 +67,9 @@ export class HostReducer {
 }
 
 /** The event without any time after this one. */
-function movedBack(event: HostEvent, time: number): HostEvent {
+function movedBack(event: FamilyEvent, time: number): FamilyEvent {
+  if (event.type === 'guests_reported' && event.refusals)
+    return { ...event, at: time, refusals: event.refusals.map((each) => ({ ...each, at: Math.min(each.at, time) })) };
   if (event.type !== 'host_reported') return { ...event, at: time };
   const { seen_at, refused } = event;
   return {

@@ -1,5 +1,6 @@
 import { SetMap } from '../../collections/set-map.ts';
 import type { HostDeclaredDead, HostEvent, HostReported } from './events.ts';
+import { Guests, type GuestsReported } from './guests.ts';
 
 /** A hypervisor whose agent has registered. */
 export interface Host {
@@ -10,6 +11,7 @@ export interface Host {
 /** The hypervisors that run an agent. */
 export class HostTable {
   readonly #hosts = new Map<string, Host>();
+  readonly #guests = new Map<string, Guests>();
   /** The names of the hosts that serve each network, and of those among them that are awaited. */
   readonly #serving = new SetMap<string, string>();
   readonly #awaited = new SetMap<string, string>();
@@ -17,6 +19,11 @@ export class HostTable {
   /** By name. */
   get all(): ReadonlyMap<string, Host> {
     return this.#hosts;
+  }
+
+  /** By the name of their host. */
+  get guests(): ReadonlyMap<string, Guests> {
+    return this.#guests;
   }
 
   /** Whether the agent of a host may be serving addresses of a network, even if it is offline. */
@@ -57,6 +64,14 @@ export class HostTable {
     else if (event.type === 'host_removed') this.#hosts.delete(event.name);
     else if (known) this.#hosts.set(event.name, { ...known, death: event });
     this.#index('add', this.#hosts.get(event.name));
+    if (event.type === 'host_removed') this.#guests.delete(event.name);
+  }
+
+  applyGuests(event: GuestsReported): void {
+    if (!this.#hosts.has(event.name)) return;
+    const guests = this.#guests.get(event.name) ?? new Guests();
+    guests.apply(event);
+    this.#guests.set(event.name, guests);
   }
 
   #index(method: 'add' | 'delete', host: Host | undefined): void {
