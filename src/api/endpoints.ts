@@ -29,6 +29,7 @@ import { USAGE_OPERATIONS } from './operations/usage.ts';
 import { HOST_OPERATIONS, SIGHTING_OPERATIONS } from './operations/hosts.ts';
 import { VM_OPERATIONS } from './operations/vms.ts';
 import { WEBHOOK_OPERATIONS } from './operations/webhooks.ts';
+import { WHY_OPERATIONS } from './operations/why.ts';
 
 // The table of endpoints: the single source of the router, access control, rate limits, the parsing of parameters, the
 // validation of bodies, the OpenAPI document, and the API reference.
@@ -47,6 +48,7 @@ export const NODE_ENDPOINTS = {
   ...RESERVATION_OPERATIONS,
   ...ALLOCATION_OPERATIONS,
   ...VM_OPERATIONS,
+  ...WHY_OPERATIONS,
   ...HOST_OPERATIONS,
   ...SIGHTING_OPERATIONS,
   ...HISTORY_OPERATIONS,

@@ -1,3 +1,4 @@
+import type { GuestReport } from '../api/schemas/guests.ts';
 import type {
   Host,
   HostFeedMessage,
@@ -88,6 +89,14 @@ export class HostsClient {
 
   reportSightings(host: string, report: SightingReport): Promise<SightingChecks> {
     return this.#transport.json('POST /api/v1/hosts/{host}/sightings', {
+      params: { host },
+      body: report,
+      headers: this.#headers,
+    });
+  }
+
+  async reportGuests(host: string, report: GuestReport): Promise<void> {
+    await this.#transport.json('POST /api/v1/hosts/{host}/guests', {
       params: { host },
       body: report,
       headers: this.#headers,

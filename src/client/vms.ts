@@ -10,6 +10,7 @@ import type {
   VmMove,
   VmRequest,
 } from '../api/schemas/vms.ts';
+import type { Chain } from '../api/schemas/why.ts';
 import { ApiError } from './errors.ts';
 import type { Page, Transport } from './transport.ts';
 
@@ -85,6 +86,11 @@ export class VmsClient {
 
   get(vmId: string, options: VmOptions = {}): Promise<Vm> {
     return this.#transport.json('GET /api/v1/vms/{vm_id}', { params: { vm_id: vmId }, query: { ...options } });
+  }
+
+  /** Follows the chain from the VM's allocation to its lease and DNS name, and names the first broken link. */
+  why(vmId: string, options: VmOptions = {}): Promise<Chain> {
+    return this.#transport.json('GET /api/v1/vms/{vm_id}/why', { params: { vm_id: vmId }, query: { ...options } });
   }
 
   /** The network configuration for the VM's guest. `onWarning` receives what the format leaves out. */

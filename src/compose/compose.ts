@@ -1,3 +1,4 @@
+import type { DnsStatus } from '../api/schemas/dns.ts';
 import { randomInt } from 'node:crypto';
 import type { Logger } from 'pino';
 import { type Config, OFFLINE } from '../config/config.ts';
@@ -216,6 +217,8 @@ async function build(
     feed,
     applier,
     log,
+    warn: (facts, message) => log.warn(facts, message),
+    siteDns: (): DnsStatus | undefined => siteDns?.status,
     onCommit: dnsmasq?.noteCommit,
     localDhcp: dnsmasq,
     heapShare: heap && (() => heap.share),

@@ -54,6 +54,7 @@ import { hostHandlers } from './routes/hosts.ts';
 import { sightingHandlers } from './routes/sightings.ts';
 import { vmHandlers } from './routes/vms.ts';
 import { webhookHandlers } from './routes/webhooks.ts';
+import { whyHandlers } from './routes/why.ts';
 import { type Refuse, refusal } from './send.ts';
 import { Templates } from './requests/templates.ts';
 import { unrouted } from './unrouted.ts';
@@ -147,6 +148,7 @@ function nodeHandlers({
     ...vmHandlers(useCases, log),
     ...hostHandlers(useCases, health),
     ...sightingHandlers(useCases),
+    ...whyHandlers(useCases),
     ...historyHandlers(useCases, callerIds),
     ...summaryHandlers(useCases, health, cluster),
     ...usageHandlers(useCases),

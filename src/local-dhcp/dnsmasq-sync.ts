@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import type { DnsmasqSettings } from '../config/dnsmasq-settings.ts';
 import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
+import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
 import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
 import { Keeper, type Log } from '../dnsmasq/keeper.ts';
 import type { Network } from '../pool/network.ts';
@@ -23,7 +24,10 @@ const MAX_WARNINGS = 4;
 
 const SCOPE: Scope = { actor: 'ippool', requestId: 'dnsmasq' };
 
-type Target = Pick<Dnsmasq, 'files' | 'unreached' | 'conflicts' | 'coverage' | 'sync' | 'repair' | 'close'>;
+type Target = Pick<
+  Dnsmasq,
+  'files' | 'unreached' | 'conflicts' | 'expiries' | 'coverage' | 'sync' | 'repair' | 'close'
+>;
 
 /** @throws PoolError as {@link Dnsmasq.open} */
 export async function openDnsmasqSync(
@@ -119,6 +123,15 @@ export class DnsmasqSync implements LocalDhcp {
 
   needsOf({ cidrText }: Network): DhcpServer['needs'] {
     return this.#dnsmasq.coverage.find(({ cidr }) => cidr === cidrText)?.needs;
+  }
+
+  get faults(): Fault[] {
+    const cidrs = this.#entries.served.map(({ cidrText }) => cidrText);
+    return faultsOf(this.#dnsmasq, this.#keeper.problem, cidrs);
+  }
+
+  leasedAddresses(): Set<string> {
+    return new Set(this.#dnsmasq.expiries().keys());
   }
 
   async close(): Promise<void> {

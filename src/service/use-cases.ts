@@ -80,6 +80,9 @@ import { SystemState } from '../system/state.ts';
 import { type Replicas, Verification } from './reports/verification.ts';
 import { Visibility } from './core/visibility.ts';
 import { AllocationWaitQueue } from './allocations/wait-queue.ts';
+import { Chains } from './why/chains.ts';
+import type { Sources } from './why/subject.ts';
+import type { GuestReportsOptions } from './hosts/guest-reports.ts';
 
 export { RuleSwitches } from '../plan/check/switches.ts';
 
@@ -132,6 +135,7 @@ export interface UseCases
   readonly events: Events;
   readonly webhooks: Webhooks;
   readonly accounts: Accounts;
+  readonly chains: Chains;
 }
 
 /** What the server does and counts by itself, without a request. */
@@ -161,6 +165,8 @@ export interface UseCasesOptions {
   readonly feed: Feed;
   readonly applier?: GateOptions['applier'];
   readonly log?: GateOptions['log'];
+  readonly warn?: GuestReportsOptions['warn'];
+  readonly siteDns?: Sources['siteDns'];
   readonly onCommit?: TransactionsOptions['onCommit'];
   readonly localDhcp?: LocalDhcp | undefined;
   readonly heapShare?: DecisionChecksOptions['heapShare'];
@@ -294,6 +300,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     growth,
     isShared: store.isShared === true,
   };
+  const { warn, siteDns } = options;
+  const serving = hostUseCases({ ...hosting, warn, history: store.history, lastHostOf: seeing.sightings.lastHostOf });
   return {
     allocations,
     dryAllocations: new Allocations({ ...allocating, transactions: withoutCommit(transactions) }),
@@ -302,7 +310,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     search: new SearchService({ pool, transactions, visibility }),
     vms: new VmAddresses({ pool, transactions, visibility, tenants: tokens.tenants }),
     ...vms,
-    ...hostUseCases({ ...hosting, history: store.history, lastHostOf: seeing.sightings.lastHostOf }),
+    ...serving,
+    chains: new Chains({ ...hosting, statuses: serving.hosts, sightings: seeing.sightings, localDhcp, siteDns }),
     bulk: new Bulk({ ...allocating, allocations, atOnce, batch: batchSize }),
     networks,
     containers,

@@ -12,6 +12,7 @@ export const VM_CALLS: readonly Call[] = [
   [`put ${VM}`, 409, 'web', inNetwork('twin')],
   [`get ${VM}`, 200, 'vm-20'],
   [`get ${VM}`, 404, 'nobody'],
+  [`get ${VM}/why`, 200, 'web'],
   [`get ${VM}/config`, 200, 'web'],
   [`get ${VM}/config`, 404, 'nobody'],
   [`get ${VMS}`, 200],

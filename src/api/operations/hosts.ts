@@ -1,5 +1,6 @@
 import { invalid } from '../fields.ts';
 import { HOST_RULE } from '../schema.ts';
+import { GuestReport } from '../schemas/guests.ts';
 import {
   Host,
   HostFeedMessage,
@@ -120,6 +121,17 @@ export const HOST_OPERATIONS = {
       contentType: 'application/x-ndjson',
       responses: { 200: HostFeedMessage },
       errors: [400, 404, 413, 415, 503],
+    },
+  },
+  '/api/v1/hosts/{host}/guests': {
+    post: {
+      summary: 'For agents: report which guests run and have leases, the faults of dnsmasq, and refused starts',
+      ...FOR_AGENTS,
+      parameters: [host, ...AGENT, ACTOR],
+      body: GuestReport,
+      bodyLimit: 2 ** 18,
+      responses: { 204: null },
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
     },
   },
   '/api/v1/hosts/{host}/vms/{vm_id}': {

@@ -141,6 +141,9 @@ export const HostReport = Type.Object(
         description: `a list of at most ${MAX_KEPT} VMs that the hypervisor lacks although nobody was seen deleting them`,
       }),
     ),
+    reports_guests: Type.Optional(
+      Type.Boolean({ description: 'true or false; true if the reports about its guests are up to date' }),
+    ),
     recovered_from: Type.Optional(
       Type.String({ maxLength: 40, description: "the host's restored_at, once all its VMs are registered again" }),
     ),

@@ -4,7 +4,7 @@ import { deferSlices, nextSlice } from '../../time-slicer.ts';
 type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
 const REPORT = /^\/api\/v1\/hosts\/[^/]+$/;
-const FEED_OR_SIGHTINGS = /^\/api\/v1\/hosts\/[^/]+\/(?:feed|sightings)$/;
+const FEED_OR_DETAILS = /^\/api\/v1\/hosts\/[^/]+\/(?:feed|sightings|guests)$/;
 /** Further requests are passed on at once, to the limits that apply to all requests. */
 export const MAX_WAITING = 4096;
 /** On a busy node, slices are rare, so each admits one more request for every 10 ms since the last, and at most 32. */
@@ -36,7 +36,7 @@ export function paceAgents(handler: Handler, now = (): number => performance.now
   };
 
   return (request, response) => {
-    const isPaced = (request.method === 'PUT' ? REPORT : FEED_OR_SIGHTINGS).test(request.url ?? '');
+    const isPaced = (request.method === 'PUT' ? REPORT : FEED_OR_DETAILS).test(request.url ?? '');
     if (!isPaced || waiting.size >= MAX_WAITING) return handler(request, response);
     const admitted = new Promise<void>((resolve) => waiting.set(response, resolve));
     if (waiting.size === 1) void admitAll();

@@ -14,7 +14,7 @@ import { HostVmViews, viewBinding, viewHost } from '../views/host-view.ts';
 
 /** The handlers of hosts and their agents. */
 export function hostHandlers(
-  { hosts, hostVms, hostFeeds }: HostUseCases,
+  { hosts, hostVms, hostFeeds, guestReports }: HostUseCases,
   health: Pick<Health, 'phase'>,
 ): Handlers<typeof HOST_OPERATIONS> {
   const view = new HostVmViews();
@@ -44,6 +44,7 @@ export function hostHandlers(
         kept,
         missing,
         recoveredFrom,
+        reportsGuests: body.reports_guests,
         epoch: epochOf(ctx),
       };
       const { host, bindings } = await hosts.report(scopeOf(ctx), agentOf(ctx, params.host), report);
@@ -67,6 +68,12 @@ export function hostHandlers(
 
     'POST /api/v1/hosts/{host}/feed': (ctx, { params: { host }, body: { known } }) =>
       feeds.respond(ctx, { host, known }),
+
+    'POST /api/v1/hosts/{host}/guests': async (ctx, { params, body }) => {
+      for (const [index, { ip }] of body.addresses?.entries() ?? []) addressField(`addresses[${index}].ip`, ip);
+      await guestReports.record(scopeOf(ctx), agentOf(ctx, params.host), body);
+      respondEmpty(ctx);
+    },
 
     'GET /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params }) => {
       respondJson(ctx, 200, view.vm(await hostVms.get(scopeOf(ctx), agentOf(ctx, params.host), params.vm_id)));

@@ -2,9 +2,8 @@ import type { VM_OPERATIONS } from '../../api/operations/vms.ts';
 import type { DeclaredVm, DeletedVm, MovedVm, RestoredVm } from '../../api/schemas/vms.ts';
 import { renderConfig } from '../../guest/render.ts';
 import { parseListPosition } from '../../service/allocations/list-position.ts';
-import type { SightingUseCases } from '../../service/cloud/sightings/use-cases.ts';
 import { parseSortKey } from '../../service/core/sorted-list.ts';
-import type { VmUseCases } from '../../service/vms/use-cases.ts';
+import type { UseCases } from '../../service/use-cases.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { Log } from '../error-handler.ts';
@@ -23,7 +22,7 @@ const TAKEN_OVER =
 
 /** The handlers of VMs. */
 export function vmHandlers(
-  { vmDirectory, vmChanges, readdressing, vmMoves, vmRestores, sightings, strangers }: VmUseCases & SightingUseCases,
+  { vmDirectory, vmChanges, readdressing, vmMoves, vmRestores, sightings, strangers, chains }: UseCases,
   log: Log,
 ): Handlers<typeof VM_OPERATIONS> {
   const view = new VmViews();
@@ -65,6 +64,7 @@ export function vmHandlers(
       // The warning names the other VM, which a host's token may not see.
       if (!dry_run && scope.host === undefined) new SameMacs(log).add(declared).report(ctx);
       warnOfStrangers(ctx, strangers, declared);
+      for (const warning of chains.warningsOf(scope, vm)) ctx.append('Warning', warningOf(warning));
       const response: DeclaredVm = { ...view.vm(vm), released: released.map(view.released), dry_run };
       respondJson(ctx, created && !dry_run ? 201 : 200, response);
     },

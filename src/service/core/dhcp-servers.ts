@@ -2,6 +2,7 @@
 import { isAddedRange } from '../../pool/growth.ts';
 import type { Network } from '../../pool/network.ts';
 import type { HostReported, SubnetNeed } from '../../system/hosts/events.ts';
+import type { DhcpFault } from '../../system/hosts/guests.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 
 /** Names the machine of `serve --dnsmasq`, also in stored reservations. Unlike a host name, it never changes, and no agent can have it. */
@@ -12,6 +13,9 @@ export interface LocalDhcp {
   serves(id: string): boolean;
   /** See {@link DhcpServer.needs}. */
   needsOf(network: Network): readonly SubnetNeed[] | undefined;
+  readonly faults: readonly Omit<DhcpFault, 'vrf'>[];
+  /** Reads the lease file. */
+  leasedAddresses(): ReadonlySet<string>;
 }
 
 export interface DhcpServersOptions {

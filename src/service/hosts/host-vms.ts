@@ -13,6 +13,7 @@ import { affectedOf, type VmChanges } from '../vms/changes.ts';
 import { isLinked, isSameAllocation } from '../vms/vm.ts';
 import { requireHost, requireRegistered } from './access.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
+import type { GuestReports } from './guest-reports.ts';
 import { type Agent, type IdentityOptions, recordingConflicts } from './identity.ts';
 import { matchesOf, refuseFormerId, refuseUnchecked } from './linking.ts';
 import { declarationFor, domainOf, type LocalDeclarationOptions, type LocalRequest } from './local-declaration.ts';
@@ -49,8 +50,10 @@ export interface HostVmsOptions extends LocalDeclarationOptions, IdentityOptions
 /** The use cases with which an agent reports the VMs of its host. All throw as {@link requireRegistered}. */
 export class HostVms {
   readonly #options: HostVmsOptions;
+  readonly #reports: GuestReports;
 
-  constructor(options: HostVmsOptions) {
+  constructor(options: HostVmsOptions, reports: GuestReports) {
+    this.#reports = reports;
     this.#options = options;
   }
 
@@ -79,7 +82,10 @@ export class HostVms {
     };
     return this.#respond(scope, agent, request.vmId, () =>
       options.vmChanges.add(scope, prepare, { isRecovery: request.reason === 'recover' }),
-    );
+    ).catch(async (error: unknown) => {
+      await this.#reports.noteRefusal(scope, agent, request, error);
+      throw error;
+    });
   }
 
   /** @throws PoolError `stale_request`, `invalid_request`, and as {@link decideLostHolds} */

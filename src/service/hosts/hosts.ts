@@ -42,14 +42,14 @@ export class Hosts {
   /** By name. */
   list(scope: Scope): HostStatus[] {
     requireWholeSite(scope, 'hosts');
-    const all = [...this.#options.hosts.all.values()].map((host) => this.#statusOf(scope, host));
+    const all = [...this.#options.hosts.all.values()].map((host) => this.statusOf(scope, host));
     return all.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   /** @throws PoolError `host_not_found` */
   async get(scope: Scope, name: string): Promise<HostStatus> {
     await this.#options.transactions.latest();
-    return this.#statusOf(scope, requireHost(this.#options.hosts, scope, name));
+    return this.statusOf(scope, requireHost(this.#options.hosts, scope, name));
   }
 
   /**
@@ -78,7 +78,7 @@ export class Hosts {
       await this.#followAddresses(scope, { name: agent.host, addresses }, former);
       await this.#openAddedRanges(scope, agent.host, former);
       await this.#confirm(scope, agent, report.confirmed);
-      return { host: this.#statusOf(scope, requireHost(hosts, scope, agent.host)), bindings };
+      return { host: this.statusOf(scope, requireHost(hosts, scope, agent.host)), bindings };
     });
   }
 
@@ -225,14 +225,15 @@ export class Hosts {
   }
 
   #refuseOnline(scope: Scope, host: Host): void {
-    const { name, status, lastSeen } = this.#statusOf(scope, host);
+    const { name, status, lastSeen } = this.statusOf(scope, host);
     if (status !== 'online') return;
     const seconds = Math.round((this.#options.transactions.now() - lastSeen) / 1000);
     const text = `The agent on ${name} reported ${seconds} s ago. If you are sure that the host is off, force it (?force=true, or --force)`;
     throw new PoolError('host_alive', text, { field: 'force', host: name });
   }
 
-  #statusOf(scope: Scope, host: Host): HostStatus {
+  /** It does not check whether the scope may see the host. */
+  statusOf(scope: Scope, host: Host): HostStatus {
     return statusOf(this.#options, scope, host, this.#seen.get(host.report.name));
   }
 }

@@ -23,6 +23,8 @@ export interface AgentReport {
   readonly missing: readonly MissingVm[];
   /** The restore after which the agent has registered all its VMs again; milliseconds since 1970. */
   readonly recoveredFrom: number | undefined;
+  /** See {@link HostReported.reports_guests}. */
+  readonly reportsGuests?: boolean | undefined;
   /** See {@link refuseLateReport}. */
   readonly epoch?: number | undefined;
 }
@@ -43,7 +45,7 @@ export function refuseLateReport(host: Host | undefined, agent: Agent, { epoch }
 export function decideReport(
   { hosts, pool }: { readonly hosts: HostTable; readonly pool: AddressSpace },
   { host: name, version, machine: marks }: Agent,
-  { problems, addresses: sent, subnets: coverage, kept, missing, recoveredFrom }: AgentReport,
+  { problems, addresses: sent, subnets: coverage, kept, missing, recoveredFrom, reportsGuests }: AgentReport,
   bindings: readonly ResolvedBinding[],
   origin: Origin,
 ): HostReported[] {
@@ -75,6 +77,7 @@ export function decideReport(
     ...(refused && { refused }),
     ...(kept.length > 0 && { kept }),
     ...(missing.length > 0 && { missing }),
+    ...(reportsGuests && { reports_guests: true }),
     ...origin,
   };
   const isRecent = before !== undefined && origin.at - (before.seen_at ?? before.at) < STORE_MS;
@@ -106,5 +109,6 @@ function contentOf(report: HostReported): string {
     machine,
     kept,
     missing,
+    report.reports_guests,
   ]);
 }

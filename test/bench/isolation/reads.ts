@@ -123,6 +123,7 @@ export function readsOf(part: Part): Samples {
       { prepare: async (door) => ({ id: await member(door, 'id', 'GET', '/allocations?network=large&limit=1') }) },
     ],
     'GET /api/v1/vms': queries(PAGE, 'host=none', 'network=large', 'sort=name&limit=100'),
+    'GET /api/v1/vms/{vm_id}/why': [{}],
     'GET /api/v1/vms/{vm_id}/config': [{ query: 'format=env' }],
     'GET /api/v1/hosts': [registered],
     'GET /api/v1/hosts/{host}': [registered],

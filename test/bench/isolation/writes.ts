@@ -268,6 +268,14 @@ function hostSamples(part: Part, makeNetwork: MakeNetwork): Samples {
   return {
     'PUT /api/v1/hosts/{host}': [{ prepare: unknown, body: bindings }],
     'POST /api/v1/hosts/{host}/sightings': [{ prepare: observing, body: () => ({ seen: strangers }) }],
+    'POST /api/v1/hosts/{host}/guests': [
+      {
+        prepare: observing,
+        body: () => ({
+          addresses: strangers.slice(0, 200).map(({ vrf, ip, mac }) => ({ vrf, ip, mac, guest: 'stopped' })),
+        }),
+      },
+    ],
     'POST /api/v1/hosts/{host}/declare-dead': [{ prepare: started, query: 'force=true' }],
     'POST /api/v1/hosts/{host}/replace': [{ prepare: cloned, query: 'force=true' }],
     'DELETE /api/v1/hosts/{host}': [{ prepare: dead }],

@@ -291,6 +291,7 @@ export const SCOPED_REQUESTS: Table = {
   'GET /api/v1/vms': ({ networks }) =>
     lists('/vms', { network: networks, hostname: ['host-web'], q: ['web'], sort: ['name'], limit: ['1'] }),
   'GET /api/v1/vms/{vm_id}': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}`, {})),
+  'GET /api/v1/vms/{vm_id}/why': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}/why`, { vrf: ['default'] })),
   'GET /api/v1/vms/{vm_id}/config': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}/config`, { format: ['env'] })),
   'PUT /api/v1/vms/{vm_id}': ({ networks, vms }) => [
     ...networks.map((network) => ({ at: '/vms/web', body: { nics: [{ name: 'eth0', networks: [network] }] } })),
@@ -390,6 +391,7 @@ export const SCOPED_REQUESTS: Table = {
   'DELETE /api/v1/hosts/{host}': one('/hosts/hv'),
   'POST /api/v1/hosts/{host}/declare-dead': one('/hosts/hv/declare-dead'),
   'POST /api/v1/hosts/{host}/replace': one('/hosts/hv/replace'),
+  'POST /api/v1/hosts/{host}/guests': one('/hosts/hv/guests', {}),
   'POST /api/v1/hosts/{host}/sightings': one('/hosts/hv/sightings', {}),
   'GET /api/v1/hosts/{host}/feed': one('/hosts/hv/feed'),
   'POST /api/v1/hosts/{host}/feed': one('/hosts/hv/feed', { known: [] }),

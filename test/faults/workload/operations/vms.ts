@@ -159,6 +159,11 @@ export const HOSTS: readonly Operation[] = [
     const body = { seen: [{ ...device(), source: 'neighbor', age: 0 }], gone: [device(), device()], guests: [guest()] };
     return { path: [host], token: host, body };
   }),
+  api('POST /hosts/{host}/guests', 1, (draw) => {
+    const [host, network, vm_id] = [draw.host(), draw.network(), draw.vm()];
+    const addresses = [{ vrf: network.vrf, ip: draw.ip(network), mac: draw.mac(vm_id), guest: 'stopped' }];
+    return { path: [host], token: host, body: { addresses, refusals: [{ vm_id, macs: [], text: 'refused', age: 1 }] } };
+  }),
   api('POST /hosts/{host}/declare-dead', 0.7, (draw) => ({ path: [draw.host()], query: { force: draw.chance(0.8) } })),
   api('POST /hosts/{host}/replace', 2, async (draw) => {
     const cloned = await draw.listed('/api/v1/hosts', ({ problems }) => problems.length > 0);

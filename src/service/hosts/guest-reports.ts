@@ -1,0 +1,113 @@
+import { type ErrorCode, PoolError } from '../../errors.ts';
+import { isOnHost } from '../../pool/decide/host.ts';
+import type { Origin } from '../../pool/events.ts';
+import { foldVm } from '../../pool/uuid.ts';
+import type { DhcpFault, GuestAddress, GuestsReported, RefusedStart } from '../../system/hosts/guests.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
+import { requireRegistered } from './access.ts';
+import type { Agent, IdentityOptions } from './identity.ts';
+import type { LocalRequest } from './local-declaration.ts';
+
+/** How many stored addresses a report checks for removal: twice as many as it can add. */
+const SWEEP = 400;
+/** After these errors, an agent tries again or starts the VM from its cache. If that fails too, it reports the refusal itself. */
+const NOT_FINAL: ReadonlySet<ErrorCode> = new Set([
+  'stale_request',
+  'host_not_found',
+  'network_not_found',
+  'conflict',
+  'loading',
+  'overloaded',
+  'store_unavailable',
+  'storage_full',
+  'internal',
+]);
+
+interface Report {
+  readonly addresses?: readonly GuestAddress[];
+  readonly faults?: readonly DhcpFault[];
+  /** `age` is in seconds. */
+  readonly refusals?: readonly (Omit<RefusedStart, 'at'> & { readonly age: number })[];
+}
+
+export interface GuestReportsOptions extends IdentityOptions {
+  readonly visibility: Visibility;
+  readonly warn?: ((facts: object, message: string) => void) | undefined;
+}
+
+/** Stores the state of each host's guests and its refused starts, so that every node can explain a VM. */
+export class GuestReports {
+  readonly #options: GuestReportsOptions;
+
+  constructor(options: GuestReportsOptions) {
+    this.#options = options;
+  }
+
+  /** Stores only what is new, and ignores addresses that the host has no reason to serve. @throws PoolError as {@link requireRegistered} */
+  async record(scope: Scope, agent: Agent, report: Report): Promise<void> {
+    await this.#options.changes.run(scope, (origin) => this.#decide(scope, agent, report, origin));
+  }
+
+  /** Logs and stores the error of a request, if it keeps a VM from starting. It never throws. */
+  async noteRefusal(scope: Scope, agent: Agent, request: LocalRequest, error: unknown): Promise<void> {
+    const { vmId: vm_id, reason, hostname, nics } = request;
+    if (!['start', 'migrate'].includes(reason) || !(error instanceof PoolError) || NOT_FINAL.has(error.code)) return;
+    const { code, message: text } = error;
+    const facts = { host: agent.host, vm_id, hostname, code, request_id: scope.requestId };
+    this.#options.warn?.(facts, `refused the start of a VM: ${text}`);
+    const macs = nics.map(({ mac }) => mac);
+    const refusals = [{ vm_id, ...(hostname !== undefined && { hostname }), macs, text, age: 0 }];
+    // The agent must get the original error even if the store fails.
+    await this.record(scope, agent, { refusals }).catch(() => undefined);
+  }
+
+  #decide(scope: Scope, agent: Agent, report: Report, origin: Origin): GuestsReported[] {
+    const { hosts } = this.#options;
+    const { name } = requireRegistered(hosts, scope, agent).report;
+    const known = hosts.guests.get(name);
+    const isServed = (address: GuestAddress) => this.#isServed(scope, name, address);
+    const addresses = (report.addresses ?? []).filter((each) => !isSame(each, known?.at(each)) && isServed(each));
+    const gone = windowOf(known?.addresses ?? [], origin.at)
+      .filter((each) => !isServed(each))
+      .map(({ vrf, ip }) => ({ vrf, ip }));
+    const refusals = (report.refusals ?? []).map(({ age, vm_id, ...refusal }) => ({
+      vm_id: foldVm(vm_id),
+      ...refusal,
+      at: Math.max(0, origin.at - Math.round(age * 1000)),
+    }));
+    const { faults } = report;
+    const news = {
+      ...(addresses.length > 0 && { addresses }),
+      ...(gone.length > 0 && { gone }),
+      ...(faults && contentOf(faults) !== contentOf(known?.faults ?? []) && { faults }),
+      ...(refusals.length > 0 && { refusals }),
+    };
+    return Object.keys(news).length === 0 ? [] : [{ type: 'guests_reported', name, ...news, ...origin }];
+  }
+
+  #isServed(scope: Scope, host: string, { vrf, ip, mac }: GuestAddress): boolean {
+    const { hosts, visibility } = this.#options;
+    const [network] = visibility.containing(scope, ip, vrf);
+    const offset = network?.offsetOf(ip);
+    if (!network || offset === undefined || !hosts.serves(host, network.id)) return false;
+    const allocation = network.byOffset(offset);
+    if (!allocation || network.ipAt(allocation.offset) !== ip) return false;
+    const { attributes } = allocation;
+    return attributes.mac === mac && (attributes.host === undefined || isOnHost(attributes, host));
+  }
+}
+
+/** A part of a list that differs from time to time, so that all entries are checked in the long run. */
+function windowOf<T>(all: readonly T[], time: number): T[] {
+  const first = (time % Math.max(1, Math.ceil(all.length / SWEEP))) * SWEEP;
+  return all.slice(first, first + SWEEP);
+}
+
+function isSame(a: GuestAddress, b: GuestAddress | undefined): boolean {
+  return a.mac === b?.mac && a.guest === b.guest && a.lease === b.lease && a.answer === b.answer;
+}
+
+function contentOf(faults: readonly DhcpFault[]): string {
+  return JSON.stringify(faults.map(({ vrf, subjects, text }) => [vrf, subjects, text]));
+}

@@ -1,0 +1,105 @@
+// The links from an address to its lease: MAC, host, agent, dnsmasq, start, and lease.
+import { guestIdOf } from '../../pool/link.ts';
+import { foldVm } from '../../pool/uuid.ts';
+import type { Host } from '../../system/hosts/table.ts';
+import type { LocalDhcp } from '../core/dhcp-servers.ts';
+import { isLimited } from '../core/scope.ts';
+import type { HostStatus } from '../hosts/status.ts';
+import { ago, ASK_OPERATOR, broken, brokenBy, type Finding, type Findings, ok, skipped, unknown } from './finding.ts';
+import { leaseLink, startLink } from './lease.ts';
+import { hostLink, macLink } from './placement.ts';
+import type { Sources, Subject } from './subject.ts';
+
+/** Who is supposed to serve an address. Undefined: nobody, so its guest needs a static configuration. */
+export function serverOf({ hosts, localDhcp }: Sources, { network, host = '' }: Subject): 'agent' | 'self' | undefined {
+  if (hosts.all.get(host)?.report.networks.includes(network.id)) return 'agent';
+  if (localDhcp?.serves(network.id)) return 'self';
+  return hosts.isServed(network.id) ? 'agent' : undefined;
+}
+
+/** Leaves out the links that do not apply, or that depend on a broken one. @param leased see {@link LocalDhcp.leasedAddresses} */
+export function followDelivery(sources: Sources, subject: Subject, leased: ReadonlySet<string> | undefined): Findings {
+  const { hosts, localDhcp } = sources;
+  const { ip } = subject;
+  const server = serverOf(sources, subject);
+  const registered = hosts.all.get(subject.host ?? '');
+  if (!server) return { dnsmasq: withoutDhcp(subject, registered) };
+  const mac = macLink(sources, subject);
+  if (mac.status !== 'ok') return { mac };
+  if (server === 'self') {
+    const fault = faultOf(subject, localDhcp?.faults);
+    if (fault) return { mac, dnsmasq: fault };
+    const lease = leaseLink(subject, { guest: 'unknown', lease: leased?.has(ip) ? 'current' : 'none' });
+    return { mac, dnsmasq: ok(`The dnsmasq of the service offers ${ip}`), lease };
+  }
+  const host = hostLink(sources, subject);
+  return { mac, host, ...(host.status === 'ok' && registered && followAgent(sources, subject, registered)) };
+}
+
+/** An agent that cannot resolve one of its networks may have been meant to serve this one. */
+function withoutDhcp({ scope, network: { cidrText }, ip }: Subject, host: Host | undefined): Finding {
+  const text = `ippool runs no DHCP in ${cidrText}`;
+  if (host && !host.death && !isLimited(scope)) {
+    const { name, networks, problems } = host.report;
+    const problem = problems.find((each) => networks.length === 0 || each.split(' ').includes(cidrText));
+    if (problem !== undefined) return unknown(`${text}, and the agent on ${name} reports a problem`, problem);
+  }
+  return skipped(`${text}, so the guest must configure ${ip} itself: see ippool vm config`);
+}
+
+function followAgent({ hosts, statuses }: Sources, subject: Subject, host: Host): Findings {
+  const { scope, network, allocation, ip, now } = subject;
+  const { name, missing, reports_guests } = host.report;
+  const lacking = missing?.find(({ vm_id }) => foldVm(vm_id) === foldVm(guestIdOf(allocation)));
+  if (lacking) {
+    const remedy = isLimited(scope) ? ASK_OPERATOR : lacking.remedy;
+    return { host: broken(`The hypervisor on ${name} no longer has this VM`, remedy) };
+  }
+  const agent = agentLink(statuses.statusOf(scope, host), now);
+  if (agent.status !== 'ok') return { agent };
+  if (!reports_guests) {
+    const remedy = `Upgrade the agent on ${name} and all nodes of the service, or see the log of the agent`;
+    const lease = unknown('The agent does not report leases', remedy);
+    const start = unknown('The agent does not report whether the VM runs');
+    return { agent, dnsmasq: fromProblems(subject, host), start, lease };
+  }
+  const guests = hosts.guests.get(name);
+  const faults = guests?.faults.filter(({ vrf }) => vrf === network.vrf);
+  const fault = faultOf(subject, faults);
+  if (fault) return { agent, dnsmasq: fault };
+  const address = guests?.at({ vrf: network.vrf, ip });
+  if (!address || address.mac !== allocation.attributes.mac) {
+    const pending = unknown('The agent has not reported this yet');
+    const remedy = `Try again in a few seconds, and then see ippool host show ${name}`;
+    return { agent, dnsmasq: { ...pending, remedy }, start: pending, lease: pending };
+  }
+  return { agent, dnsmasq: ok(`Offers ${ip}`), start: startLink(address), lease: leaseLink(subject, address) };
+}
+
+function agentLink({ name, status, lastSeen, restoredAt }: HostStatus, now: number): Finding {
+  if (status !== 'online')
+    return broken(
+      `The agent on ${name} is offline: it last reported ${ago(lastSeen, now)}`,
+      `Run ippool doctor on ${name}. If the host is gone, run ippool host declare-dead ${name}`,
+    );
+  if (restoredAt !== undefined)
+    return broken(
+      `A backup was restored, and the agent on ${name} has not registered its VMs again`,
+      `See ippool host show ${name}`,
+    );
+  return ok(`Reported ${ago(lastSeen, now)}`);
+}
+
+function faultOf({ scope, network, ip }: Subject, faults: LocalDhcp['faults'] = []): Finding | undefined {
+  const fault = faults.find(({ subjects }) => subjects.includes(network.cidrText) || subjects.includes(ip));
+  return fault && brokenBy(scope, fault.text, `dnsmasq cannot serve ${ip}`);
+}
+
+/** An older agent does not say which addresses its problems affect. */
+function fromProblems({ scope }: Subject, { report: { problems, networks } }: Host): Finding {
+  const [first] = problems;
+  if (first === undefined) return ok('The agent reports no problem');
+  if (networks.length === 1 && first.startsWith('dnsmasq is not running'))
+    return brokenBy(scope, first, 'dnsmasq is not running');
+  return unknown('The agent reports a problem, which may affect this VM', isLimited(scope) ? ASK_OPERATOR : first);
+}

@@ -1,0 +1,40 @@
+import { isLimited, type Scope } from '../core/scope.ts';
+
+/** The links of the chain, in their order. */
+export const LINKS = ['allocation', 'mac', 'host', 'agent', 'dnsmasq', 'start', 'lease', 'dns', 'seen'] as const;
+export type LinkName = (typeof LINKS)[number];
+
+/** The state of one link. */
+export interface Finding {
+  /** `skipped`: the VM does not need this link now. */
+  readonly status: 'ok' | 'broken' | 'unknown' | 'skipped';
+  readonly text: string;
+  readonly remedy?: string | undefined;
+}
+
+export type Findings = Partial<Record<LinkName, Finding>>;
+
+export const ok = (text: string): Finding => ({ status: 'ok', text });
+export const skipped = (text: string): Finding => ({ status: 'skipped', text });
+export const unknown = (text: string, remedy?: string): Finding => ({ status: 'unknown', text, remedy });
+export const broken = (text: string, remedy: string): Finding => ({ status: 'broken', text, remedy });
+
+export const ASK_OPERATOR = 'Ask the operator of ippool: a token without limits shows the cause';
+
+/**
+ * A broken link from a message of the form "Cause. Remedy". Such a message may name paths and other VMs, so a limited token gets only
+ * the summary.
+ */
+export function brokenBy(scope: Scope, message: string, summary: string): Finding {
+  if (isLimited(scope)) return broken(summary, ASK_OPERATOR);
+  const [cause = '', ...rest] = message.split('. ');
+  return rest.length > 0 ? broken(cause, rest.join('. ')) : broken(summary, message);
+}
+
+/** Such as `12 s ago`. Both times are in milliseconds. */
+export function ago(time: number, now: number): string {
+  const seconds = Math.max(0, Math.round((now - time) / 1000));
+  if (seconds < 120) return `${seconds} s ago`;
+  if (seconds < 7200) return `${Math.round(seconds / 60)} min ago`;
+  return seconds < 172_800 ? `${Math.round(seconds / 3600)} hours ago` : `${Math.round(seconds / 86_400)} days ago`;
+}

@@ -1,0 +1,54 @@
+// The links that follow from the pool alone: whether an address has a MAC, and a host whose agent serves it.
+import { isWithinEdits } from '../../api/edit-distance.ts';
+import { isLimited } from '../core/scope.ts';
+import { isSharedMac, ServedNetworks } from '../hosts/served.ts';
+import { broken, type Finding, ok, skipped } from './finding.ts';
+import type { Sources, Subject } from './subject.ts';
+
+/** For an address in a network that DHCP serves. */
+export function macLink({ renumberings, visibility }: Sources, { scope, network, allocation, ip }: Subject): Finding {
+  const { mac, floating } = allocation.attributes;
+  const isFurther = floating === true || allocation.size > 1n || allocation.nic.includes('#');
+  const setMac = `ippool allocation edit ${ip} --mac MAC`;
+  if (mac === undefined && !isFurther)
+    return broken(`${ip} has no MAC, so DHCP cannot offer it`, `Unless the guest configures it itself, run ${setMac}`);
+  if (mac !== undefined && isSharedMac(network, mac))
+    return broken(`Several VMs have the MAC ${mac}, so DHCP serves none of them`, `Give each its own with ${setMac}`);
+  const partner = visibility.find(scope, renumberings.partners.get(network.id) ?? '');
+  const served = new ServedNetworks(partner ? [network, partner] : [network], renumberings);
+  const address = served.addressOf(network, allocation);
+  if (address?.mac !== undefined) return ok(address.mac);
+  return address || isFurther
+    ? skipped(`DHCP does not offer the additional address ${ip}: the guest configures it itself`)
+    : skipped(`DHCP offers ${ip} once the renumbering has moved this VM`);
+}
+
+/** For an address in a network that agents serve. A limited token does not learn which other hosts exist. */
+export function hostLink({ hosts }: Sources, { scope, vm, network, host: name }: Subject): Finding {
+  const { id, cidrText } = network;
+  const move = (target = 'HOST') => `ippool vm move ${vm.id} --to ${target}`;
+  if (name === undefined)
+    return broken('The VM has no host, so no agent serves it', `Start it on a host with an agent, or run ${move()}`);
+  if (hosts.serves(name, id))
+    return ok(vm.migratingTo === undefined ? name : `${name}, migrating to ${vm.migratingTo}`);
+  const host = hosts.all.get(name);
+  if (host?.report.networks.includes(id))
+    return broken(`${name} was declared dead`, `Start the VM on another host, or run ${move()}`);
+  if (host || isLimited(scope))
+    return broken(
+      `No agent on ${name} serves ${cidrText}`,
+      `Add the network to a binding of the agent on ${name}, or stop the VM and run ${move()} --force`,
+    );
+  const similar = [...hosts.all.keys()].filter((each) => hosts.serves(each, id) && isSimilar(each, name));
+  const hint = similar.length > 0 ? `Did you mean ${similar.slice(0, 3).join(' or ')}?` : 'See ippool host list.';
+  return broken(
+    `No agent has registered as ${name}`,
+    `${hint} If the name is wrong, run ${move(similar.length === 1 ? similar[0] : undefined)} --force`,
+  );
+}
+
+/** Whether two names differ only in their case, their domain, or one character. */
+function isSimilar(a: string, b: string): boolean {
+  const labelOf = (name: string) => name.toLowerCase().replace(/\..*/, '');
+  return isWithinEdits(labelOf(a), labelOf(b), 1);
+}

@@ -1,0 +1,55 @@
+// Finds the refused starts of a VM.
+import { isSameHost } from '../../pool/normalize.ts';
+import { foldVm } from '../../pool/uuid.ts';
+import type { RefusedStart } from '../../system/hosts/guests.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import { isLimited, type Scope } from '../core/scope.ts';
+import { readMac } from '../core/search-text.ts';
+import type { Vm } from '../vms/vm.ts';
+import { ago, ASK_OPERATOR, broken, type Finding } from './finding.ts';
+
+export interface Refusal extends RefusedStart {
+  /** Undefined for a limited token. */
+  readonly host: string | undefined;
+}
+
+/** A domain that could not be linked to its VM has another ID, and is recognized by its MAC. */
+export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): Refusal | undefined {
+  const ids = [vm.id, vm.linkedUuid ?? vm.id].map(foldVm);
+  const addresses = vm.nics.flatMap((nic) => nic.addresses);
+  const hasDomain = addresses.some(({ allocation }) => allocation.attributes.epoch !== undefined);
+  return latest(hosts, scope, (host, { vm_id, macs }) => {
+    const hasId = ids.includes(vm_id);
+    const hasMac = () =>
+      addresses.some(
+        ({ network, allocation }) => macs.includes(allocation.attributes.mac ?? '') && hosts.serves(host, network.id),
+      );
+    // Another tenant may have a VM with the same ID.
+    if (isLimited(scope)) return hasId && (scope.host === undefined ? hasMac() : scope.host === host);
+    return hasId || (!hasDomain && hasMac());
+  });
+}
+
+/** A VM that was refused its first address is not in the pool, so nothing else can find it by its name or MAC. */
+export function refusalNamed(hosts: HostTable, scope: Scope, text: string): Refusal | undefined {
+  if (isLimited(scope)) return undefined;
+  const mac = readMac(text) ?? '';
+  return latest(hosts, scope, (_, { hostname, macs }) => isSameHost(hostname, text) || macs.includes(mac));
+}
+
+/** @param subject the beginning of a sentence, such as `The last start` */
+export function refusedLink(subject: string, { host, at, text }: Refusal, now: number): Finding {
+  return broken(`${subject} was refused${host === undefined ? '' : ` on ${host}`} ${ago(at, now)}`, text);
+}
+
+function latest(
+  hosts: HostTable,
+  scope: Scope,
+  matches: (host: string, refusal: RefusedStart) => boolean,
+): Refusal | undefined {
+  let found: Refusal | undefined;
+  for (const [host, { refusals }] of hosts.guests)
+    for (const refusal of refusals.values())
+      if (refusal.at >= (found?.at ?? 0) && matches(host, refusal)) found = { ...refusal, host };
+  return found && isLimited(scope) ? { ...found, host: undefined, text: ASK_OPERATOR } : found;
+}

@@ -1,0 +1,50 @@
+import type { RenumberingTable } from '../../plan/renumbering/table.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import type { LocalDhcp } from '../core/dhcp-servers.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
+import type { Hosts } from '../hosts/hosts.ts';
+import type { Vm } from '../vms/vm.ts';
+
+/** The state of the updates of the site's DNS server. */
+export interface SiteDnsStatus {
+  readonly active: boolean;
+  readonly zones: readonly {
+    readonly zone: string;
+    readonly lag_seconds: number;
+    readonly error: string | null;
+    readonly failed_names: number;
+    readonly problems: readonly string[];
+  }[];
+}
+
+/** Where the facts about the links come from. */
+export interface Sources {
+  readonly hosts: HostTable;
+  readonly statuses: Pick<Hosts, 'statusOf'>;
+  readonly visibility: Visibility;
+  readonly renumberings: RenumberingTable;
+  readonly localDhcp?: LocalDhcp | undefined;
+  readonly siteDns?: (() => SiteDnsStatus | undefined) | undefined;
+}
+
+/** One address of a VM, as a caller asks about it. */
+export interface Subject extends LocatedAllocation {
+  readonly scope: Scope;
+  readonly vm: Vm;
+  readonly ip: string;
+  /** An address that names no host is served on the host of its VM. */
+  readonly host: string | undefined;
+  /** Milliseconds since 1970. */
+  readonly now: number;
+}
+
+export function subjectsOf(scope: Scope, vm: Vm, now: number): Subject[] {
+  return vm.nics
+    .flatMap(({ addresses }) => addresses)
+    .map(({ network, allocation }) => {
+      const host = allocation.attributes.host ?? vm.host;
+      return { scope, vm, now, network, allocation, host, ip: network.ipAt(allocation.offset) };
+    });
+}

@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { Client } from '../../../src/client/client.ts';
+import { nameLink } from '../../../src/service/why/name.ts';
+import { HostReducer } from '../../../src/system/hosts/reducer.ts';
+import { HostTable } from '../../../src/system/hosts/table.ts';
+import { macOf, nicOf, startSite } from '../hosts/site.ts';
+
+const ADDRESS = { vrf: 'default', ip: '10.9.0.2', mac: macOf(1) };
+const LEASED = { ...ADDRESS, guest: 'running', lease: 'current' } as const;
+
+/** hv1 has started vm1. */
+async function startVm(t: TestContext) {
+  const site = await startSite(t);
+  const hv1 = await site.register(1);
+  await hv1.report({ reports_guests: true });
+  await hv1.declare(1);
+  site.app.pass(1000);
+  const tell = (report: object) => hv1.client.hosts.reportGuests('hv1', report);
+  const statuses = async (id = 'vm1') =>
+    Object.fromEntries((await site.admin.vms.why(id)).links.map(({ link, status }) => [link, status]));
+  /** What another node knows after it has loaded a snapshot. */
+  const stored = () => {
+    const table = new HostTable();
+    const reducer = new HostReducer(table);
+    for (const event of site.app.reducers.snapshot().events)
+      if (reducer.types.includes(event.type)) reducer.apply(event);
+    return table.guests;
+  };
+  return { ...site, hv1, tell, statuses, stored };
+}
+
+describe('the chain of a VM', () => {
+  it('has no broken link without DHCP', async (t) => {
+    const { admin, statuses } = await startVm(t);
+    await admin.networks.add({ name: 'storage', cidr: '10.8.0.0/24' });
+    await admin.vms.set('static', { host: 'hv1', nics: [{ name: 'eth0', networks: ['storage'] }] });
+    assert.deepEqual(await statuses('static'), { allocation: 'ok', dnsmasq: 'skipped', seen: 'unknown' });
+  });
+
+  it('calls a lease broken or fine only with evidence', async (t) => {
+    const { hv1, tell, statuses } = await startVm(t);
+    assert.equal((await statuses()).lease, 'unknown');
+    for (const [expected, state] of [
+      ['skipped', { guest: 'stopped' }],
+      ['unknown', { guest: 'booting' }],
+      ['unknown', { guest: 'unknown', lease: 'none' }],
+      ['unknown', { lease: 'none' }],
+      ['unknown', { lease: 'earlier' }],
+      ['broken', { lease: 'never' }],
+      ['broken', { lease: 'none', answer: null }],
+      ['broken', { lease: 'current', answer: null }],
+      ['broken', { lease: 'current', answer: macOf(9) }],
+      ['ok', { lease: 'never', answer: macOf(1) }],
+      ['ok', { lease: 'current' }],
+    ] as const) {
+      await tell({ addresses: [{ ...ADDRESS, guest: 'running', ...state }] });
+      assert.equal((await statuses()).lease, expected, JSON.stringify(state));
+    }
+    await hv1.report({ problems: ['dnsmasq is not running. Start it'] }); // an older agent has taken over
+    const { dnsmasq, lease } = await statuses();
+    assert.deepEqual([dnsmasq, lease], ['broken', 'unknown']);
+  });
+
+  it('ends at another device that was seen at its address', async (t) => {
+    const { app, admin, hv1, statuses } = await startVm(t);
+    const see = (mac: string) =>
+      hv1.client.hosts.reportSightings('hv1', { seen: [{ ...ADDRESS, mac, source: 'neighbor', age: 0 }] });
+    await see(macOf(1));
+    assert.equal((await statuses()).seen, 'ok');
+    app.pass(30_000);
+    await see(macOf(9));
+    assert.equal((await admin.vms.why('vm1')).broken, 'seen');
+  });
+
+  it('finds the refused first start of a VM by its ID, name, and MAC', async (t) => {
+    const { admin, hv1 } = await startVm(t);
+    for (const number of [2, 3, 4, 5]) await hv1.declare(number);
+    await assert.rejects(hv1.declare(6, { hostname: 'late' }), { code: 'pool_exhausted' });
+    for (const text of ['vm6', 'LATE', macOf(6)])
+      assert.match((await admin.vms.why(text)).links[0].text, /VM vm6 was refused on hv1/);
+  });
+
+  it('shows a limited token nothing about other VMs and hosts', async (t) => {
+    const { admin, clientWith, register, tell } = await startVm(t);
+    const hv2 = await register(2);
+    await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24' });
+    const limitedTo = async (name: string) =>
+      clientWith((await admin.tokens.create({ name, role: 'viewer', networks: [name] })).secret);
+    const [inside, outside] = [await limitedTo('lan'), await limitedTo('other')];
+    await tell({
+      faults: [{ vrf: 'default', subjects: [ADDRESS.ip], text: 'A secret. Another secret' }],
+      refusals: [{ vm_id: 'vm1', hostname: 'vm1', macs: [macOf(1)], text: 'A secret', age: 0 }],
+    });
+    const chain = await inside.vms.why('vm1');
+    assert.deepEqual([chain.broken, chain.refused_start?.host], ['dnsmasq', null]);
+    assert.doesNotMatch(JSON.stringify(chain), /secret/);
+    const absent = JSON.stringify(await admin.vms.why('vm9')).replaceAll('vm9', 'vm1');
+    for (const { vms } of [outside, hv2.client]) assert.equal(JSON.stringify(await vms.why('vm1')), absent);
+    await admin.vms.set('vm3', { host: 'hv3', nics: [{ name: 'eth0', ...nicOf(3) }] });
+    assert.doesNotMatch(JSON.stringify(await inside.vms.why('vm3')), /hv1|hv2|registered/);
+  });
+
+  it("includes the site's DNS server", () => {
+    const network = { settings: { meta: { domain: 'vm.test' } } };
+    const subject = { scope: {}, network, allocation: { size: 1n, attributes: { hostname: 'web' } } };
+    const zone = { zone: 'vm.test', lag_seconds: 0, error: null, failed_names: 0, problems: [] };
+    const statusOf = (more: object, active = true) =>
+      nameLink({ siteDns: () => ({ active, zones: [{ ...zone, ...more }] }) }, subject, {})?.status;
+    assert.equal(statusOf({ failed_names: 1, problems: ['myweb.vm.test is taken'] }), 'ok');
+    assert.equal(statusOf({ failed_names: 1, problems: ['web.vm.test is taken'] }), 'broken');
+    assert.equal(statusOf({ error: 'No answer' }), 'broken');
+    assert.deepEqual([statusOf({ failed_names: 21 }), statusOf({}, false)], ['unknown', 'unknown']);
+  });
+});
+
+describe('a report about guests', () => {
+  it("is stored only if it has news about the host's own addresses, and until they are released", async (t) => {
+    const { app, hv1, register, tell, stored } = await startVm(t);
+    const hv2 = await register(2);
+    await tell({ addresses: [LEASED] });
+    const { position } = app.feed;
+    await tell({ addresses: [LEASED, { ...LEASED, ip: '10.9.0.3' }], faults: [] });
+    await hv2.client.hosts.reportGuests('hv2', { addresses: [LEASED] });
+    assert.equal(app.feed.position, position);
+    assert.deepEqual(stored().get('hv1')?.addresses, [LEASED]);
+    await hv1.release(1);
+    await tell({});
+    assert.deepEqual(stored().get('hv1')?.addresses, []);
+  });
+
+  it('displaces the oldest of 100 refused starts', async (t) => {
+    const { tell, stored } = await startVm(t);
+    for (let tens = 0; tens < 11; tens++)
+      await tell({
+        refusals: Array.from({ length: 10 }, (_, n) => ({ vm_id: `v${tens}${n}`, macs: [], text: '', age: 0 })),
+      });
+    const ids = [...stored().get('hv1')!.refusals.keys()];
+    assert.deepEqual([ids.length, ids[0]], [100, 'v10']);
+  });
+});
+
+describe('the declaration of a VM', () => {
+  it('warns if no agent will serve it', async (t) => {
+    const { admin, url } = await startVm(t);
+    const { secret: token } = await admin.tokens.create({ name: 'user', role: 'allocator' });
+    const warningsOf = async (host?: string, mac?: string) => {
+      const warnings: string[] = [];
+      const { vms } = new Client({ server: url, token, onWarning: (text) => warnings.push(text) });
+      await vms.set('new', { host, nics: [{ name: 'eth0', networks: ['lan'], mac }] }, { dry_run: true });
+      return warnings.join();
+    };
+    assert.match(await warningsOf('HV1.example.org', 'auto'), /Did you mean hv1/);
+    assert.match(await warningsOf('hv1'), /has no MAC/);
+    assert.deepEqual([await warningsOf('hv1', 'auto'), await warningsOf(undefined, 'auto')], ['', '']);
+  });
+});
