@@ -9,6 +9,7 @@ import { sleep } from '../retry.ts';
 import { AddressBook } from './address-book.ts';
 import { withEntries } from './entries.ts';
 import { Follower } from './follower.ts';
+import { GuestReporter } from './guests/guest-reporter.ts';
 import { keptHolds, withImages, withRun, withSavedImage } from './memory.ts';
 import { Ownership } from './ownership.ts';
 import { Reconciler } from './reconciler.ts';
@@ -121,6 +122,7 @@ export class Agent {
   readonly #stopped = new AbortController();
   readonly #upkeep: Upkeep;
   readonly #observer: Observer;
+  readonly #guests: GuestReporter;
   #keepingUp: Promise<unknown> | undefined;
   #missing: readonly MissingVm[] = [];
 
@@ -148,6 +150,7 @@ export class Agent {
     this.#follower = follower;
     this.#starts = new Starts({ ...shared, reporter, reconciler, follower });
     this.#upkeep = new Upkeep({ ...shared, reporter, reconciler, follower });
+    this.#guests = new GuestReporter(shared);
     this.#observer = new Observer({ ...shared, segments: book.segments.filter(({ binding }) => binding.observe) });
   }
 
@@ -177,8 +180,15 @@ export class Agent {
   }
 
   /** Serves a VM that starts. It releases nothing. @throws ApiError, PoolError with a message for the user of the hypervisor */
-  start(vm: LocalVm, options: StartOptions = {}): Promise<Served> {
-    return this.#starts.serve(vm, { reason: 'start', ...options });
+  async start(vm: LocalVm, options: StartOptions = {}): Promise<Served> {
+    const served = await this.#starts.serve(vm, { reason: 'start', ...options });
+    this.#guests.started(vm.id, options);
+    return served;
+  }
+
+  /** Logs that a hook has refused a start, and tells the service, even after an outage. @param text what the user is shown */
+  refused(vm: LocalVm, text: string): void {
+    this.#guests.refused(vm, text);
   }
 
   /** Serves a VM that begins to migrate to this host. {@link running} or {@link stopped} ends the migration. @throws as {@link start} */
@@ -339,6 +349,7 @@ export class Agent {
     const { signal } = this.#stopped;
     this.#keepingUp = Promise.all([
       this.#upkeep.run(signal),
+      this.#guests.run(() => this.#follower.isConnected, signal),
       this.#observer.run(() => this.#follower.isConnected, signal),
     ]);
   }
@@ -374,6 +385,7 @@ export class Agent {
       addresses: this.#ownAddresses(),
       subnets: this.#book.segments.flatMap(({ vrf, coverage }) => coverage.map((each) => ({ vrf, ...each }))),
       kept: all.flatMap(areChecked ? keptHolds : unchecked),
+      reports_guests: this.#guests.isWorking,
       missing: this.#missing.filter(({ vm_id }) => this.#records.find(vm_id)),
     };
   }

@@ -8,7 +8,9 @@ import type { Ownership } from './ownership.ts';
 const [MAX_CONFIRMED, MAX_PROBLEMS, MAX_PROBLEM_LENGTH] = [100, 20, 1000] as const;
 
 /** What a report says about the state of the host. */
-export type HostState = Required<Pick<HostReport, 'problems' | 'addresses' | 'subnets' | 'kept' | 'missing'>>;
+export type HostState = Required<
+  Pick<HostReport, 'problems' | 'addresses' | 'subnets' | 'kept' | 'missing' | 'reports_guests'>
+>;
 
 interface ReporterOptions {
   readonly hosts: HostsClient;
@@ -82,7 +84,7 @@ export class Reporter {
 
   async #send(): Promise<RegisteredHost> {
     const { book, ownership, state, recoveredFrom, onChange } = this.#options;
-    const { problems, addresses, subnets, kept, missing } = state();
+    const { problems, addresses, subnets, kept, missing, reports_guests } = state();
     const confirmed = [...this.#confirmed].slice(0, MAX_CONFIRMED);
     const recovered_from = recoveredFrom();
     const report = {
@@ -100,6 +102,7 @@ export class Reporter {
       ...details,
       addresses,
       ...(subnets.length > 0 && { subnets: subnets.slice(0, MAX_SUBNETS) }),
+      ...(reports_guests && { reports_guests }),
     };
     const versions = [newest, { ...report, ...details, addresses }, { ...report, ...details }, report] as const;
     const response = await this.#put(versions).catch(async (error: unknown) => {

@@ -2,6 +2,7 @@ import type { DhcpEntry, RegisteredHost, ServedNetwork } from '../api/schemas/ho
 import { isIn } from '../dnsmasq/datagrams.ts';
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { Entry, Subnet } from '../dnsmasq/entry.ts';
+import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
 import { Keeper, type Log, unreachedText } from '../dnsmasq/keeper.ts';
 import { overlaps, parseCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
@@ -67,14 +68,13 @@ export class Segment {
   }
 
   /** What keeps dnsmasq from serving the networks, each with its remedy. */
+  get faults(): Fault[] {
+    const cidrs = this.#networks.map(({ cidr }) => cidr);
+    return faultsOf(this.#dnsmasq, this.keeper.problem, cidrs);
+  }
+
   get dnsmasqProblems(): string[] {
-    const { problem } = this.keeper;
-    const { unreached, conflicts } = this.#dnsmasq;
-    return [
-      ...(problem === undefined ? [] : [problem]),
-      ...unreached.map(unreachedText),
-      ...conflicts.map(({ text }) => text),
-    ];
+    return this.faults.map(({ text }) => text);
   }
 
   get problems(): string[] {

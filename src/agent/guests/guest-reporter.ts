@@ -1,0 +1,126 @@
+import { type DhcpFault, GUEST_LIMITS, type GuestAddress, type RefusedStart } from '../../api/schemas/guests.ts';
+import { ApiError } from '../../client/client.ts';
+import type { HostsClient } from '../../client/hosts.ts';
+import type { Log } from '../../dnsmasq/keeper.ts';
+import { nearestHostName } from '../../net/host-name.ts';
+import { sleep } from '../../retry.ts';
+import type { AddressBook } from '../address-book.ts';
+import { keyOf } from '../record.ts';
+import type { Records } from '../records.ts';
+import type { Segment } from '../segment.ts';
+import type { LocalVm } from '../starts.ts';
+import { Answers } from './answers.ts';
+import { GuestStates } from './states.ts';
+
+/** The pause between rounds, which is longer on a host with more than 1,000 VMs; milliseconds. */
+const [ROUND_MS, ROUND_MS_PER_VM] = [2000, 2] as const;
+/** How long the agent waits after the service has refused a report, as an older one does; milliseconds. */
+const REFUSED_MS = 60_000;
+/** How often everything is sent again, in case the service has lost it; milliseconds. */
+const REPEAT_MS = 300_000;
+/** How many refused starts wait for the service. */
+const MAX_WAITING = 100;
+
+interface GuestReporterOptions {
+  readonly hosts: HostsClient;
+  readonly host: string;
+  readonly book: AddressBook;
+  readonly records: Records;
+  readonly log: Log;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+}
+
+/** Tells the service what `ippool why` needs: which guests run and have leases, and which starts were refused. No start waits for it. */
+export class GuestReporter {
+  readonly #options: GuestReporterOptions;
+  readonly #states = new GuestStates();
+  readonly #answers: Answers;
+  #refusals: readonly (Omit<RefusedStart, 'age'> & { readonly at: number })[] = [];
+  /** What the service knows, as JSON, and when it last got everything. */
+  #sent: { readonly addresses: ReadonlyMap<string, string>; readonly faults: string; readonly at: number } | undefined;
+  #isWorking = true;
+
+  constructor(options: GuestReporterOptions) {
+    this.#options = options;
+    this.#answers = new Answers(options.book.segments.filter(({ binding }) => binding.observe));
+  }
+
+  /** Whether the service can rely on what it has been told. */
+  get isWorking(): boolean {
+    return this.#isWorking;
+  }
+
+  started(id: string, { resumes = false }: { readonly resumes?: boolean | undefined }): void {
+    const record = this.#options.records.find(id);
+    if (record) this.#states.started(record, resumes, this.#options.now());
+  }
+
+  refused({ id, hostname: name = '', nics }: LocalVm, text: string): void {
+    const hostname = nearestHostName(name);
+    this.#options.log.warn(`Refused the start of VM ${id}${hostname === undefined ? '' : ` (${hostname})`}: ${text}`);
+    const refusal = {
+      vm_id: id,
+      ...(hostname !== undefined && { hostname }),
+      macs: nics.slice(0, GUEST_LIMITS.macs).map(({ mac }) => mac),
+      text: text.slice(0, GUEST_LIMITS.text),
+      at: this.#options.now(),
+    };
+    this.#refusals = [...this.#refusals.filter(({ vm_id }) => vm_id !== id), refusal].slice(-MAX_WAITING);
+  }
+
+  /** Resolves when the signal is aborted and the last round has ended. */
+  async run(isConnected: () => boolean, signal: AbortSignal): Promise<void> {
+    const { book, records, log, now } = this.#options;
+    const pause = (ms: number) => sleep(ms, signal).then(() => !signal.aborted);
+    while (await pause(Math.max(ROUND_MS, records.all.length * ROUND_MS_PER_VM))) {
+      try {
+        const expiries = new Map(book.segments.flatMap((segment) => segment.expiries()));
+        const addresses = this.#states.read(records.all, expiries, now());
+        if (isConnected()) await this.#report(await this.#answers.complete(addresses, now()));
+        else this.#sent = undefined;
+      } catch (error) {
+        const { message } = error as Error;
+        if (this.isWorking) log.info(`Cannot report the leases, so ippool why shows them as unknown: ${message}`);
+        this.#isWorking = false;
+        this.#sent = undefined;
+        if (error instanceof ApiError) await pause(REFUSED_MS);
+      }
+    }
+  }
+
+  async #report(all: readonly GuestAddress[]): Promise<void> {
+    const { hosts, host, book, now } = this.#options;
+    const sent = this.#sent && Math.abs(now() - this.#sent.at) < REPEAT_MS ? this.#sent : undefined;
+    const faults = book.segments.flatMap(reportedFaultsOf).slice(0, GUEST_LIMITS.faults);
+    const current = {
+      addresses: new Map(all.map((address) => [keyOf(address), JSON.stringify(address)])),
+      faults: JSON.stringify(faults),
+      at: sent?.at ?? now(),
+    };
+    const news = all.filter((each) => sent?.addresses.get(keyOf(each)) !== current.addresses.get(keyOf(each)));
+    for (let isDue = current.faults !== sent?.faults; isDue || news.length + this.#refusals.length > 0; isDue = false) {
+      const refusals = this.#refusals.slice(0, GUEST_LIMITS.refusals);
+      await hosts.reportGuests(host, {
+        addresses: news.splice(0, GUEST_LIMITS.addresses),
+        faults,
+        refusals: refusals.map(({ at, ...refusal }) => ({ ...refusal, age: Math.max(0, now() - at) / 1000 })),
+      });
+      this.#refusals = this.#refusals.filter((each) => !refusals.includes(each));
+    }
+    this.#sent = current;
+    this.#isWorking = true;
+  }
+}
+
+/** A fault with many subjects is split. */
+function reportedFaultsOf({ vrf, faults }: Segment): DhcpFault[] {
+  const size = GUEST_LIMITS.subjects;
+  return faults.flatMap(({ subjects, text }) =>
+    Array.from({ length: Math.ceil(subjects.length / size) }, (_, part) => ({
+      vrf,
+      subjects: subjects.slice(part * size, (part + 1) * size),
+      text: text.slice(0, GUEST_LIMITS.text),
+    })),
+  );
+}

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { GuestReporter } from '../../../src/agent/guests/guest-reporter.ts';
+
+/** A reporter with stopped VMs. Each round takes 10 s, and resolves with the reports that it has sent. */
+function startReporter(t: TestContext, count: number) {
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  const entryOf = (n: number) => ({ vrf: 'default', ip: `10.9.${n >> 8}.${n & 255}`, mac: '52:54:00:00:00:01' });
+  const all = Array.from({ length: count }, (_, n) => ({ id: `vm${n}`, state: 'stopped', dhcp: [entryOf(n)] }));
+  const [reports, service] = [[], { isDown: false }];
+  const reporter = new GuestReporter({
+    hosts: { reportGuests: async (_, report) => (service.isDown ? assert.fail('down') : reports.push(report)) },
+    book: { segments: [] },
+    records: { all },
+    log: { info: () => undefined, warn: () => undefined },
+    now: () => Date.now(),
+  });
+  void reporter.run(() => true, t.signal);
+  const round = async () => {
+    t.mock.timers.tick(10_000);
+    await nextTurn();
+    return reports.splice(0);
+  };
+  return { reporter, all, service, round };
+}
+
+describe('the reports about guests', () => {
+  it('have thousands of VMs in small parts, and then only the changes', async (t) => {
+    const { all, round } = startReporter(t, 3000);
+    const sizes = async () => (await round()).map(({ addresses }) => addresses.length);
+    assert.deepEqual(await sizes(), Array(15).fill(200));
+    assert.deepEqual(await sizes(), []);
+    all[7].state = 'running';
+    assert.deepEqual(await sizes(), [1]);
+  });
+
+  it('keep a refused start through an outage', async (t) => {
+    const { reporter, service, round } = startReporter(t, 0);
+    service.isDown = true;
+    reporter.refused({ id: 'vm1', nics: [] }, 'No service');
+    await round();
+    assert.equal(reporter.isWorking, false);
+    service.isDown = false;
+    assert.deepEqual((await round())[0].refusals, [{ vm_id: 'vm1', macs: [], text: 'No service', age: 20 }]);
+    assert.deepEqual([reporter.isWorking, await round()], [true, []]);
+  });
+});

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { BOOT_MS, GuestStates } from '../../../src/agent/guests/states.ts';
+import { keyOf, newRecord } from '../../../src/agent/record.ts';
+
+const entry = { vrf: 'default', ip: '10.9.0.2', mac: '52:54:00:00:00:01' };
+const record = { ...newRecord('vm1'), state: 'running', dhcp: [entry] };
+
+function watch() {
+  const states = new GuestStates();
+  const read = (expiry?: string, now = BOOT_MS) => {
+    const [{ guest, lease }] = states.read([record], new Map(expiry ? [[keyOf(entry), expiry]] : []), now);
+    return lease ?? guest;
+  };
+  return { states, read };
+}
+
+describe('the state of a guest', () => {
+  it('allows for the boot, and changes neither with a renewal nor with one incomplete reading', () => {
+    const { states, read } = watch();
+    states.started(record, false, 0);
+    assert.deepEqual([read(undefined, 1), read()], ['booting', 'never']);
+    assert.deepEqual([read('100'), read('200'), read(), read()], ['current', 'current', 'current', 'none']);
+  });
+
+  it('does not credit a new guest with the lease of the previous one', () => {
+    const { states, read } = watch();
+    read('100');
+    states.started(record, false, 0);
+    assert.deepEqual([read('100'), read('200')], ['earlier', 'current']);
+  });
+
+  it('expects no renewal from a guest that resumes', () => {
+    const { states, read } = watch();
+    read('100');
+    states.started(record, true, 0);
+    states.started(record, false, 0);
+    assert.equal(read('100'), 'current');
+  });
+});
