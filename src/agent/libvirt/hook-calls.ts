@@ -178,10 +178,14 @@ export class HookCalls {
   ): Promise<Served | undefined> {
     const vm = localVmOf(domain, this.#agent);
     if (vm.nics.length === 0) return undefined;
-    return this.activity
-      .track(vm.id, () => serve(vm))
-      .catch((error: unknown) => {
-        throw refusalOf(error, { force: `${HOOK} force ${vm.id}`, remove: 'undefine' });
-      });
+    try {
+      const served = await this.activity.track(vm.id, () => serve(vm));
+      if (served?.failure !== undefined) this.#agent.refused(vm, served.failure);
+      return served;
+    } catch (error) {
+      const refusal = refusalOf(error, { force: `${HOOK} force ${vm.id}`, remove: 'undefine' });
+      this.#agent.refused(vm, (refusal as Error).message);
+      throw refusal;
+    }
   }
 }

@@ -68,6 +68,9 @@ export class HookCalls {
       if (served.failure !== undefined) throw new Error(served.failure);
       if (!isIncoming) this.refuseForeignAddress(guest, served.vm);
       return served;
+    }).catch((error: unknown) => {
+      this.#agent.refused(guest, (error as Error).message);
+      throw error;
     });
   }
 
