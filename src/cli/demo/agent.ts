@@ -1,3 +1,4 @@
+import { GUEST_LIMITS, type GuestAddress } from '../../api/schemas/guests.ts';
 import type { Seen } from '../../api/schemas/sightings.ts';
 import { Client } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
@@ -20,7 +21,11 @@ export class DemoAgent {
   }
 
   async register(confirmed: string[] = []): Promise<void> {
-    await this.#hosts.report(this.#host, { bindings: BRIDGES.map((networks) => ({ networks })), confirmed });
+    await this.#hosts.report(this.#host, {
+      bindings: BRIDGES.map((networks) => ({ networks })),
+      confirmed,
+      reports_guests: true,
+    });
   }
 
   /** @returns the IDs of the VM's allocations */
@@ -34,7 +39,7 @@ export class DemoAgent {
     await this.register(held.map((hold) => hold.id));
   }
 
-  /** Confirms all holds, and reports the guests as seen. A host that was declared dead stays silent. */
+  /** Confirms all holds, and reports the guests as leased and seen. A host that was declared dead stays silent. */
   async report(): Promise<void> {
     if (!this.isRunning) return;
     const { status, holds = [] } = await this.#hosts.get(this.#host);
@@ -46,6 +51,9 @@ export class DemoAgent {
         if (mac !== null)
           seen.push(...addresses.map(({ vrf, ip }): Seen => ({ vrf, ip, mac, source: 'lease', age: 5 })));
     }
+    const leased = seen.map(({ vrf, ip, mac }): GuestAddress => ({ vrf, ip, mac, guest: 'running', lease: 'current' }));
+    while (leased.length > 0)
+      await this.#hosts.reportGuests(this.#host, { addresses: leased.splice(0, GUEST_LIMITS.addresses) });
     for (const [ip, mac] of this.strangers) seen.push({ vrf: 'default', ip, mac, source: 'neighbor', age: 0 });
     await this.#hosts.reportSightings(this.#host, { seen });
   }
