@@ -72,6 +72,7 @@ import {
   webhookResend,
   webhookTest,
 } from './commands/webhook.ts';
+import { why } from './commands/why.ts';
 
 /** The one table behind parsing, help, completion, and the manual page, in the order of the help text. */
 export const COMMANDS: readonly Command[] = [
@@ -85,6 +86,7 @@ export const COMMANDS: readonly Command[] = [
   allocationRenew,
   allocationClaim,
   ...VM_COMMANDS,
+  why,
   ...HOST_COMMANDS,
   history,
   reconcile,

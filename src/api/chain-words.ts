@@ -1,0 +1,21 @@
+import type { Chain } from './schemas/why.ts';
+
+// The words in which the CLI and the console show the chain of a VM.
+
+export const LINK_TITLES: Readonly<Record<Chain['links'][number]['link'], string>> = {
+  allocation: 'Allocation',
+  mac: 'MAC',
+  host: 'Host',
+  agent: 'Agent',
+  dnsmasq: 'dnsmasq',
+  start: 'Start',
+  lease: 'Lease',
+  dns: 'DNS name',
+  seen: 'Last seen',
+};
+
+export function verdictOf({ broken, links }: Chain): string {
+  if (broken !== null) return `First broken link: ${LINK_TITLES[broken]}.`;
+  const unknown = new Set(links.flatMap(({ link, status }) => (status === 'unknown' ? LINK_TITLES[link] : [])));
+  return unknown.size === 0 ? 'No link is broken.' : `No broken link found. Unknown: ${[...unknown].join(', ')}.`;
+}

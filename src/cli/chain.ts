@@ -1,0 +1,65 @@
+// Finds and prints the chain of a VM, for `ippool why`.
+import colors from 'picocolors';
+import { LINK_TITLES, verdictOf } from '../api/chain-words.ts';
+import type { Chain } from '../api/schemas/why.ts';
+import { ApiError, type Client } from '../client/client.ts';
+import { PoolError } from '../errors.ts';
+import { parseAddress } from '../net/address.ts';
+import { parseMac } from '../net/mac.ts';
+import { vmIdOf } from './find-vm.ts';
+import { wrap } from './help/wrap.ts';
+import type { Output } from './output/output.ts';
+import { printable } from './output/printable.ts';
+
+const STATUS_WIDTH = 'unknown'.length;
+const TITLE_WIDTH = 'Allocation'.length;
+/** How many VMs a message names. */
+const MAX_NAMED = 5;
+
+/** @param text an ID, which always wins, or a host name, an address, or a MAC @throws PoolError `allocation_not_found` */
+export async function findChain(client: Client, text: string, vrf: string | undefined): Promise<Chain> {
+  const mac = parseMac(text);
+  const filter = parseAddress(text) ? { ip: text } : mac === undefined ? undefined : { mac };
+  if (!filter || (await isId(client, text))) return client.vms.why(await vmIdOf(client, text, vrf), { vrf });
+  const owners = new Set<string>();
+  for await (const { vm_id } of client.allocations.list({ ...filter, vrf })) if (vm_id) owners.add(vm_id);
+  if (owners.size > 1) {
+    const vm_ids = [...owners].slice(0, MAX_NAMED);
+    const message = `Several VMs have ${text} (${vm_ids.join(', ')}): use the ID of one`;
+    throw new PoolError('allocation_not_found', message, { ...filter, vm_ids });
+  }
+  // The service may know the MAC from a refused start.
+  const [id = mac] = owners;
+  if (id !== undefined) return client.vms.why(id, { vrf });
+  throw new PoolError('allocation_not_found', `No VM has ${text}: see ippool address ${text}`, filter);
+}
+
+async function isId(client: Client, text: string): Promise<boolean> {
+  try {
+    await client.vms.get(text);
+    return true;
+  } catch (error) {
+    if (error instanceof ApiError && [400, 404].includes(error.status)) return false;
+    throw error;
+  }
+}
+
+/** One line for each link, with its remedy below it. */
+export async function printChain(out: Output, chain: Chain): Promise<void> {
+  const { vm_id, links, refused_start: refused } = chain;
+  const color = colors.createColors(out.stdout.isTTY === true && colors.isColorSupported);
+  const paint = { ok: color.green, broken: color.red, unknown: color.yellow, skipped: color.dim };
+  const fit = (text: string, indent = 0) => wrap(printable(text), indent, out.columns);
+  const indent = STATUS_WIDTH + TITLE_WIDTH + 6;
+  await out.line(fit(`VM ${vm_id}:`));
+  for (const { link, status, text, remedy } of links) {
+    const head = `${paint[status](status.padEnd(STATUS_WIDTH))}  ${LINK_TITLES[link].padEnd(TITLE_WIDTH)}`;
+    await out.line(`  ${head}  ${fit(text, indent)}`);
+    if (remedy !== null) await out.line(`${' '.repeat(indent)}→ ${fit(remedy, indent + 2)}`);
+  }
+  if (refused && !links.some(({ remedy }) => remedy === refused.text)) {
+    const where = refused.host === null ? '' : ` on ${refused.host}`;
+    await out.line(`\n${fit(`Latest refused start, at ${refused.at}${where}: ${refused.text}`)}`);
+  }
+  await out.line(`\n${fit(verdictOf(chain))}`);
+}
