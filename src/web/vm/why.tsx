@@ -1,0 +1,67 @@
+import { useEffect, useState } from 'preact/hooks';
+import { LINK_TITLES, verdictOf } from '../../api/chain-words.ts';
+import type { Chain } from '../../api/schemas/why.ts';
+import { useLoaded } from '../live.ts';
+import { Panel } from '../overview/panels.tsx';
+import type { PageProps } from '../page.ts';
+import { Problem, Time } from '../parts.tsx';
+
+/** The reports of agents are not in the stream of changes, so the panel polls; milliseconds. */
+const POLL_MS = 5000;
+
+interface WhyProps extends Pick<PageProps, 'client' | 'live'> {
+  readonly id: string;
+  readonly vrf: string | undefined;
+}
+
+/** The chain from a VM's allocation to its lease, as `ippool why` shows it. */
+export function Why({ client, live, id, vrf }: WhyProps) {
+  const [round, setRound] = useState(0);
+  const { value: chain, error } = useLoaded(
+    live,
+    () => client.vms.why(id, { vrf }),
+    [id, vrf, round],
+    ({ type }) => /^(?:ip_|network|host_)/.test(type),
+  );
+  useEffect(() => {
+    const timer = setTimeout(() => setRound((last) => last + 1), POLL_MS);
+    return () => clearTimeout(timer);
+  }, [chain, error]);
+  return (
+    <Panel title="Diagnosis" look="why">
+      <Problem error={error} />
+      {chain && <Links chain={chain} />}
+    </Panel>
+  );
+}
+
+function Links({ chain }: { readonly chain: Chain }) {
+  const { broken, links, refused_start: refused } = chain;
+  return (
+    <>
+      <details open={broken !== null}>
+        <summary class="why-verdict" data-status={broken === null ? undefined : 'broken'} aria-live="polite">
+          {verdictOf(chain)}
+        </summary>
+        <ol>
+          {links.map(({ link, status, text, remedy }, index) => (
+            <li key={index} data-status={status}>
+              <small class="tag">{status}</small>
+              <b>{LINK_TITLES[link]}</b>
+              <div>
+                {text}
+                {remedy !== null && <p class="why-remedy">{remedy}</p>}
+              </div>
+            </li>
+          ))}
+        </ol>
+      </details>
+      {refused && !links.some(({ remedy }) => remedy === refused.text) && (
+        <p class="why-refusal">
+          Latest refused start, <Time at={refused.at} hasDay />
+          {refused.host !== null && ` on ${refused.host}`}: {refused.text}
+        </p>
+      )}
+    </>
+  );
+}
