@@ -9,6 +9,7 @@ import { linkTo } from '../route.ts';
 import { HostLink } from '../vms/vm-link.tsx';
 import { GuestConfig } from './guest-config.tsx';
 import { DnsNames, Nics } from './nics.tsx';
+import { Why } from './why.tsx';
 
 /** One VM: its NICs, its DNS names, the configuration of its guest, and which addresses it had. */
 export function VmPage({ client, live, route, can, id }: PageProps & { readonly id: string }) {
@@ -21,6 +22,7 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
   );
   const [isReleasing, setReleasing] = useState(false);
   if (vm === undefined) return <Pending error={error} />;
+  const why = <Why client={client} live={live} id={id} vrf={vrf} />;
   const history = can('audit') && <Timeline client={client} live={live} of={{ vm_id: id }} title="History" />;
   return (
     <div class="inventory">
@@ -51,6 +53,7 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
           </div>
           <div class="vm">
             <div>
+              {why}
               <Nics vm={vm} />
               <DnsNames vm={vm} />
               {history}
@@ -62,6 +65,7 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
       ) : (
         <>
           <p class="empty">No VM with this ID has an address.</p>
+          {why}
           {history}
         </>
       )}

@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Hypervisor, macOf, withoutProcess } from '../agent/site.ts';
+import { assertAccessible } from '../support/programs/chromium.ts';
+import { consoleSite, MARKUP } from './site.ts';
+
+describe("the diagnosis on a VM's page", () => {
+  it('names the broken link, and follows the repair and the reports of the agent', async (t) => {
+    const { client, open, server } = await consoleSite();
+    await client.networks.add({ name: 'lan', cidr: '10.183.0.0/28', unique_mac: true });
+    const hv1 = await new Hypervisor(t, 'hv1', server.url, { dnsmasqOf: withoutProcess }).start();
+    const nics = [{ name: 'eth0', networks: ['lan'], mac: macOf(1) }];
+    await client.vms.set('vm1', { hostname: 'web1', host: 'hvl', nics });
+    const { page, problems } = await open('#/vms/vm1');
+    const shows = (text: string) => page.locator('.why').getByText(text).waitFor();
+    await shows('First broken link: Host.');
+    await shows('Did you mean hv1?');
+
+    await client.vms.set('vm1', { host: 'hv1', force: true, nics });
+    await shows('No broken link found.');
+    hv1.agent.refused(hv1.vm(1), MARKUP);
+    await shows('First broken link: Start.');
+    await shows(MARKUP);
+    await assertAccessible(page);
+
+    await hv1.boot(1);
+    await page.getByText('No broken link found.').click();
+    await shows('The VM is running');
+    await shows('Latest refused start');
+    assert.deepEqual(problems, []);
+  });
+});
