@@ -1,4 +1,5 @@
 import { Mutex } from 'async-mutex';
+import type { NamedAddress } from '../api/name-blocks.ts';
 import type { HostFeedMessage, RegisteredHost } from '../api/schemas/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { defaultRouteOf } from '../guest/dhcp.ts';
@@ -34,7 +35,8 @@ export class AddressBook {
     if (saved || segments.every(({ isNew }) => isNew)) this.complete();
     for (const segment of segments)
       segment.setNetworks({ networks: [...(saved?.networks[segment.binding.dnsmasq] ?? [])], problems: [] });
-    this.#names = new Names(this.#networks, saved?.names.map(([key, name]) => [placeOf(key), name]) ?? []);
+    const named = saved?.names.map(([key, name]) => ({ ...placeOf(key), name })) ?? [];
+    this.#names = new Names(this.#networks, [...named, ...(saved?.aliased ?? [])]);
     this.#rebuild(segments);
   }
 
@@ -81,7 +83,7 @@ export class AddressBook {
 
   changeNames(names: HostFeedMessage['names']): void {
     for (const each of names) {
-      if (!this.#names.set(each, each.name ?? undefined)) continue;
+      if (!this.#names.set(each)) continue;
       this.#isSaved = false;
       this.#refresh(each);
     }
@@ -119,8 +121,7 @@ export class AddressBook {
       if (this.#isSaved || !this.isComplete) return;
       this.#isSaved = true;
       const networks = Object.fromEntries(this.segments.map((each) => [each.binding.dnsmasq, each.networks]));
-      const names = Array.from(this.#names, ([place, name]): [string, string] => [keyOf(place), name]);
-      await this.#folder.writeNetworks({ networks, names }).catch((error: unknown) => {
+      await this.#folder.writeNetworks({ networks, ...this.#names.toSaved() }).catch((error: unknown) => {
         this.#isSaved = false;
         this.#log.warn((error as Error).message);
       });
@@ -138,7 +139,7 @@ export class AddressBook {
 
   #rebuild(segments: readonly Segment[]): void {
     const all: [Place, Content][] = [];
-    for (const [place, name] of this.#names) if (!this.#users.has(keyOf(place))) all.push([place, { name }]);
+    for (const named of this.#names) if (!this.#users.has(keyOf(named))) all.push([named, contentOf(named)]);
     for (const place of Array.from(this.#users.keys(), placeOf)) {
       const content = this.#contentAt(place);
       if (content) all.push([place, content]);
@@ -147,17 +148,24 @@ export class AddressBook {
   }
 
   #contentAt(place: Place): Content | undefined {
+    const [named, local] = [this.#names.get(place), this.#localContentAt(place)];
+    return named ? { ...contentOf(named), ...local } : local;
+  }
+
+  #localContentAt(place: Place): Content | undefined {
     const key = keyOf(place);
     const { id: vm, dhcp = [], view } = this.userOf(place) ?? {};
     const rank = dhcp.findIndex((each) => keyOf(each) === key);
     const entry = dhcp[rank];
+    if (!entry) return undefined;
     const defaultRoute = view && defaultRouteOf(view.vm.nics, place);
     // The record of a VM that has just started is ahead of the feed.
-    if (entry)
-      return { mac: entry.mac, name: entry.name ?? undefined, isTemporary: entry.temporary, rank, vm, defaultRoute };
-    const name = this.#names.get(place);
-    return name === undefined ? undefined : { name };
+    return { mac: entry.mac, name: entry.name ?? undefined, isTemporary: entry.temporary, rank, vm, defaultRoute };
   }
+}
+
+function contentOf({ name, aliases }: NamedAddress): Content {
+  return { name: name ?? undefined, aliases };
 }
 
 /** Reverses {@link keyOf}. */

@@ -1,35 +1,47 @@
-import { type NameBlock, NameBlocks } from '../api/name-blocks.ts';
+import { type NameBlock, NameBlocks, type NamedAddress } from '../api/name-blocks.ts';
 import { parseAddress } from '../net/address.ts';
 import { type Cidr, contains, parseCidr } from '../net/cidr.ts';
-import type { Place } from './record.ts';
+import { keyOf, type Place } from './record.ts';
+import type { SavedNetworks } from './state-folder.ts';
+
+type SavedNames = Pick<SavedNetworks, 'names' | 'aliased'>;
 
 /** The DNS names of the networks that this host serves, in the same blocks as the service has them. */
 export class Names {
   readonly #networks = new Map<string, { readonly vrf: string; readonly cidr: Cidr; readonly blocks: NameBlocks }>();
 
-  constructor(networks: readonly { readonly vrf: string; readonly cidr: string }[], names: Iterable<[Place, string]>) {
+  constructor(networks: readonly { readonly vrf: string; readonly cidr: string }[], names: Iterable<NamedAddress>) {
     for (const { vrf, cidr: text } of networks) {
       const cidr = parseCidr(text);
       if (cidr) this.#networks.set(`${vrf} ${text}`, { vrf, cidr, blocks: new NameBlocks(vrf) });
     }
-    for (const [place, name] of names) this.set(place, name);
+    for (const each of names) this.set(each);
   }
 
   get digests(): string[] {
     return this.#blocks.map(({ digest }) => digest);
   }
 
-  *[Symbol.iterator](): Generator<[Place, string], void, void> {
-    for (const { vrf, names } of this.#blocks) for (const [ip, name] of names) yield [{ vrf, ip }, name];
+  *[Symbol.iterator](): Generator<NamedAddress, void, void> {
+    for (const { names } of this.#blocks) yield* names.values();
   }
 
-  get(place: Place): string | undefined {
+  get(place: Place): NamedAddress | undefined {
     return this.#blockOf(place)?.names.get(place.ip);
   }
 
-  /** Ignores an address outside the networks. @returns whether the name has changed */
-  set(place: Place, name: string | undefined): boolean {
-    return this.#blockOf(place)?.set(place.ip, name) ?? false;
+  /** Ignores an address outside the networks. @returns whether its names have changed */
+  set(address: NamedAddress): boolean {
+    return this.#blockOf(address)?.set(address.ip, address.name ?? undefined, address.aliases) ?? false;
+  }
+
+  /** The form of the state folder. */
+  toSaved(): SavedNames {
+    const all = [...this];
+    return {
+      names: all.flatMap((each) => (each.name === null ? [] : [[keyOf(each), each.name] as const])),
+      aliased: all.filter(({ aliases }) => aliases),
+    };
   }
 
   /** The addresses in all blocks that have none of these digests. */

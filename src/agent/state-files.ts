@@ -38,6 +38,11 @@ const Record2 = Type.Object({
 const Networks = Type.Object({
   networks: Type.Record(Type.String(), Type.Array(Type.Object({ cidr: Type.String() }))),
   names: Type.Array(Type.Tuple([Type.String(), Type.String()])),
+  aliased: Type.Optional(
+    Type.Array(
+      Type.Object({ ...PLACE, name: Type.Union([Type.String(), Type.Null()]), aliases: Type.Array(Type.String()) }),
+    ),
+  ),
 });
 
 const Owner = Type.Object({ machine: Type.Array(Type.String()), isRefused: Type.Boolean() });

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { NamedAddress } from '../api/name-blocks.ts';
 import type { ServedNetwork } from '../api/schemas/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { PoolError } from '../errors.ts';
@@ -18,6 +19,8 @@ export interface SavedNetworks {
   readonly networks: Readonly<Record<string, readonly ServedNetwork[]>>;
   /** DNS names by VRF and address. */
   readonly names: readonly (readonly [key: string, name: string])[];
+  /** The addresses that have aliases. They are apart from `names`, so that earlier agents can read the file. */
+  readonly aliased?: readonly NamedAddress[];
 }
 
 /** The machine that the cache belongs to. */

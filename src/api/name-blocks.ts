@@ -6,10 +6,18 @@ const NEIGHBOR_BITS = 6n;
 /** The limit of blocks in a network. It is prime, so that addresses with a regular stride are spread too. */
 const BLOCKS = 509n;
 
+/** The host name and the aliases of an address, as a feed sends them. An address with neither has no entry in a block. */
+export interface NamedAddress {
+  readonly vrf: string;
+  readonly ip: string;
+  readonly name: string | null;
+  readonly aliases?: readonly string[];
+}
+
 /** The DNS names of some addresses in one VRF. */
 export class NameBlock {
   readonly vrf: string;
-  readonly #names = new Map<string, string>();
+  readonly #names = new Map<string, NamedAddress>();
   #digest: string | undefined;
 
   constructor(vrf: string) {
@@ -17,14 +25,14 @@ export class NameBlock {
   }
 
   /** By address. */
-  get names(): ReadonlyMap<string, string> {
+  get names(): ReadonlyMap<string, NamedAddress> {
     return this.#names;
   }
 
   /** 16 hexadecimal digits that depend only on the VRF, the addresses, and their names. */
   get digest(): string {
     if (this.#digest === undefined) {
-      const text = [this.vrf, ...Array.from(this.#names, ([ip, name]) => `${ip} ${name}`).sort()].join('\n');
+      const text = [this.vrf, ...Array.from(this.#names.values(), lineOf).sort()].join('\n');
       this.#digest = [1, 2].map((seed) => hex32(new KeyedHash(seed).of(text))).join('');
     }
     return this.#digest;
@@ -35,11 +43,19 @@ export class NameBlock {
     return this.#digest !== undefined;
   }
 
-  /** @returns whether the name has changed */
-  set(ip: string, name: string | undefined): boolean {
-    if (this.#names.get(ip) === name) return false;
-    if (name === undefined) this.#names.delete(ip);
-    else this.#names.set(ip, name);
+  /** Returns an entry without names if the block has none for the address. */
+  get(ip: string): NamedAddress {
+    return this.#names.get(ip) ?? { vrf: this.vrf, ip, name: null };
+  }
+
+  /** @returns whether the names have changed */
+  set(ip: string, name: string | undefined, aliases?: readonly string[]): boolean {
+    const entry = { vrf: this.vrf, ip, name: name ?? null };
+    const former = this.get(ip);
+    if (former.name === entry.name && former.aliases?.join() === aliases?.join()) return false;
+    if (aliases) this.#names.set(ip, { ...entry, aliases });
+    else if (name !== undefined) this.#names.set(ip, entry);
+    else this.#names.delete(ip);
     this.#digest = undefined;
     return true;
   }
@@ -69,4 +85,9 @@ export class NameBlocks {
     if (!block) this.#blocks.set(number, (block = new NameBlock(this.#vrf)));
     return block;
   }
+}
+
+/** No name contains a tab. An agent that knows no aliases computes the same digest for each block that has none. */
+function lineOf({ ip, name, aliases }: NamedAddress): string {
+  return `${ip} ${name ?? ''}${aliases ? `\t${aliases.join()}` : ''}`;
 }

@@ -26,6 +26,16 @@ describe('blocks of names', () => {
     assert.notEqual(digestOf('red', '10.0.0.2 a', '10.0.0.3 b'), digest);
   });
 
+  it('have another digest for other aliases, and the former one without them', () => {
+    const block = new NameBlock('default');
+    block.set('10.0.0.2', 'a');
+    const digests = [['b', ['www']], ['b', ['shop']], [undefined, ['b']], ['b']].map((names) => {
+      assert.equal(block.set('10.0.0.3', ...names), true);
+      return block.digest;
+    });
+    assert.deepEqual([new Set(digests).size, digests.at(-1)], [4, digest]);
+  });
+
   it('keep neighbors together, and spread scattered addresses over a limited number', () => {
     const countFor = (stride) => {
       const blocks = new NameBlocks('default');

@@ -100,6 +100,25 @@ describe('ippool agent', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('PTR', '10.88.0.11'), ['web2.vm.test']);
   });
 
+  it('resolves an alias on both hosts, unless a VM has it as its host name', async () => {
+    const everywhere = async (name: string, ip: string) => {
+      for (const server of ['10.88.0.1', '10.88.0.2'])
+        await host.machine.until(
+          `test "$(busybox nslookup -type=A ${name} ${server} | grep '^Address: ')" = 'Address: ${ip}'`,
+        );
+    };
+    const update = (vm_id: string, names: object) =>
+      host.run(
+        `${api('POST', 'allocations')} --json ${quoted(JSON.stringify({ network: 'default', vm_id, nic: 'eth0', ...names }))}`,
+      );
+    await update('vm1', { aliases: ['shop'] });
+    await update('vm2', { aliases: ['www', 'web1', 'web4'], ptr: 'mail.example.org' });
+    await everywhere('www.vm.test', '10.88.0.11');
+    for (const name of ['shop.vm.test', 'web1.vm.test']) await everywhere(name, '10.88.0.10');
+    assert.deepEqual(await host.resolve('PTR', '10.88.0.11'), ['web2.vm.test']);
+    await update('vm2', { aliases: ['www', 'web4'] });
+  });
+
   it('keeps an address from other VMs while it is killed, and frees it with its lease afterwards (rule 1)', async () => {
     await kill('hv1.pid', 'KILL');
     await host.run(api('DELETE', 'vms/vm1'));
@@ -109,6 +128,7 @@ describe('ippool agent', { skip: missingHost() }, () => {
     await startAgent('hv1');
     await host.machine.until(`${api('GET', 'hosts/hv1')} | grep '"held_addresses":0'`);
     assert.deepEqual(await host.resolve('A', 'web1.vm.test'), []);
+    assert.deepEqual(await host.resolve('A', 'shop.vm.test'), []);
     await declare(4, 'hv1');
     assert.match(await lease(4), /^10.88.0.10 10.88.0.1 /);
   });
@@ -131,6 +151,8 @@ describe('ippool agent', { skip: missingHost() }, () => {
     await startAgent('hv1');
     assert.match(await lease(4), /^10.88.0.10 10.88.0.1 /);
     assert.deepEqual(await host.resolve('A', 'web2.vm.test'), ['10.88.0.11']);
+    assert.deepEqual(await host.resolve('A', 'www.vm.test'), ['10.88.0.11']);
+    assert.deepEqual(await host.resolve('A', 'web4.vm.test'), ['10.88.0.10']);
     await kill('hv1.pid', 'TERM');
   });
 });

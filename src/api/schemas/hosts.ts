@@ -1,7 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { Hostname } from '../schema.ts';
-import { GUEST_METADATA } from './metadata.ts';
+import { ALLOCATION_METADATA, GUEST_METADATA } from './metadata.ts';
 import { Time, Vrf } from './networks.ts';
 import { NicRequest, Vm } from './vms.ts';
 
@@ -272,7 +272,7 @@ export const HostFeedRequest = Type.Object(
 );
 
 export const HostFeedMessage = Type.Object({
-  names: Type.Array(Type.Object({ ...PLACE, name: OptionalText })),
+  names: Type.Array(Type.Object({ ...PLACE, name: OptionalText, aliases: ALLOCATION_METADATA.aliases })),
   vms: Type.Array(HostVm),
   stale: Type.Optional(
     Type.Array(Type.String(), {

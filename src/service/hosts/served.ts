@@ -1,3 +1,4 @@
+import type { GivenNames } from '../../net/host-name.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { type Allocation, ownerOf } from '../../pool/allocation.ts';
 import { findSameMac } from '../../pool/decide/mac.ts';
@@ -5,11 +6,10 @@ import type { Network } from '../../pool/network.ts';
 import { storedOwner } from '../../pool/normalize.ts';
 
 /** What DHCP and DNS serve of an allocation. */
-export interface ServedAddress {
+export interface ServedAddress extends GivenNames {
   readonly ip: string;
   /** Undefined: DHCP does not serve the address. */
   readonly mac: string | undefined;
-  readonly name: string | undefined;
   /** It floats or expires. */
   readonly isTemporary: boolean;
   /** See {@link rankOf}. */
@@ -49,15 +49,17 @@ export class ServedNetworks {
       ip: network.ipAt(allocation.offset),
       mac: mac !== undefined && isOfferedTo(mac, network, allocation) ? mac : undefined,
       name: hostname,
+      aliases: allocation.attributes.meta?.aliases,
       isTemporary: floating ?? expires_at !== undefined,
       rank: rankOf(allocation),
     };
   }
 }
 
-/** The DNS name of an allocation. @param source see {@link ServedNetworks.sourceOf} */
-export function servedNameOf(allocation: Allocation, source: Network | undefined): string | undefined {
-  return isServed(allocation, source) ? allocation.attributes.hostname : undefined;
+/** The DNS names of an allocation. @param source see {@link ServedNetworks.sourceOf} */
+export function servedNamesOf(allocation: Allocation, source: Network | undefined): GivenNames {
+  const { hostname, meta } = allocation.attributes;
+  return isServed(allocation, source) ? { name: hostname, aliases: meta?.aliases } : {};
 }
 
 /** The new address of a renumbered VM is not served while the VM still has its old one, which is also what its hook gets. */

@@ -115,7 +115,7 @@ export class Site {
     const names = new Names([{ vrf: 'default', cidr: CIDR }], []);
     let own = 0;
     for await (const message of this.admin.hosts.feed(this.#hosts.at(-1)!.name)) {
-      for (const each of message.names) names.set(each, each.name ?? undefined);
+      for (const each of message.names) names.set(each);
       if (message.vms.length > 0) own += JSON.stringify(message.vms).length;
       if (message.complete) break;
     }

@@ -63,7 +63,7 @@ async function resume({ hv1 }, known) {
   const names = new Names([{ vrf: 'default', cidr: CIDR }], []);
   const sent = { names: [], vms: [], stale: [] };
   for await (const message of hv1.client.hosts.resumeFeed('hv1', known)) {
-    for (const each of message.names) names.set(each, each.name);
+    for (const each of message.names) names.set(each);
     sent.names.push(...message.names.map(({ name }) => name));
     sent.vms.push(...message.vms.map(({ vm }) => vm.vm_id));
     sent.stale.push(...(message.stale ?? []));

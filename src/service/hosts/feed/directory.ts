@@ -1,4 +1,4 @@
-import { type NameBlock, NameBlocks } from '../../../api/name-blocks.ts';
+import { type NameBlock, NameBlocks, type NamedAddress } from '../../../api/name-blocks.ts';
 import { SetMap } from '../../../collections/set-map.ts';
 import type { Steps } from '../../../collections/steps.ts';
 import { type Allocation, ownerOf } from '../../../pool/allocation.ts';
@@ -7,7 +7,7 @@ import { guestIdOf } from '../../../pool/link.ts';
 import type { Network } from '../../../pool/network.ts';
 import { storedOwner } from '../../../pool/normalize.ts';
 import { placedOn } from '../../core/serving-hosts.ts';
-import { servedNameOf } from '../served.ts';
+import { servedNamesOf } from '../served.ts';
 import type { FeedMessage } from './message.ts';
 
 const NAMES_PER_MESSAGE = 1000;
@@ -23,7 +23,7 @@ interface Placement {
 /** What all feeds need of one network: its DNS names, and the VMs of each host. Call {@link refresh} before reading it. */
 export class Directory {
   readonly network: Network;
-  /** See {@link servedNameOf}. Hosts that differ in it see different names, and need separate directories. */
+  /** See {@link servedNamesOf}. Hosts that differ in it see different names, and need separate directories. */
   readonly source: Network | undefined;
   /** Stops following the network. */
   readonly close: () => void;
@@ -37,7 +37,7 @@ export class Directory {
   #isLoaded = false;
   readonly #dirty = new Set<bigint>();
   /** The names that have changed since the last {@link takeChanges}, by address. */
-  #changes = new Map<string, string | null>();
+  #changes = new Map<string, NamedAddress>();
 
   /** @param onChange called while an event is being applied, so it must not read the pool */
   constructor(network: Network, source: Network | undefined, onChange: () => void) {
@@ -70,7 +70,7 @@ export class Directory {
     for (const offset of [...this.#dirty]) {
       if (!this.#dirty.delete(offset)) continue;
       const change = this.#read(offset, this.network.byOffset(offset));
-      if (change) this.#changes.set(change.ip, change.name ?? null);
+      if (change) this.#changes.set(change.ip, change);
       yield READ;
     }
   }
@@ -93,7 +93,7 @@ export class Directory {
         if (unmatched.delete(block.digest)) continue;
       }
       if (!this.#messages.has(block)) yield cost;
-      const message = this.#messages.get(block) ?? { names: this.#listOf(block.names), vms: [], isComplete: false };
+      const message = this.#messages.get(block) ?? { names: [...block.names.values()], vms: [], isComplete: false };
       this.#messages.set(block, message);
       yield message;
     }
@@ -101,7 +101,7 @@ export class Directory {
 
   /** The messages for agents that have had all names before. */
   takeChanges(): FeedMessage[] {
-    const names = this.#listOf(this.#changes);
+    const names = [...this.#changes.values()];
     this.#changes = new Map();
     const messages: FeedMessage[] = [];
     while (names.length > 0) messages.push({ names: names.splice(0, NAMES_PER_MESSAGE), vms: [], isComplete: true });
@@ -113,16 +113,16 @@ export class Directory {
     this.#onChange();
   }
 
-  /** @returns the name, if it has changed */
-  #read(offset: bigint, allocation: Allocation | undefined): { ip: string; name: string | undefined } | undefined {
+  /** @returns the names, if they have changed */
+  #read(offset: bigint, allocation: Allocation | undefined): NamedAddress | undefined {
     const ip = this.network.ipAt(offset);
     // A range that has replaced this address is listed under its own first address.
     this.#place(ip, allocation?.offset === offset ? allocation : undefined);
-    const name = allocation && servedNameOf(allocation, this.source);
+    const { name, aliases } = allocation ? servedNamesOf(allocation, this.source) : {};
     const block = this.#names.blockOf(this.network.origin + offset);
-    if (!block.set(ip, name)) return undefined;
+    if (!block.set(ip, name, aliases)) return undefined;
     this.#messages.delete(block);
-    return { ip, name };
+    return block.get(ip);
   }
 
   #place(ip: string, allocation: Allocation | undefined): void {
@@ -136,9 +136,5 @@ export class Directory {
       this.#placementsByIp.add(ip, placement);
       this.#placementsByHost.add(host, placement);
     }
-  }
-
-  #listOf(names: ReadonlyMap<string, string | null>): FeedMessage['names'][number][] {
-    return Array.from(names, ([ip, name]) => ({ vrf: this.network.vrf, ip, name }));
   }
 }

@@ -1,9 +1,9 @@
+import type { NamedAddress } from '../../../api/name-blocks.ts';
 import type { LocalVm } from '../local-vm.ts';
 
 /** The current state of some addresses and VMs. Feeds that send the same content share one object, so that it is encoded once. */
 export interface FeedMessage {
-  /** A null name means that the address has none. */
-  readonly names: readonly { readonly vrf: string; readonly ip: string; readonly name: string | null }[];
+  readonly names: readonly NamedAddress[];
   readonly vms: readonly LocalVm[];
   /** The digests that the agent has sent and that match no block of names. */
   readonly stale?: readonly string[];
