@@ -36,6 +36,7 @@ export function serverOf({ health, identify = anonymous, limits }: AppOptions, b
       ctx.state.operation = operation;
       const set = (headers: Record<string, string>) => ctx.set(headers);
       const scope = await (limits ? limits.admit(ctx.req, operation, () => scopeNow(ctx), set) : scopeNow(ctx));
+      ctx.state.scope = scope;
       refuseDryRuns(new URLSearchParams(ctx.querystring));
       if (ctx.method !== 'DELETE' || !hasBody(ctx)) return untilAbandoned(ctx, scope);
       refuseDryRuns(Object.entries(await readStray(ctx)));

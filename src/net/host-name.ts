@@ -1,9 +1,14 @@
 const LABEL = /^(?!-)[a-z\d-]{1,63}(?<!-)$/i;
 const MAX_LENGTH = 253;
 
+/** Whether a text is a host name without a dot. */
+export function isLabel(text: string): boolean {
+  return LABEL.test(text);
+}
+
 /** Whether a text is a host name of RFC 1123, without a final dot. */
 export function isHostName(text: string): boolean {
-  return text.length <= MAX_LENGTH && text.split('.').every((label) => LABEL.test(label));
+  return text.length <= MAX_LENGTH && text.split('.').every(isLabel);
 }
 
 /** A text if it is a host name, or else a similar one, such as `My-VM-1` for `My VM_1`; undefined if it has no letter or digit. */

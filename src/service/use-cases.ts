@@ -53,6 +53,7 @@ import { DecisionChecks, type DecisionChecksOptions } from './core/checks.ts';
 import type { LocalDhcp } from './core/dhcp-servers.ts';
 import { GrowthGuard } from './core/growth-guard.ts';
 import { Gate, type GateOptions } from './core/gate.ts';
+import { NameWarnings } from './core/name-warnings.ts';
 import { Quotas } from './core/quotas.ts';
 import { RealizationGuard } from './cloud/realization/guard.ts';
 import { type RealizationTasks, type RealizationUseCases, realizationUseCases } from './cloud/realization/use-cases.ts';
@@ -101,6 +102,7 @@ export interface UseCases
   /** Says what these changes would do, and does nothing. */
   readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'renew' | 'releaseById'>;
   readonly bulk: Bulk;
+  readonly nameWarnings: NameWarnings;
   readonly vms: VmAddresses;
   readonly networks: Networks;
   readonly containers: Containers;
@@ -212,6 +214,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const { heapShare, onCommit, localDhcp, applier, log } = options;
   const growth = new GrowthGuard({ pool, hosts, localDhcp });
   const gate = new Gate({ store: options.store, reducers, applier, log });
+  const nameWarnings = new NameWarnings(visibility, tokens.tenants);
   const checks = new DecisionChecks({
     pool,
     visibility,
@@ -221,6 +224,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     guard,
     agents,
     growth,
+    nameWarnings,
     heapShare,
   });
   const transactions = new Transactions({
@@ -306,6 +310,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     allocations,
     dryAllocations: new Allocations({ ...allocating, transactions: withoutCommit(transactions) }),
     listing,
+    nameWarnings,
     addressList: new AddressList({ transactions, strangersIn: (network) => seeing.sightings.strangersIn(network) }),
     search: new SearchService({ pool, transactions, visibility }),
     vms: new VmAddresses({ pool, transactions, visibility, tenants: tokens.tenants }),

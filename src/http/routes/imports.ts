@@ -48,6 +48,7 @@ export function importHandlers(
     'POST /api/v1/import': async (ctx, { query, body }) => {
       const dryRun = query.dry_run ?? false;
       const scope = untilAbandoned(ctx, scopeOf(ctx), dryRun);
+      ctx.state.scope = scope; // The warnings about names belong to this object.
       const ignored = new Set<string>();
       requireList(body);
       const accountSpecs = (body.accounts ?? []).map(accountSpecOf);

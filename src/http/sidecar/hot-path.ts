@@ -97,6 +97,8 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     const wait = waitOf(response, body.wait);
     if (wait) response.once(WAITS, () => endWhenRefused(response, scope, scopeNow));
     const reply = await calls.allocate(scope, DEFAULT_NETWORK_ID, body, vrf, wait);
+    const ofNames = body.hostname ? useCases.nameWarnings.of(scope) : undefined;
+    if (ofNames) for (const text of await ofNames) addWarning(headers, text);
     // While the request waits, its caller is identified again, which makes another scope.
     return published ? { ...reply, usedScope: scope } : reply;
   };
@@ -161,7 +163,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
       const { status, body, usedScope } = await reply(request, scope, headers, response);
       const warning =
         published && caller && request.method !== 'GET' ? await published(usedScope ?? caller) : undefined;
-      if (warning !== undefined) headers.Warning = [headers.Warning ?? [], warningOf(warning)].flat().map(String);
+      if (warning !== undefined) addWarning(headers, warning);
       headers['Content-Type'] = JSON_TYPE;
       headers['Content-Length'] = 0; // its place: sendJson knows the value
       if (revisions) Object.assign(headers, revisionHeaders(revisions, request.method, caller));
@@ -181,6 +183,10 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     const call = callOf(request);
     return call && isAdmitted(request) ? handle(call, request, response) : regular(request, response);
   };
+}
+
+function addWarning(headers: OutgoingHttpHeaders, text: string): void {
+  headers.Warning = [headers.Warning ?? [], warningOf(text)].flat().map(String);
 }
 
 function isVm(text: string): boolean {
