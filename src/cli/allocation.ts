@@ -1,7 +1,7 @@
 import type { LastSeen } from '../api/schemas/sightings.ts';
 import type { NetworkAllocation } from '../client/client.ts';
 import { formatAddress, parseAddress } from '../net/address.ts';
-import { metadataFacts } from './metadata.ts';
+import { metadataFacts, nameFacts } from './metadata.ts';
 import type { Listed } from './output/table.ts';
 
 // How the command line shows an allocation.
@@ -32,6 +32,7 @@ export function factsOf(allocation: NetworkAllocation): [string, string | undefi
     ['Status', status === 'allocated' ? '' : status],
     ['VM', ownerOf(allocation)],
     ['Hostname', allocation.hostname],
+    ...nameFacts(allocation),
     ['MAC', allocation.mac ?? undefined],
     ['Description', allocation.description],
     ['Tags', allocation.tags.join(', ')],

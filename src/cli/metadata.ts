@@ -1,7 +1,8 @@
 import { METADATA_FIELDS, type MetadataField } from '../api/metadata-fields.ts';
 import { formatMetadata, parseMetadata } from '../api/metadata-text.ts';
+import type { NetworkAllocation } from '../client/client.ts';
 import type { Flag } from './parse/flag.ts';
-import { type Input, flagError } from './parse/input.ts';
+import { defined, type Input, flagError } from './parse/input.ts';
 
 // Metadata in flags, and for people.
 
@@ -21,6 +22,27 @@ export const METADATA_FLAGS: readonly Flag[] = FIELDS.map(([name, { kind, help, 
 export const ALLOCATION_METADATA_FLAGS: readonly Flag[] = METADATA_FLAGS.filter(({ name }) =>
   ['role', 'purpose', 'environment', 'labels'].includes(name),
 );
+
+/** The further DNS names of a VM or an allocation. */
+export const NAME_FLAGS: readonly Flag[] = [
+  { name: 'aliases', kind: 'list', allowsEmpty: true, help: "Further DNS names in the network's domain, or none" },
+  { name: 'ptr', kind: 'text', allowsEmpty: true, help: "Name for the PTR record in the site's DNS, or none" },
+];
+
+/** What {@link NAME_FLAGS} set. */
+export function namesIn(input: Input) {
+  return defined({ aliases: input.clearableList('aliases'), ptr: input.clearable('ptr') });
+}
+
+export function nameFacts({
+  aliases,
+  ptr,
+}: Pick<NetworkAllocation, 'aliases' | 'ptr'>): [string, string | undefined][] {
+  return [
+    ['Aliases', aliases?.join(', ')],
+    ['PTR', ptr],
+  ];
+}
 
 /** What the flags set. @throws PoolError `usage` */
 export function metadataIn(input: Input): Metadata {

@@ -121,6 +121,8 @@ export class AddressRows {
       labels: labels && (parseMetadata(METADATA_FIELDS.labels, labels) ?? labels),
       floating: flagOf(values.floating),
       host: values.host,
+      aliases: values.aliases?.match(/[^\s,;]+/g) ?? undefined,
+      ptr: values.ptr,
     };
     return { item, changes };
   }

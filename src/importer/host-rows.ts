@@ -37,7 +37,7 @@ function requestOf({ ip: text, mac, name, hostname = name, aliases = [] }: Stati
     ...(withoutPadding(text) === text ? [] : [`${text} is read as decimal`]),
     ...(aliases.length === 0
       ? []
-      : [`without ${quoted(aliases.join(' '))}: an allocation has one hostname and one MAC`]),
+      : [`without ${quoted(aliases.join(' '))}: only the first name and the first MAC are read`]),
   ];
   return { item: { ip, prefix, vm_id, hostname, mac: mac && (macIn(mac) ?? mac) }, changes };
 }

@@ -14,7 +14,7 @@ type Refusal = ImportResult['refused'][number];
 /** A row without one of these is still useful. */
 const OPTIONAL: ReadonlySet<string> = new Set([
   ...['hostname', 'mac', 'description', 'tags', 'vm_id', 'nic', 'expires_at', 'role', 'purpose', 'environment'],
-  ...['labels', 'host', 'name', 'vlan', 'site', 'region', 'owner', 'gateway'],
+  ...['labels', 'aliases', 'ptr', 'host', 'name', 'vlan', 'site', 'region', 'owner', 'gateway'],
 ]);
 
 export interface RowCheckOptions {

@@ -42,6 +42,8 @@ export const ADDRESS_FIELDS: Vocabulary = {
   environment: [],
   labels: [],
   floating: [],
+  aliases: ['dns aliases', 'cnames'],
+  ptr: [],
 };
 
 /** The headings of the hypervisor, beside a column of VMs. The best one comes first. */

@@ -98,15 +98,21 @@ export const GUEST_METADATA = {
   boot_file_uefi: METADATA.boot_file_uefi,
 } as const;
 
-const ALIASES_RULE = 'a list of at most 16 DNS names such as www';
+const ALIASES_RULE = 'a list of at most 16 DNS names such as www, of letters, digits, hyphens, and dots';
 const PTR_RULE = 'a fully qualified name such as mail.example.org';
+const LABEL = '(?!-)[A-Za-z0-9-]{1,63}(?<!-)';
 const Aliases = Type.Unsafe<readonly string[]>({
   type: 'array',
   maxItems: 16,
-  items: { ...DOMAIN, maxLength: 253 },
+  items: { type: 'string', maxLength: 253, pattern: `^${LABEL}(?:\\.${LABEL})*\\.?$` },
   description: ALIASES_RULE,
 });
-const Ptr = Type.Unsafe<string>({ ...DOMAIN, maxLength: 253, description: PTR_RULE });
+const Ptr = Type.Unsafe<string>({
+  type: 'string',
+  maxLength: 253,
+  pattern: `^(?:${LABEL}(?:\\.${LABEL})+\\.?)?$`,
+  description: PTR_RULE,
+});
 
 /** What an allocation may have of it. */
 export const ALLOCATION_METADATA = {

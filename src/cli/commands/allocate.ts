@@ -6,7 +6,7 @@ import { DATE_FLAGS, MAP_FLAG } from '../exchange/read-flags.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
-import { ALLOCATION_METADATA_FLAGS, metadataIn } from '../metadata.ts';
+import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, namesIn } from '../metadata.ts';
 
 const DEFAULT_NETWORK = 'default';
 /** Flags of --from alone … */
@@ -46,6 +46,7 @@ export const allocate: Command = {
     { name: 'ttl', short: 'T', kind: 'text', help: 'Lease: seconds, 90m, 12h, 7d (default: until released)' },
     { name: 'wait', kind: 'text', help: `Seconds to wait if no address is free; at most ${WAIT_LIMIT}` },
     ...ATTRIBUTE_FLAGS,
+    ...NAME_FLAGS,
     ...ALLOCATION_METADATA_FLAGS,
     {
       name: 'idempotency-key',
@@ -127,6 +128,7 @@ function requestOf(input: Input): AllocationRequest {
     mac: input.text('mac'),
     description: input.text('description'),
     tags: input.clearableList('tags'),
+    ...namesIn(input),
     ...metadataIn(input),
     ttl: input.seconds('ttl'),
     wait: input.whole('wait', 1, WAIT_LIMIT),

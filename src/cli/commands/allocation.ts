@@ -3,7 +3,7 @@ import { factsOf, spanOf } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { findAllocation, searchAreaOf } from '../find-allocation.ts';
 import { defined, missingInputError } from '../parse/input.ts';
-import { ALLOCATION_METADATA_FLAGS, metadataIn } from '../metadata.ts';
+import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, namesIn } from '../metadata.ts';
 import { ATTRIBUTE_FLAGS } from './allocate.ts';
 
 // Commands for one allocation, named by its id or address.
@@ -34,6 +34,7 @@ export const allocationEdit: Command = {
   help: "Change an allocation's hostname, MAC, tags, or metadata",
   flags: [
     ...ATTRIBUTE_FLAGS.map((flag) => ({ ...flag, help: `${flag.help}; none clears it` })),
+    ...NAME_FLAGS,
     ...ALLOCATION_METADATA_FLAGS,
     ...PLACE_FLAGS,
   ],
@@ -45,6 +46,7 @@ export const allocationEdit: Command = {
       mac: input.clearable('mac'),
       description: input.clearable('description'),
       tags: input.clearableList('tags'),
+      ...namesIn(input),
       ...metadataIn(input),
     });
     if (Object.keys(change).length === 0) {

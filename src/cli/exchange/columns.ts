@@ -27,6 +27,8 @@ export const COLUMNS = [
   ...METADATA,
   'floating',
   'host',
+  'aliases',
+  'ptr',
 ] as const;
 
 export function cellsOf(allocation: NetworkAllocation): string[] {

@@ -10,7 +10,7 @@ export interface StaticHost {
   readonly name?: string | undefined;
   /** Undefined: the same as the name. */
   readonly hostname?: string | undefined;
-  /** Further names or MAC addresses, for which an allocation has no place. */
+  /** Further names, MAC addresses, or remarks, which are not imported. */
   readonly aliases?: readonly string[];
 }
 
