@@ -34,7 +34,7 @@ export const NicRequest = Type.Object(
     primary_networks: Type.Optional(
       nullable(
         Type.Array(Reference, { maxItems: 4 }),
-        "a list of those of the NIC's networks that give the default route; it makes the NIC primary unless it is empty",
+        "a list of up to 4 of the NIC's networks, which give the default route; it makes the NIC primary unless it is empty",
       ),
     ),
   },
