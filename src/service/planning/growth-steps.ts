@@ -51,14 +51,14 @@ export function growthOf(options: DhcpServersOptions, scope: Scope, resize: Resi
     ),
   ];
   const steps = [
-    ...(isRouted(resize.after) ? [`Route ${reserved.join(' and ')} to the bridge of the guests.`] : masks),
+    ...(isRouted(resize.after) ? ['Route the new addresses to the bridge of the guests.'] : masks),
     on(
       'restart',
       'restart dnsmasq: systemctl restart ippool-dnsmasq@BRIDGE, if ippool setup installed it. ' +
         'For a libvirt network, run virsh net-destroy and net-start. That disconnects its VMs, so restart them afterwards.',
     ),
     settings.ranges !== undefined &&
-      `The network allocates only from its ranges. Extend them: ippool network update ${id} --range ${[...settings.ranges, ...reserved].join()}`,
+      `The network allocates only from its ranges. Add the new addresses that VMs may get: ippool network update ${id} --range ${[...settings.ranges, 'FIRST-LAST'].join()}`,
   ];
   const waitingFor = isLimited(scope) ? [] : waiting.map(({ name }) => name);
   return { reserved, heldBack, waitingFor, steps: steps.filter((step) => step !== false) };

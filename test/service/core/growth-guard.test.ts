@@ -117,7 +117,7 @@ describe('a served network that grows', () => {
     await register(1);
     await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.4'] });
     await admin.networks.reserve('lan', { range: '10.9.0.6-10.9.0.7', reason: 'switches' });
-    assert.ok((await resize(LARGE)).growth?.steps.at(-1)?.endsWith(`--range 10.9.0.2-10.9.0.4,${ADDED}`));
+    assert.ok((await resize(LARGE)).growth?.steps.at(-1)?.endsWith('--range 10.9.0.2-10.9.0.4,FIRST-LAST'));
     assert.deepEqual(await reserved(), ['10.9.0.6-10.9.0.7', ADDED]);
   });
 
