@@ -16,10 +16,20 @@ export interface Configuration {
   readonly hosts: string[];
   /** The values of `dhcp-hostsfile`. */
   readonly hostFiles: string[];
+  /** The values of `server` and `local`. */
+  readonly servers: string[];
+  /** The values of `servers-file`. */
+  readonly serverFiles: string[];
 }
 
 const DEFAULT_FILE = '/etc/dnsmasq.conf';
-const LONG_NAMES: Readonly<Record<string, string>> = { C: 'conf-file', 7: 'conf-dir', F: 'dhcp-range', G: 'dhcp-host' };
+const LONG_NAMES: Readonly<Record<string, string>> = {
+  C: 'conf-file',
+  7: 'conf-dir',
+  F: 'dhcp-range',
+  G: 'dhcp-host',
+  S: 'server',
+};
 
 /** The configuration of a process, as far as we may read it. */
 export function configurationOf(pid: number): Configuration {
@@ -35,12 +45,14 @@ export function parseConfiguration(args: readonly string[]): Configuration {
     return name === undefined ? [] : [[name, arg.length > 2 ? arg.slice(2) : (args[index + 1] ?? '')]];
   });
   if (!options.some(([name]) => name === 'conf-file')) options.push(['conf-file', DEFAULT_FILE]);
-  const found: Configuration = { files: [], ranges: [], hosts: [], hostFiles: [] };
+  const found: Configuration = { files: [], ranges: [], hosts: [], hostFiles: [], servers: [], serverFiles: [] };
   // The loop also visits the options that it appends.
   for (const [name, value] of options) {
     if (name === 'dhcp-range') found.ranges.push(value);
     if (name === 'dhcp-host') found.hosts.push(value);
     if (name === 'dhcp-hostsfile') found.hostFiles.push(value);
+    if (name === 'server' || name === 'local') found.servers.push(value);
+    if (name === 'servers-file') found.serverFiles.push(value);
     for (const file of name === 'conf-dir' ? filesIn(value) : name === 'conf-file' ? [value] : []) {
       if (found.files.includes(file)) continue;
       found.files.push(file);

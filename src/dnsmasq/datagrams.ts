@@ -78,7 +78,12 @@ export async function roundTrip(serverIp: string): Promise<Buffer | undefined> {
 
 /** Before version 2.88, dnsmasq forgets a name only when it reloads. @param answer from {@link roundTrip} */
 export function keepsOldNames(answer: Buffer): boolean {
-  return Number(/dnsmasq-2\.(\d+)/.exec(answer.toString('latin1'))?.[1]) < 88;
+  return versionIn(answer) < 88;
+}
+
+/** The minor version of dnsmasq, such as 90 for 2.90; NaN if it hides it. @param answer from {@link roundTrip} */
+export function versionIn(answer: Buffer): number {
+  return Number(/dnsmasq-2\.(\d+)/.exec(answer.toString('latin1'))?.[1]);
 }
 
 /**

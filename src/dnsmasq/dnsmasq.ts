@@ -13,12 +13,14 @@ import {
   NoAnswer,
   release,
   roundTrip,
+  versionIn,
 } from './datagrams.ts';
 import { type Entry, type OwnFiles, routedGatewayOf, type Subnet } from './entry.ts';
 import { type Change, Files, unwritable } from './files.ts';
 import { createFolder, readIfExists } from './folder.ts';
 import { readOwnAddresses, spansSubnet } from './interfaces.ts';
 import { type Lease, parseExpiries, parseLeases } from './leases.ts';
+import { LocalNames } from './local-names.ts';
 import type { MacConflict } from './mac-claims.ts';
 import { findDnsmasq, reload } from './process.ts';
 
@@ -42,6 +44,7 @@ interface Coverage {
 export class Dnsmasq {
   readonly files: Pick<Files, 'get' | 'set' | 'replace' | 'configPath'>;
   readonly #files: Files;
+  readonly #localNames: LocalNames;
   readonly #own: OwnFiles;
   readonly #pidFile: string;
   readonly #leasesFile: string;
@@ -62,6 +65,9 @@ export class Dnsmasq {
   /** The CIDRs of the subnets whose ranges the running dnsmasq has read. */
   #loaded: ReadonlySet<string> = new Set();
   #pid: number | undefined;
+  #version = NaN;
+  /** Whether the current pass has changed no file. */
+  #isUnchanged = true;
   #configuration: Configuration | undefined;
   #isBehind = true;
   #isServing = false;
@@ -78,6 +84,7 @@ export class Dnsmasq {
       ownAddresses: readOwnAddresses,
       leaseEnds: () => this.#leaseEnds(),
     });
+    this.#localNames = new LocalNames(this.#files);
   }
 
   /** Creates the folder and locks it, but changes none of its files. @throws PoolError `usage`, `data_locked` */
@@ -190,6 +197,7 @@ export class Dnsmasq {
   async #pass(): Promise<string | undefined> {
     // Subnets that are set during this pass may not be in the files yet.
     const written = this.#files.subnets;
+    this.#isUnchanged = true;
     await this.#files.write(this.#note, () => parseLeases(this.#readLeases()).length);
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) {
@@ -204,6 +212,8 @@ export class Dnsmasq {
     }
     if (pid !== this.#pid || !this.#configuration) this.#configuration = configurationOf(pid);
     this.#staticConflicts = this.#files.conflictsWith(staticHostsOf(this.#configuration));
+    if (pid === this.#pid && this.#isUnchanged)
+      this.#needsReload ||= this.#localNames.update(this.#configuration, this.#version);
     // A process that we have not reloaded yet may still know files that were removed before a crash.
     if (pid !== this.#pid || this.#needsReload) this.#reload(pid);
     if (!this.#isSettled) await this.#settle(pid);
@@ -245,6 +255,7 @@ export class Dnsmasq {
 
   readonly #note = ({ ip, formerMac, needsReload = false, dropsName = false }: Change): void => {
     this.#isSettled = false;
+    this.#isUnchanged = false;
     this.#needsReload ||= needsReload;
     this.#hasDroppedName ||= dropsName;
     if (ip !== undefined) this.#changed.set(ip, this.#changed.get(ip) ?? formerMac);
@@ -259,6 +270,8 @@ export class Dnsmasq {
     this.#unreached = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
     const [first] = servers;
     if (first) {
+      this.#version = versionIn(first.answer);
+      this.#localNames.distrust();
       if (this.#hasDroppedName && keepsOldNames(first.answer)) this.#reload(pid);
       await drainDhcp(first.ip);
       const stale = await this.#staleLeases(first.ip);

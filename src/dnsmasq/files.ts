@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { unwritableText } from '../host/folder.ts';
@@ -38,13 +39,15 @@ interface Edit {
  *
  *     DIR/ippool.conf    the subnets, and the paths below
  *     DIR/tags.conf      the tags of MACs and firmware; it never changes
- *     DIR/options/       a file for each subnet, and for each address whose NIC gets no default route
+ *     DIR/local-names    the names that dnsmasq does not forward; see local-names.ts
+ *     DIR/options/       a file for each subnet, and for each address whose NIC has options of its own
  *     DIR/dhcp/          a file for each address that DHCP offers
  *     DIR/hosts/         files of names, each for a few addresses
  */
 export class Files {
   readonly configPath: string;
   readonly tagsPath: string;
+  readonly localNamesPath: string;
   readonly #dir: string;
   readonly #own: OwnFiles;
   readonly #dhcp: Folder;
@@ -68,6 +71,7 @@ export class Files {
     this.#own = own;
     this.configPath = join(dir, 'ippool.conf');
     this.tagsPath = join(dir, 'tags.conf');
+    this.localNamesPath = join(dir, 'local-names');
     this.#dhcp = new Folder(join(dir, 'dhcp'));
     this.#hosts = new Folder(join(dir, 'hosts'));
     this.#options = new Folder(join(dir, 'options'));
@@ -81,6 +85,11 @@ export class Files {
   get needsTags(): boolean {
     const isWithheld = (ip: string) => this.#entries.get(ip)?.defaultRoute === 'withheld';
     return this.#subnets.some(({ boot_file_uefi }) => boot_file_uefi) || [...this.#options.keys].some(isWithheld);
+  }
+
+  /** As of the last {@link write}. */
+  get names(): Pick<NameClaims, 'size' | 'ofOneFamily'> {
+    return this.#claims;
   }
 
   /** As of the last {@link write}. */
@@ -187,6 +196,7 @@ export class Files {
     createFolder(this.#dir);
     const tags = tagsText();
     if (readIfExists(this.tagsPath) !== tags) writeNoticed(this.tagsPath, tags);
+    if (!existsSync(this.localNamesPath)) writeNoticed(this.localNamesPath, '');
     for (const folder of [this.#dhcp, this.#hosts, this.#options]) {
       // A running dnsmasq does not watch a new folder. A new configuration file shows that it needs a restart.
       if (folder.create()) writeNoticed(this.configPath, this.#configTexts().withTags);
@@ -198,7 +208,8 @@ export class Files {
 
   #configTexts(): { readonly withoutTags: string; readonly withTags: string } {
     const withoutTags = configText(this.#dir, this.#subnets, this.#own);
-    return { withoutTags, withTags: `${withoutTags}conf-file=${quoted(this.tagsPath)}\n` };
+    const additions = `servers-file=${quoted(this.localNamesPath)}\nconf-file=${quoted(this.tagsPath)}\n`;
+    return { withoutTags, withTags: withoutTags + additions };
   }
 
   /** The file of an earlier release lacks the tags. It stays until they are needed, so that an upgrade needs no restart of dnsmasq. */

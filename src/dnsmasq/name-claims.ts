@@ -28,6 +28,18 @@ export class NameClaims {
     return this.#byAddress.keys();
   }
 
+  /** How many names there are. */
+  get size(): number {
+    return this.#byName.size;
+  }
+
+  /** The names that have only IPv4 or only IPv6 addresses. */
+  ofOneFamily(): string[] {
+    const countFamilies = (claims: readonly Claim[]) =>
+      new Set(claims.filter(({ isGranted }) => isGranted).map(({ ip }) => ip.includes(':'))).size;
+    return [...this.#byName].filter(([, claims]) => countFamilies(claims) === 1).map(([name]) => name);
+  }
+
   /** The names of an address as of the last {@link settle}, with its host name first. */
   grantedTo(ip: string): string[] {
     return (this.#byAddress.get(ip) ?? []).filter(({ isGranted }) => isGranted).map(({ name }) => name);

@@ -7,7 +7,7 @@ import type { Warn } from './settings.ts';
 /** At most 15 characters for Linux. systemd refuses numbers, and a colon would be an alias. */
 const INTERFACE_NAME = /^(?!(?:\d+|0x[\da-f]+|lo|all|default)$)[a-z\d][a-z\d._-]{0,14}$/i;
 /** The limit of Linux. */
-const MAX_HOST_NAME_LENGTH = 64;
+export const MAX_HOST_NAME_LENGTH = 64;
 
 export function isInterfaceName(name: string): boolean {
   return INTERFACE_NAME.test(name);

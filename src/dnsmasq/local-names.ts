@@ -1,0 +1,61 @@
+import { isInDomain } from '../net/host-name.ts';
+import type { Configuration } from './configuration.ts';
+import type { Files } from './files.ts';
+import { readIfExists, writeNoticed } from './folder.ts';
+
+/** Some earlier versions would also stop forwarding the names below a listed one. */
+const MIN_VERSION = 90;
+/** A reload waits for one more idle pass for this many names, because its cost grows with them. */
+const NAMES_PER_PASS = 50;
+
+/**
+ * Keeps dnsmasq from forwarding the AAAA query for a name that has only IPv4 addresses, and the reverse. It lists these names one by one,
+ * because the upstream server may have others in the same domain. dnsmasq reads the list only when it reloads, so the list follows the
+ * names after a while.
+ */
+export class LocalNames {
+  readonly #path: string;
+  readonly #files: Pick<Files, 'names' | 'subnets'>;
+  /** How many idle passes there have been since the list may have become outdated; undefined: it is current. */
+  #waited: number | undefined;
+
+  constructor(files: Pick<Files, 'names' | 'subnets' | 'localNamesPath'>) {
+    this.#path = files.localNamesPath;
+    this.#files = files;
+  }
+
+  /** Notes that the names, the file, or dnsmasq may have changed. */
+  distrust(): void {
+    this.#waited ??= 0;
+  }
+
+  /**
+   * Writes the list if it is due. Call it in each pass that has no other change.
+   *
+   * @param version the minor version of dnsmasq
+   * @returns whether dnsmasq must reload
+   */
+  update({ serverFiles, servers }: Configuration, version: number): boolean {
+    if (this.#waited === undefined || !serverFiles.includes(this.#path)) return false;
+    if (++this.#waited * NAMES_PER_PASS < this.#files.names.size) return false;
+    const text = version >= MIN_VERSION ? this.#text(servers) : '';
+    const isChanged = text !== readIfExists(this.#path);
+    if (isChanged) writeNoticed(this.#path, text);
+    this.#waited = undefined;
+    return isChanged;
+  }
+
+  /** @param servers the operator's own rules, such as `/vm.test/10.0.0.53`, whose domains are left alone */
+  #text(servers: readonly string[]): string {
+    const { names, subnets } = this.#files;
+    const ruled = servers.flatMap((rule) => rule.toLowerCase().split('/').slice(1, -1));
+    const ruledDomains = ruled.map((domain) => domain.replaceAll(/^[*.]+|\.$/g, ''));
+    const apexes = new Set(subnets.map(({ domain }) => domain?.toLowerCase()));
+    // A single label, such as `dev`, or the domain itself may be a zone, whose other records must stay visible.
+    const isListed = (name: string) =>
+      name.includes('.') && !apexes.has(name) && !ruledDomains.some((domain) => isInDomain(name, domain));
+    const listed = names.ofOneFamily().filter(isListed).sort();
+    // The second line sends the names below it to the usual servers again.
+    return listed.map((name) => `server=/${name}/\nserver=/*.${name}/#\n`).join('');
+  }
+}

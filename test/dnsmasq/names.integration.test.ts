@@ -1,0 +1,111 @@
+// The names that `serve --dnsmasq` gives a real dnsmasq, whose upstream server is a second one. The tests build on each other.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { cached } from '../support/programs/cache.ts';
+import { quoted } from '../support/programs/machine.ts';
+import { Host, missingHost, withLibrariesOf } from './host.ts';
+
+const DIR = '/var/lib/dnsmasq';
+const SERVE = `ippool serve --network 10.88.0.0/24 --data data --dnsmasq ${DIR}`;
+const IN_GUEST = 'nsenter --net=/run/netns/guest';
+const UPSTREAM_NAMES = ['printer.vm.test', 'app.web1.vm.test'];
+const macOf = (number: number) => `52:54:00:00:0a:${number}`;
+
+describe('the names in a network with a domain', { skip: missingHost() }, () => {
+  let host: Host;
+
+  /** Resolves with the headers and the body of the response. */
+  const api = (method: string, path: string, body: object) =>
+    host.run(
+      `curl -isS --fail-with-body -X ${method} --json ${quoted(JSON.stringify(body))} 127.0.0.1:8080/api/v1/${path}`,
+    );
+
+  /** Declares the VM at 10.88.0.NUMBER. */
+  function declare(number: number, names: object): Promise<string> {
+    const nics = [{ name: 'eth0', networks: ['default'], mac: macOf(number), ips: [`10.88.0.${number}`] }];
+    return api('PUT', `vms/vm${number}`, { ...names, nics });
+  }
+
+  /** The host name in the lease of a guest that proposes another one. */
+  async function leasedName(number: number): Promise<string | undefined> {
+    const output = await host.run(`${IN_GUEST} ip link set eth0 address ${macOf(number)}
+      ${IN_GUEST} busybox udhcpc -i eth0 -f -q -n -t 30 -T 2 -x hostname:own -s $PWD/bin/bound`);
+    return /^bound:(.*)/m.exec(output)?.[1];
+  }
+
+  async function restartDnsmasq(flags = ''): Promise<void> {
+    await host.machine.until(`! kill $(cat ${DIR}/pid)`);
+    await host.run(`dnsmasq --conf-file=${DIR}/ippool.conf --interface=br0 --except-interface=lo --bind-dynamic \
+      --server=127.0.0.1#5353 --cache-size=0 ${flags}`);
+  }
+
+  /** A command that succeeds if the AAAA query of web1 reaches the upstream server, which alone has an answer. */
+  const IS_FORWARDED = 'busybox nslookup -type=AAAA web1.vm.test 10.88.0.1 | grep fd99::1';
+
+  before(async () => {
+    host = await Host.make();
+    host.install('bound', `sh -c 'echo $1:$hostname' sh`);
+    await host.run(`ip link add br0 address 02:00:00:00:00:01 up type bridge; ip address add 10.88.0.1/24 dev br0
+      ip netns add guest; ip link add to-guest master br0 up type veth peer name eth0 netns guest; ${IN_GUEST} ip link set eth0 up
+      dnsmasq --conf-file=/dev/null --port=5353 --listen-address=127.0.0.1 --bind-interfaces --local=/#/ \
+        --host-record=${UPSTREAM_NAMES.join()},10.99.0.1 --host-record=web1.vm.test,fd99::1`);
+    await host.serve(SERVE);
+    await restartDnsmasq();
+    await api('PATCH', 'networks/default', { domain: 'vm.test' });
+  });
+  after(() => host.machine.stop());
+
+  it('reach the guests by DHCP, even those that look like keywords, and do not resolve outside the domain', async () => {
+    const names = ['web1', 'ignore', '4711', '12h', '1.2.3.4', 'mx.example.org'];
+    for (const [index, hostname] of names.entries()) await declare(10 + index, { hostname });
+    for (const [index, hostname] of names.entries()) assert.equal(await leasedName(10 + index), hostname);
+    for (const name of ['web1', 'own', 'mx.example.org']) assert.deepEqual(await host.resolve('A', name), []);
+    assert.deepEqual(await host.resolve('A', 'mx.example.org.vm.test'), ['10.88.0.15']);
+  });
+
+  it('change in the next lease', async () => {
+    await declare(11, { hostname: 'db.vm.test.' });
+    assert.equal(await leasedName(11), 'db');
+    await declare(11, { hostname: 'shop,www' });
+    assert.equal(await leasedName(11), '');
+  });
+
+  it('are answered without the upstream server, which is still asked for all other names', async () => {
+    await host.machine.until(`! ${IS_FORWARDED}`);
+    const { stdout } = await host.machine.run('busybox nslookup -type=AAAA web1.vm.test 10.88.0.1');
+    assert.doesNotMatch(stdout, /NXDOMAIN|REFUSED|SERVFAIL|timed out/);
+    assert.deepEqual(await host.resolve('A', 'web1.vm.test'), ['10.88.0.10']);
+    for (const name of UPSTREAM_NAMES) assert.deepEqual(await host.resolve('A', name), ['10.99.0.1']);
+    await declare(10, { hostname: 'other' });
+    await host.machine.until(IS_FORWARDED);
+    await declare(10, { hostname: 'web1' });
+    await host.machine.until(`! ${IS_FORWARDED}`);
+  });
+
+  it('are forwarded if dnsmasq has a rule of its own for the domain', async () => {
+    await restartDnsmasq('--server=/vm.test/127.0.0.1#5353');
+    await host.machine.until(IS_FORWARDED);
+  });
+
+  it('need no restart of a dnsmasq that has the configuration of an earlier release', async () => {
+    await host.crash();
+    await host.run(`sed -i '/tags.conf/d; /local-names/d' ${DIR}/ippool.conf; rm ${DIR}/tags.conf ${DIR}/local-names`);
+    await restartDnsmasq();
+    await host.serve(SERVE);
+    assert.doesNotMatch(await declare(20, { hostname: 'new' }), /^Warning/im);
+    assert.equal(await leasedName(20), '');
+    await host.run(`echo >> ${DIR}/ippool.conf`);
+    await host.crash();
+    await host.serve(SERVE);
+    await restartDnsmasq();
+    assert.equal(await leasedName(20), 'new');
+    await host.machine.until(`! ${IS_FORWARDED}`);
+  });
+
+  it('reach the guests of dnsmasq 2.85 too, which goes on forwarding', async () => {
+    host.install('dnsmasq', `${withLibrariesOf(cached('dnsmasq'))} ${cached('dnsmasq-2.85')}/usr/sbin/dnsmasq`);
+    await restartDnsmasq();
+    assert.equal(await leasedName(12), '4711');
+    await host.machine.until(IS_FORWARDED);
+  });
+});
