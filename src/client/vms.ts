@@ -7,6 +7,7 @@ import type {
   MovedVm,
   RestoredVm,
   Vm,
+  VmChange,
   VmMove,
   VmRequest,
 } from '../api/schemas/vms.ts';
@@ -111,6 +112,15 @@ export class VmsClient {
       params: { vm_id: vmId },
       query: { ...options },
       body: request,
+    });
+  }
+
+  /** Changes the aliases or the PTR name of a VM, and keeps everything else. Safe to repeat. */
+  update(vmId: string, change: VmChange, options: DryRunOptions = {}): Promise<DeclaredVm> {
+    return this.#transport.json('PATCH /api/v1/vms/{vm_id}', {
+      params: { vm_id: vmId },
+      query: { ...options },
+      body: change,
     });
   }
 

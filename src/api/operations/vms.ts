@@ -9,6 +9,7 @@ import {
   MovedVm,
   RestoredVm,
   Vm,
+  VmChange,
   VmList,
   VmMove,
   VmRequest,
@@ -91,6 +92,15 @@ export const VM_OPERATIONS = {
       ],
       body: VmRequest,
       responses: { 200: DeclaredVm, 201: DeclaredVm },
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
+    },
+    patch: {
+      summary: 'Change the aliases or the PTR name of a VM, and keep everything else',
+      permission: 'allocate',
+      rateClass: 'allocate',
+      parameters: [vmId, vrf, dryRun, ACTOR],
+      body: VmChange,
+      responses: { 200: DeclaredVm },
       errors: [400, 404, 409, 413, 415, ...CHANGE],
     },
     delete: {

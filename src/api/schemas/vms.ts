@@ -1,7 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { HOST_REPORT, HOST_RULE, Hostname, HOSTNAME_RULE, nullable, PoolOfRequest } from '../schema.ts';
-import { ALLOCATION_METADATA, GUEST_METADATA } from './metadata.ts';
+import { ALLOCATION_METADATA, GUEST_METADATA, REQUESTED_ALLOCATION_METADATA } from './metadata.ts';
 import { Description, Vrf } from './networks.ts';
 
 // A VM with all its NICs: requests and responses.
@@ -41,6 +41,12 @@ export const NicRequest = Type.Object(
   { description: 'a JSON object such as {"name":"eth0","networks":["lan"],"mac":"auto"}' },
 );
 
+export const VmChange = Type.Object(
+  { aliases: REQUESTED_ALLOCATION_METADATA.aliases, ptr: REQUESTED_ALLOCATION_METADATA.ptr },
+  { description: 'a JSON object such as {"aliases":["www"]}' },
+);
+export type VmChange = Static<typeof VmChange>;
+
 export const VmRequest = Type.Object(
   {
     nics: Type.Array(NicRequest, {
@@ -48,6 +54,7 @@ export const VmRequest = Type.Object(
       description: 'a list of all NICs of the VM, at most 16, such as [{"name":"eth0","networks":["lan"]}]',
     }),
     hostname: Type.Optional(nullable(Hostname, HOSTNAME_RULE)),
+    ...VmChange.properties,
     ...HOST_REPORT,
     force: Type.Optional(
       nullable(Type.Boolean(), 'true or false; true moves the VM from another host to host without a migration'),
@@ -117,6 +124,9 @@ const VmAddress = Type.Object({
   hostname: Type.Optional(
     Type.Union([Type.String(), Type.Null()], { description: "the host name of this address, if it is not the VM's" }),
   ),
+  aliases: Type.Optional(
+    Type.Array(Type.String(), { description: "the aliases of this address, if they are not the VM's" }),
+  ),
   primary: ALLOCATION_METADATA.primary,
   floating: Type.Optional(Type.Boolean({ description: 'true if other VMs may take it over' })),
   replaced_by: Type.Optional(Type.String({ description: 'during a renumbering: the address that takes its place' })),
@@ -126,6 +136,8 @@ export const Vm = Type.Object({
   vm_id: Type.String(),
   linked_uuid: Type.Optional(Type.String({ description: 'the UUID of the domain to which the VM is linked' })),
   hostname: OptionalText,
+  aliases: ALLOCATION_METADATA.aliases,
+  ptr: ALLOCATION_METADATA.ptr,
   host: OptionalText,
   migrating_to: OptionalText,
   description: Type.Optional(

@@ -4,6 +4,7 @@ import { VM_WIDTH } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { exitCodeOf } from '../exit.ts';
 import { formerVmIdOf, vmIdOf } from '../find-vm.ts';
+import { NAME_FLAGS, nameFacts, namesIn } from '../metadata.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import type { Flag } from '../parse/flag.ts';
@@ -56,6 +57,7 @@ const vmSet: Command = {
       help: 'A NIC as NAME,network=NET[,mac=MAC,ip=IP,pool=POOL,vrf=VRF,primary=yes|no|NET]; repeat for each NIC',
     },
     { name: 'hostname', kind: 'text', allowsEmpty: true, help: 'Host name of the guest; an empty value removes it' },
+    ...NAME_FLAGS,
     { name: 'host', kind: 'text', help: 'Hypervisor that runs the VM' },
     { name: 'migrating', kind: 'switch', help: 'A live migration to --host begins; --no-migrating ends it there' },
     { name: 'force', kind: 'switch', help: 'Move the VM to --host without a migration' },
@@ -67,19 +69,27 @@ const vmSet: Command = {
     'vm set web1 --network lan,lan6 --mac auto --hostname web1',
     'vm set db1 --nic eth0,network=lan,mac=auto --nic eth1,network=storage,ip=10.2.0.7',
     'vm set web1 --ip 10.1.0.50 --replace',
+    'vm set web1 --aliases www,shop',
   ],
   run: async (context) => {
-    const { input, out } = context;
-    const listsNics = input.list('network') !== undefined || input.list('nic')?.some((part) => part.includes('='));
-    const vm = await (input.on('replace') && !listsNics ? replaceAddresses(context) : declare(context));
-    await out.value(vm, titleOf(`VM ${vm.vm_id}`, vm), [...factsOf(vm), ...releasesOf(vm)]);
+    const vm = await set(context);
+    await context.out.value(vm, titleOf(`VM ${vm.vm_id}`, vm), [...factsOf(vm), ...releasesOf(vm)]);
     return 0;
   },
 };
 
+function set(context: Context): Promise<DeclaredVm> {
+  const { input } = context;
+  if (input.list('network') !== undefined || input.list('nic')?.some((part) => part.includes('=')))
+    return declare(context);
+  if (input.on('replace')) return replaceAddresses(context);
+  return Object.keys(namesIn(input)).length > 0 ? updateNames(context) : declare(context);
+}
+
 async function declare({ input, client }: Context): Promise<DeclaredVm> {
   const request = defined({
     hostname: input.text('hostname'),
+    ...namesIn(input),
     host: input.text('host'),
     migrating: input.switch('migrating'),
     force: input.switch('force'),
@@ -99,10 +109,21 @@ async function replaceAddresses({ input, client }: Context): Promise<DeclaredVm>
   const [nic, second] = input.list('nic') ?? [];
   if (!ips) throw missingInputError('the new address', 'vm set web1 --ip 10.1.0.50 --replace');
   if (second !== undefined) throw flagError('nic', 'can choose only one NIC for --ip');
-  const allowed = ['ip', 'replace', 'nic', 'vrf', 'dry-run'];
+  allowWithoutNics(input, ['ip', 'replace', 'nic']);
+  return (await client()).vms.replaceAddresses(input.operand ?? '', { ips, ...defined({ nic }) }, optionsOf(input));
+}
+
+async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
+  allowWithoutNics(input, ['aliases', 'ptr']);
+  const id = await vmIdOf(await client(), input.operand ?? '', input.text('vrf'));
+  return (await client()).vms.update(id, namesIn(input), optionsOf(input));
+}
+
+/** Refuses the other flags of a declaration. */
+function allowWithoutNics(input: Input, flags: readonly string[]): void {
+  const allowed = [...flags, 'vrf', 'dry-run'];
   const other = vmSet.flags.find(({ name }) => !allowed.includes(name) && input.flags[name] !== undefined);
   if (other) throw flagError(other.name, 'needs the NICs of the VM: list them with --network or --nic, or omit it');
-  return (await client()).vms.replaceAddresses(input.operand ?? '', { ips, ...defined({ nic }) }, optionsOf(input));
 }
 
 const vmMove: Command = {
@@ -279,9 +300,10 @@ function releasesOf({ released }: DeclaredVm): [string, string][] {
   ];
 }
 
-function factsOf({ hostname, linked_uuid, host, migrating_to, nics }: Vm): [string, string | undefined][] {
+function factsOf({ hostname, linked_uuid, host, migrating_to, nics, ...names }: Vm): [string, string | undefined][] {
   return [
     ['Hostname', hostname ?? undefined],
+    ...nameFacts(names),
     ['Linked to', linked_uuid],
     ['Host', host ?? undefined],
     ['Migrating to', migrating_to ?? undefined],

@@ -22,6 +22,7 @@ export function declarationOf(reference: VmReference, body: VmRequest): Declarat
     ...reference,
     nics,
     hostname: body.hostname === '' ? null : body.hostname,
+    names: { aliases: body.aliases, ptr: body.ptr },
     report: hostReportOf(body),
     force: body.force ?? false,
     replace: body.replace ?? false,

@@ -22,7 +22,7 @@ const TAKEN_OVER =
 
 /** The handlers of VMs. */
 export function vmHandlers(
-  { vmDirectory, vmChanges, readdressing, vmMoves, vmRestores, sightings, strangers, chains }: UseCases,
+  { vmDirectory, vmChanges, readdressing, vmMoves, vmNaming, vmRestores, sightings, strangers, chains }: UseCases,
   log: Log,
 ): Handlers<typeof VM_OPERATIONS> {
   const view = new VmViews();
@@ -67,6 +67,12 @@ export function vmHandlers(
       for (const warning of chains.warningsOf(scope, vm)) ctx.append('Warning', warningOf(warning));
       const response: DeclaredVm = { ...view.vm(vm), released: released.map(view.released), dry_run };
       respondJson(ctx, created && !dry_run ? 201 : 200, response);
+    },
+
+    'PATCH /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, dry_run = false }, body: { aliases, ptr } }) => {
+      const request = { vmId: params.vm_id, vrf, names: { aliases, ptr } };
+      const vm = await vmNaming.update(scopeOf(ctx), request, { dryRun: dry_run });
+      respondJson(ctx, 200, { ...view.vm(vm), released: [], dry_run } satisfies DeclaredVm);
     },
 
     'POST /api/v1/vms/{vm_id}/replace-addresses': async (ctx, { params, query: { vrf, dry_run = false }, body }) => {

@@ -11,10 +11,12 @@ type AddressResponse = VmResponse['nics'][number]['addresses'][number];
 export class VmViews {
   readonly #ids = new AllocationIds();
 
-  readonly vm = ({ id, linkedUuid, hostname, host, migratingTo, nics }: Vm): VmResponse => ({
+  readonly vm = ({ id, linkedUuid, hostname, aliases, ptr, host, migratingTo, nics }: Vm): VmResponse => ({
     vm_id: id,
     ...(linkedUuid !== undefined && { linked_uuid: linkedUuid }),
     hostname: hostname ?? null,
+    ...(aliases && { aliases }),
+    ...(ptr !== undefined && { ptr }),
     host: host ?? null,
     migrating_to: migratingTo ?? null,
     ...descriptionOf(nics),
@@ -23,7 +25,7 @@ export class VmViews {
       mac: mac ?? null,
       ...(position !== undefined && position !== index && { position }),
       ...(index === primaryIndexOf(nics) && { primary: true }),
-      addresses: addresses.map((address) => this.#address(address, hostname)),
+      addresses: addresses.map((address) => this.#address(address, hostname, aliases)),
     })),
   });
 
@@ -35,9 +37,10 @@ export class VmViews {
     ...(reservation !== undefined && { reservation }),
   });
 
-  #address(address: VmAddress, vmName: string | undefined): AddressResponse {
+  #address(address: VmAddress, vmName: string | undefined, vmAliases: Vm['aliases']): AddressResponse {
     const { network, allocation, isDeclared, replacedBy } = address;
     const { offset, last, attributes } = allocation;
+    const aliases = attributes.meta?.aliases ?? [];
     return {
       ip: network.ipAt(offset),
       prefix_length: attributes.prefix_length ?? guestPrefixLength(network),
@@ -52,6 +55,7 @@ export class VmViews {
       ...(last !== offset && { end_ip: network.ipAt(last) }),
       ...(attributes.hostname !== vmName && { hostname: attributes.hostname ?? null }),
       ...(attributes.meta?.primary && { primary: true }),
+      ...(aliases.join() !== (vmAliases?.join() ?? '') && { aliases: [...aliases] }),
       ...(attributes.floating && { floating: true }),
       ...(replacedBy !== undefined && { replaced_by: replacedBy }),
     };

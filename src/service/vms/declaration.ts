@@ -1,6 +1,7 @@
 import type { HostReport } from '../../pool/decide/host.ts';
 import type { Attributes } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { NamesChange } from './names.ts';
 import type { VmReference } from './vm.ts';
 
 /** All NICs that a VM should have. */
@@ -8,6 +9,7 @@ export interface Declaration extends VmReference {
   readonly nics: readonly DeclaredNic[];
   /** Undefined: unchanged; null: removed. */
   readonly hostname?: string | null | undefined;
+  readonly names?: NamesChange;
   /** Takes the VM over from the instance that declared it before, whose removal then releases nothing. Undefined: unchanged. */
   readonly instance?: string | undefined;
   /** Of each listed address. Undefined: unchanged; null: removed. */

@@ -20,6 +20,7 @@ import { allocationAfter, type AllocationResult } from '../allocations/allocatio
 import type { Earmark } from '../core/decision.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Declaration } from './declaration.ts';
+import { inheritedNames, sharesNames } from './names.ts';
 import type { Placement } from './placement.ts';
 import { isPrimarySlot, losesPrimary } from './primary.ts';
 import type { Released, Replaced, Replacement } from './replacer.ts';
@@ -89,7 +90,10 @@ export class Draft {
       ...(attributes.host !== undefined && this.#hostChange()),
       ...(instanceOf(attributes) !== undefined && this.#instanceChange(attributes)),
     };
-    if (losesPrimary(allocation, this.#options.declaration.nics)) change.meta = { ...change.meta, primary: false };
+    const { declaration, before } = this.#options;
+    if (declaration.names && sharesNames(attributes, before.hostname))
+      change.meta = { ...change.meta, ...declaration.names };
+    if (losesPrimary(allocation, declaration.nics)) change.meta = { ...change.meta, primary: false };
     const [event] = this.#add(decideUpdate(network, allocation, change, this.#options.origin));
     this.others.push({ network, allocation: allocationAfter(allocation, event) });
   }
@@ -112,7 +116,7 @@ export class Draft {
         migrating_to,
         epoch,
         linked_uuid,
-        meta: this.#withPrimary(meta, slot),
+        meta: this.#withPrimary({ ...meta, ...inheritedNames(before, declaration.names) }, slot),
       },
       pool: poolOf(slot),
       ip,
@@ -168,10 +172,11 @@ export class Draft {
     const { offset, attributes } = allocation;
     // An agent changes neither the name nor the labels that a user has given a linked VM.
     const { link, hostname } = declaration;
+    const names = hostname !== undefined || sharesNames(attributes, before.hostname) ? declaration.names : undefined;
     return {
       hostname: link ? (attributes.hostname ?? before.hostname ?? hostname) : hostname,
       mac: macFor(pool, network, offset, { attributes: { mac } }) ?? mac,
-      meta: link ? undefined : this.#metaOf(attributes, nic.position ?? position),
+      meta: link ? undefined : { ...this.#metaOf(attributes, nic.position ?? position), ...names },
       description: declaration.description,
       missing_since: null,
       ...leaseWithin(network, offset, leaseOf(declaration, allocation, origin.at), origin.at, false),

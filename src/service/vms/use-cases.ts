@@ -11,6 +11,7 @@ import { Attachments } from './attachments.ts';
 import { VmChanges } from './changes.ts';
 import { VmDirectory } from './directory.ts';
 import { VmMoves } from './moves.ts';
+import { VmNaming } from './naming.ts';
 import { Readdressing } from './readdressing.ts';
 import { Realms } from './realms.ts';
 import { Replacer } from './replacer.ts';
@@ -23,6 +24,7 @@ export interface VmUseCases {
   readonly vmChanges: VmChanges;
   readonly readdressing: Readdressing;
   readonly vmMoves: VmMoves;
+  readonly vmNaming: VmNaming;
   readonly vmRestores: VmRestores;
   readonly attachments: Attachments;
 }
@@ -50,6 +52,7 @@ export function vmUseCases(options: VmOptions): VmUseCases & { readonly finder: 
     vmChanges,
     readdressing: new Readdressing({ ...shared, replacer }),
     vmMoves: new VmMoves(shared),
+    vmNaming: new VmNaming(shared),
     vmRestores: new VmRestores(shared),
     attachments: new Attachments({ ...shared, vmChanges }),
   };

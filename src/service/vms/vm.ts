@@ -8,10 +8,11 @@ import { byPosition } from '../../pool/tree/network-order.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
+import { namesOf, type VmNames } from './names.ts';
 import type { Realms } from './realms.ts';
 
 /** A view of the allocations that have the same `vm_id`. It is never stored. */
-export interface Vm {
+export interface Vm extends VmNames {
   readonly id: string;
   /** The UUID of the domain to which it is linked. */
   readonly linkedUuid: string | undefined;
@@ -115,11 +116,13 @@ export class VmFinder {
       const address = { network, allocation, isDeclared, replacedBy: this.#replacementOf(located, sorted) };
       nics.set(key, [...(nics.get(key) ?? []), address]);
     }
+    const facts = factsOf(sorted);
     const linked = sorted.find(isLinked)?.allocation;
     return {
       id: (linked ?? sorted[0]?.allocation)?.vm_id ?? vmId,
       linkedUuid: linked?.attributes.linked_uuid,
-      ...factsOf(sorted),
+      ...facts,
+      ...namesOf(sorted, facts.hostname),
       nics: [...nics.values()].map(nicOf),
     };
   }

@@ -304,6 +304,7 @@ export const SCOPED_REQUESTS: Table = {
   ],
   'POST /api/v1/vms/{vm_id}/replace-addresses': ({ vms, addresses }) =>
     vms.flatMap((vm) => addresses.map((ip) => ({ at: `/vms/${vm}/replace-addresses`, body: { ips: [ip] } }))),
+  'PATCH /api/v1/vms/{vm_id}': ({ vms }) => vms.map((vm) => ({ at: `/vms/${vm}`, body: { aliases: ['www'] } })),
   'POST /api/v1/vms/{vm_id}/move': ({ vms }) =>
     vms.map((vm) => ({ at: `/vms/${vm}/move`, body: { host: 'hv', force: true } })),
   'POST /api/v1/vms/{vm_id}/restore': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}/restore`, {})),

@@ -47,6 +47,11 @@ export const VMS: readonly Operation[] = [
       released: releasedOf(vm),
     };
   }),
+  api('PATCH /vms/{vm_id}', 1, (draw) => {
+    const vm = draw.vm();
+    const body = { aliases: draw.maybe(0.7, ['www']) ?? null, ptr: draw.maybe(0.3, 'mx.example.org') };
+    return { path: [vm], onlyOf: vm, body, token: limitedToken(draw) };
+  }),
   api('POST /vms/{vm_id}/replace-addresses', 2, (draw) => {
     const vm = draw.vm();
     return {

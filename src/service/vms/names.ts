@@ -1,0 +1,36 @@
+import type { Attributes } from '../../pool/attributes.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { MetadataChange } from '../../pool/metadata.ts';
+
+// The aliases and the PTR name of a VM are stored in each of its addresses that has no name of its own.
+
+export interface VmNames {
+  readonly aliases: readonly string[] | undefined;
+  readonly ptr: string | undefined;
+}
+
+/** Undefined: unchanged; null or empty: removed. */
+export type NamesChange = Pick<MetadataChange, 'aliases' | 'ptr'>;
+
+/** Whether an address gets the names of its VM. A floating one is named after a service. @param vmName the host name of the VM */
+export function sharesNames({ floating, hostname }: Attributes, vmName: string | undefined): boolean {
+  return !floating && (hostname ?? vmName) === vmName;
+}
+
+/** @param all in the order of the NICs */
+export function namesOf(all: readonly LocatedAllocation[], vmName: string | undefined): VmNames {
+  let aliases, ptr;
+  for (const {
+    allocation: { attributes },
+  } of all) {
+    if (!sharesNames(attributes, vmName)) continue;
+    aliases ??= attributes.meta?.aliases;
+    ptr ??= attributes.meta?.ptr;
+  }
+  return { aliases, ptr };
+}
+
+/** The names of a new address: those of its VM, unless they change. */
+export function inheritedNames(vm: VmNames, { aliases = vm.aliases, ptr = vm.ptr }: NamesChange = {}): NamesChange {
+  return { aliases, ptr };
+}

@@ -1,0 +1,67 @@
+import { invalid } from '../../errors.ts';
+import { decideUpdate } from '../../pool/decide/update.ts';
+import type { Origin } from '../../pool/events.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { allocationAfter } from '../allocations/allocation-request.ts';
+import type { Decision } from '../core/decision.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import { affectedOf } from './changes.ts';
+import { type ChangeOptions, commitOnLatest } from './commit.ts';
+import { type NamesChange, sharesNames } from './names.ts';
+import { type Realms, severalRealmsError } from './realms.ts';
+import { factsOf, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
+
+interface NamingRequest extends VmReference {
+  readonly names: NamesChange;
+}
+
+interface VmNamingOptions {
+  readonly finder: VmFinder;
+  readonly realms: Realms;
+  readonly transactions: Transactions;
+}
+
+/** Changes the aliases and the PTR name of a VM without a list of its NICs, which an agent may be maintaining. */
+export class VmNaming {
+  readonly #options: VmNamingOptions;
+
+  constructor(options: VmNamingOptions) {
+    this.#options = options;
+  }
+
+  /** @throws PoolError `allocation_not_found`, `ambiguous_vrf`, `invalid_request` */
+  update(scope: Scope, request: NamingRequest, options: ChangeOptions): Promise<Vm> {
+    const { finder, transactions } = this.#options;
+    const affected = () => {
+      const all = finder.visible(scope, request);
+      return { ...affectedOf(request.vmId, all, []), all };
+    };
+    return commitOnLatest(
+      transactions,
+      scope,
+      affected,
+      (origin, _, { all }) => this.#decide(request, all, origin),
+      options,
+    );
+  }
+
+  #decide({ vmId, names }: NamingRequest, all: readonly LocatedAllocation[], origin: Origin): Decision<Vm> {
+    const { finder, realms } = this.#options;
+    if (all.length === 0) throw vmNotFoundError(vmId);
+    if (realms.of(all).length > 1) throw severalRealmsError(vmId, all, 'declare it with all its NICs');
+    if (all.every(({ allocation }) => allocation.attributes.floating))
+      throw invalid(
+        'vm_id',
+        `${vmId} has only floating addresses, which have their own names: change those allocations`,
+      );
+    const { hostname } = factsOf(all);
+    const updates = all.map(({ network, allocation }) => {
+      const events = sharesNames(allocation.attributes, hostname)
+        ? decideUpdate(network, allocation, { meta: names }, origin)
+        : [];
+      return { events, network, allocation: allocationAfter(allocation, events[0]) };
+    });
+    return { events: updates.flatMap(({ events }) => events), result: finder.assemble(vmId, updates) };
+  }
+}

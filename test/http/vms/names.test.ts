@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { dnsNamesOf } from '../../../src/web/vm/dns-names.ts';
+import { nic, startVmSite } from './site.ts';
+
+const NAMES = { aliases: ['www'], ptr: 'mx.example.org' };
+const NONE = { aliases: undefined, ptr: undefined };
+const namesIn = ({ aliases, ptr }) => ({ aliases, ptr });
+
+describe('the aliases and the PTR name of a VM', () => {
+  it('survive a declaration that does not mention them, even in another network, and can be removed', async () => {
+    const { declare, get } = await startVmSite();
+    await declare('web', [nic('eth0')], NAMES);
+    assert.deepEqual(namesIn(await declare('web', [nic('eth0')], { hostname: 'other' })), NAMES);
+    const nics = [nic('eth1', { networks: ['wan', 'lan6'] })];
+    await declare('web', nics);
+    assert.deepEqual((await get('/allocations?q=www')).body.map(namesIn), [NAMES, NAMES]);
+    assert.deepEqual(namesIn(await declare('web', [...nics, nic('eth2')], { aliases: null, ptr: '' })), NONE);
+  });
+
+  it('go to all its addresses, except floating ones and those with another host name', async () => {
+    const { declare, give, patch, vm } = await startVmSite();
+    await patch('/networks/lan', { domain: 'vm.test' });
+    await declare('web', [nic('eth0')], { hostname: 'web' });
+    const further = { network: 'lan', vm_id: 'web' };
+    await give({ ...further, nic: 'a', ip: '10.1.0.3' });
+    await give({ ...further, nic: 'b', ip: '10.1.0.4', hostname: 'backup' });
+    await give({ ...further, nic: 'vip', ip: '10.1.0.5', floating: true, aliases: ['lb'] });
+    const resolve = async (name: string) => dnsNamesOf(await vm('web')).get(`${name}.vm.test`);
+    assert.deepEqual(namesIn((await patch('/vms/web?dry_run=true', NAMES)).body), NAMES);
+    assert.equal(await resolve('www'), undefined);
+    await patch('/vms/web', NAMES);
+    assert.deepEqual(await resolve('www'), ['10.1.0.2', '10.1.0.3']);
+    await declare('web', [nic('eth0')], { aliases: [] });
+    assert.deepEqual([await resolve('www'), await resolve('lb')], [undefined, ['10.1.0.5']]);
+  });
+
+  it('are refused if they are invalid', async () => {
+    const { put, get } = await startVmSite();
+    const aliases = [['*.web'], ['a b'], ['a\n'], [''], ['a'.repeat(64)], Array(17).fill('a'), 'www'];
+    for (const names of [...aliases.map((each) => ({ aliases: each })), { ptr: 'mx' }, { ptr: 'a_b.example.org' }]) {
+      const { status, text } = await put('web', { nics: [nic('eth0')], ...names });
+      assert.equal(status, 400);
+      assert.match(text, /DNS names such as|fully qualified name/);
+    }
+    assert.equal((await get('/vms/web')).status, 404);
+  });
+});
