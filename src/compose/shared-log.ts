@@ -1,20 +1,14 @@
-import { isAccessEvent } from '../access/reducer.ts';
-import { isHostEvent } from '../system/hosts/reducer.ts';
-import { isSystemEvent } from '../system/reducer.ts';
 import type { Config } from '../config/config.ts';
-import { isProviderEvent } from '../drift/observed/reducer.ts';
-import { isProposalEvent } from '../drift/proposals/reducer.ts';
-import { isDriftEvent } from '../drift/records/reducer.ts';
 import type { PoolError } from '../errors.ts';
 import { thisProcess } from '../host/process-identity.ts';
 import type { PoolEvent } from '../pool/events.ts';
-import { isPlanEvent } from '../plan/reducer.ts';
 import { isPoolEvent } from '../pool/reducer.ts';
 import type { SearchOrigin } from '../service/core/search-origin.ts';
 import type { OnBatch } from '../store/batches.ts';
 import type { Reducers } from '../store/reducers.ts';
 import type { Engine } from '../store/replicated/engine.ts';
 import { LogStore } from '../store/replicated/store.ts';
+import { formatOfEvent } from './log-formats.ts';
 
 export interface SharedLogOptions {
   readonly config: Config;
@@ -42,7 +36,7 @@ export function sharedLog(engine: Engine, options: SharedLogOptions): LogStore {
     node: config.nodeId,
     self: thisProcess(),
     reducers,
-    formatOfType,
+    formatOfEvent,
     overtaken: (events) => searchOrigin.overtaken(events.filter((event): event is PoolEvent => isPoolEvent(event))),
     fatal,
     onBatch,
@@ -53,13 +47,4 @@ export function sharedLog(engine: Engine, options: SharedLogOptions): LogStore {
     clock,
     word,
   });
-}
-
-/** The first format of the log that has a type of events; undefined: all have it. See {@link ../store/replicated/format.ts}. */
-function formatOfType(type: string): number | undefined {
-  if (isHostEvent({ type })) return 6;
-  if (isProposalEvent({ type })) return 5;
-  if (isProviderEvent({ type }) || isDriftEvent({ type })) return 4;
-  if (isSystemEvent({ type }) || isPlanEvent({ type }) || type === 'networks_reshaped') return 3;
-  return isAccessEvent({ type }) || type.startsWith('container_') ? 2 : undefined;
 }

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { AddressSpace } from '../../src/pool/address-space.ts';
+import { isFromGrowth } from '../../src/pool/growth.ts';
 import { heldIn } from '../../src/service/core/held-addresses.ts';
 import { readBackup } from '../../src/store/backup/read.ts';
 import type { Reducers } from '../../src/store/reducers.ts';
@@ -98,6 +99,21 @@ function assertFormat7({ pool }: State): void {
   );
 }
 
+/** `mail` has a second NIC with a routed address. `hv1` reported its guests, and has yet to follow the growth of `default`. */
+function assertFormat8({ pool, reducers }: State): void {
+  const { network, allocation } = pool.ofVm('mail').find(({ allocation }) => allocation.nic === 'eth1')!;
+  const { primary, aliases, ptr } = allocation.attributes.meta!;
+  assert.deepEqual([primary, aliases, ptr], [true, ['smtp'], 'mx.example.org']);
+  assert.equal(network.gatewayText, '198.51.100.254');
+  assert.deepEqual(network.settings.meta?.fixed_macs, { '203.0.113.7': '00:50:56:00:00:07' });
+  assert.equal([...pool.network('default').reservations.values()].filter(isFromGrowth).length, 2);
+  const reported = (field: string) => [...reducers.snapshot().events].flatMap((event) => event[field] ?? [])[0];
+  assert.deepEqual(
+    [reported('subnets').needs, reported('addresses').lease, reported('refusals').vm_id],
+    [['restart'], 'current', 'web1'],
+  );
+}
+
 describe('stored hosts and their held addresses', () => {
   it('are read from a journal of format 5', async (t) => assertFormat5(await fromJournal(t, 'fixture-v5-hosts')));
   it('are read from a backup of format 5', async () => assertFormat5(await fromBackup('fixture-v1-hosts.gz')));
@@ -105,4 +121,6 @@ describe('stored hosts and their held addresses', () => {
   it('are read from a backup of format 6', async () => assertFormat6(await fromBackup('fixture-v6.gz')));
   it('are read from a journal of format 7', async (t) => assertFormat7(await fromJournal(t, 'fixture-v7')));
   it('are read from a backup of format 7', async () => assertFormat7(await fromBackup('fixture-v7.gz')));
+  it('are read from a journal of format 8', async (t) => assertFormat8(await fromJournal(t, 'fixture-v8')));
+  it('are read from a backup of format 8', async () => assertFormat8(await fromBackup('fixture-v8.gz')));
 });

@@ -13,7 +13,7 @@ import { FastEncoder } from './codec/fast-encode.ts';
 /*
  * A snapshot is one JSON document with one event per line, so that it can be written and read in slices, and by jq:
  *
- *   {"v":7,"snapshot":"ippool","seq":4711,"chain":"8d02…","created":"2026-…","corrected":true,"families":["pool"],"events":[
+ *   {"v":8,"snapshot":"ippool","seq":4711,"chain":"8d02…","created":"2026-…","corrected":true,"families":["pool"],"events":[
  *   {"type":"network_added",…},
  *   {"type":"ip_allocated",…}
  *   ],"count":2,"crc":"5f1c…"}

@@ -13,8 +13,9 @@ import type { Document } from './engine.ts';
  *   6  the same; events of hosts
  *   7  the same; allocations may have `epoch`. Every node holds a served address that expires, names no host, or is reserved
  *   8  the same; allocations may have `linked_uuid`
+ *   9  the same; events about the guests of hosts, and the metadata that compose/log-formats.ts lists
  */
-export const FORMAT = 8;
+export const FORMAT = 9;
 
 /** The value of the document that begins a segment. @param word of the process that put it */
 export function segmentText(word: string, format: number): string {

@@ -32,9 +32,10 @@ export interface LogStoreOptions {
   readonly clock: () => number;
   /** Returns a text that nobody has ever used. */
   readonly word: () => string;
-  /** The newest format that this version knows, and the one that a type of events came with; undefined: the first. */
+  /** The newest format that this version knows. */
   readonly format?: number;
-  readonly formatOfType?: (type: string) => number | undefined;
+  /** The first format that can hold an event. */
+  readonly formatOfEvent?: (event: DomainEvent) => number;
   readonly segmentBytes?: number;
   readonly snapshotBytes?: number;
   readonly historyBytes?: number;

@@ -137,8 +137,8 @@ export class LogStore implements ReplicatedStore {
     if (this.#state !== 'open') throw unavailable('this node is starting or has stopped');
     if (this.#options.readsOnly) throw unavailable(READS_ONLY);
     if (this.#isDisputed) throw unavailable(DISPUTED);
-    const { formatOfType } = this.#options;
-    const early = events.find(({ type }) => (formatOfType?.(type) ?? 1) > this.#replica.format);
+    const { formatOfEvent } = this.#options;
+    const early = events.find((event) => (formatOfEvent?.(event) ?? 1) > this.#replica.format);
     if (early)
       throw unavailable('some nodes run an older version that does not support this kind of change: upgrade them');
     await this.#writer.commit(unitOf(events, this.#options.reducers, this.#replica.position));

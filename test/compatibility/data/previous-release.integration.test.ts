@@ -53,6 +53,14 @@ async function fill(url: string): Promise<void> {
   const kept = held.map(({ id }) => ({ id, by: 'saved' as const }));
   await agent.report('hv1', { bindings, kept, missing: [{ vm_id: 'db', remedy: 'Delete it' }] });
   await agent.declareVm('hv1', 'web', { reason: 'start', nics: [nicOf(3)] }, { epoch: 0 });
+  // The older node could not apply these.
+  const tooEarly = { code: 'store_unavailable' };
+  await assert.rejects(networks.update('lan', { gateway: '192.0.2.1', gateway_on_link: true }), tooEarly);
+  await assert.rejects(vms.set('db', { nics: [{ name: 'eth0', networks: ['lan'] }], aliases: ['sql'] }), tooEarly);
+  await assert.rejects(
+    agent.reportGuests('hv1', { refusals: [{ vm_id: 'db', macs: [], text: 'No', age: 0 }] }),
+    tooEarly,
+  );
 }
 
 async function assertWorksBeside(store: readonly string[]): Promise<void> {

@@ -78,6 +78,13 @@ const EXPECTED: Readonly<Record<string, Readonly<Record<keyof typeof TYPES | 'hi
     cooling: NOTHING,
     history: '9ae99f0137a505d296eac54c36b6d2ebace2cf141217c55bd978474e58f03477',
   },
+  'fixture-v8': {
+    allocations: 'f25e07db64847f8cb32a40cf7fc09b5a020abedb5792fd22de9dbcb7dd91c84e',
+    cooling: NOTHING,
+    history: 'a1b4362d207d57c8cea89f2d1f0509b1335387e490c2a0e85b3471357ed72b19',
+    networks: 'e55fc607252e43dd7e88469f5718fe92ff02369fdf76cc0d86d0a1bf14017c60',
+    reservations: 'cd3a343d30410aa43b1ce419996c770c2a700a7ba3123cfde7dac9ae9042133e',
+  },
 };
 
 /** Whether a start converts this fixture. */

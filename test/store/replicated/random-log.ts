@@ -119,6 +119,7 @@ export class RandomLog {
         { ...report, named_by_cidr: ['n0'], problems: ['dnsmasq is not running'], restored_at: EPOCH },
         { type: 'host_declared_dead', ...origin },
         { type: 'host_removed', ...origin },
+        ...(this.#format > 8 ? [{ type: 'guests_reported', faults: [], ...origin }] : []),
       ]),
     ];
   }

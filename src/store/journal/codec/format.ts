@@ -7,7 +7,7 @@ import { FastEncoder } from './fast-encode.ts';
 /*
  * A journal is a text file with one JSON object per line:
  *
- *   {"v":7,"journal":"ippool","base":0,"prev":"00000000","created":"2026-…","crc":"5f1c…"}      header
+ *   {"v":8,"journal":"ippool","base":0,"prev":"00000000","created":"2026-…","crc":"5f1c…"}      header
  *   {"seq":1,"event":{"type":"network_added",…},"g":99,"crc":"8d02…"}                           record
  *   {"seq":2,"event":{…},"more":true,"g":231,"crc":"…"}                                         first of a commit of two
  *   {"seq":3,"event":{…},"g":231,"crc":"…"}                                                     last of that commit
@@ -30,6 +30,8 @@ import { FastEncoder } from './fast-encode.ts';
  *              program would overlook it. A reserved network may have `expires_at`, a reservation `owner`, and an account `labels`
  *           7  the same lines. Allocations may have `linked_uuid`: a program for format 6 would drop it, and their guests would lose
  *              their addresses
+ *           8  the same lines; the event `guests_reported`. With `gateway_on_link`, a gateway may lie outside its network, which a
+ *              program for format 7 would take for damage. It would also ignore `fixed_macs` and other new members of `meta`
  *   base  number of the last record before this file; the first record here is base + 1
  *   prev  crc of that record, which chains the files together
  *   seq   number of the record, without gaps
@@ -42,7 +44,7 @@ import { FastEncoder } from './fast-encode.ts';
  */
 
 /** The newest format that this program reads, and the one that it writes. */
-export const FORMAT_VERSION = 7;
+export const FORMAT_VERSION = 8;
 /** The first format in which a snapshot names its families. */
 export const FAMILIES_VERSION = 3;
 

@@ -12,7 +12,7 @@ const { Cluster } = await import('./cluster.ts');
 /** What a node has that was built for the next format, which brought notes. */
 const next: Partial<LogStoreOptions> = {
   format: FORMAT + 1,
-  formatOfType: (type) => (type.startsWith('note_') ? FORMAT + 1 : undefined),
+  formatOfEvent: ({ type }) => (type.startsWith('note_') ? FORMAT + 1 : 1),
 };
 
 describe('formats', () => {
