@@ -28,6 +28,9 @@ describe('ippool demo', () => {
 
   it('has the problems that it hints at', async () => {
     const expected = {
+      'why reports': /First broken link: Host/,
+      'why db2': /broken .*00:00:5e:00:53:01/,
+      'vm restore wiki': /restored/,
       'host list': /hv3 +online +in step.*\nhv4 +offline/,
       'network forecast build': /100 % full: +\d{4}-/,
     };
@@ -35,6 +38,7 @@ describe('ippool demo', () => {
       assert.ok(demo.stdout().includes(`ippool ${command} `), command);
       assert.match((await ippool([...command.split(' '), '--server', demo.url])).stdout, pattern);
     }
+    assert.equal((await ippool(['why', 'web1', '--server', demo.url])).code, 0);
   });
 
   it('says that it is a demo, on the terminal and in the console', async (t) => {

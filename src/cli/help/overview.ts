@@ -24,7 +24,8 @@ const FEATURED: Readonly<Record<string, readonly Row[]>> = {
     ['list', 'List allocations'],
     ['search', 'Find networks and allocations by address, MAC, or text'],
     ['stats', 'Show how full networks are'],
-    ['vm', 'Declare VMs with their NICs, and configure their guests'],
+    ['vm', 'Declare, show, move, and restore VMs'],
+    ['why', 'Explain why a VM has no working address'],
     ['network', 'Add, list, change, and delete networks'],
   ],
   'Addresses and planning': [
@@ -33,7 +34,6 @@ const FEATURED: Readonly<Record<string, readonly Row[]>> = {
     ['check', 'Check networks and allocations for problems'],
     ['plan', 'Plan a layout of networks from a file'],
     ['import', 'Import a spreadsheet, a DHCP configuration, or an export'],
-    ['export', 'Export networks and allocations'],
   ],
   'Hypervisors and clouds': [
     ['setup', 'Make the VMs of a libvirt host boot with their addresses'],
