@@ -143,7 +143,7 @@ export class Draft {
       : this.#changeOf(slot, current, mac);
     const change = { ...own, ...this.#linkChange(allocation), meta: this.#withPrimary(own.meta, slot) };
     if (slot.ip !== undefined && network.offsetOf(slot.ip) !== allocation.offset)
-      return this.#replace(slot, slot.ip, current, change);
+      return this.#replace(slot, slot.ip, current, { ...change, mac });
     const [event] = this.#add(
       allocation.nic === slot.nic.name
         ? decideUpdate(network, allocation, change, origin)

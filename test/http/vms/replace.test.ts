@@ -104,6 +104,12 @@ describe('replacing an address', () => {
     assert.equal((await replace([NEW])).status, 200);
   });
 
+  it('derives a missing MAC from the new address', async () => {
+    const { declare } = await start({ mac: null });
+    const { nics } = await declare('web', [nic('eth0', { ips: [NEW], mac: 'auto' })], { replace: true });
+    assert.equal(nics[0].mac, '02:69:0a:01:00:32');
+  });
+
   it('works in a declaration only with replace, also into another network', async () => {
     const { declare, put, stored, reserved } = await start();
     const replaced = await declare('web', [nic('eth0', { ips: [NEW] })], { replace: true, hostname: 'new' });
