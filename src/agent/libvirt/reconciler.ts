@@ -1,3 +1,4 @@
+import { isUuid } from '../../pool/uuid.ts';
 import type { Agent, Inspection, KnownVm, LocalNic } from '../agent.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { hasNic } from '../hooks/nics.ts';
@@ -145,7 +146,7 @@ export class Reconciler {
     const known = agent.get(id);
     if (!known || known.state === 'deleted' || this.#hooks.isExpected(id)) return;
     // A VM that libvirt has never had may be waiting for its definition, or belong to another hypervisor program.
-    const isStranger = known.state === 'unknown' && !known.wasForgotten;
+    const isStranger = known.state === 'unknown' && !(known.wasForgotten && isUuid(id));
     if (isStranger && known.vm.migrating_to !== agent.settings.host) {
       if (known.needsCheck) yield () => inspection.images(id, []);
       return;

@@ -49,6 +49,15 @@ describe('an agent that has lost its cache', () => {
     assert.deepEqual([hv1.hv.agent.list().length, hv1.hv.lines('dhcp')], [1, SERVED]);
   });
 
+  it('confirms the hold of an entered VM that never had a domain', async (t) => {
+    const { admin, hv1, loseCache, keptBy } = await start(t);
+    await admin.vms.set('entered', { host: 'hv1', nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
+    await loseCache();
+    await admin.vms.delete('entered');
+    await hv1.startAgent();
+    await keptBy();
+  });
+
   it('confirms no hold of a domain that is missing as well', async (t) => {
     const { admin, hv1, hv2, loseCache, keptBy } = await start(t);
     await hv1.managedSave(1);
