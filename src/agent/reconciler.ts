@@ -7,7 +7,7 @@ import { foldVm } from '../pool/uuid.ts';
 import type { AddressBook } from './address-book.ts';
 import { lostOf, withEntries } from './entries.ts';
 import { needlessHolds, unprotectedOf } from './memory.ts';
-import { isHome, isRenewalDue, type Place, type ServedEntry, type VmRecord } from './record.ts';
+import { isHome, isRenewalDue, keyOf, type Place, type ServedEntry, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
 
@@ -190,7 +190,7 @@ export class Reconciler {
 
   /**
    * Registers the addresses that the pool has lost. After a restore, the host gives up only those of a VM that does not run here
-   * and that another host has registered.
+   * and that another host has registered, or that a domain here has taken over.
    */
   async #recover(told: VmRecord): Promise<{ record: VmRecord; problem: string | undefined }> {
     const { hosts, host, records, reporter } = this.#options;
@@ -209,11 +209,11 @@ export class Reconciler {
     }
     if (refusals.size > 0) await reporter.report();
     const isOff = told.state === 'stopped' || (told.state === 'unknown' && records.areChecked);
-    const isGivenUp = ({ ip }: DhcpEntry) => {
-      const refusal = refusals.get(ip);
+    const isGivenUp = (entry: DhcpEntry) => {
+      const refusal = refusals.get(entry.ip);
       if (!refusal) return told.hasDeparted === true && told.state !== 'incoming';
       const isElsewhere = refusal.code === 'host_mismatch' && refusal.details.host !== undefined;
-      return reporter.restoredAt === undefined || (isElsewhere && isOff);
+      return reporter.restoredAt === undefined || (isOff && (isElsewhere || this.#isOfDomain(told, entry)));
     };
     for (const entry of record.view.awaited === 'this_host' ? lostOf(record) : [])
       if (refusals.has(entry.ip) && isGivenUp(entry)) record = await this.#withHold(record, entry);
@@ -225,6 +225,15 @@ export class Reconciler {
       record,
       problem: `VM ${record.id} has ${lost.ip} on this host, but the pool does not accept that: ${cause}`,
     };
+  }
+
+  /** Whether an entry is left over from before a link: the same NIC has the address in the record of its domain. */
+  #isOfDomain({ state }: VmRecord, entry: DhcpEntry): boolean {
+    const hasEntry = ({ dhcp }: VmRecord) =>
+      dhcp.some((each) => each.mac === entry.mac && keyOf(each) === keyOf(entry));
+    return (
+      state === 'unknown' && this.#options.records.all.some((other) => other.state !== 'unknown' && hasEntry(other))
+    );
   }
 
   /**

@@ -2,10 +2,19 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import type { TestApp } from '../support/app.ts';
 import { startLan } from './service.ts';
 import { eventually, Hypervisor, macOf } from './site.ts';
 
 const SERVED = [`${macOf(1)},id:*,10.9.0.2`] as const;
+
+/** Makes the service wait for hosts, as the restore of a backup does. */
+function awaitHosts(app: TestApp, ...names: string[]): void {
+  app.pass(1000);
+  const restored = { networks: ['default'], problems: [], restored_at: app.clock.now };
+  const origin = { at: app.clock.now, actor: 'test', request_id: 'restore' };
+  for (const name of names) app.reducers.apply({ type: 'host_reported', name, ...restored, ...origin });
+}
 
 /** Both agents are off and remember `vm1`, which has moved from `stale` to `current`. The pool is as after a restore, and lacks it. */
 async function start(t: TestContext) {
@@ -20,10 +29,7 @@ async function start(t: TestContext) {
     await admin.hosts.declareDead(hv.settings.host, { force: true });
   }
   await admin.vms.delete('vm1');
-  app.pass(1000);
-  const restored = { networks: ['default'], problems: [], restored_at: app.clock.now };
-  const origin = { at: app.clock.now, actor: 'test', request_id: 'restore' };
-  for (const name of ['stale', 'current']) app.reducers.apply({ type: 'host_reported', name, ...restored, ...origin });
+  awaitHosts(app, 'stale', 'current');
   const recovered = (name: string) =>
     eventually(async () => assert.equal((await admin.hosts.get(name)).restored_at, null));
   const holder = async () => (await admin.vms.get('vm1')).host;
@@ -115,12 +121,26 @@ describe('a replaced address that a restored backup gives to another VM', () => 
     await hv.stop();
     await admin.hosts.declareDead('hv1', { force: true });
     await admin.allocations.create({ network: 'lan', vm_id: 'outdated', ip: '10.9.0.2' });
-    app.pass(1000);
-    const restored = { networks: ['default'], problems: [], restored_at: app.clock.now, at: app.clock.now };
-    app.reducers.apply({ type: 'host_reported', name: 'hv1', ...restored, actor: 'test', request_id: 'restore' });
+    awaitHosts(app, 'hv1');
     await hv.start();
     await eventually(() => assert.match(hv.agent.status().problems.join(), /vm1: 10\.9\.0\.2 cannot be held/));
     await admin.vms.delete('outdated');
     await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 1));
+  });
+});
+
+describe('a host that remembers a NIC under an entered ID too', () => {
+  it('registers it only for its domain after a restore', async (t) => {
+    const { app, admin, url, tokenOf } = await startLan(t);
+    const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
+    await hv.boot(1);
+    await hv.stop();
+    const folder = join(hv.settings.state_dir, 'vms');
+    const record = readFileSync(join(folder, 'vm1.json'), 'utf8');
+    writeFileSync(join(folder, 'entered.json'), record.replaceAll('vm1', 'entered').replace('running', 'unknown'));
+    awaitHosts(app, 'hv1');
+    await hv.start();
+    await eventually(async () => assert.equal((await admin.hosts.get('hv1')).restored_at, null));
+    await eventually(() => assert.deepEqual([hv.agent.get('entered'), hv.lines('dhcp')], [undefined, SERVED]));
   });
 });
