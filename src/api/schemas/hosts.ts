@@ -152,7 +152,16 @@ export const HostReport = Type.Object(
 );
 export type HostReport = Static<typeof HostReport>;
 
-const ServedNetwork = Type.Object({ cidr: Type.String(), gateway: OptionalText, ...GUEST_METADATA });
+const ServedNetwork = Type.Object({
+  cidr: Type.String(),
+  gateway: OptionalText,
+  ...GUEST_METADATA,
+  realm: Type.Optional(
+    Type.String({
+      description: 'equal for the networks of a binding that have the same tenant; absent for the first tenant',
+    }),
+  ),
+});
 export type ServedNetwork = Static<typeof ServedNetwork>;
 
 export const RegisteredHost = Type.Object({

@@ -32,14 +32,15 @@ export function viewHost(host: HostStatus): Host {
   };
 }
 
-export function viewBinding({ networks, problems }: ResolvedBinding): {
+export function viewBinding({ networks, realms, problems }: ResolvedBinding): {
   networks: ServedNetwork[];
   problems: string[];
 } {
-  const views = networks.map(({ cidrText, gatewayText, settings }) => ({
+  const views = networks.map(({ cidrText, gatewayText, settings }, index) => ({
     cidr: cidrText,
     gateway: gatewayText ?? null,
     ...guestMetadataOf(settings.meta),
+    ...(realms[index] !== 0 && { realm: String(realms[index]) }),
   }));
   return { networks: views, problems: [...problems] };
 }

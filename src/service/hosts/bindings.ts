@@ -8,6 +8,7 @@ import type { Network } from '../../pool/network.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
+import type { Realms } from '../vms/realms.ts';
 
 /** The networks that one dnsmasq of a host is to serve. */
 export interface BindingRequest {
@@ -19,6 +20,8 @@ export interface BindingRequest {
 export interface ResolvedBinding {
   /** With the networks that they are renumbered to. */
   readonly networks: readonly Network[];
+  /** For each network, the index of the first one of the same tenant. A host may not learn the names of tenants. */
+  readonly realms: readonly number[];
   /** The IDs of those that the request names by CIDR. */
   readonly namedByCidr: readonly string[];
   /** Why a requested network is missing. */
@@ -28,11 +31,12 @@ export interface ResolvedBinding {
 export interface BindingOptions {
   readonly visibility: Visibility;
   readonly renumberings: RenumberingTable;
+  readonly realms: Realms;
 }
 
 /** @param served the networks that the host has served until now */
 export function resolveBinding(
-  { visibility, renumberings }: BindingOptions,
+  { visibility, renumberings, realms }: BindingOptions,
   scope: Scope,
   { vrf = DEFAULT_VRF, networks: texts }: BindingRequest,
   served: readonly Network[],
@@ -59,7 +63,9 @@ export function resolveBinding(
       );
   }
   for (const network of wanted) if (!hasUniqueMacs(network)) problems.push(sharedMacsError(network).message);
-  return { networks: [...wanted].filter(hasUniqueMacs), namedByCidr, problems };
+  const networks = [...wanted].filter(hasUniqueMacs);
+  const tenants = networks.map((network) => realms.tenantOf(network));
+  return { networks, realms: tenants.map((tenant) => tenants.indexOf(tenant)), namedByCidr, problems };
 }
 
 /**
