@@ -28,8 +28,10 @@ export function renderKernelIp(guest: Guest, warn: Warn): string[] {
   if (omitted.length > 0) warn(`The format kernel-ip leaves out ${omitted.join(', ')}`);
   if (nic.onLink.some((hop) => hop === nic.gateway4))
     warn(
-      'The format kernel-ip cannot mark a gateway as on the link, so the kernel may refuse it: use an initramfs with klibc, or another format',
+      'The format kernel-ip cannot mark a gateway as on the link, so the guest may get no default route: use another format',
     );
+  if (address.prefix_length === 32)
+    warn('The format kernel-ip has no /32, because a guest reads that netmask as unset: use another format');
   const { ip, prefix_length } = address;
   const fields = [ip, '', nic.gateway4 ?? '', netmaskOf(prefix_length), hostnameOf(guest, warn) ?? '', device, 'off'];
   const optional = ntp.length === 0 ? servers : [servers[0] ?? '', servers[1] ?? '', ...ntp];

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { renderConfig } from '../../src/guest/render.ts';
 import { Chroot, missingChroot } from '../support/programs/chroot.ts';
-import { FULL_VM, MACS, simpleVm } from './vms.ts';
+import { address, FULL_VM, MACS, simpleVm } from './vms.ts';
 
 function assertLines(text: string, expected: readonly string[]): void {
   const lines = text.split('\n').map((line) => line.trim());
@@ -84,5 +84,10 @@ print(json.dumps([read_seeded("file:///tmp/" + name + "-")[0] for name in sys.ar
         "IPV4DNS1='10.9.0.54'",
       ]);
     }
+    const addresses = [address('203.0.113.7', 32, { ntp_servers: ['10.9.0.123'] })];
+    const { text, warnings } = renderConfig({ ...vm, nics: [{ name: 'k0', mac: null, addresses }] }, 'kernel-ip');
+    await chroot.run(`ip address flush k0; /usr/lib/klibc/bin/ipconfig -t 30 ${text.trim()}`);
+    assert.match(await chroot.run('ip -4 address show k0'), /inet 203\.0\.113\.7\/24/);
+    assert.match(warnings.join(), /has no \/32/);
   });
 });
