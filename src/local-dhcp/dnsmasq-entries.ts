@@ -7,7 +7,6 @@ import type { RenumberingTable } from '../plan/renumbering/table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import { type Allocation, ownerOf } from '../pool/allocation.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated } from '../pool/events.ts';
-import type { LocatedAllocation } from '../pool/located-allocation.ts';
 import type { Network } from '../pool/network.ts';
 import { storedOwner } from '../pool/normalize.ts';
 import { networkIdsOf } from '../service/core/network-events.ts';
@@ -128,7 +127,7 @@ export class DnsmasqEntries {
   #followDefaultRoutes(): void {
     const owners = this.#pending.flatMap((event) => (event.type === 'ip_adopted' ? [event, event.from] : [event]));
     for (const vmId of new Set(owners.map(({ vm_id }) => vm_id))) {
-      for (const { network, allocation } of this.#allocationsOf(vmId)) {
+      for (const { network, allocation } of vmId === '' ? [] : this.#options.pool.ofVm(vmId)) {
         const entry = this.#subnets.has(network) ? this.#files.get(network.ipAt(allocation.offset)) : undefined;
         if (entry && entry.defaultRoute !== this.#defaultRouteOf(network, allocation))
           this.#refresh(network, allocation.offset);
@@ -136,24 +135,24 @@ export class DnsmasqEntries {
     }
   }
 
-  #allocationsOf(vmId: string): LocatedAllocation[] {
-    const { pool, vrf } = this.#options;
-    return vmId === '' ? [] : pool.ofVm(vmId).filter(({ network }) => network.vrf === vrf);
+  #defaultRouteOf(network: Network, { vm_id, offset }: Allocation): DefaultRoute | undefined {
+    if (vm_id === '') return undefined;
+    const tenant = this.#options.tenants.nameOf(network);
+    const key = `${tenant ?? ''} ${vm_id}`;
+    const nics = this.#nics.get(key) ?? this.#nicsOf(vm_id, tenant);
+    this.#nics.set(key, nics);
+    return defaultRouteOf(nics, { vrf: network.vrf, ip: network.ipAt(offset) });
   }
 
-  #defaultRouteOf(network: Network, { vm_id, offset }: Allocation): DefaultRoute | undefined {
-    const { tenants } = this.#options;
-    // A VM of another tenant may have the same ID.
-    const tenant = tenants.nameOf(network);
-    const key = `${tenant ?? ''} ${vm_id}`;
-    let nics = this.#nics.get(key);
-    if (!nics) {
-      const all = this.#allocationsOf(vm_id).filter((each) => tenants.nameOf(each.network) === tenant);
-      const hasPrimary = all.some(({ allocation }) => allocation.attributes.meta?.primary);
-      nics = hasPrimary ? this.#finder.assemble(vm_id, all).nics.map(guestNicOf) : [];
-      this.#nics.set(key, nics);
-    }
-    return defaultRouteOf(nics, { vrf: network.vrf, ip: network.ipAt(offset) });
+  /** The same ID is another VM if it belongs to another tenant, or repeats the name of a NIC in another VRF. */
+  #nicsOf(vmId: string, tenant: string | undefined): Nic[] {
+    const { pool, tenants, vrf } = this.#options;
+    const all = pool.ofVm(vmId).filter(({ network }) => tenants.nameOf(network) === tenant);
+    if (!all.some(({ allocation }) => allocation.attributes.meta?.primary)) return [];
+    const own = all.filter(({ network }) => network.vrf === vrf);
+    const names = new Set(own.map(({ allocation }) => allocation.nic));
+    const hasNamesake = all.some(({ network, allocation }) => network.vrf !== vrf && names.has(allocation.nic));
+    return this.#finder.assemble(vmId, hasNamesake ? own : all).nics.map(guestNicOf);
   }
 
   #refresh(network: Network, offset: bigint): void {

@@ -71,6 +71,27 @@ async function open(t: TestContext) {
 }
 
 describe('DnsmasqSync', () => {
+  it('takes the router from a NIC while its VM has a primary NIC elsewhere, but not for a namesake', async (t) => {
+    const { dir, sync, commit, delegate } = await open(t);
+    await sync.start();
+    const isWithheld = async (...events: PoolEvent[]) => {
+      await commit(...events);
+      return readdirSync(join(dir, 'options')).includes('ippool-10.1.0.2');
+    };
+    await commit(
+      added('back', '10.1.0.0/24', { gateway: '10.1.0.1' }),
+      added('front', '10.2.0.0/24', { gateway: '10.2.0.1', vrf: 'provider' }),
+      address('ip_allocated', '10.1.0.2', { network: 'back', nic: 'eth0', mac: A }),
+    );
+    const primary = (type: 'ip_allocated' | 'ip_released', nic: string) =>
+      address(type, '10.2.0.2', { network: 'front', nic, mac: B, meta: { primary: true } });
+    assert.equal(await isWithheld(primary('ip_allocated', 'eth1')), true);
+    assert.equal(await isWithheld(primary('ip_released', 'eth1')), false);
+    assert.equal(await isWithheld(primary('ip_allocated', 'eth0')), false);
+    delegate('other', 'front');
+    assert.equal(await isWithheld(primary('ip_released', 'eth0'), primary('ip_allocated', 'eth1')), false);
+  });
+
   it('touches no file until the pool is loaded', async (t) => {
     const { dir, sync } = await open(t);
     await sync.served(REQUEST);
