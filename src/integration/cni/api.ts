@@ -4,6 +4,7 @@ import type { OperationId } from '../../api/endpoints.ts';
 import { PoolError } from '../../errors.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { Attachments } from '../../service/vms/attachments.ts';
+import { guestNicOf } from '../../service/vms/guest-settings.ts';
 import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
 import { Call } from './call.ts';
@@ -15,7 +16,8 @@ import {
   requireValidRoutes,
   requireVersion,
 } from './config.ts';
-import { errorView, requireSameResult, resultView } from './responses.ts';
+import { errorView, requireSameResult } from './responses.ts';
+import { resultView } from './result.ts';
 
 const PREFIX = '/cni/v1';
 
@@ -46,7 +48,8 @@ export function cniApi(attachments: Attachments, server: Server) {
 
   command('ADD', 'PUT /api/v1/vms/{vm_id}', async (scope, call) => {
     requireValidRoutes(call.config);
-    return resultView(call.config, await attachments.attach(scope, call.attachment(), call.nic()));
+    const { vm, addresses } = await attachments.attach(scope, call.attachment(), call.nic());
+    return resultView(call.config, guestNicOf({ addresses }), vm.nics.map(guestNicOf));
   });
   command('DEL', 'DELETE /api/v1/vms/{vm_id}', (scope, call) => attachments.detach(scope, call.reference()));
   command('CHECK', 'GET /api/v1/vms/{vm_id}', async (scope, call) => {

@@ -66,6 +66,7 @@ const Config = Type.Object(
     cniVersion: Version,
     name: Name,
     ipam: Ipam,
+    mtu: Type.Optional(Type.Unknown()),
     runtimeConfig: Type.Optional(Type.Object({ ips: Ips, mac: Type.Optional(Type.String()) })),
     args: Type.Optional(Type.Object({ cni: Type.Optional(Type.Object({ ips: Ips })) })),
     prevResult: Type.Optional(

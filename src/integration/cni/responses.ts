@@ -1,8 +1,7 @@
 import { type ErrorCode, PoolError } from '../../errors.ts';
-import { formatCidr, parseCidr } from '../../net/cidr.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { VmAddress } from '../../service/vms/vm.ts';
-import type { Config, Route } from './config.ts';
+import type { Config } from './config.ts';
 
 /** The error codes of the CNI specification. Those from 100 on are left to plugins. */
 const CODE = {
@@ -27,49 +26,6 @@ const CODE_OF: Readonly<Partial<Record<ErrorCode, number>>> = {
   conflict: CODE.tryAgain,
   pool_exhausted: CODE.exhausted,
 };
-
-/** The result of ADD. The script recognizes it by its first member. */
-export function resultView({ cniVersion, ipam }: Config, addresses: readonly VmAddress[]): object {
-  const metadata = addresses.map(({ network }) => network.settings.meta ?? {});
-  return {
-    cniVersion,
-    ips: addresses.map(({ network, allocation }) => ({
-      version: cniVersion.startsWith('0.') ? String(network.cidr.family) : undefined,
-      address: `${network.ipAt(allocation.offset)}/${network.cidr.prefixLength}`,
-      gateway: network.gatewayText,
-    })),
-    routes: routesOf(ipam.routes ?? [], addresses),
-    dns: {
-      nameservers: [...new Set(metadata.flatMap((each) => each.dns_servers ?? []))],
-      domain: metadata.find(({ domain }) => domain !== undefined)?.domain,
-    },
-  };
-}
-
-/**
- * The routes of the configuration, and then those of the networks. As in the files for a guest, only the first route to a destination
- * counts, and only if the interface has an address of its family. `bridge` and `ptp` fail if they cannot add a route.
- */
-function routesOf(configured: readonly Route[], addresses: readonly VmAddress[]): Route[] {
-  const networks = addresses.map(({ network }) => network);
-  const announced = networks.flatMap(({ settings }) => settings.meta?.routes ?? []);
-  const listed: Route[] = [...configured, ...announced.map(({ to, via }) => ({ dst: to, gw: via }))];
-  const routes: Route[] = [];
-  for (const route of listed) {
-    const cidr = parseCidr(route.dst);
-    if (!cidr || !networks.some((network) => network.cidr.family === cidr.family)) continue;
-    const dst = formatCidr(cidr);
-    const { table, priority } = route;
-    // The plugin adds the route to the interface's own network itself.
-    if (table === undefined && networks.some(({ cidrText }) => cidrText === dst)) continue;
-    const isRepeated = routes.some(
-      (each) => each.dst === dst && each.table === table && (priority === undefined || each.priority === priority),
-    );
-    const gw = route.gw ?? announced.find(({ to }) => to === dst)?.via;
-    if (!isRepeated) routes.push({ ...route, dst, ...(gw !== undefined && { gw }) });
-  }
-  return routes;
-}
 
 /**
  * For CHECK: the container must have each address of its attachment, or during a renumbering one of the two. It may have more from

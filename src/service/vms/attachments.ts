@@ -46,7 +46,7 @@ export class Attachments {
   }
 
   /** Gives a NIC its addresses, or those that it has. @throws PoolError as {@link VmChanges.add} and {@link labelsWith} */
-  async attach(scope: Scope, attachment: Attachment, nic: DeclaredNic): Promise<VmAddress[]> {
+  async attach(scope: Scope, attachment: Attachment, nic: DeclaredNic): Promise<{ vm: Vm; addresses: VmAddress[] }> {
     const { vmId, key } = attachment;
     const declaration = (): Declaration => ({
       vmId,
@@ -58,7 +58,7 @@ export class Attachments {
     const { vm } = await this.#options.vmChanges
       .add(scope, () => Promise.resolve(declaration), {})
       .finally(() => this.#attaching.delete(attachment));
-    return addressesOf(vm, key).filter(({ replacedBy }) => replacedBy === undefined);
+    return { vm, addresses: addressesOf(vm, key).filter(({ replacedBy }) => replacedBy === undefined) };
   }
 
   /** Releases the addresses of an attachment, unless another one uses them. An unknown attachment is no error. */

@@ -44,6 +44,27 @@ const launcher = (id: string, host: string, mac = MAC, guest = 'web'): Caller =>
 });
 
 describe('the CNI routes', () => {
+  it('reach a gateway outside the prefix with a direct route, or warn that their version cannot', async () => {
+    const site = await start();
+    await site.patch('/networks/lan', { point_to_point: true });
+    const ipam = { routes: [{ dst: '0.0.0.0/0' }] };
+    const { ips, routes, warnings } = await site.call('ADD', { ipam });
+    assert.deepEqual([ips, warnings], [[{ address: '10.1.0.2/32', gateway: '10.1.0.1' }], undefined]);
+    assert.deepEqual(routes, [
+      { dst: '10.1.0.1/32', gw: '0.0.0.0', scope: 253 },
+      { dst: '0.0.0.0/0', gw: '10.1.0.1' },
+    ]);
+    const older = await site.call('ADD', { ipam, config: { cniVersion: '1.0.0' } });
+    assert.deepEqual([older.routes, older.warnings.length], [[], 1]);
+  });
+
+  it('warn of an MTU only if the configuration lacks it', async () => {
+    const site = await start();
+    await site.patch('/networks/lan', { mtu: 1400 });
+    assert.match((await site.call('ADD')).warnings.join(), /set mtu to 1400/);
+    assert.equal((await site.call('ADD', { config: { mtu: 1400 } })).warnings, undefined);
+  });
+
   it('answer in the version of the configuration, with the settings of the networks', async () => {
     const site = await start();
     await site.patch('/networks/lan', { dns_servers: ['10.9.0.53'], routes: [{ to: '10.9.0.0/16', via: '10.1.0.1' }] });
