@@ -15,7 +15,7 @@ import { bounded } from './limits/load.ts';
 import type { RateLimits } from './limits/rate-limits.ts';
 import { counted } from './metrics/requests.ts';
 import { mounted } from './mount.ts';
-import { warnOfNames } from './name-warning.ts';
+import { warnOfGuests } from './guest-warning.ts';
 import { RequestIds } from './request-id.ts';
 import { sendStreams } from './respond.ts';
 import { revisionHeader } from './revision.ts';
@@ -97,7 +97,7 @@ export function createApp(options: AppOptions): Koa {
   app.use(errorHandler(log, logRequests));
   if (allowedOrigins.length > 0) app.use(allowOrigins(allowedOrigins));
   app.use(refuseUnreadable);
-  app.use(warnOfNames(options.useCases.nameWarnings));
+  app.use(warnOfGuests(options.useCases.guestWarnings));
   for (const api of apis) app.use(mounted(api, admit));
   app.use(admit);
   if (options.revisions) app.use(revisionHeader(options.revisions));

@@ -71,6 +71,8 @@ import { Tokens } from './access/tokens.ts';
 import { Usage } from './reports/usage.ts';
 import { VmAddresses } from './allocations/vm-addresses.ts';
 import { type VmUseCases, vmUseCases } from './vms/use-cases.ts';
+import { GuestWarnings } from './vms/guest-warnings.ts';
+import { VmFinder } from './vms/vm.ts';
 import { Realms } from './vms/realms.ts';
 import { AgentGuard } from './core/agent-guard.ts';
 import { type HostUseCases, hostUseCases } from './hosts/use-cases.ts';
@@ -102,7 +104,7 @@ export interface UseCases
   /** Says what these changes would do, and does nothing. */
   readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'renew' | 'releaseById'>;
   readonly bulk: Bulk;
-  readonly nameWarnings: NameWarnings;
+  readonly guestWarnings: GuestWarnings;
   readonly vms: VmAddresses;
   readonly networks: Networks;
   readonly containers: Containers;
@@ -214,7 +216,12 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const { heapShare, onCommit, localDhcp, applier, log } = options;
   const growth = new GrowthGuard({ pool, hosts, localDhcp });
   const gate = new Gate({ store: options.store, reducers, applier, log });
-  const nameWarnings = new NameWarnings(visibility, tokens.tenants);
+  const guestWarnings = new GuestWarnings({
+    visibility,
+    hosts,
+    finder: new VmFinder({ pool, visibility, renumberings, realms: new Realms(tokens.tenants) }),
+    names: new NameWarnings(visibility, tokens.tenants),
+  });
   const checks = new DecisionChecks({
     pool,
     visibility,
@@ -224,7 +231,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     guard,
     agents,
     growth,
-    nameWarnings,
+    guestWarnings,
     heapShare,
   });
   const transactions = new Transactions({
@@ -310,7 +317,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     allocations,
     dryAllocations: new Allocations({ ...allocating, transactions: withoutCommit(transactions) }),
     listing,
-    nameWarnings,
+    guestWarnings,
     addressList: new AddressList({ transactions, strangersIn: (network) => seeing.sightings.strangersIn(network) }),
     search: new SearchService({ pool, transactions, visibility }),
     vms: new VmAddresses({ pool, transactions, visibility, tenants: tokens.tenants }),

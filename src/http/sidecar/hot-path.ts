@@ -97,7 +97,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     const wait = waitOf(response, body.wait);
     if (wait) response.once(WAITS, () => endWhenRefused(response, scope, scopeNow));
     const reply = await calls.allocate(scope, DEFAULT_NETWORK_ID, body, vrf, wait);
-    const ofNames = body.hostname ? useCases.nameWarnings.of(scope) : undefined;
+    const ofNames = body.hostname ? useCases.guestWarnings.of(scope) : undefined;
     if (ofNames) for (const text of await ofNames) addWarning(headers, text);
     // While the request waits, its caller is identified again, which makes another scope.
     return published ? { ...reply, usedScope: scope } : reply;

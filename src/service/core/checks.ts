@@ -6,7 +6,6 @@ import { type Affected, type Decision, hasEvents } from './decision.ts';
 import type { GrowthGuard } from './growth-guard.ts';
 import { refuseFirstUse, refuseGrowth } from './heap-limit.ts';
 import { refuseExposedGateways } from './outside-gateways.ts';
-import type { NameWarnings } from './name-warnings.ts';
 import type { Quotas } from './quotas.ts';
 import type { RenumberingMirror } from './renumbering-mirror.ts';
 import type { Scope } from './scope.ts';
@@ -29,7 +28,7 @@ export interface DecisionChecksOptions {
   readonly guard: NetworkGuard;
   readonly agents: AgentGuard;
   readonly growth: GrowthGuard;
-  readonly nameWarnings: NameWarnings;
+  readonly guestWarnings: { note(scope: Scope, decision: Decision<unknown>): void };
   /** How much of the heap's limit is in use, from 0 to 1. Without it, the heap is not watched. */
   readonly heapShare?: (() => number) | undefined;
 }
@@ -71,7 +70,7 @@ export class DecisionChecks {
       refuseGrowth(events, heapShare);
       refuseFirstUse(pool, events, heapShare);
     }
-    this.#options.nameWarnings.note(scope, decision.events);
+    this.#options.guestWarnings.note(scope, decision);
     if (decision.isDryRun) return { events: [], result: decision.result };
     return events === decision.events ? decision : { ...decision, events };
   }

@@ -1,10 +1,10 @@
 import type { Context, Middleware, Next } from 'koa';
-import type { NameWarnings } from '../service/core/name-warnings.ts';
 import type { Scope } from '../service/core/scope.ts';
+import type { GuestWarnings } from '../service/vms/guest-warnings.ts';
 import { warningOf } from './warning.ts';
 
-/** Warns of the names in a request that DNS will not serve as given. */
-export function warnOfNames(warnings: NameWarnings): Middleware {
+/** Warns of the settings and names in a request that will not reach the guests as given. */
+export function warnOfGuests(warnings: GuestWarnings): Middleware {
   const warn = async (ctx: Context, next: Next) => {
     await next();
     const scope = ctx.state.scope as Scope | undefined;

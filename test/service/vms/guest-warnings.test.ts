@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { MAC, nic, OTHER_MAC, startVmSite } from '../../http/vms/site.ts';
+import { V1 } from '../../support/site.ts';
+
+const routes = (length: number) =>
+  Array.from({ length }, (_, index) => ({ to: `10.200.0.${index}/32`, via: '10.7.0.1' }));
+const domains = Array.from({ length: 5 }, (_, index) => `${'a'.repeat(60)}.${index}x`);
+const SIX = 'fd07::/64';
+
+describe('the response that accepts a setting', () => {
+  const NETWORKS: readonly [settings: object, warning: RegExp][] = [
+    [{ routes: routes(19), domain: 'vm.test', ntp_servers: ['10.9.0.123'], mtu: 1200 }, /^$/],
+    [{ routes: routes(27) }, /may leave out settings/],
+    [{ routes: routes(28) }, /leaves out all routes .* 257 bytes/],
+    [{ routes: routes(28), unique_mac: false }, /^$/],
+    [{ routes: ['10.7.0.8', '10.7.0.9'].map((via) => ({ to: '10.8.0.0/16', via })) }, /not the one via 10.7.0.9/],
+    [{ search_domains: domains }, /first 3 of 5 search domains/],
+    [{ dns_servers: ['fd09::53'] }, /fd09::53 in dns_servers/],
+    [{ mtu: 500 }, /may ignore the MTU/],
+    [{ boot_file: 'pxelinux.0', unique_mac: false }, /Only DHCP sends boot_file/],
+    [{ cidr: '10.7.0.7/32', gateway: null }, /serves a \/32 only/],
+    [{ cidr: SIX }, /^$/],
+    [{ cidr: 'fd07::/56' }, /needs a \/64/],
+    [{ cidr: SIX, mtu: 1200, unique_mac: false }, /turns IPv6 off/],
+    [{ cidr: SIX, point_to_point: true, mtu: 1400 }, /DHCPv6 cannot send point_to_point, mtu/],
+    [{ cidr: SIX, boot_file: 'a.efi' }, /leaves out the boot file/],
+  ];
+
+  it('of a network warns of what will not reach its guests', async () => {
+    const { api } = await startVmSite();
+    for (const [index, [settings, warning]] of NETWORKS.entries()) {
+      const body = { cidr: '10.7.0.0/24', vrf: `v${index}`, gateway: 'first', unique_mac: true, ...settings };
+      const { status, headers, text } = await api.post(`${V1}/networks`).send(body);
+      assert.equal(status, 201, text);
+      assert.match(headers.warning ?? '', warning);
+    }
+  });
+
+  it('of a NIC warns of networks that do not work together', async () => {
+    const { patch, put } = await startVmSite();
+    await patch('/networks/lan', { mtu: 1200, unique_mac: true });
+    await patch('/networks/wan', { gateway: null, unique_mac: true });
+    const warningOf = async (id: string, ...nics: object[]) => (await put(id, { nics })).headers.warning ?? '';
+    assert.match(await warningOf('a', nic('eth0', { networks: ['lan', 'lan6'] })), /a, NIC eth0: .*turns IPv6 off/);
+    assert.match(await warningOf('b', nic('eth0', { networks: ['lan', 'wan'], mac: MAC })), /only one of its IPv4/);
+    assert.match(
+      await warningOf('c', nic('eth0'), nic('eth1', { networks: ['wan'], primary: true })),
+      /no default route/,
+    );
+    assert.equal(await warningOf('d', nic('eth0', { primary: true }), nic('eth1', { networks: ['lan6'] })), '');
+  });
+
+  it('names the hosts whose agents are too old for it, unless the token is limited', async () => {
+    const { api, patch, put, limit } = await startVmSite();
+    await patch('/networks/lan', { unique_mac: true });
+    const report = { bindings: [{ networks: ['lan'] }] };
+    await api.put(`${V1}/hosts/old`).send(report);
+    await api.put(`${V1}/hosts/new`).set('X-Agent-Version', '0.2.0').send(report);
+    const warningOf = async (body: object) => (await patch('/networks/lan', body)).headers.warning ?? '';
+    assert.equal(await warningOf({ mtu: 1400 }), '');
+    assert.match(await warningOf({ ntp_servers: ['10.9.0.123'] }), /agent on old is too old to send ntp_servers/);
+    const nics = [nic('eth0', { mac: 'auto' }), nic('eth1', { networks: ['wan'], primary: true })];
+    assert.match((await put('a', { host: 'old', nics })).headers.warning ?? '', /agent on old .* primary NIC/);
+    assert.equal((await put('b', { host: 'new', nics })).headers.warning, undefined);
+    limit({ networks: new Set(['default']) });
+    assert.match(await warningOf({ mtu: 1300 }), /agent on a host is/);
+  });
+});
+
+describe('a declared NIC', () => {
+  it('keeps its number in a configuration when the address of an earlier one is released', async () => {
+    const { api, declare } = await startVmSite();
+    const { nics } = await declare('a', [nic('front', { mac: MAC }), nic('back', { mac: OTHER_MAC })]);
+    await api.post(`${V1}/allocations/${nics[0]!.addresses[0]!.allocation_id}/release`);
+    assert.match((await api.get(`${V1}/vms/a/config?format=proxmox`)).text, /^ipconfig1: /);
+  });
+});
