@@ -9,6 +9,7 @@ const SEEDS = sized(100, 1000);
 it(`keeps the rule in ${SEEDS} seeds of the simulation of agents, in which every kind of step succeeds`, async () => {
   const counts = await assertSeedsPass(1, SEEDS);
   assert.ok(counts.has('link: made') && counts.has('link: ended'));
+  assert.ok(counts.has('evacuate: moved'));
   const hasSucceeded = (name: string) => counts.has(`${name}: done`) || counts.has(`${name}: paused`);
   const names = STEPS.map(({ name }) => name);
   assert.deepEqual(

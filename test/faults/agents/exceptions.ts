@@ -16,6 +16,7 @@
  *   - A restore that coincides with an unreachable service: a VM that starts on the cut-off host may run twice, and a hold that has
  *     passed to that host is lost.
  *   - A restore before a hold has followed its guest to another host, for example during a migration: that hold is lost.
+ *   - A user enters the MAC of a running guest under another ID and for another host: the address that the guest leases from that host.
  *   - An image of which the agent has not learned before its domain goes missing for longer than the grace period.
  *   - The source of a migration loses power between the switchover and the end of its hook `release`, and has not learned of the
  *     migration from the service: that VM may run twice.
@@ -23,7 +24,7 @@
 import type { Guest } from './guest.ts';
 import type { Machine } from './host/machine.ts';
 import type { Domain, Image } from './libvirt/domain.ts';
-import type { Vm } from './profile.ts';
+import { enteredIdOf, type Vm } from './profile.ts';
 import type { Site, Spot } from './site.ts';
 
 /** As in src/agent/libvirt/missing.ts; milliseconds. */
@@ -154,10 +155,23 @@ export class Exceptions {
       const isKnown = machine.cache.recordOf(domain.vm.uuid)?.images.some(({ kind }) => kind === 'file');
       if (isKnown && !domain.qemu) this.#knownFiles.add(domain.file);
     }
+    this.#excuseMisplacedEntries();
     for (const { addresses } of this.#untraced) this.#excuse(addresses, 'restore and lost cache');
     for (const machine of this.#forgetful) {
       if (this.#site.service.ledger.awaited.includes(machine.host)) this.#excuseAllOf(machine);
       else if (machine.run?.agent?.status().is_connected && this.#isCaughtUp(machine)) this.#forgetful.delete(machine);
+    }
+  }
+
+  #excuseMisplacedEntries(): void {
+    const { service, guests } = this.#site;
+    for (const { machine, guest } of guests) {
+      for (const lease of guest.leases.values()) {
+        if (!lease || lease.server.host === machine.host) continue;
+        const { vmId, host } = service.ledger.grants.get(lease.ip) ?? {};
+        if (vmId === enteredIdOf(guest.vm) && host === lease.server.host && service.ledger.awaited.length === 0)
+          this.#excuse([lease.ip], 'MAC entered for another host');
+      }
     }
   }
 

@@ -110,7 +110,9 @@ function flawOf(site: Site): Flaw | undefined {
       return ['not in step', `${home.name} has not learned that ${name} has ${ip}`, ip, name];
     const spot = guests.find(({ domain, machine }) => domain.vm.uuid === vmId && machine.host === grants.get(ip)!.host);
     const nic = spot?.guest.nics.find(({ mac }) => mac === grants.get(ip)!.mac);
-    if (spot && nic && entryAt(spot.machine, nic)?.ip !== ip)
+    // An import can give a NIC a second address, and DHCP serves only one.
+    const served = spot && nic && grants.get(entryAt(spot.machine, nic)?.ip ?? '');
+    if (spot && nic && (served?.vmId !== vmId || served.mac !== nic.mac))
       return ['cannot renew', `${describe(spot)} is not served its address ${ip}`, ip, name];
   }
   return wrongNameOf(site);
@@ -194,6 +196,11 @@ async function applyRemedies(site: Site): Promise<void> {
       if (held) for (const spot of holders) await clearSpot(site, spot);
       else await deleteVm(service.ledger.grants.get(ip)?.vmId ?? id);
     }
+    // If the backup is older than a link, it has the former address of a NIC under the ID that a user has entered.
+    for (const [, ip = ''] of shown.problems.join(' ').matchAll(/: release (10\.\S+) once/g)) {
+      const grant = service.ledger.grants.get(ip);
+      if (grant) await deleteVm(grant.vmId);
+    }
   }
 }
 
@@ -219,10 +226,18 @@ async function startFromCache(site: Site): Promise<void> {
   await service.start();
 }
 
-/** Stops all guests, deletes all images, and releases the addresses of outsiders. */
+/** Stops all guests, deletes all images, and frees replaced addresses and those of outsiders. */
 async function clear(site: Site): Promise<void> {
   const { service, admin } = site;
   await Promise.all(site.spots.map((spot) => clearSpot(site, spot)));
+  for (const { name } of site.profile.networks)
+    for (const { id, range, reason } of await admin.networks.reservations(name))
+      if (reason.startsWith('Former address'))
+        await act(
+          site,
+          'remove a reservation',
+          call(range, () => admin.networks.unreserve(name, id)),
+        );
   const outsiders = [...service.ledger.grants.values()]
     .map(({ vmId }) => vmId)
     .filter((id) => id.startsWith('outsider'));

@@ -2,7 +2,7 @@
 import type { Machine } from '../host/machine.ts';
 import type { Weather } from '../service/link.ts';
 import type { Site } from '../site.ts';
-import { call } from './operator.ts';
+import { call, evacuate } from './operator.ts';
 import { type Action, type Step, step } from './step.ts';
 
 const machines = (test: (machine: Machine) => unknown) => (site: Site) => site.machines.filter(test);
@@ -106,10 +106,11 @@ function clone(original: Machine, site: Site): Action | undefined {
 
 function declareDead(machine: Machine, site: Site): Action | undefined {
   if (originals(site).length < 2 || hasClone(machine, site)) return undefined;
-  return call(machine.name, () => {
+  return call(machine.name, async () => {
     machine.powerOff();
     machine.isGone = true;
-    return site.admin.hosts.declareDead(machine.host, { force: true });
+    await site.admin.hosts.declareDead(machine.host, { force: true });
+    if (site.stage.chance(0.7)) await evacuate(machine.host, site).run();
   });
 }
 
@@ -178,7 +179,7 @@ export const FAULTS: readonly Step[] = [
   step('lose the cache', 1.2, on, loseCache),
   step('unmount the definitions', 1, on, unmount),
   step('clone', 0.6, originals, clone),
-  step('declare dead', 0.3, originals, declareDead),
+  step('declare dead', 0.8, originals, declareDead),
   step('back up', 1.5, service, (chosen, site) => ({ text: '', run: () => void (site.backup = chosen.backUp()) })),
   step('restore a backup', 1, service, (_, site) => restore(site)),
   step('change an address of a host', 2, originals, readdress),

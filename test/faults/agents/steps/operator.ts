@@ -1,6 +1,6 @@
 // What an operator does through the API.
 import { ApiError, Unreachable } from '../../../../src/client/client.ts';
-import type { Vm } from '../profile.ts';
+import { enteredIdOf, type Vm } from '../profile.ts';
 import type { Site } from '../site.ts';
 import { type Action, type Step, step } from './step.ts';
 
@@ -50,7 +50,40 @@ function move(vm: Vm, { stage, admin, profile, exceptions, homes }: Site): Actio
   return call(`${vm.name} to ${host}`, () => {
     exceptions.movedByForce(vm);
     homes.delete(vm);
-    return admin.vms.set(vm.uuid, { nics: nicsOf(vm), host, force: true }).finally(() => exceptions.movedByForce(vm));
+    const moved = stage.chance(0.5)
+      ? admin.vms.move(vm.uuid, { host, force: true })
+      : admin.vms.set(vm.uuid, { nics: nicsOf(vm), host, force: true });
+    return moved.finally(() => exceptions.movedByForce(vm));
+  });
+}
+
+/** Nothing excuses a move without force, so the service must refuse it for a host that is alive. */
+export function evacuate(from: string, { stage, admin, profile }: Site): Action {
+  const host = stage.random.pick(profile.hosts.filter((each) => each !== from));
+  return call(`${from} to ${host}`, async () => {
+    const { moved } = await admin.vms.moveAll({ from, host });
+    if (moved.length > 0) stage.count('evacuate: moved');
+  });
+}
+
+function replaceAddress(vm: Vm, { stage, service, admin }: Site): Action {
+  const { ip: old, mac = null } = stage.random.pick(service.ledger.grantsOf(vm.uuid));
+  const ip = old.replace(/\d+$/, String(stage.between(2, 14)));
+  // The NIC may be gone when the request arrives.
+  return call(
+    `${old} of ${vm.name} with ${ip}`,
+    () => admin.vms.replaceAddresses(vm.uuid, { ips: [ip], nic: mac }),
+    'invalid_request',
+  );
+}
+
+/** Undoes an earlier deletion, or else one that it makes itself. */
+function undoDeletion(vm: Vm, { stage, service, admin, homes }: Site): Action {
+  return call(vm.name, async () => {
+    if (service.ledger.grantsOf(vm.uuid).length > 0) await admin.vms.delete(vm.uuid);
+    await stage.wait(stage.between(1, 5000));
+    homes.delete(vm);
+    await admin.vms.restore(stage.chance(0.8) ? vm.uuid : enteredIdOf(vm));
   });
 }
 
@@ -90,6 +123,9 @@ export const OPERATOR: readonly Step[] = [
     },
   ),
   step('move by api', 1, vmsInPool, move),
+  step('evacuate', 2, ({ profile }) => profile.hosts, evacuate),
+  step('replace an address', 5, vmsInPool, replaceAddress),
+  step('vm restore', 4, ({ profile }) => profile.vms, undoDeletion),
   step('reconcile', 2, networks, ({ name }, site) => reconcile(name, site)),
   step('edit a network', 2, networks, ({ name }, site) => edit(name, site)),
   step('allocate', 7, networks, ({ name }, site) => allocate(name, site)),
