@@ -59,7 +59,9 @@ export class Host {
     const inGuest = 'nsenter --net=/run/netns/guest';
     const files = `-cf $PWD/dhclient.conf -lf $PWD/${mac}.leases -pf $PWD/dhclient.pid -sf $PWD/bin/bound6`;
     this.install('bound6', `sh -c '[ "$reason" != BOUND6 ] || env > ${this.machine.folder}/bound6'`);
-    await this.run(`echo 'timeout 30; request dhcp6.name-servers, dhcp6.domain-search;' > dhclient.conf; rm -f bound6
+    await this
+      .run(`echo 'timeout 30; request dhcp6.name-servers, dhcp6.domain-search, dhcp6.sntp-servers, dhcp6.bootfile-url;' > dhclient.conf
+      rm -f bound6
       for change in down 'address ${mac}' up; do ${inGuest} ip link set eth0 $change; done`);
     await this.machine.until(`${inGuest} ip -6 address show dev eth0 -tentative | grep fe80`);
     // Killing the client leaves its lease behind, as destroying a VM does.

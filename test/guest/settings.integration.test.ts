@@ -1,0 +1,154 @@
+// Takes each setting from the API through the programs that configure real guests, and compares what they have configured.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { type Case, CASES, DHCP, STATIC, USUAL } from './cases.ts';
+import { DIR, FAR, IN_GUEST, missingSite, Site } from './site.ts';
+
+const macOf = (vm: number, nic = 0) => `52:54:00:ab:${String(vm).padStart(2, '0')}:0${nic}`;
+const familyOf = ({ bridge }: Case) => (bridge[0]!.includes(':') ? 6 : 4);
+const nicsOf = ({ networks, nics = [{ networks: Object.keys(networks) }] }: Case, vm: number) =>
+  nics.map((nic, index) => ({ ...nic, name: `eth${index}`, mac: macOf(vm, index) }));
+
+for (const writer of ['serve --dnsmasq', 'agent']) {
+  describe(`a guest of ippool ${writer}`, { skip: missingSite() }, () => {
+    const isAgent = writer === 'agent';
+    let site: Site;
+    /** The warnings of the responses that accepted each case. */
+    const accepted = new Map<Case, string>();
+
+    /** Waits until the files pass a test, and dnsmasq has read them. `serve --dnsmasq` has done so before it responds. */
+    async function served(test: string): Promise<void> {
+      if (!isAgent) return;
+      await site.host.machine.until(`cd ${DIR}; ${test}`);
+      await site.host.run(`kill -HUP $(cat ${DIR}/pid)`);
+    }
+
+    async function declare(vm: number, nics: readonly object[]): Promise<string> {
+      const named = nics.map((nic, index) => ({ name: `eth${index}`, mac: macOf(vm, index), ...nic }));
+      return site.api('PUT', `vms/vm${vm}`, { host: 'hv1', hostname: `vm${vm}`, nics: named });
+    }
+
+    before(async () => {
+      site = await Site.make();
+      const { host } = site;
+      await host.run('ip address add 10.88.0.1/24 dev br0; ip address add fd88::1/64 dev br0');
+      await host.serve(`ippool serve --data data --network 10.88.0.0/24 ${isAgent ? '' : `--dnsmasq ${DIR}`}`);
+      await site.api('PATCH', 'networks/default', { unique_mac: true });
+      await site.api('POST', 'networks', { name: 'v6', cidr: 'fd88::/64', gateway: 'fd88::1', unique_mac: true });
+      for (const [vm, each] of CASES.entries()) {
+        const warnings = [];
+        for (const address of each.bridge) await host.run(`ip address add ${address} dev br0`);
+        for (const [name, network] of Object.entries(each.networks)) {
+          await host.run(`ip route replace ${network.cidr} dev br0`);
+          const usual = {
+            strategy: 'lowest',
+            sticky_seconds: 0,
+            unique_mac: familyOf(each) === 4,
+            dns_servers: USUAL.dns,
+          };
+          warnings.push(await site.api('POST', 'networks', { name, ...usual, ...network }));
+        }
+        accepted.set(each, [...warnings, await declare(vm, nicsOf(each, vm))].join('\n'));
+      }
+      if (isAgent) await host.machine.start(`ippool agent --dnsmasq ${DIR} --host hv1`, 'agent.log');
+      await host.machine.until(`grep -r ${macOf(CASES.length - 1)} ${DIR}/dhcp`);
+      await host.run(`dnsmasq --conf-file=${DIR}/ippool.conf --interface=br0 --except-interface=lo --bind-dynamic \
+        --log-facility=$PWD/dnsmasq.log`);
+    });
+    after(() => site.host.machine.stop());
+
+    for (const [vm, each] of CASES.entries()) {
+      // DHCPv6 has no gateways or prefixes, and static files do not depend on the writer.
+      for (const consumer of [...(familyOf(each) === 4 ? DHCP : []), ...(isAgent ? [] : STATIC)]) {
+        it(`gets ${each.title} with ${consumer}`, async () => {
+          const { outcome, warnings } = await site.boot(consumer, `vm${vm}`, nicsOf(each, vm));
+          const [, differences, warning] = each.except?.find(([consumers]) => consumers.includes(consumer)) ?? [];
+          assert.deepEqual(outcome, { ...USUAL, ...each.expected, ...differences });
+          assert.match(warning && DHCP.includes(consumer) ? accepted.get(each)! : warnings, warning ?? /^$/);
+          if (outcome.routes.length > 0) await site.host.run(`${IN_GUEST} ping -c 1 -W 60 ${FAR[familyOf(each)]}`);
+        });
+      }
+    }
+
+    it('has two default routes until a NIC is primary, and follows each choice while dnsmasq runs', async () => {
+      const routers = async () => [(await site.lease(macOf(20))).router, (await site.lease(macOf(20, 1))).router];
+      const choose = (first?: boolean, second?: boolean) =>
+        declare(20, [
+          { networks: ['private'], primary: first },
+          { networks: ['public'], primary: second },
+        ]);
+      await choose();
+      await served(`grep -r ${macOf(20, 1)} dhcp`);
+      assert.deepEqual(await routers(), ['10.5.0.1', '10.6.0.1']);
+      await choose(true);
+      await served('grep router options/ippool-10.6.0.3');
+      assert.deepEqual(await routers(), ['10.5.0.1', undefined]);
+      await choose(undefined, true);
+      await served('grep router options/ippool-10.5.0.3 && ! grep router options/ippool-10.6.0.3');
+      assert.deepEqual(await routers(), [undefined, '10.6.0.1']);
+      await choose(false, false);
+      await served('! grep router options/ippool-10.5.0.3');
+      assert.deepEqual(await routers(), ['10.5.0.1', '10.6.0.1']);
+    });
+
+    it('gets a routed address on which another guest has left a lease', async () => {
+      for (const vm of [21, 22]) {
+        assert.equal(await declare(vm, [{ networks: ['rented'], ips: ['203.0.113.11'] }]), '');
+        await served(`grep -r ${macOf(vm)} dhcp`);
+        assert.equal((await site.lease(macOf(vm))).ip, '203.0.113.11');
+        await site.api('DELETE', `vms/vm${vm}`);
+        await served(`curl -s http://127.0.0.1:8080/api/v1/hosts/hv1 | grep '"held_addresses":0'`);
+      }
+    });
+
+    it('gets the lease time, and the boot file of its firmware as text', async () => {
+      const [boot_file, boot_file_uefi] = ['bios, "a" \\n #1.0', '12s'];
+      await declare(23, [{ networks: ['default'] }]);
+      const settings = { dhcp_lease_seconds: 600, boot_server: '10.9.0.69', boot_file, boot_file_uefi };
+      assert.equal(await site.api('PATCH', 'networks/default', settings), '');
+      await served(`grep -r '${macOf(23)}.*,600' dhcp`);
+      for (const [architecture, file] of [
+        ['0000', boot_file],
+        ['0007', boot_file_uefi],
+        ['000b', boot_file_uefi],
+      ]) {
+        const { lease, siaddr, tftp, bootfile } = await site.lease(
+          macOf(23),
+          `-x 93:${architecture} -O tftp -O bootfile`,
+        );
+        assert.deepEqual([lease, siaddr, tftp, bootfile], ['600', '10.9.0.69', '10.9.0.69', file]);
+      }
+    });
+
+    it('gets routes that are too long for a line of dnsmasq as text', async () => {
+      const routes = Array.from({ length: 33 }, (_, index) => ({
+        to: `100.${100 + index}.0.0/16`,
+        via: '192.168.100.254',
+      }));
+      await declare(24, [{ networks: ['front'] }]);
+      await site.api('PATCH', 'networks/front', { routes });
+      await served(`grep -r ${macOf(24)} dhcp && grep classless options/ippool-10.4.0.0_24`);
+      const { staticroutes } = await site.lease(macOf(24), '-o -O staticroutes');
+      const listed = routes.map(({ to, via }) => `${to} ${via}`).join(' ');
+      assert.equal(staticroutes, `192.168.100.254/32 0.0.0.0 ${listed} 0.0.0.0/0 10.4.0.1`);
+    });
+
+    it('gets search domains, NTP servers, the lease time, and the boot file by DHCPv6', async () => {
+      await declare(25, [{ networks: ['v6'] }]);
+      const settings = {
+        domain: 'vm.test',
+        search_domains: ['corp.test'],
+        ntp_servers: ['fd09::123'],
+        dhcp_lease_seconds: 900,
+      };
+      await site.api('PATCH', 'networks/v6', { ...settings, boot_server: 'fd09::69', boot_file_uefi: 'efi/a b.efi' });
+      await served(`grep -r '${macOf(25)}.*,900' dhcp`);
+      await site.plug([{ name: 'eth0', mac: macOf(25) }]);
+      const lease = await site.host.solicit(macOf(25));
+      assert.deepEqual(
+        [lease.new_dhcp6_domain_search, lease.new_dhcp6_sntp_servers, lease.new_max_life, lease.new_dhcp6_bootfile_url],
+        ['vm.test. corp.test.', 'fd09::123', '900', 'tftp://[fd09::69]/efi/a%20b.efi'],
+      );
+    });
+  });
+}
