@@ -4,7 +4,7 @@ export const why: Command = {
   words: 'why',
   group: 'Addresses',
   operand: '<vm>',
-  help: 'Find out why a VM has no working address, by ID, name, address, or MAC; exit code 1 if a link is broken',
+  help: 'Diagnose a VM, by ID, name, address, or MAC; exit code 1 if a link is broken',
   flags: [{ name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' }],
   examples: ['why web1', 'why 10.1.0.5', 'why 52:54:00:12:34:56'],
   run: async ({ input, out, client }) => {
