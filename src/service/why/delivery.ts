@@ -12,6 +12,7 @@ import type { Sources, Subject } from './subject.ts';
 
 /** Who is supposed to serve an address. Undefined: nobody, so its guest needs a static configuration. */
 export function serverOf({ hosts, localDhcp }: Sources, { network, host = '' }: Subject): 'agent' | 'self' | undefined {
+  if (network.cidr.family === 6 && network.cidr.prefixLength < 64) return undefined; // dnsmasq has no DHCP for it
   if (hosts.all.get(host)?.report.networks.includes(network.id)) return 'agent';
   if (localDhcp?.serves(network.id)) return 'self';
   return hosts.isServed(network.id) ? 'agent' : undefined;

@@ -38,6 +38,14 @@ describe('the chain of a VM', () => {
     assert.deepEqual(await statuses('static'), { allocation: 'ok', dnsmasq: 'skipped', seen: 'unknown' });
   });
 
+  it('expects no lease in an IPv6 network that is too large for dnsmasq', async (t) => {
+    const { admin, register, statuses } = await startVm(t);
+    await admin.networks.add({ name: 'wide', cidr: 'fd00::/56', unique_mac: true });
+    await register(2, { networks: ['wide'] });
+    await admin.vms.set('vm2', { host: 'hv2', nics: [{ name: 'eth0', ...nicOf(2, 'wide') }] });
+    assert.equal((await statuses('vm2')).dnsmasq, 'skipped');
+  });
+
   it('calls a lease broken or fine only with evidence', async (t) => {
     const { hv1, tell, statuses } = await startVm(t);
     assert.equal((await statuses()).lease, 'unknown');
