@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { roundPercent } from '../api/percent.ts';
 import { ApiError, type NetworkStats } from '../client/client.ts';
 import { shellQuoted } from '../shell-quote.ts';
@@ -236,13 +236,17 @@ export function Field(props: {
   readonly hint?: string | undefined;
   readonly isRequired?: boolean;
   readonly isSecret?: boolean;
+  readonly isReadOnly?: boolean;
+  readonly suggestions?: readonly (readonly [value: string, note: string])[];
 }) {
   const { name, label, value, onInput, placeholder, hint, isRequired = false, isSecret = false } = props;
+  const list = useId();
   const shared = {
     name,
     value,
     placeholder,
     required: isRequired,
+    readOnly: props.isReadOnly,
     autocomplete: 'off',
     spellcheck: false,
     onInput: ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) => onInput(currentTarget.value),
@@ -250,7 +254,20 @@ export function Field(props: {
   return (
     <label class="field">
       <span>{label}</span>
-      {isSecret ? <input type="password" {...shared} /> : <input type="text" {...shared} />}
+      {isSecret ? (
+        <input type="password" {...shared} />
+      ) : props.suggestions ? (
+        <input type="text" list={list} {...shared} />
+      ) : (
+        <input type="text" {...shared} />
+      )}
+      {props.suggestions && (
+        <datalist id={list}>
+          {props.suggestions.map(([text, note]) => (
+            <option key={text} value={text} label={note} />
+          ))}
+        </datalist>
+      )}
       {hint !== undefined && <small class="text">{hint}</small>}
     </label>
   );
@@ -274,12 +291,18 @@ export function Select<Value extends string>(props: {
   readonly value: Value;
   readonly options: Readonly<Record<Value, string>>;
   readonly onChange: (value: Value) => void;
+  readonly isRequired?: boolean;
 }) {
   const { name, label, value, options, onChange } = props;
   return (
     <label class="field">
       <span>{label}</span>
-      <select name={name} value={value} onChange={({ currentTarget }) => onChange(currentTarget.value as Value)}>
+      <select
+        name={name}
+        required={props.isRequired}
+        value={value}
+        onChange={({ currentTarget }) => onChange(currentTarget.value as Value)}
+      >
         {Object.entries<string>(options).map(([option, title]) => (
           <option value={option}>{title}</option>
         ))}

@@ -22,6 +22,7 @@ export async function tourOf(client: Client): Promise<Readonly<Record<string, re
     'network-changes': ['#/networks/net_build?tab=changes', '.changes li'],
     vms: ['#/vms?network=servers', '.inventory tbody'],
     vm: [`#/vms/${MAIL.id}`, '.guest-config pre', '.timeline li'],
+    'new-vm': ['#/vms?network=servers&add=1', 'dialog select:has(option + option)'],
     hypervisors: ['#/hypervisors', '.step .pill'],
     container: ['#/networks/net_production', '.tree'],
     allocations: ['#/allocations?within=10.20.4.0%2F28', 'tbody'],

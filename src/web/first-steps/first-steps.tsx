@@ -7,7 +7,6 @@ import type { PageProps } from '../page.ts';
 import { CommandText, CopyButton } from '../parts.tsx';
 import { urlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
-import { FirstVm } from './first-vm.tsx';
 
 /** Between two requests for the hosts; milliseconds. */
 const POLL_MS = 3000;
@@ -27,8 +26,7 @@ function Steps({ client, can, summary, hasAllocations }: StepsProps & { readonly
   const networks = summary.fullest.map(({ id, name, stats }) => ({ id, name, cidr: stats.cidr }));
   // A new installation has one network that nobody chose.
   const builtIn = networks.find(({ id }) => id === 'default');
-  const own = networks.filter((network) => network !== builtIn);
-  const [network] = own;
+  const network = networks.find((each) => each !== builtIn);
   const setup = `ippool setup libvirt ${network ? '--bridge br0 ' : ''}--server ${urlOf('')}`;
   const current = [network !== undefined, host !== undefined, hasAllocations].indexOf(false);
   return (
@@ -84,8 +82,14 @@ function Steps({ client, can, summary, hasAllocations }: StepsProps & { readonly
           )}
         </Step>
         <Step title="Give a VM its address" isDone={hasAllocations} isCurrent={current === 2}>
-          <p>Start a VM on that hypervisor, or allocate its address here.</p>
-          {can('allocate') && <FirstVm client={client} networks={builtIn ? [...own, builtIn] : own} />}
+          <p>Start a VM on that hypervisor, or add it here first.</p>
+          {can('allocate') && (
+            <p class="choices">
+              <a class={`button ${current === 2 ? 'primary' : ''}`} href={linkTo('vms', undefined, { add: '1' })}>
+                Add a VM
+              </a>
+            </p>
+          )}
         </Step>
       </ol>
       {isAdding && <AddNetwork client={client} onClose={() => setAdding(false)} />}

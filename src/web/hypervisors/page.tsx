@@ -9,12 +9,16 @@ import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { TEXT_FILTER } from '../table/filter.ts';
 import { LocalTable } from '../table/table.tsx';
+import { MoveAllVms } from '../vm/move.tsx';
 import { DeclareDead, RemoveHost } from './forms.tsx';
 import { Holds, MissingVms } from './kept.tsx';
 import { AgentStatus } from './status.tsx';
 
 /** An agent that falls silent causes no event, so the page asks again after this time; milliseconds. */
 const POLL_MS = 10_000;
+
+const FORMS = { 'Declare dead': DeclareDead, 'Move VMs': MoveAllVms, Remove: RemoveHost } as const;
+type Action = keyof typeof FORMS;
 
 interface Row extends Host {
   /** Undefined while a large site is being counted. */
@@ -129,6 +133,12 @@ function HowToConnect() {
   );
 }
 
+function actionsFor({ status, vms }: Row, can: PageProps['can']): Action[] {
+  const actions: Action[] = status === 'dead' && vms !== 0 ? ['Move VMs'] : [];
+  if (status !== 'online' && can('operate')) actions.push(status === 'dead' ? 'Remove' : 'Declare dead');
+  return actions;
+}
+
 async function loadRows(client: Client): Promise<Row[]> {
   const [hosts, { vms }] = await Promise.all([client.hosts.list(), client.summary({ vms: true })]);
   const counts = new Map(vms?.hosts.map((host) => [host.name, host.vms]));
@@ -148,7 +158,7 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
     const timer = setTimeout(() => setRound(round + 1), POLL_MS);
     return () => clearTimeout(timer);
   }, [round]);
-  const [chosen, choose] = useState<Host>();
+  const [chosen, choose] = useState<{ readonly action: Action; readonly name: string }>();
   if (!value) return <Pending error={error} />;
   const actions: Column<Row> = {
     name: 'actions',
@@ -156,27 +166,27 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
     look: 'actions',
     value: () => '',
     cell: (host) =>
-      host.status !== 'online' && (
-        <button type="button" onClick={() => choose(host)}>
-          {host.status === 'dead' ? 'Remove' : 'Declare dead'}
+      actionsFor(host, can).map((action) => (
+        <button type="button" key={action} onClick={() => choose({ action, name: host.name })}>
+          {action}
         </button>
-      ),
+      )),
   };
-  const Form = chosen?.status === 'dead' ? RemoveHost : DeclareDead;
+  const Form = chosen && FORMS[chosen.action];
   return (
     <div class="inventory">
       <LocalTable
         title="Hypervisors"
         route={route}
         rows={value}
-        columns={can('operate') ? [...COLUMNS, actions] : COLUMNS}
+        columns={can('allocate') ? [...COLUMNS, actions] : COLUMNS}
         filters={[TEXT_FILTER]}
         keyOf={({ name }) => name}
         note={<Problem error={error} />}
         path="/api/v1/hosts"
         empty={<HowToConnect />}
       />
-      {chosen && <Form client={client} name={chosen.name} onClose={() => choose(undefined)} />}
+      {Form && <Form client={client} name={chosen.name} onClose={() => choose(undefined)} />}
     </div>
   );
 }

@@ -68,6 +68,8 @@ export const PAGES: readonly Page[] = GROUPS.flatMap(({ pages }) => pages);
 const ACTIONS = [
   ['Which network fills up first', 'forecast of when it is full', linkTo(''), 'read'],
   ['Add a network', 'or a container', linkTo('networks', undefined, { add: '1' }), 'operate'],
+  ['Add a VM', 'with its hypervisor and MAC', linkTo('vms', undefined, { add: '1' }), 'allocate'],
+  ['Restore a VM', 'that was deleted', linkTo('vms', undefined, { restore: '1' }), 'allocate'],
   ['Reserve a range', 'of addresses', linkTo('networks', undefined, { reserve: '1' }), 'operate'],
   ['Import a spreadsheet', 'CSV, Excel, NetBox, phpIPAM', linkTo('import'), 'operate'],
   ['New plan', 'find room for networks', linkTo('plans', 'new'), 'operate'],

@@ -65,7 +65,7 @@ export function DnsNames({ vm }: { readonly vm: Vm }) {
       {names.length === 0 && (
         <p class="empty">
           {vm.hostname === null
-            ? 'None, because the VM has no host name. Add one in the list of its network.'
+            ? 'None, because the VM has no host name. Edit the VM to add one.'
             : 'None. A host name needs letters, digits, and hyphens only; with dots, its network needs a domain.'}
         </p>
       )}

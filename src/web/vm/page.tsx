@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { ApiError, type Vm } from '../../client/client.ts';
+import type { Vm } from '../../client/client.ts';
 import { Timeline } from '../allocations/timeline.tsx';
 import { FactList } from '../facts.tsx';
 import { useLoaded } from '../live.ts';
@@ -7,8 +7,13 @@ import type { PageProps } from '../page.ts';
 import { Command, Dialog, Pending, Problem } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { HostLink } from '../vms/vm-link.tsx';
+import { VmDialog } from './edit/dialog.tsx';
 import { GuestConfig } from './guest-config.tsx';
+import { loadVm } from './load.ts';
+import { MoveVm } from './move.tsx';
 import { DnsNames, Nics } from './nics.tsx';
+import { vmPath } from './path.ts';
+import { RestoreVm } from './restore.tsx';
 import { Why } from './why.tsx';
 
 /** One VM: its NICs, its DNS names, the configuration of its guest, and which addresses it had. */
@@ -16,11 +21,12 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
   const vrf = route.query.get('vrf') ?? undefined;
   const { value: vm, error } = useLoaded(
     live,
-    () => client.vms.get(id, { vrf }).catch(nullIfGone),
+    () => loadVm(client, id, vrf),
     [id, vrf],
     ({ type }) => /^(?:ip_|network|renumbering)/.test(type),
   );
-  const [isReleasing, setReleasing] = useState(false);
+  const [form, setForm] = useState<'edit' | 'move' | 'release' | 'restore'>();
+  const dialog = { client, vrf, onClose: () => setForm(undefined) };
   if (vm === undefined) return <Pending error={error} />;
   const why = <Why client={client} live={live} id={id} vrf={vrf} />;
   const history = can('audit') && <Timeline client={client} live={live} of={{ vm_id: id }} title="History" />;
@@ -31,7 +37,20 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
       </a>
       <div class="tools">
         <h1 class="text">{vm?.hostname ?? id}</h1>
-        {vm && can('allocate') && <button onClick={() => setReleasing(true)}>Release all addresses</button>}
+        {vm && can('allocate') && (
+          <>
+            <button class="primary" onClick={() => setForm('edit')}>
+              Edit
+            </button>
+            <button onClick={() => setForm('move')}>Move</button>
+            <button onClick={() => setForm('release')}>Release all addresses</button>
+          </>
+        )}
+        {!vm && can('allocate') && (
+          <button class="primary" onClick={() => setForm('restore')}>
+            Restore
+          </button>
+        )}
       </div>
       <Problem error={error} />
       <VrfChoice id={id} vm={vm} vrf={vrf} />
@@ -60,12 +79,15 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
             </div>
             <GuestConfig route={route} vm={vm} vrf={vrf} />
           </div>
-          {isReleasing && <ReleaseVm client={client} vm={vm} vrf={vrf} onClose={() => setReleasing(false)} />}
+          {form === 'edit' && <VmDialog {...dialog} vm={vm} />}
+          {form === 'move' && <MoveVm {...dialog} vm={vm} />}
+          {form === 'release' && <ReleaseVm {...dialog} vm={vm} />}
         </>
       ) : (
         <>
           <p class="empty">No VM with this ID has an address.</p>
           {why}
+          {form === 'restore' && <RestoreVm {...dialog} id={id} />}
           {history}
         </>
       )}
@@ -104,12 +126,6 @@ function VrfChoice({ id, vm, vrf }: VrfProps) {
   );
 }
 
-/** A VM exists only while it has an address; its history stays. */
-function nullIfGone(error: unknown): null {
-  if (error instanceof ApiError && error.code === 'allocation_not_found') return null;
-  throw error;
-}
-
 interface ReleaseProps extends Pick<PageProps, 'client'> {
   readonly vm: Vm;
   /** Undefined: in all VRFs. */
@@ -119,7 +135,6 @@ interface ReleaseProps extends Pick<PageProps, 'client'> {
 
 function ReleaseVm({ client, vm: { vm_id, hostname, nics }, vrf, onClose }: ReleaseProps) {
   const addresses = nics.flatMap((nic) => nic.addresses);
-  const search = vrf === undefined ? '' : `?vrf=${encodeURIComponent(vrf)}`;
   return (
     <Dialog
       title={`Release all addresses of ${hostname ?? vm_id}?`}
@@ -130,7 +145,7 @@ function ReleaseVm({ client, vm: { vm_id, hostname, nics }, vrf, onClose }: Rele
     >
       <p class="address">{addresses.map(({ ip }) => ip).join(', ')}</p>
       <p>Other VMs can get these addresses afterwards, so make sure that this VM has stopped using them.</p>
-      <Command method="DELETE" path={`/api/v1/vms/${encodeURIComponent(vm_id)}${search}`} />
+      <Command method="DELETE" path={vmPath(vm_id, vrf)} />
     </Dialog>
   );
 }

@@ -6,7 +6,11 @@ import type { PageProps } from '../page.ts';
 import { linkTo } from '../route.ts';
 import type { Column } from '../table/column.ts';
 import { type Filter, filtersIn, searchQuery } from '../table/filter.ts';
+import { changeQuery } from '../table/filter-bar.tsx';
 import { Table } from '../table/table.tsx';
+import { VmDialog } from '../vm/edit/dialog.tsx';
+import { addressesOf } from '../vm/edit/draft.ts';
+import { RestoreVm } from '../vm/restore.tsx';
 import { stateOf } from './state.ts';
 import { HostLink } from './vm-link.tsx';
 
@@ -17,7 +21,6 @@ const FILTERS: readonly Filter[] = [
   { name: 'vrf', title: 'VRF', example: 'default' },
 ];
 
-const addressesOf = ({ nics }: Vm) => nics.flatMap(({ addresses }) => addresses);
 const macsOf = ({ nics }: Vm) => nics.flatMap(({ mac }) => mac ?? []);
 
 const columnsOf = (hosts: readonly Host[]): readonly Column<ListedVm>[] => [
@@ -84,8 +87,9 @@ const columnsOf = (hosts: readonly Host[]): readonly Column<ListedVm>[] => [
 ];
 
 /** The VMs that have an address, by name. */
-export function VmsPage({ client, live, route }: PageProps) {
+export function VmsPage({ client, live, route, can }: PageProps) {
   const hosts = useHosts(client, live);
+  const close = () => changeQuery(route.query, { add: '', restore: '' });
   const query = { ...searchQuery(filtersIn(route.query, FILTERS)), sort: route.query.get('sort') ?? 'name' };
   return (
     <div class="inventory">
@@ -104,11 +108,26 @@ export function VmsPage({ client, live, route }: PageProps) {
         noMatch="No VM matches."
         empty={
           <>
-            No VM has an address yet. Start one on a <a href={linkTo('hypervisors')}>connected hypervisor</a>, or
-            allocate an address in a <a href={linkTo('networks')}>network</a>.
+            No VM has an address yet. Start one on a <a href={linkTo('hypervisors')}>connected hypervisor</a>, or add
+            one here.
           </>
         }
-      />
+      >
+        {can('allocate') && (
+          <>
+            <button type="button" onClick={() => changeQuery(route.query, { restore: '1' })}>
+              Restore a VM
+            </button>
+            <button type="button" class="primary" onClick={() => changeQuery(route.query, { add: '1' })}>
+              Add a VM
+            </button>
+          </>
+        )}
+      </Table>
+      {route.query.has('add') && <VmDialog client={client} onClose={close} />}
+      {route.query.has('restore') && (
+        <RestoreVm client={client} vrf={route.query.get('vrf') ?? undefined} onClose={close} />
+      )}
     </div>
   );
 }

@@ -1,0 +1,173 @@
+import { useState } from 'preact/hooks';
+import type { Client, Vm } from '../../../client/client.ts';
+import { dnsName } from '../../../net/host-name.ts';
+import { useHosts } from '../../hypervisors/use-hosts.ts';
+import { useLoaded } from '../../live.ts';
+import { CommandLine, curlOf, Dialog, Field, Problem, STAY_OPEN } from '../../parts.tsx';
+import { linkTo } from '../../route.ts';
+import { ConfirmStopped, HostField, needsForce } from '../host-fields.tsx';
+import { loadVm } from '../load.ts';
+import {
+  addressesOf,
+  currentIn,
+  draftOf,
+  isDeclarable,
+  newNic,
+  type NicDraft,
+  replacedIn,
+  type VmDraft,
+} from './draft.ts';
+import { NicFields } from './nic-fields.tsx';
+import { requestsOf, sendAll } from './requests.ts';
+
+/** With more networks, the user types one instead of choosing it. */
+const MAX_CHOICES = 200;
+
+interface VmDialogProps {
+  readonly client: Client;
+  /** Absent: a new VM. */
+  readonly vm?: Vm;
+  readonly vrf?: string | undefined;
+  readonly onClose: () => void;
+}
+
+/** Adds or edits a VM. */
+export function VmDialog({ client, vm: latest, vrf, onClose }: VmDialogProps) {
+  const [vm] = useState(latest); // the page goes on loading it
+  const [draft, setDraft] = useState(() => draftOf(vm));
+  const change = (part: Partial<VmDraft>) => setDraft({ ...draft, ...part });
+  const place = { hosts: useHosts(client), from: vm?.host ?? null };
+  const { value: page, error } = useLoaded(undefined, () => client.networks.page({ vrf, limit: MAX_CHOICES }), [
+    client,
+  ]);
+  const networks = page?.rows.filter(({ kind, status }) => kind === 'network' && status === 'active') ?? [];
+  const force = needsForce(place, draft.host);
+  const requests = requestsOf({ client, vm, vrf, draft, force });
+  const canResize = !vm || isDeclarable(vm);
+  // The host name follows the ID until the user types another.
+  const changeId = (id: string) =>
+    change({ id, ...(draft.hostname === hostnameOf(draft.id) && { hostname: hostnameOf(id) }) });
+  const changeNic = (old: NicDraft, next: NicDraft) =>
+    change({
+      nics: draft.nics.map((nic) => (nic === old ? next : nic)).filter(({ addresses }) => addresses.length > 0),
+    });
+  const save = async () => {
+    refuseOutdated(vm, await loadVm(client, draft.id, vrf));
+    await sendAll(requests);
+    if (vm) return undefined;
+    onClose(); // first, because it changes the URL of the list
+    location.hash = linkTo('vms', draft.id);
+    return STAY_OPEN;
+  };
+  return (
+    <Dialog
+      title={vm ? `Edit ${vm.hostname ?? vm.vm_id}` : 'Add a VM'}
+      action={vm ? 'Save' : 'Add'}
+      onClose={onClose}
+      onSubmit={save}
+    >
+      <div class="vm-fields">
+        <div class="pairs">
+          <Field
+            name="vm_id"
+            label="ID"
+            value={draft.id}
+            onInput={(text) => changeId(text.trim())}
+            placeholder="web1"
+            isRequired={!vm}
+            isReadOnly={vm !== undefined}
+          />
+          <Field
+            name="hostname"
+            label="Host name"
+            value={draft.hostname}
+            onInput={(hostname) => change({ hostname })}
+          />
+          <HostField {...place} label="Hypervisor" value={draft.host} onInput={(host) => change({ host })} />
+          <Field
+            name="description"
+            label="Description"
+            value={draft.description}
+            onInput={(description) => change({ description })}
+          />
+        </div>
+        {force && <ConfirmStopped from={place.from} />}
+        <Problem error={error} />
+        {draft.nics.map((nic, position) => (
+          <NicFields
+            key={position}
+            nic={nic}
+            position={position}
+            networks={page?.next === undefined ? networks : undefined}
+            canResize={canResize}
+            isOnly={draft.nics.length === 1}
+            onChange={(next) => changeNic(nic, next)}
+          />
+        ))}
+        {canResize && (
+          <button
+            type="button"
+            onClick={() => change({ nics: [...draft.nics, newNic([...draft.nics, ...(vm?.nics ?? [])])] })}
+          >
+            Add a NIC
+          </button>
+        )}
+        {vm && <Consequences vm={vm} draft={draft} />}
+      </div>
+      {requests.length > 0 && <CommandLine text={requests.map(curlOf).join(' && ')} />}
+    </Dialog>
+  );
+}
+
+const hostnameOf = (id: string) => (dnsName(id) === undefined ? '' : id);
+
+/** A declaration would release the addresses that the user has not seen. */
+function refuseOutdated(shown: Vm | undefined, current: Vm | null): void {
+  if (!shown && current)
+    throw new Error(`A VM with the ID ${current.vm_id} already exists: edit it, or choose another ID`);
+  const keyOf = ({ host, nics }: Vm) =>
+    JSON.stringify([
+      host,
+      nics.map(({ name, addresses }) => [
+        name,
+        addresses.map(({ allocation_id, declared }) => [allocation_id, declared]),
+      ]),
+    ]);
+  if (shown && (!current || keyOf(current) !== keyOf(shown)))
+    throw new Error(
+      'The addresses or the hypervisor of this VM have changed since you opened this dialog: cancel it, and edit the VM again',
+    );
+}
+
+/** What becomes of the addresses that the VM has. */
+function Consequences({ vm, draft }: { readonly vm: Vm; readonly draft: VmDraft }) {
+  const [shown, kept] = [currentIn(draftOf(vm)), currentIn(draft)];
+  const groups = [
+    [
+      'outcome',
+      replacedIn(draft),
+      'will be replaced. No other VM gets it until the agent confirms that the guest has given it up; without an agent, until you end its reservation.',
+    ],
+    [
+      'caution',
+      shown.filter((each) => !kept.includes(each)),
+      'will be released. Make sure that the guest has stopped using it.',
+    ],
+    [
+      'hint',
+      addressesOf(vm).filter((each) => !shown.includes(each)),
+      'was allocated separately, and stays with the VM.',
+    ],
+  ] as const;
+  return (
+    <>
+      {groups.flatMap(([look, addresses, text]) =>
+        addresses.map(({ allocation_id, ip }) => (
+          <p key={allocation_id} class={look}>
+            {ip} {text}
+          </p>
+        )),
+      )}
+    </>
+  );
+}

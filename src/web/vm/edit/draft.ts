@@ -1,0 +1,94 @@
+import type { Vm } from '../../../client/client.ts';
+
+type Nic = Vm['nics'][number];
+type Address = Nic['addresses'][number];
+
+/** What the dialog of a VM shows. An empty text is a value that is not set. */
+export interface VmDraft {
+  readonly id: string;
+  readonly hostname: string;
+  readonly description: string;
+  readonly host: string;
+  readonly nics: readonly NicDraft[];
+}
+
+export interface NicDraft {
+  readonly name: string;
+  readonly mac: string;
+  readonly addresses: readonly AddressDraft[];
+  /** Absent: the NIC is new. */
+  readonly current?: Nic;
+}
+
+export interface AddressDraft {
+  readonly network: string;
+  readonly ip: string;
+  /** Absent: the address is new. */
+  readonly current?: Address;
+}
+
+export const NEW_ADDRESS = { network: '', ip: '' } as const;
+
+export const addressesOf = ({ nics }: Vm): Address[] => nics.flatMap(({ addresses }) => addresses);
+
+/**
+ * Whether a declaration can repeat the NICs of a VM as they are. It would name the NIC of a VM that a hook or an import has made, close
+ * the gaps between the positions of an agent's NICs, and refuse two NICs with one name.
+ */
+export function isDeclarable(vm: Vm): boolean {
+  const nics = vm.nics.filter(({ addresses }) => addresses.some(({ declared }) => declared));
+  const names = new Set(nics.map(({ name }) => name));
+  return nics.length > 0 && names.size === nics.length && nics.every(({ position }) => position === undefined);
+}
+
+/** Ranges and floating addresses cannot be replaced. */
+export const isPlain = ({ end_ip, floating }: Address): boolean => end_ip === undefined && !floating;
+
+/**
+ * The draft of a declarable VM has exactly its declared addresses: a declaration would release one that is missing, and take over any other.
+ *
+ * @param vm undefined: a new VM
+ */
+export function draftOf(vm: Vm | undefined): VmDraft {
+  const isShown = vm && isDeclarable(vm) ? ({ declared }: Address) => declared : isPlain;
+  const nics = vm?.nics.map((nic) => ({
+    name: nic.name,
+    mac: nic.mac ?? '',
+    addresses: nic.addresses
+      .filter(isShown)
+      .map((current) => ({ network: current.network_id, ip: current.ip, current })),
+    current: nic,
+  }));
+  return {
+    id: vm?.vm_id ?? '',
+    hostname: vm?.hostname ?? '',
+    description: vm?.description ?? '',
+    host: vm?.host ?? '',
+    nics: nics?.filter(({ addresses }) => addresses.length > 0) ?? [newNic([])],
+  };
+}
+
+/** A NIC with the first name that no other has. */
+export function newNic(others: readonly { readonly name: string }[]): NicDraft {
+  const names = new Set(others.map(({ name }) => name));
+  let number = 0;
+  while (names.has(`eth${number}`)) number++;
+  return { name: `eth${number}`, mac: '', addresses: [NEW_ADDRESS] };
+}
+
+/** The existing addresses in a draft. */
+export function currentIn({ nics }: VmDraft): Address[] {
+  return nics.flatMap(({ addresses }) => addresses.flatMap(({ current }) => current ?? []));
+}
+
+/** The addresses that were typed for a NIC, and that it does not have yet. */
+export function newIpsOf({ addresses }: NicDraft): string[] {
+  return addresses.flatMap(({ ip, current }) => (ip === '' || ip === current?.ip ? [] : ip));
+}
+
+/** The existing addresses for which another one was typed. */
+export function replacedIn({ nics }: VmDraft): Address[] {
+  return nics.flatMap(({ addresses }) =>
+    addresses.flatMap(({ ip, current }) => (current && ip !== current.ip ? current : [])),
+  );
+}

@@ -1,0 +1,113 @@
+import type { ListedNetwork } from '../../../client/client.ts';
+import { Field, Select } from '../../parts.tsx';
+import { type AddressDraft, isPlain, NEW_ADDRESS, type NicDraft } from './draft.ts';
+
+/** The limit of the API. */
+const MAX_NETWORKS = 4;
+
+interface NicProps {
+  readonly nic: NicDraft;
+  readonly position: number;
+  /** Undefined: there are too many to choose from a list. */
+  readonly networks: readonly ListedNetwork[] | undefined;
+  /** Whether addresses can be added and removed. */
+  readonly canResize: boolean;
+  readonly isOnly: boolean;
+  readonly onChange: (nic: NicDraft) => void;
+}
+
+/** One NIC, with an address in each of its networks. Removing its last address removes the NIC. */
+export function NicFields({ nic, position, networks, canResize, isOnly, onChange }: NicProps) {
+  const { name, mac, addresses, current } = nic;
+  const field = `nics[${position}]`;
+  const change = (old: AddressDraft, ...next: AddressDraft[]) =>
+    onChange({ ...nic, addresses: addresses.flatMap((each) => (each === old ? next : each)) });
+  return (
+    <fieldset aria-label={`NIC ${position + 1}`}>
+      <div class="nic-row">
+        <Field
+          name={`${field}.name`}
+          label="NIC"
+          value={name}
+          placeholder="unnamed"
+          onInput={(text) => onChange({ ...nic, name: text.trim() })}
+          isReadOnly={current !== undefined}
+        />
+        <Field
+          name={`${field}.mac`}
+          label="MAC"
+          value={mac}
+          onInput={(text) => onChange({ ...nic, mac: text.trim() })}
+          placeholder={current ? 'none' : 'generate one'}
+          hint={mac === current?.mac ? undefined : 'The guest must have this MAC.'}
+          isRequired={typeof current?.mac === 'string'}
+        />
+      </div>
+      {addresses.map((address, index) => {
+        const isFixed = address.current !== undefined && !isPlain(address.current);
+        return (
+          <div class="nic-row" key={index}>
+            <NetworkChoice
+              name={`${field}.networks`}
+              address={address}
+              networks={networks}
+              onChange={(network) => change(address, { ...address, network })}
+            />
+            <Field
+              name={`${field}.ips`}
+              label="Address"
+              value={address.ip}
+              onInput={(ip) => change(address, { ...address, ip: ip.trim() })}
+              placeholder={address.current?.ip ?? 'any free one'}
+              isRequired={address.current !== undefined}
+              isReadOnly={isFixed}
+            />
+            {canResize && !isFixed && !(isOnly && addresses.length === 1) && (
+              <button
+                type="button"
+                aria-label={`Remove ${address.current?.ip ?? 'this address'}`}
+                onClick={() => change(address)}
+              >
+                ×
+              </button>
+            )}
+          </div>
+        );
+      })}
+      {canResize && addresses.length < MAX_NETWORKS && (
+        <button
+          type="button"
+          class="plain"
+          onClick={() => onChange({ ...nic, addresses: [...addresses, NEW_ADDRESS] })}
+        >
+          Add an address
+        </button>
+      )}
+    </fieldset>
+  );
+}
+
+interface NetworkProps extends Pick<NicProps, 'networks'> {
+  readonly name: string;
+  readonly address: AddressDraft;
+  readonly onChange: (network: string) => void;
+}
+
+function NetworkChoice({ name, address: { network, current }, networks, onChange }: NetworkProps) {
+  const shared = { name, label: 'Network' };
+  if (current) return <Field {...shared} value={current.network} onInput={onChange} isReadOnly />;
+  if (!networks)
+    return <Field {...shared} value={network} onInput={onChange} placeholder="name, CIDR, or ID" isRequired />;
+  const titles = networks.map(
+    (each) => [each.id, `${each.cidr} ${each.name}${each.vrf === 'default' ? '' : ` (VRF ${each.vrf})`}`] as const,
+  );
+  return (
+    <Select<string>
+      {...shared}
+      value={network}
+      options={{ '': 'Choose one', ...Object.fromEntries(titles) }}
+      onChange={onChange}
+      isRequired
+    />
+  );
+}

@@ -1,0 +1,88 @@
+import { useState } from 'preact/hooks';
+import type { RestoredVm } from '../../api/schemas/vms.ts';
+import { ApiError, type Client } from '../../client/client.ts';
+import { useSettled } from '../allocations/dry-run.tsx';
+import { FactList } from '../facts.tsx';
+import { useLoaded } from '../live.ts';
+import { Command, Dialog, Field, Pending, STAY_OPEN, Time } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+import { addressesOf } from './edit/draft.ts';
+import { vmPath } from './path.ts';
+
+/** Released addresses among which a host name is looked up. */
+const SEARCHED = 100;
+const REASONS = { floating: 'a floating address', expired: 'its lease has ended' } as const;
+
+interface RestoreProps {
+  readonly client: Client;
+  /** Absent: the user names the VM. */
+  readonly id?: string;
+  readonly vrf?: string | undefined;
+  readonly onClose: () => void;
+}
+
+/** Brings back a deleted VM, after a preview of what it gets. */
+export function RestoreVm({ client, id, vrf, onClose }: RestoreProps) {
+  const [text, setText] = useState(id ?? '');
+  const settled = useSettled(text);
+  const load = async () => ({ text: settled, vm: settled === '' ? undefined : await previewOf(client, settled, vrf) });
+  const { value, error } = useLoaded(undefined, load, [settled]);
+  const vm = error === undefined && value?.text === text ? value.vm : undefined;
+  const vmId = vm?.vm_id ?? text;
+  const restore = async () => {
+    await client.vms.restore(vmId, { vrf });
+    onClose(); // first, because it changes the URL of the list
+    location.hash = linkTo('vms', vmId, { vrf: vrf ?? '' });
+    return STAY_OPEN;
+  };
+  return (
+    <Dialog
+      title="Restore a deleted VM"
+      action="Restore"
+      isReady={vm?.restored === true}
+      onClose={onClose}
+      onSubmit={restore}
+    >
+      <p>The VM gets back its addresses, MACs, names, and tags, unless another VM has one of the addresses by now.</p>
+      {id === undefined && (
+        <Field label="ID or host name" value={text} onInput={(next) => setText(next.trim())} isRequired />
+      )}
+      {vm ? <Preview vm={vm} /> : text !== '' && <Pending error={settled === text ? error : undefined} />}
+      <Command method="POST" path={vmPath(vmId || 'ID', vrf, '/restore')} />
+    </Dialog>
+  );
+}
+
+/** A dry run for the VM with an ID, or else for the only one that had this host name. */
+async function previewOf(client: Client, text: string, vrf: string | undefined): Promise<RestoredVm> {
+  const tryId = (id: string) => client.vms.restore(id, { vrf, dry_run: true });
+  try {
+    return await tryId(text);
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.code !== 'allocation_not_found') throw error;
+    const { rows } = await client.allocations.page({ status: 'released', hostname: text, vrf }, { limit: SEARCHED });
+    const ids = [...new Set(rows.flatMap(({ vm_id }) => vm_id ?? []))];
+    if (ids[0] === undefined) throw error;
+    if (ids.length === 1) return tryId(ids[0]);
+    throw new Error(`Several VMs had the host name ${text}. Enter the ID of one: ${ids.join(', ')}`, { cause: error });
+  }
+}
+
+function Preview({ vm }: { readonly vm: RestoredVm }) {
+  if (!vm.restored) return <p class="outcome">This VM already has its addresses.</p>;
+  return (
+    <div class="outcome" role="status">
+      <FactList
+        facts={[
+          ['ID', vm.vm_id],
+          ['Host name', vm.hostname],
+          ['Description', vm.description],
+          ['Hypervisor', vm.host],
+          ['Addresses', addressesOf(vm).map(({ ip }) => <div class="address">{ip}</div>)],
+          ['Deleted', <Time at={vm.deleted_at} hasDay />],
+          ['Not restored', vm.skipped.map(({ ip, reason }) => `${ip} (${REASONS[reason]})`).join(', ')],
+        ]}
+      />
+    </div>
+  );
+}

@@ -1,0 +1,196 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Vm } from '../../src/client/client.ts';
+import { assertAccessible } from '../support/programs/chromium.ts';
+import { openNewSite } from './new-site.ts';
+import { tablePage } from './pages/table.ts';
+import { vmPage } from './pages/vm.ts';
+import { consoleSite, MARKUP } from './site.ts';
+
+const addressesOf = ({ nics }: Vm) => nics.flatMap(({ addresses }) => addresses);
+const ipsOf = (vm: Vm) => addressesOf(vm).map(({ ip }) => ip);
+
+/** The shared site with a new network, 10.182.N.0/24. */
+async function siteWith(octet: number) {
+  const site = await consoleSite();
+  const { id: network } = await site.client.networks.add({ cidr: `10.182.${octet}.0/24`, unique_mac: true });
+  return { ...site, network, nics: [{ name: 'eth0', networks: [network], mac: 'auto' }] };
+}
+
+describe('one dialog of the console', () => {
+  it('adds a VM that its agent serves, but never overwrites one', async () => {
+    const { client, open, network, nics } = await siteWith(0);
+    await client.hosts.report('hv-adding', { bindings: [{ networks: [network] }] });
+    await client.vms.set('taken', { nics });
+    const { page } = await open('#/vms');
+    const { form, press, heading, link, countImages } = vmPage(page);
+    await press('Add a VM');
+    await form.dialog.getByLabel('Network').selectOption(network);
+    const fields = { ID: 'taken', Hypervisor: 'hv-adding', MAC: '52:54:00:18:20:01', Description: MARKUP };
+    assert.match(await form.refusal('Add', fields), /already exists/);
+    await form.submit('Add', { ID: 'added' });
+    await heading('added').waitFor();
+    const { dhcp } = await client.hosts.getVm('hv-adding', 'added');
+    assert.deepEqual(
+      dhcp.map(({ ip, mac, name }) => [ip, mac, name]),
+      [['10.182.0.2', fields.MAC, 'added']],
+    );
+    await link('hv-adding').first().click();
+    await tablePage(page).row('added').getByText(MARKUP).waitFor();
+    assert.equal(await countImages(), 0);
+  });
+
+  it('shows the warning about a VM that no agent will serve', async () => {
+    const { client, open, network } = await siteWith(1);
+    await client.hosts.report('hv-spelled', { bindings: [{ networks: [network] }] });
+    const { page } = await open('#/vms?add=1');
+    const { form } = vmPage(page);
+    await form.dialog.getByLabel('Network').selectOption(network);
+    await form.submit('Add', { ID: 'unserved', Hypervisor: 'hv-misspelled' });
+    await page.getByRole('alert').filter({ hasText: 'hv-misspelled' }).waitFor();
+  });
+
+  it('changes an address, and keeps everything that it does not show', async () => {
+    const { client, open, network, nics } = await siteWith(2);
+    const second = { name: 'eth1', networks: [network], mac: 'auto' };
+    await client.vms.set(
+      'edited',
+      { hostname: 'old', host: 'hv-a', ttl: 3600, nics: [...nics, second] },
+      { instance: 'tf' },
+    );
+    await client.allocations.create({
+      network,
+      vm_id: 'edited',
+      nic: 'vip',
+      ip: '10.182.2.3',
+      floating: true,
+      hostname: 'shop',
+    });
+    const read = async () =>
+      Promise.all(
+        addressesOf(await client.vms.get('edited')).map(({ allocation_id }) => client.allocations.get(allocation_id)),
+      );
+    const hidden = async () =>
+      (await read()).map(({ nic, mac, host, tags, labels, description, expires_at }) => [
+        nic,
+        mac,
+        host,
+        tags,
+        labels,
+        description,
+        expires_at,
+      ]);
+    for (const { id, nic } of await read()) await client.allocations.update(id, { tags: ['prod'], description: nic });
+    const before = await hidden();
+    const { page, problems } = await open('#/vms/edited');
+    const { form, press, nic } = vmPage(page);
+    await press('Edit');
+    await form.dialog
+      .getByLabel(/^Address/)
+      .first()
+      .fill('10.182.2.50');
+    await form.says('10.182.2.1 will be replaced');
+    await assertAccessible(page);
+    await form.submit('Save', { 'Host name': 'new' });
+    await nic('10.182.2.50').waitFor();
+    assert.deepEqual(
+      (await read()).map(({ ip, hostname }) => `${ip} ${hostname}`),
+      ['10.182.2.50 new', '10.182.2.2 new', '10.182.2.3 shop'],
+    );
+    assert.deepEqual(await hidden(), before);
+    assert.deepEqual(problems, []);
+  });
+
+  it('adds and removes NICs, but not one that was added while it was open', async () => {
+    const { client, open, network, nics } = await siteWith(3);
+    await client.vms.set('raced', { nics });
+    const { page } = await open('#/vms/raced');
+    const { form, press, nic } = vmPage(page);
+    await press('Edit');
+    await form.dialog.waitFor();
+    await client.vms.set('raced', { nics: [...nics, { name: 'eth1', networks: [network] }] });
+    await nic('eth1').waitFor();
+    assert.match(await form.refusal('Save'), /changed since you opened/);
+    await form.submit('Cancel');
+    await press('Edit');
+    await press('Remove 10.182.3.1');
+    await form.says('10.182.3.1 will be released');
+    await press('Add a NIC');
+    await form.dialog.getByRole('combobox', { name: 'Network' }).selectOption(network);
+    await form.submit('Save');
+    assert.deepEqual(
+      (await client.vms.get('raced')).nics.map(({ name }) => name),
+      ['eth1', 'eth2'],
+    );
+  });
+
+  it('edits the VM of a hook, which still finds its address afterwards', async () => {
+    const { client, open, network } = await siteWith(4);
+    for (const vm_id of ['hooked', 'neighbor']) await client.allocations.create({ network, vm_id });
+    const before = await client.vms.get('hooked');
+    const { page } = await open('#/vms/hooked');
+    const { form, press } = vmPage(page);
+    await press('Edit');
+    const fields = { 'Host name': 'named', Hypervisor: 'hv-b', MAC: '52:54:00:18:24:01' };
+    assert.match(await form.refusal('Save', { ...fields, Address: '10.182.4.2' }), /10\.182\.4\.2/);
+    assert.deepEqual(await client.vms.get('hooked'), before);
+    await form.submit('Save', { Address: '10.182.4.9' });
+    const { ip, hostname, host, mac } = await client.allocations.create({ network, vm_id: 'hooked' });
+    assert.deepEqual([ip, hostname, host, mac], ['10.182.4.9', ...Object.values(fields)]);
+  });
+
+  it('moves one or all VMs of a dead hypervisor, of which the overview warns until then', async (t) => {
+    const { client, page, problems } = await openNewSite(t, '#/vms');
+    await client.networks.add({ cidr: '10.1.0.0/24', name: 'lan', unique_mac: true });
+    for (const host of ['hv1', 'hv2']) await client.hosts.report(host, { bindings: [{ networks: ['lan'] }] });
+    const nics = [{ name: 'eth0', networks: ['lan'], mac: 'auto' }];
+    for (const id of ['a', 'b', 'c', 'd']) await client.vms.set(id, { host: 'hv1', nics });
+    const { form, press, pressIn, visit, link, row } = tablePage(page);
+    const target = { 'New hypervisor': 'hv2' };
+    await visit('#/vms/a');
+    await press('Move');
+    await form.fill(target);
+    await form.dialog.getByLabel('no longer runs on hv1').check();
+    await form.submit('Move');
+
+    await client.hosts.declareDead('hv1', { force: true });
+    await visit('#/vms/b');
+    await page.getByRole('heading', { level: 1, name: 'b' }).waitFor();
+    await press('Move');
+    await form.dialog.locator('option[value=hv2]').waitFor({ state: 'attached' });
+    await form.submit('Move', target);
+    await visit('#/');
+    assert.match(await page.locator('.tiles').innerText(), /VMs\s+4\s.*Hypervisors\s+1\s/s);
+    await link('2 VMs are left on the dead hypervisor hv1').click();
+    await pressIn('hv1', 'Move VMs');
+    await form.submit('Move', target);
+    await row('hv2').getByRole('cell', { name: '4', exact: true }).waitFor();
+    await visit('#/');
+    await page.locator('.tiles').waitFor();
+    assert.equal(await link('dead hypervisor').count(), 0);
+    const { rows } = await client.vms.page({ host: 'hv2' }, { limit: 10 });
+    assert.deepEqual(rows.flatMap(ipsOf), ['10.1.0.1', '10.1.0.2', '10.1.0.3', '10.1.0.4']);
+    assert.deepEqual(problems, []);
+  });
+
+  it('restores a VM by its host name, or says who has its address', async () => {
+    const { client, open, network, nics } = await siteWith(5);
+    await client.vms.set('vm-4711', { hostname: 'undone', description: 'Team wiki', nics });
+    await client.vms.delete('vm-4711');
+    const { page } = await open('#/vms');
+    const { form, press, act, heading } = vmPage(page);
+    await press('Restore a VM');
+    await form.fill({ 'ID or host name': 'undone' });
+    await form.says('10.182.5.1');
+    await form.submit('Restore');
+    await heading('undone').waitFor();
+    const restored = await client.vms.get('vm-4711');
+    assert.deepEqual([ipsOf(restored), restored.description], [['10.182.5.1'], 'Team wiki']);
+
+    await act('Release all addresses', 'Release');
+    await client.allocations.create({ network, vm_id: 'successor', ip: '10.182.5.1' });
+    await press('Restore');
+    await form.says('successor');
+    assert.ok(await form.button('Restore').isDisabled());
+  });
+});
