@@ -35,7 +35,7 @@ describe('what agents have seen', () => {
       .waitFor();
     await assertAccessible(page);
     await page.getByRole('link', { name: '10.190.0.3', exact: true }).first().click();
-    await page.getByText(`${macOf(8)} (conflict)`).waitFor();
+    await page.locator('.facts .conflict', { hasText: macOf(8) }).waitFor();
 
     // The conflict goes on when the owner answers too.
     await client.hosts.reportSightings('hv1', { seen: [sighting(3, 3)] });

@@ -49,9 +49,6 @@ export const ListedAddress = Type.Object({
   allocation: Type.Optional(NetworkAllocation),
   reservation: Type.Optional(Reservation),
   last_seen: Type.Optional(LastSeen),
-  conflict_with: Type.Optional(
-    Type.String({ description: 'the MAC of another device that uses this allocated address' }),
-  ),
   cooling: Type.Optional(
     Type.Object(
       { vm_id: Type.Union([Type.String(), Type.Null()]), until: Time },

@@ -63,6 +63,11 @@ export const LastSeen = Type.Object(
     host: Type.String({ description: 'the host whose agent saw it' }),
     source: Type.String({ description: 'neighbor, lease, or interface' }),
     expected: Type.Boolean({ description: 'false if ippool has not given the address to this device' }),
+    conflict_with: Type.Optional(
+      Type.String({
+        description: 'the MAC of another device that uses an allocated address, even if the owner was seen last',
+      }),
+    ),
   },
   { description: 'the last sighting since the address changed its owner; absent if there is none' },
 );

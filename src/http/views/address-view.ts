@@ -14,7 +14,6 @@ export function viewRun(view: Views, { network, run }: ListedRun): Partial<Recor
     allocation: allocation && view.allocation({ network, allocation }),
     reservation: reservation && view.reservation({ network, reservation }),
     last_seen: last === first ? view.lastSeen(network, first) : undefined,
-    conflict_with: allocation && last === first ? view.conflict(network, first) : undefined,
     cooling: cooling && { vm_id: cooling.vm_id || null, until: new Date(cooling.cooling_until).toISOString() },
     exclusion: exclusion?.replaceAll(' ', '_'),
   };

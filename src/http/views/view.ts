@@ -47,20 +47,18 @@ export class Views {
     this.#sightings = sightings;
   }
 
-  conflict(network: Network, offset: bigint): string | undefined {
-    return this.#sightings?.conflictAt(network, offset);
-  }
-
   lastSeen(network: Network, offset: bigint): LastSeen | undefined {
     const sighting = this.#sightings?.last(network, offset);
     if (!sighting) return undefined;
     const { mac, source, tags } = sighting.resource;
+    const rival = this.#sightings?.conflictAt(network, offset);
     return {
       at: this.#times.format(sighting.seen_at),
       mac,
       host: tags.host,
       source,
       expected: tags.expected === 'yes',
+      ...(rival !== undefined && { conflict_with: rival }),
     };
   }
 

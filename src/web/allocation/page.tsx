@@ -96,15 +96,8 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
         </>
       ),
     ],
-    [
-      'Seen with',
-      seen !== undefined && (
-        <span class={seen.expected ? 'address' : 'address conflict'}>
-          {seen.mac}
-          {!seen.expected && ' (conflict)'}
-        </span>
-      ),
-    ],
+    ['Seen with', seen && <span class="address">{seen.mac}</span>],
+    ['Conflict with', seen?.conflict_with && <span class="address conflict">{seen.conflict_with}</span>],
     ['Lease ends', expires_at !== null && <Time at={expires_at} />],
     ['Released', released_at !== null && <Time at={released_at} />],
   ];

@@ -36,6 +36,7 @@ const COLUMNS: readonly Column<NetworkAllocation>[] = [
         <a class="address" href={linkTo('allocations', allocation.id)}>
           {addressesOf(allocation)}
         </a>{' '}
+        {allocation.last_seen?.conflict_with && <small class="pill alarm">Conflict</small>}
         {allocation.vrf !== 'default' && (
           <small class="tag" title="VRF">
             {allocation.vrf}

@@ -23,11 +23,11 @@ export class Sightings implements WireState {
 
   /** The MAC of another device that uses an allocated address, even if its owner was seen more recently. */
   conflictAt(network: Network, offset: bigint): string | undefined {
-    const { observed, now } = this.#options;
-    if (!observed.hasAddresses) return undefined;
+    const { now } = this.#options;
     const isRival = ({ resource, seen_at }: AgentSighting) =>
       resource.tags.expected === 'no' && seen_at > now() - LAPSE_MS;
-    return this.#sinceChange(network, offset).findLast(isRival)?.resource.mac;
+    const rival = this.#sinceChange(network, offset).findLast(isRival);
+    return rival && network.byOffset(offset) ? rival.resource.mac : undefined;
   }
 
   /** See {@link hostOfGuest}. */

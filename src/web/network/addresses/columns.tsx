@@ -83,15 +83,15 @@ export function columnsOf(editor: Client | undefined): Column<ListedAddress>[] {
       look: 'medium',
       canSort: true,
       value: ({ state }) => state,
-      cell: ({ state, last_seen, conflict_with }) => (
+      cell: ({ state, last_seen }) => (
         <>
-          {conflict_with === undefined ? (
+          {last_seen?.conflict_with === undefined ? (
             <small class={`pill ${state}`}>{STATES[state]}</small>
           ) : (
             <small class="pill alarm">Conflict</small>
           )}
           {last_seen && (
-            <small class="below">
+            <small class="below whole">
               seen <Age since={last_seen.at} suffix=" ago" />
             </small>
           )}
@@ -112,7 +112,7 @@ export function columnsOf(editor: Client | undefined): Column<ListedAddress>[] {
     { name: 'description', value: ({ allocation, reservation }) => allocation?.description ?? reservation?.reason },
     { name: 'last_seen', value: ({ last_seen }) => last_seen?.at },
     { name: 'seen_mac', value: ({ last_seen }) => last_seen?.mac },
-    { name: 'conflict_with', value: ({ conflict_with }) => conflict_with },
+    { name: 'conflict_with', value: ({ last_seen }) => last_seen?.conflict_with },
   ];
 }
 
@@ -161,9 +161,9 @@ function Owner({
 }
 
 /** The device that uses an address which ippool manages, and has not given to it. */
-function Stranger({ row: { state, last_seen, conflict_with } }: { readonly row: ListedAddress }) {
+function Stranger({ row: { state, last_seen } }: { readonly row: ListedAddress }) {
   const stranger = last_seen?.expected === false ? last_seen.mac : undefined;
-  const mac = state === 'allocated' ? conflict_with : stranger;
+  const mac = state === 'allocated' ? last_seen?.conflict_with : stranger;
   if (mac === undefined || state === 'excluded' || state === 'reserved') return null;
   return (
     <small class="below conflict">

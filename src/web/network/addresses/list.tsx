@@ -86,7 +86,7 @@ export function AddressList({ client, live, route, can, network, onOpen }: ListP
         load={({ filters, ...place }) => client.networks.addresses(id, { ...searchQuery(filters), ...place })}
         // With the VM, so that a selection or an open field does not follow an address that moves.
         keyOf={({ ip, allocation }) => (allocation ? `${allocation.id} ${allocation.vm_id ?? ''}` : ip)}
-        lookOf={({ state, conflict_with }) => (conflict_with === undefined ? state : 'in-conflict')}
+        lookOf={({ state, last_seen }) => (last_seen?.conflict_with === undefined ? state : 'in-conflict')}
         concerns={({ network_id, type }) => network_id === id || type === 'networks_reshaped'}
         path={`/api/v1/networks/${id}/addresses${search === '' ? '' : `?${search}`}`}
         empty="The network has no addresses."
