@@ -16,7 +16,8 @@ const SENTENCES: Readonly<Record<string, (resource: string, details: Facts) => s
   container_updated: (cidr, details) => `Updated container ${cidr}${text(': ', changesText(details))}`,
   container_removed: (cidr) => `Deleted container ${cidr}`,
   reservation_added: (range, { reason }) => `Reserved ${range}${text(': ', reason)}`,
-  reservation_removed: (range, { reason }) => `Removed the reservation of ${range}${text(': ', reason)}`,
+  reservation_removed: (range, { reason }) =>
+    `Removed the reservation of ${range}${reason === 'removed' ? '' : text(': ', reason)}`,
   ip_allocated: (ip, details) => `Allocated ${ip}${text(' to ', nameOf(details))}`,
   ip_updated: (ip, details) => `Updated ${ip}${text(' of ', nameOf(details))}${text(': ', changesText(details))}`,
   ip_adopted: (ip, details) => `Gave ${ip}${text(' to ', nameOf(details))}`,

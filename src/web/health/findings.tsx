@@ -75,7 +75,11 @@ export function Findings({ client, route }: PageProps) {
         />
       ))}
       {findings?.length === 0 && (
-        <div class="empty">{isFiltered ? 'Nothing matches these filters.' : 'All is well.'}</div>
+        <div class="empty">
+          {isFiltered
+            ? 'Nothing matches these filters.'
+            : 'The checks have found no problem in the networks and allocations.'}
+        </div>
       )}
       <Command path="/api/v1/check" />
     </section>

@@ -6,6 +6,7 @@ import { amount, isPlenty, percent, UseBar } from '../parts.tsx';
 /** What one most often wants to know of a network or a container, above everything else. */
 export function KeyFacts({ network, stats }: { readonly network: Network; readonly stats: NetworkStats | undefined }) {
   const { vrf, gateway, vlan, site, domain, dns_servers = [] } = network;
+  const hasPlenty = stats && isPlenty(stats.available_ips);
   const facts: readonly Fact[] = [
     ['Gateway', stats && (gateway === null ? 'none' : <span class="address">{gateway}</span>)],
     ['VRF', vrf],
@@ -13,25 +14,17 @@ export function KeyFacts({ network, stats }: { readonly network: Network; readon
     ['Site', site],
     ['Domain', domain],
     ['DNS servers', dns_servers.length > 0 && <span class="address">{dns_servers.join(', ')}</span>],
+    ['Addresses in use', hasPlenty && amount(stats.allocated_ips)],
   ];
   return (
     <div class="key-facts">
       <FactList facts={facts} look="across" />
-      {stats && <Use stats={stats} />}
+      {stats && !hasPlenty && <Use stats={stats} />}
     </div>
   );
 }
 
 function Use({ stats }: { readonly stats: NetworkStats }) {
-  if (isPlenty(stats.available_ips)) {
-    return (
-      <div class="network-use">
-        <strong class="share">
-          {amount(stats.allocated_ips)} <small>in use</small>
-        </strong>
-      </div>
-    );
-  }
   const counts = [
     ['used', stats.allocated_ips, 'in use'],
     ['cooling', stats.cooling_ips, 'cooling'],

@@ -120,7 +120,7 @@ function Tiles({ summary, selection, perMinute }: TilesProps) {
       <Tile
         name="Leak suspects"
         value={amount(missing)}
-        note="VMs that are gone"
+        note="of missing VMs"
         isBad={missing > 0}
         href={listOf({ missing: 'true' })}
       />

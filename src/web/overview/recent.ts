@@ -20,7 +20,7 @@ export interface Recent {
   readonly perMinute: readonly number[];
 }
 
-const SHOWN = 10;
+const SHOWN = 15;
 const MINUTES = 15;
 const MINUTE_MS = 60_000;
 /** Entries of the audit log with which it begins, and goes on after a lost connection. */
@@ -59,6 +59,7 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
     const receive = ({ count, latest = [] }: Activity) => {
       const minute = minuteOf(new Date());
       byMinute.set(minute, (byMinute.get(minute) ?? 0) + count);
+      if (latest.length > 0 && count > latest.length) changes = []; // the list would have a gap
       show(latest.map(entryOf).map(toChange).reverse());
     };
     const listening = live.started.then(() => {

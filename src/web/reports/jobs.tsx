@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Job, JobResult } from '../../client/client.ts';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
-import { amount, Command, Dialog, Pending, Problem, Time } from '../parts.tsx';
+import { amount, Command, Dialog, isPlenty, Pending, Problem, Time } from '../parts.tsx';
 import type { Column } from '../table/column.ts';
 import { LocalTable } from '../table/table.tsx';
 import { labelOf } from '../../api/field-labels.ts';
@@ -10,6 +10,7 @@ import { labelOf } from '../../api/field-labels.ts';
 function outcomeOf({ error, counts }: JobResult): string {
   if (error !== null) return `Failed: ${error}`;
   return Object.entries(counts)
+    .filter(([, count]) => !isPlenty(count))
     .map(([name, count]) => `${labelOf(name)}: ${amount(count)}`)
     .join(', ');
 }
