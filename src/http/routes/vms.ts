@@ -90,7 +90,9 @@ export function vmHandlers(
         from: body.from ?? undefined,
         force: body.force ?? false,
       };
-      const { vm, from } = await vmMoves.move(scopeOf(ctx), move, { dryRun: dry_run });
+      const scope = scopeOf(ctx);
+      const { vm, from } = await vmMoves.move(scope, move, { dryRun: dry_run });
+      for (const warning of chains.warningsOf(scope, vm)) ctx.append('Warning', warningOf(warning));
       respondJson(ctx, 200, { ...view.vm(vm), moved_from: from ?? null, dry_run } satisfies MovedVm);
     },
 
@@ -99,6 +101,7 @@ export function vmHandlers(
       const { vm, deletedAt, allocated, skipped } = await vmRestores.restore(scope, reference, { dryRun: dry_run });
       if (!dry_run) new SameMacs(log).add(allocated).report(ctx);
       warnOfStrangers(ctx, strangers, allocated);
+      for (const warning of chains.warningsOf(scope, vm)) ctx.append('Warning', warningOf(warning));
       respondJson(ctx, 200, {
         ...view.vm(vm),
         deleted_at: new Date(deletedAt).toISOString(),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { Client } from '../../../src/client/client.ts';
 import { machineOf, macOf, nicOf, startSite } from './site.ts';
 
 const UUID = 'abcdef00-0000-4000-8000-000000000001';
@@ -99,6 +100,17 @@ describe('a VM of a dead host', () => {
 });
 
 describe('a VM of a living host', () => {
+  it('gets a warning if it is moved or restored to a host that will not serve it', async (t) => {
+    const { admin, url } = await start(t);
+    const warnings: string[] = [];
+    const { secret: token } = await admin.tokens.create({ name: 'ops', role: 'operator' });
+    const { vms } = new Client({ server: url, token, onWarning: (text) => warnings.push(text) });
+    await vms.move('vm1', { host: 'hv22', force: true });
+    await vms.delete('vm1');
+    await vms.restore('vm1');
+    assert.equal(warnings.filter((text) => text.includes('hv22')).length, 2);
+  });
+
   it('moves only by force, and its address is then held for that host', async (t) => {
     const { vms, hv1, hv2, holds } = await start(t);
     await assert.rejects(vms.move('vm1', { host: 'hv2' }), MISMATCH);
