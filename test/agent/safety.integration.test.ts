@@ -165,6 +165,24 @@ for (const [name, skip, nodes, makeStore] of STORES) {
         await eventually(() => assert.deepEqual(hv2.lines('dhcp'), []));
         assert.deepEqual([(await admin.vms.get('vm1')).host, (await admin.hosts.get('hv2')).status], ['hv1', 'online']);
       });
+
+      await t.test('a replacement or a restore that is sent twice at once takes effect once', async () => {
+        const clients = [admin, new Client({ server: last, token })];
+        await admin.allocations.create({ network: 'lan', vm_id: 'plain', ip: '10.9.0.99' });
+        for (const [id, ip] of Object.entries({ vm3: '10.9.0.100', plain: '10.9.0.101' })) {
+          const replaced = await Promise.all(clients.map(({ vms }) => vms.replaceAddresses(id, { ips: [ip] })));
+          assert.equal(replaced.flatMap(({ released }) => released).length, 1);
+          await admin.vms.delete(id);
+          const results = await Promise.all(clients.map(({ vms }) => vms.restore(id)));
+          assert.deepEqual(
+            results.filter(({ restored }) => restored).map(({ nics }) => nics[0]?.addresses[0]?.ip),
+            [ip],
+          );
+        }
+        for (const ip of ['10.9.0.4', '10.9.0.99'])
+          await assert.rejects(admin.allocations.create({ network: 'lan', ip }), { code: 'address_reserved' });
+        await eventually(() => assert.ok(hv1.lines('dhcp').includes(line(3, '10.9.0.100'))));
+      });
     });
   });
 }

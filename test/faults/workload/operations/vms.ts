@@ -52,12 +52,13 @@ export const VMS: readonly Operation[] = [
     const body = { aliases: draw.maybe(0.7, ['www']) ?? null, ptr: draw.maybe(0.3, 'mx.example.org') };
     return { path: [vm], onlyOf: vm, body, token: limitedToken(draw) };
   }),
-  api('POST /vms/{vm_id}/replace-addresses', 2, (draw) => {
-    const vm = draw.vm();
+  api('POST /vms/{vm_id}/replace-addresses', 4, async (draw) => {
+    const network = draw.network();
+    const vm = (await draw.listed(`/api/v1/vms?network=${network.id}`))?.vm_id ?? draw.vm();
     return {
       path: [vm],
       onlyOf: vm,
-      body: { ips: draw.some(2, () => draw.ip()), nic: draw.maybe(0.3, 'eth0') },
+      body: { ips: [draw.ip(network), ...(draw.maybe(0.2, [draw.ip()]) ?? [])], nic: draw.maybe(0.2, 'eth0') },
       token: limitedToken(draw),
       granted: addressesOf,
       released: releasedOf(vm),
