@@ -21,6 +21,18 @@ locals {
   # A replacement may be created before the old instance is destroyed, and both have the same vm_id. So each instance has an ID of its
   # own, and the server ignores the DELETE of one that has been replaced. ignore_changes keeps the ID until the next replacement.
   instance_path = join("&", compact(["/api/v1/vms/{id}?instance=${uuid()}", local.vrf_query]))
+
+  # What determines the addresses of each NIC.
+  placements = [for nic in var.nics : { name = nic.name, networks = nic.networks, mac = nic.mac, ips = nic.ips, pool = nic.pool }]
+
+  # The other inputs are sent only if they are set, so that the module also works with a server that does not know them.
+  declaration = merge(
+    { for key, value in { aliases = var.aliases, ptr = var.ptr } : key => value if value != null },
+    {
+      hostname = var.hostname
+      nics     = [for index, nic in var.nics : merge(local.placements[index], { for key, value in nic : key => value if value != null })]
+    },
+  )
 }
 
 resource "restapi_object" "vm" {
@@ -34,7 +46,7 @@ resource "restapi_object" "vm" {
   update_method = "PUT"
   update_path   = local.instance_path
   destroy_path  = local.instance_path
-  data          = jsonencode({ hostname = var.hostname, nics = var.nics })
+  data          = jsonencode(local.declaration)
 
   # The response has another shape than the request, so the provider cannot compare them. The postcondition does.
   ignore_server_additions = true
@@ -63,7 +75,7 @@ resource "restapi_object" "vm" {
 # Only reads the VM, once for each NIC. The response of restapi_object.vm is unknown in the plan of any change, even of a new host name.
 # Outputs that came from it would make the plan replace every resource that cannot change its address or MAC in place.
 resource "restapi_object" "nic" {
-  for_each = { for nic in var.nics : nic.name => nic }
+  for_each = { for nic in local.placements : nic.name => nic }
 
   path           = "/api/v1/vms"
   object_id      = var.vm_id

@@ -15,6 +15,18 @@ variable "hostname" {
   default     = null
 }
 
+variable "aliases" {
+  description = "Further DNS names of the VM, in the domain of its networks. null leaves them as they are, and [] removes them."
+  type        = list(string)
+  default     = null
+}
+
+variable "ptr" {
+  description = "The name in the VM's PTR records. null leaves it as it is, and an empty string removes it."
+  type        = string
+  default     = null
+}
+
 variable "vrf" {
   description = "The VRF of the networks. Required if several VRFs have such a network, or a VM with this ID."
   type        = string
@@ -29,6 +41,10 @@ variable "nics" {
     mac      = optional(string, "auto")
     ips      = optional(list(string))
     pool     = optional(string)
+
+    # Whether the NIC has the default route, and which of its networks give the gateway. null leaves the choice as it is.
+    primary          = optional(bool)
+    primary_networks = optional(list(string))
   }))
   default  = [{ name = "eth0", networks = ["default"] }]
   nullable = false

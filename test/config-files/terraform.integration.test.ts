@@ -89,6 +89,25 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
     assert.match(tofu('destroy -auto-approve'), /Destroy complete/);
   });
 
+  it('sets the primary NIC and the names without replacing the guest, and returns the settings', async (t) => {
+    const { terminal, client, tofu } = await startProject(t);
+    await client.networks.update('default', { point_to_point: true, domain: 'vm.test', ntp_servers: ['10.9.0.123'] });
+    terminal.write('outputs.tf', 'output "settings" { value = module.vm.settings }');
+    terminal.write('main.tf', withGuest(''));
+    tofu('init');
+    assert.match(tofu('apply -auto-approve'), /"172.16.0.2\/32".*"gateway_on_link" = true.*"10.9.0.123"/);
+
+    const inputs = [
+      'aliases = ["www"]',
+      'ptr = "mail.example.org"',
+      'nics = [{ name = "eth0", networks = ["default"], primary = true }]',
+    ];
+    terminal.write('main.tf', withGuest(inputs.join('\n')));
+    assert.match(tofu('apply -auto-approve'), /0 added, 1 changed, 0 destroyed/);
+    const { nics, aliases, ptr } = await client.vms.get('a');
+    assert.deepEqual([nics[0]?.primary, aliases, ptr], [true, ['www'], 'mail.example.org']);
+  });
+
   it('keeps the address when the replacement is created before the old instance is destroyed', async (t) => {
     const { terminal, client, tofu, addressesOf } = await startProject(t);
     terminal.write('main.tf', withGuest(''));
