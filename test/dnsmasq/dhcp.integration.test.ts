@@ -7,6 +7,8 @@ import { Host, missingHost, variablesIn } from './host.ts';
 
 const DIR = '/var/lib/dnsmasq';
 const SERVE = `ippool serve --network 10.88.0.0/24 --strategy lowest --sticky 0 --data data --dnsmasq ${DIR}`;
+/** The warning about an invalid name, which a repeated allocation does not get. */
+const OF_NAME = /^$|gets no DNS record/;
 const DNSMASQ = `dnsmasq --conf-file=${DIR}/ippool.conf --interface=br0 --except-interface=lo --bind-dynamic --log-facility=$PWD/dnsmasq.log`;
 const HOOK = fileURLToPath(new URL('../../config/vm-hook.sh', import.meta.url));
 const IN_GUEST = 'nsenter --net=/run/netns/guest';
@@ -28,9 +30,9 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
   /** The warning of a repeated allocation. */
   const warningNow = async () => (await send('POST', 'allocations', { network: 'default', vm_id: 'early' })).warning;
 
-  async function allocate(vm_id: string, mac: number, more: object = {}): Promise<string> {
+  async function allocate(vm_id: string, mac: number, more: object = {}, expected = /^$/): Promise<string> {
     const { ip, warning } = await send('POST', 'allocations', { network: 'default', vm_id, mac: macOf(mac), ...more });
-    assert.equal(warning, '');
+    assert.match(warning, expected);
     return ip;
   }
 
@@ -133,7 +135,8 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
   it('serves every VM, whatever its name', async () => {
     const names = ['ignore', '4711', '12h', 'a,b,ignore', 'twin', 'twin'];
     const ips: string[] = [];
-    for (const [index, hostname] of names.entries()) ips.push(await allocate(`odd-${index}`, 20 + index, { hostname }));
+    for (const [index, hostname] of names.entries())
+      ips.push(await allocate(`odd-${index}`, 20 + index, { hostname }, hostname.includes(',') ? OF_NAME : undefined));
     for (const [index, ip] of ips.entries()) assert.equal((await discover(20 + index)).ip, ip, names[index]);
     assert.deepEqual(await host.resolve('A', '4711.vm.test'), [ips[1]]);
     assert.deepEqual(await host.resolve('A', 'twin.vm.test'), ips.slice(4).sort());
@@ -208,7 +211,7 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
 
   it('forgets a name that dnsmasq has copied into a lease', async () => {
     assert.match(await host.run(`cat ${DIR}/leases`), / bare /);
-    await allocate('bare', 50, { network: 'bare', hostname: 'not valid' });
+    await allocate('bare', 50, { network: 'bare', hostname: 'not valid' }, OF_NAME);
     assert.deepEqual(await host.resolve('A', 'bare'), []);
   });
 

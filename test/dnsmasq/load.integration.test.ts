@@ -63,8 +63,9 @@ describe('dnsmasq under load', { skip: missingHost() }, () => {
     write('hook.conf', hookSettings(settings));
     await host.machine.start('ippool agent --config $PWD/agent.json', 'agent.log');
     await host.machine.until(`test -S ${SOCKET} && grep dhcp-range ${DIR}/ippool.conf`);
+    // With --local, as in a libvirt network, there is no list of names whose later reloads the tests would count.
     await host.run(`dnsmasq --conf-file=${DIR}/ippool.conf --interface=br0 --except-interface=lo --bind-dynamic \
-      --log-queries --log-facility=$PWD/dnsmasq.out`);
+      --local=/vm.test/ --log-queries --log-facility=$PWD/dnsmasq.out`);
     await start(1);
   });
   after(() => host.machine.stop());
@@ -85,9 +86,9 @@ describe('dnsmasq under load', { skip: missingHost() }, () => {
     assert.equal(await host.run(`find ${DIR} -name '.*'`), '');
   });
 
-  it('notices the two files of one start, without a reload', async () => {
+  it('notices the three files of one start, without a reload', async () => {
     const log = await logOf(() => start(2));
-    assert.deepEqual([noticedIn(log), reloadsIn(log)], [['dhcp', 'hosts'], 0]);
+    assert.deepEqual([noticedIn(log), reloadsIn(log)], [['dhcp', 'hosts', 'options'], 0]);
     assert.equal(await lease(2), '10.88.0.3');
   });
 
