@@ -120,6 +120,9 @@ const LARGE = new Set([
   'post /api/v1/plans',
   'post /api/v1/discovery/observations',
   'put /api/v1/hosts/{host}',
+  'post /api/v1/hosts/{host}/feed',
+  'post /api/v1/hosts/{host}/guests',
+  'post /api/v1/hosts/{host}/sightings',
 ]);
 
 describe('every response', () => {
