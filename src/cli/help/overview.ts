@@ -17,7 +17,6 @@ const ABOUT =
 const FEATURED: Readonly<Record<string, readonly Row[]>> = {
   'Common commands': [
     ['serve', 'Run the service; this is the default command'],
-    ['demo', 'Serve an invented site from memory, to try ippool'],
     ['status', 'Show whether the service is ready and what needs attention'],
     ['allocate', 'Allocate an address, a range, or a prefix'],
     ['release', 'Release addresses'],
@@ -27,6 +26,7 @@ const FEATURED: Readonly<Record<string, readonly Row[]>> = {
     ['vm', 'Declare, show, move, and restore VMs'],
     ['why', 'Explain why a VM has no working address'],
     ['network', 'Add, list, change, and delete networks'],
+    ['demo', 'Serve an invented site from memory, to try ippool'],
   ],
   'Addresses and planning': [
     ['reservation', 'Hold addresses back for a purpose or a VM'],
