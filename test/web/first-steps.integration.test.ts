@@ -17,7 +17,7 @@ describe('a new installation', () => {
     await client.hosts.report('hv-1', { bindings: [{ networks: ['10.5.0.0/24'] }] });
     await isAt('Give a VM its address');
     await link('Add a VM').click();
-    await form.dialog.getByLabel('Network').selectOption({ label: '10.5.0.0/24' });
+    await form.dialog.getByLabel(/^Network/).selectOption({ label: '10.5.0.0/24' });
     assert.deepEqual(problems, []);
     await form.submit('Add', { ID: 'web1', Hypervisor: 'hv-1' });
     assert.match(await nic('eth0').innerText(), /10\.5\.0\.2.*Gateway\s+10\.5\.0\.1/s);

@@ -25,7 +25,7 @@ describe('one dialog of the console', () => {
     const { page } = await open('#/vms');
     const { form, press, heading, link, countImages } = vmPage(page);
     await press('Add a VM');
-    await form.dialog.getByLabel('Network').selectOption(network);
+    await form.dialog.getByLabel(/^Network/).selectOption(network);
     const fields = { ID: 'taken', Hypervisor: 'hv-adding', MAC: '52:54:00:18:20:01', Description: MARKUP };
     assert.match(await form.refusal('Add', fields), /already exists/);
     await form.submit('Add', { ID: 'added' });
@@ -45,7 +45,7 @@ describe('one dialog of the console', () => {
     await client.hosts.report('hv-spelled', { bindings: [{ networks: [network] }] });
     const { page } = await open('#/vms?add=1');
     const { form } = vmPage(page);
-    await form.dialog.getByLabel('Network').selectOption(network);
+    await form.dialog.getByLabel(/^Network/).selectOption(network);
     await form.submit('Add', { ID: 'unserved', Hypervisor: 'hv-misspelled' });
     await page.getByRole('alert').filter({ hasText: 'hv-misspelled' }).waitFor();
   });
@@ -124,6 +124,27 @@ describe('one dialog of the console', () => {
     );
   });
 
+  it('sets the primary NIC, aliases, and a PTR name, which a later edit keeps', async () => {
+    const { client, open, network, nics } = await siteWith(6);
+    await client.networks.update(network, { domain: 'example.net', gateway: '10.182.6.254' });
+    await client.vms.set('relay', {
+      nics: [...nics, { name: 'eth1', networks: [network], mac: 'auto', primary: true }],
+    });
+    const { page } = await open('#/vms/relay');
+    const { form, press, act, nic, dnsNames } = vmPage(page);
+    await press('Edit');
+    await form.dialog.getByLabel('Primary').first().check();
+    await form.submit('Save', { Aliases: 'smtp, imap', 'PTR name': 'mail.example.org' });
+    await nic('eth0').getByText('Default route').waitFor();
+    for (const name of ['imap.example.net', 'mail.example.org']) await dnsNames.getByText(name).waitFor();
+    await act('Edit', 'Save', { 'PTR name': '' });
+    const vm = await client.vms.get('relay');
+    assert.deepEqual(
+      [vm.aliases, vm.ptr, vm.nics.map(({ primary }) => primary)],
+      [['smtp', 'imap'], undefined, [true, undefined]],
+    );
+  });
+
   it('edits the VM of a hook, which still finds its address afterwards', async () => {
     const { client, open, network } = await siteWith(4);
     for (const vm_id of ['hooked', 'neighbor']) await client.allocations.create({ network, vm_id });
@@ -134,7 +155,8 @@ describe('one dialog of the console', () => {
     const fields = { 'Host name': 'named', Hypervisor: 'hv-b', MAC: '52:54:00:18:24:01' };
     assert.match(await form.refusal('Save', { ...fields, Address: '10.182.4.2' }), /10\.182\.4\.2/);
     assert.deepEqual(await client.vms.get('hooked'), before);
-    await form.submit('Save', { Address: '10.182.4.9' });
+    await form.submit('Save', { Address: '10.182.4.9', Aliases: 'www' });
+    assert.deepEqual((await client.vms.get('hooked')).aliases, ['www']);
     const { ip, hostname, host, mac } = await client.allocations.create({ network, vm_id: 'hooked' });
     assert.deepEqual([ip, hostname, host, mac], ['10.182.4.9', ...Object.values(fields)]);
   });

@@ -11,11 +11,12 @@ type Address = Vm['nics'][number]['addresses'][number];
 export function Nics({ vm }: { readonly vm: Vm }) {
   return (
     <Panel title="NICs" look="nics">
-      {vm.nics.map(({ name, mac, addresses }) => (
+      {vm.nics.map(({ name, mac, primary, addresses }) => (
         <div class="nic" key={addresses[0]?.allocation_id}>
           <h3>
             <span class="text">{name === '' ? 'Unnamed NIC' : name}</span>{' '}
             <small class={mac === null ? '' : 'address'}>{mac ?? 'no MAC'}</small>
+            {primary && <small class="pill allocated">Default route</small>}
           </h3>
           {addresses.map((address) => (
             <FactList key={address.allocation_id} facts={factsOf(address)} look="across" />
@@ -61,8 +62,13 @@ export function DnsNames({ vm }: { readonly vm: Vm }) {
             <span class="address">{name}</span> <small class="address">{ips.join(', ')}</small>
           </li>
         ))}
+        {vm.ptr !== undefined && (
+          <li>
+            <span class="address">{vm.ptr}</span> <small>PTR name</small>
+          </li>
+        )}
       </ul>
-      {names.length === 0 && (
+      {names.length === 0 && vm.ptr === undefined && (
         <p class="empty">
           {vm.hostname === null
             ? 'None, because the VM has no host name. Edit the VM to add one.'

@@ -43,14 +43,16 @@ export function VmDialog({ client, vm: latest, vrf, onClose }: VmDialogProps) {
   const networks = page?.rows.filter(({ kind, status }) => kind === 'network' && status === 'active') ?? [];
   const force = needsForce(place, draft.host);
   const requests = requestsOf({ client, vm, vrf, draft, force });
-  const canResize = !vm || isDeclarable(vm);
+  const canDeclare = !vm || isDeclarable(vm);
   // The host name follows the ID until the user types another.
   const changeId = (id: string) =>
     change({ id, ...(draft.hostname === hostnameOf(draft.id) && { hostname: hostnameOf(id) }) });
-  const changeNic = (old: NicDraft, next: NicDraft) =>
-    change({
-      nics: draft.nics.map((nic) => (nic === old ? next : nic)).filter(({ addresses }) => addresses.length > 0),
-    });
+  const changeNic = (old: NicDraft, next: NicDraft) => {
+    const nics = draft.nics.map((nic) =>
+      nic === old ? next : { ...nic, isPrimary: nic.isPrimary && !next.isPrimary },
+    );
+    change({ nics: nics.filter(({ addresses }) => addresses.length > 0) });
+  };
   const save = async () => {
     refuseOutdated(vm, await loadVm(client, draft.id, vrf));
     await sendAll(requests);
@@ -99,12 +101,12 @@ export function VmDialog({ client, vm: latest, vrf, onClose }: VmDialogProps) {
             nic={nic}
             position={position}
             networks={page?.next === undefined ? networks : undefined}
-            canResize={canResize}
+            canDeclare={canDeclare}
             isOnly={draft.nics.length === 1}
             onChange={(next) => changeNic(nic, next)}
           />
         ))}
-        {canResize && (
+        {canDeclare && (
           <button
             type="button"
             onClick={() => change({ nics: [...draft.nics, newNic([...draft.nics, ...(vm?.nics ?? [])])] })}
@@ -112,6 +114,31 @@ export function VmDialog({ client, vm: latest, vrf, onClose }: VmDialogProps) {
             Add a NIC
           </button>
         )}
+        <div class="folds">
+          <details class="folded">
+            <summary>
+              More DNS names <small>aliases, PTR name</small>
+            </summary>
+            <div class="pairs">
+              <Field
+                name="aliases"
+                label="Aliases"
+                value={draft.aliases}
+                onInput={(aliases) => change({ aliases })}
+                placeholder="www, shop"
+                hint="In the domain of the network."
+              />
+              <Field
+                name="ptr"
+                label="PTR name"
+                value={draft.ptr}
+                onInput={(ptr) => change({ ptr })}
+                placeholder="mail.example.org"
+                hint="For reverse lookups in the site's DNS."
+              />
+            </div>
+          </details>
+        </div>
         {vm && <Consequences vm={vm} draft={draft} />}
       </div>
       {requests.length > 0 && <CommandLine text={requests.map(curlOf).join(' && ')} />}

@@ -9,12 +9,16 @@ export interface VmDraft {
   readonly hostname: string;
   readonly description: string;
   readonly host: string;
+  /** Separated by commas or spaces. */
+  readonly aliases: string;
+  readonly ptr: string;
   readonly nics: readonly NicDraft[];
 }
 
 export interface NicDraft {
   readonly name: string;
   readonly mac: string;
+  readonly isPrimary: boolean;
   readonly addresses: readonly AddressDraft[];
   /** Absent: the NIC is new. */
   readonly current?: Nic;
@@ -54,6 +58,7 @@ export function draftOf(vm: Vm | undefined): VmDraft {
   const nics = vm?.nics.map((nic) => ({
     name: nic.name,
     mac: nic.mac ?? '',
+    isPrimary: nic.primary === true,
     addresses: nic.addresses
       .filter(isShown)
       .map((current) => ({ network: current.network_id, ip: current.ip, current })),
@@ -64,6 +69,8 @@ export function draftOf(vm: Vm | undefined): VmDraft {
     hostname: vm?.hostname ?? '',
     description: vm?.description ?? '',
     host: vm?.host ?? '',
+    aliases: vm?.aliases?.join(', ') ?? '',
+    ptr: vm?.ptr ?? '',
     nics: nics?.filter(({ addresses }) => addresses.length > 0) ?? [newNic([])],
   };
 }
@@ -73,7 +80,7 @@ export function newNic(others: readonly { readonly name: string }[]): NicDraft {
   const names = new Set(others.map(({ name }) => name));
   let number = 0;
   while (names.has(`eth${number}`)) number++;
-  return { name: `eth${number}`, mac: '', addresses: [NEW_ADDRESS] };
+  return { name: `eth${number}`, mac: '', isPrimary: false, addresses: [NEW_ADDRESS] };
 }
 
 /** The existing addresses in a draft. */

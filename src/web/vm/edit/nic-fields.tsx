@@ -1,5 +1,5 @@
 import type { ListedNetwork } from '../../../client/client.ts';
-import { Field, Select } from '../../parts.tsx';
+import { Check, Field, Select } from '../../parts.tsx';
 import { type AddressDraft, isPlain, NEW_ADDRESS, type NicDraft } from './draft.ts';
 
 /** The limit of the API. */
@@ -10,14 +10,14 @@ interface NicProps {
   readonly position: number;
   /** Undefined: there are too many to choose from a list. */
   readonly networks: readonly ListedNetwork[] | undefined;
-  /** Whether addresses can be added and removed. */
-  readonly canResize: boolean;
+  /** Whether addresses can be added and removed, and the default route chosen. */
+  readonly canDeclare: boolean;
   readonly isOnly: boolean;
   readonly onChange: (nic: NicDraft) => void;
 }
 
 /** One NIC, with an address in each of its networks. Removing its last address removes the NIC. */
-export function NicFields({ nic, position, networks, canResize, isOnly, onChange }: NicProps) {
+export function NicFields({ nic, position, networks, canDeclare, isOnly, onChange }: NicProps) {
   const { name, mac, addresses, current } = nic;
   const field = `nics[${position}]`;
   const change = (old: AddressDraft, ...next: AddressDraft[]) =>
@@ -62,7 +62,7 @@ export function NicFields({ nic, position, networks, canResize, isOnly, onChange
               isRequired={address.current !== undefined}
               isReadOnly={isFixed}
             />
-            {canResize && !isFixed && !(isOnly && addresses.length === 1) && (
+            {canDeclare && !isFixed && !(isOnly && addresses.length === 1) && (
               <button
                 type="button"
                 aria-label={`Remove ${address.current?.ip ?? 'this address'}`}
@@ -74,7 +74,15 @@ export function NicFields({ nic, position, networks, canResize, isOnly, onChange
           </div>
         );
       })}
-      {canResize && addresses.length < MAX_NETWORKS && (
+      {canDeclare && (!isOnly || current?.primary) && (
+        <Check
+          name={`${field}.primary`}
+          label="Primary: has the default route"
+          isChecked={nic.isPrimary}
+          onChange={(isPrimary) => onChange({ ...nic, isPrimary })}
+        />
+      )}
+      {canDeclare && addresses.length < MAX_NETWORKS && (
         <button
           type="button"
           class="plain"

@@ -1,5 +1,5 @@
 // The requests that save a draft. They name only what was changed, so that the VM keeps everything else.
-import type { VmRequest } from '../../../api/schemas/vms.ts';
+import type { VmChange, VmRequest } from '../../../api/schemas/vms.ts';
 import type { Client, Vm } from '../../../client/client.ts';
 import { vmPath } from '../path.ts';
 import { draftOf, isDeclarable, newIpsOf, type NicDraft, replacedIn, type VmDraft } from './draft.ts';
@@ -24,7 +24,7 @@ interface Edit {
 /** One declaration if possible. Otherwise, each allocation is changed in place. */
 export function requestsOf(edit: Edit): Request[] {
   if (!edit.vm || isDeclarable(edit.vm)) return [declarationOf(edit)];
-  return [...updatesOf(edit), ...movesOf(edit), ...replacementsOf(edit)];
+  return [...updatesOf(edit), ...namingsOf(edit), ...movesOf(edit), ...replacementsOf(edit)];
 }
 
 /** Several requests are tried as dry runs first, so that a mistake in one field changes nothing. */
@@ -37,6 +37,7 @@ function declarationOf(edit: Edit): Request {
   const { client, vrf, draft } = edit;
   const body: VmRequest = {
     ...changedTexts(edit),
+    ...changedNames(edit),
     ...changedHost(edit),
     ...(replacedIn(draft).length > 0 && { replace: true }),
     nics: draft.nics.map((nic) => {
@@ -46,6 +47,7 @@ function declarationOf(edit: Edit): Request {
         networks: nic.addresses.map(({ network }) => network),
         ...(!nic.current && { mac: 'auto' }),
         ...changedMac(nic),
+        ...(nic.isPrimary !== (nic.current?.primary ?? false) && { primary: nic.isPrimary }),
         ...(ips.length > 0 && { ips }),
       };
     }),
@@ -67,6 +69,14 @@ function updatesOf(edit: Edit): Request[] {
       return { method: 'PATCH', path: `/api/v1/allocations/${id}`, body, send };
     }),
   );
+}
+
+function namingsOf(edit: Edit): Request[] {
+  const { client, vrf, draft } = edit;
+  const body = changedNames(edit);
+  if (Object.keys(body).length === 0) return [];
+  const send: Request['send'] = (options) => client.vms.update(draft.id, body, { vrf, ...options });
+  return [{ method: 'PATCH', path: vmPath(draft.id, vrf), body, send }];
 }
 
 function movesOf(edit: Edit): Request[] {
@@ -92,6 +102,14 @@ function changedTexts({ vm, draft: { hostname, description } }: Edit) {
   return {
     ...(hostname !== before.hostname && { hostname: hostname.trim() || null }),
     ...(description !== before.description && { description: description.trim() || null }),
+  };
+}
+
+function changedNames({ vm, draft: { aliases, ptr } }: Edit): VmChange {
+  const before = draftOf(vm);
+  return {
+    ...(aliases !== before.aliases && { aliases: aliases.match(/[^\s,]+/g) }),
+    ...(ptr !== before.ptr && { ptr: ptr.trim() || null }),
   };
 }
 
