@@ -9,7 +9,7 @@ import { affectedOf, type Declared } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import { refuseReplacementInMigration } from './placement.ts';
 import { type Realms, severalRealmsError } from './realms.ts';
-import { isFixedAddress, type Replacer } from './replacer.ts';
+import { isFixedAddress, type Replaced, type Replacer } from './replacer.ts';
 import { type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
 
 interface NewAddresses extends VmReference {
@@ -67,6 +67,7 @@ export class Readdressing {
     const replaced = changed.map(({ ip, old }) =>
       replacer.decide(scope, { old, network: old.network, ip, field: 'ips' }, origin),
     );
+    for (const each of replaced) refusePartialMac(each, siblings);
     const events = replaced.flatMap((each) => each.events);
     const declared = replaced.map(({ allocated }) => allocated);
     const vm = finder.assemble(vmId, [...declared, ...all.filter((each) => !changed.some(({ old }) => old === each))]);
@@ -92,6 +93,15 @@ export class Readdressing {
     const text = `${vmId} has several NICs in ${first.network.cidrText} (${namesOf(candidates)}): choose one with nic (--nic)`;
     throw new PoolError('address_mismatch', text, { field: 'nic', network: first.network.id });
   }
+}
+
+/** An address with a fixed MAC gives it to its allocation, but only a declaration gives it to the other addresses of the NIC. */
+function refusePartialMac({ allocated, released }: Replaced, all: readonly LocatedAllocation[]): void {
+  const { nic, attributes } = allocated.allocation;
+  if (attributes.mac === released.allocation.attributes.mac) return;
+  if (all.filter(({ allocation }) => allocation.nic === nic).length === 1) return;
+  const text = `The new address has the fixed MAC ${String(attributes.mac)}, which its NIC lacks: declare all NICs with that MAC and with replace`;
+  throw new PoolError('address_mismatch', text, { field: 'ips' });
 }
 
 function namesOf(all: readonly LocatedAllocation[]): string {

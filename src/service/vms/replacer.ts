@@ -71,7 +71,7 @@ export class Replacer {
     this.#options = options;
   }
 
-  /** @throws PoolError `address_mismatch`, `renumbering_conflict`, `forbidden`, and as an allocation */
+  /** @throws PoolError `address_mismatch`, `renumbering_conflict`, `reservation_overlap`, `forbidden`, and as an allocation */
   decide(scope: Scope, replacement: Replacement, origin: Origin): Replaced {
     const { old, network, ip, pool, nic = old.allocation.nic } = replacement;
     this.#refuseIrreplaceable(replacement);
@@ -83,6 +83,10 @@ export class Replacer {
     const returnedTo = userReservationAt(network, allocation.offset);
     const isHeld = this.#isWatched(scope, old);
     const existing = isHeld ? undefined : userReservationAt(old.network, old.allocation.offset);
+    if (existing?.expires_at !== undefined) {
+      const text = `${old.network.ipAt(old.allocation.offset)} must stay reserved, but its reservation ${existing.id} expires: delete that reservation first`;
+      throw new PoolError('reservation_overlap', text, { reservation: existing.id, network: old.network.id });
+    }
     const added = isHeld || existing ? undefined : this.#reserve(scope, old, owner, origin);
     return {
       events: [

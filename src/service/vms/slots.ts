@@ -117,21 +117,35 @@ export class SlotMatcher {
   }
 }
 
-/** Lets the address that a NIC requests in a new network replace the one of the same family and VRF that it gives up. */
+/**
+ * Pairs each new address of a declaration with the one of the same family and VRF that it gives up, for a NIC that changes its network
+ * or its name.
+ *
+ * @throws PoolError `invalid_request` if an address would be exchanged without the protection of a replacement
+ */
 export function withPredecessors(slots: readonly Slot[], releasable: readonly LocatedAllocation[]): Slot[] {
   const givenUp = new Set(
     releasable.filter((each) => !slots.some(({ current }) => current && isSameAllocation(current, each))),
   );
+  const isListed = (located: LocatedAllocation) => slots.some(({ nic }) => isOfNic(nic, located));
   return slots.map((slot) => {
-    if (slot.current || slot.ip === undefined) return slot;
-    const { vrf, cidr } = slot.network;
-    const current = [...givenUp].find(
-      ({ network, allocation }) =>
-        allocation.nic === slot.nic.name && network.vrf === vrf && network.cidr.family === cidr.family,
-    );
-    if (current) givenUp.delete(current);
+    if (slot.current) return slot;
+    const { vrf, cidr, cidrText } = slot.network;
+    const alike = [...givenUp].filter(({ network }) => network.vrf === vrf && network.cidr.family === cidr.family);
+    const own = alike.find((each) => isOfNic(slot.nic, each));
+    const [current, second] = own ? [own] : alike.filter((each) => !isListed(each));
+    if (!current) return slot;
+    const field = `nics[${slot.position}]`;
+    if (second) throw invalid(field, 'it could replace several NICs; give it the name or the MAC of one');
+    const old = current.network.ipAt(current.allocation.offset);
+    if (slot.ip === undefined) throw invalid(`${field}.ips`, `name the address in ${cidrText} that replaces ${old}`);
+    givenUp.delete(current);
     return { ...slot, current };
   });
+}
+
+function isOfNic({ name, mac }: DeclaredNic, { allocation }: LocatedAllocation): boolean {
+  return allocation.nic === name || (mac !== undefined && allocation.attributes.mac === mac);
 }
 
 /** The allocation with the MAC or the IP of a wish, or else with its name. */
@@ -179,12 +193,17 @@ function refuseShared(slots: readonly Slot[]): void {
   const taken = new Set<string>();
   for (const slot of slots) {
     const { network, current, ip } = slot;
-    const offset = current?.allocation.offset ?? (ip === undefined ? undefined : network.offsetOf(ip));
+    const kept = current && `${current.network.id} ${current.allocation.offset}`;
+    const offset = ip === undefined ? undefined : network.offsetOf(ip);
+    if (current && kept) {
+      if (taken.has(kept)) throw renameError(slot, current);
+      taken.add(kept);
+    }
     if (offset === undefined) continue;
-    const key = `${network.id} ${offset}`;
-    if (!taken.has(key)) taken.add(key);
-    else if (current) throw renameError(slot, current);
-    else throw invalid(`nics[${slot.position}].ips`, `another NIC also asks for ${network.ipAt(offset)}`);
+    const wanted = `${network.id} ${offset}`;
+    if (wanted !== kept && taken.has(wanted))
+      throw invalid(`nics[${slot.position}].ips`, `another NIC also asks for ${network.ipAt(offset)}`);
+    taken.add(wanted);
   }
 }
 

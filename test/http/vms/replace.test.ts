@@ -104,6 +104,35 @@ describe('replacing an address', () => {
     assert.equal((await replace([NEW])).status, 200);
   });
 
+  it('frees no address and loses no MAC when a declaration renames the NIC or changes its network', async () => {
+    const { declare, put, reserved } = await start();
+    await declare('web', [nic('net0')]);
+    const unspecific = await put('web', { nics: [nic('net0', { networks: ['wan'] })], replace: true });
+    assert.equal(unspecific.body.code, 'invalid_request');
+    const { nics } = await declare('web', [nic('eth0', { ips: [NEW] })], { replace: true });
+    assert.deepEqual([nics[0].mac, await reserved()], [MAC, [OLD]]);
+  });
+
+  it('does not rely on a reservation that expires', async () => {
+    const { post, replace } = await start();
+    await post('/networks/lan/reservations', { range: OLD, vm_id: 'web', reason: 'brief', ttl: 60 });
+    assert.equal((await replace([NEW])).body.code, 'reservation_overlap');
+  });
+
+  it('refuses one new address for two NICs', async () => {
+    const { declare, put } = await start();
+    await declare('web', [nic('eth0'), nic('eth1')]);
+    const nics = ['eth0', 'eth1'].map((name) => nic(name, { ips: [NEW] }));
+    assert.equal((await put('web', { nics, replace: true })).body.code, 'invalid_request');
+  });
+
+  it('gives a fixed MAC to a whole NIC or not at all', async () => {
+    const { patch, give, replace } = await start({ mac: null });
+    await give({ network: 'lan6', vm_id: 'web' });
+    await patch('/networks/lan', { fixed_macs: { [NEW]: MAC } });
+    assert.equal((await replace([NEW])).body.code, 'address_mismatch');
+  });
+
   it('derives a missing MAC from the new address', async () => {
     const { declare } = await start({ mac: null });
     const { nics } = await declare('web', [nic('eth0', { ips: [NEW], mac: 'auto' })], { replace: true });
