@@ -206,8 +206,9 @@ export const RestoredVm = Type.Object({
   ...Vm.properties,
   deleted_at: Type.String({ format: 'date-time' }),
   restored: Type.Boolean({ description: 'false if the VM already had all these addresses again' }),
-  skipped: Type.Array(Type.Object({ ip: Type.String(), reason: Type.Enum(['floating', 'expired']) }), {
-    description: 'the addresses of the deleted VM that are not restored',
+  skipped: Type.Array(Type.Object({ ip: Type.String(), reason: Type.Enum(['floating', 'expired', 'separate']) }), {
+    description:
+      'the addresses of the deleted VM that are not restored; separate: another request released it just before',
   }),
   dry_run: Type.Boolean(),
 });

@@ -16,10 +16,7 @@ export interface DeletionSource {
   readonly visibility: Visibility;
 }
 
-/**
- * The releases with which a VM last lost fixed addresses, newest first, and those of its floating addresses since. An address that an
- * earlier request released was no longer part of the VM.
- */
+/** The last release of a fixed address of a VM, the releases just before it, and those of floating addresses since; newest first. */
 export async function findLastDeletion(
   source: DeletionSource,
   scope: Scope,
@@ -46,7 +43,7 @@ async function search(
     // If the VM's last address went straight to another VM, older releases must not pass for its deletion.
     if (isGivenAway(event, query.vm_id)) break;
     const release = isPoolEvent(event) && event.type === 'ip_released' ? event : undefined;
-    if (last && !(release && isSameDeletion(last, release))) break;
+    if (last && !(release && last.at - release.at <= SAME_DELETION_MS)) break;
     if (!release) continue;
     if (!release.floating) last ??= release;
     releases.set(`${release.network} ${release.ip}`, release);
@@ -54,10 +51,10 @@ async function search(
   return [...releases.values()];
 }
 
-/** A reconciliation may take one request for each network. */
-function isSameDeletion(last: IpReleased, earlier: IpReleased): boolean {
+/** An address that an earlier request released was no longer part of the VM. A reconciliation may take one request for each network. */
+export function isSameDeletion(last: IpReleased, earlier: IpReleased): boolean {
   const isReconciled = last.reason === 'reconciled' && earlier.reason === 'reconciled';
-  return (isReconciled || last.request_id === earlier.request_id) && last.at - earlier.at <= SAME_DELETION_MS;
+  return isReconciled || last.request_id === earlier.request_id;
 }
 
 function isGivenAway(event: DomainEvent, vmId: string | undefined): boolean {

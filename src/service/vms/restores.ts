@@ -17,7 +17,7 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
-import { type DeletionSource, findLastDeletion } from './last-deletion.ts';
+import { type DeletionSource, findLastDeletion, isSameDeletion } from './last-deletion.ts';
 import { decideReallocation } from './reallocation.ts';
 import type { Realms } from './realms.ts';
 import type { Vm, VmFinder, VmReference } from './vm.ts';
@@ -27,7 +27,7 @@ const MAX_NAMED = 8;
 
 interface Skipped {
   readonly ip: string;
-  readonly reason: 'floating' | 'expired';
+  readonly reason: 'floating' | 'expired' | 'separate';
 }
 
 interface Restored {
@@ -94,8 +94,9 @@ export class VmRestores {
   #subjectOf(scope: Scope, reference: VmReference, releases: readonly IpReleased[]): Subject {
     const { finder, realms, transactions } = this.#options;
     const now = transactions.now();
-    const skipped = releases.flatMap((release) => skippedOf(release, now) ?? []);
-    const wanted = releases.filter((each) => !skippedOf(each, now)).map((each) => this.#locate(scope, each));
+    const last = releases.find(({ floating }) => !floating);
+    const skipped = releases.flatMap((release) => skippedOf(release, last, now) ?? []);
+    const wanted = releases.filter((each) => !skippedOf(each, last, now)).map((each) => this.#locate(scope, each));
     const newest = wanted[0]?.release;
     if (!newest) {
       const current = finder.visible(scope, reference);
@@ -152,9 +153,11 @@ export class VmRestores {
   }
 }
 
-function skippedOf({ ip, floating, reason, expires_at = Infinity }: IpReleased, now: number): Skipped | undefined {
+function skippedOf(release: IpReleased, last: IpReleased | undefined, now: number): Skipped | undefined {
+  const { ip, floating, reason, expires_at = Infinity } = release;
   if (floating) return { ip, reason: 'floating' };
-  return reason === 'expired' || expires_at <= now ? { ip, reason: 'expired' } : undefined;
+  if (reason === 'expired' || expires_at <= now) return { ip, reason: 'expired' };
+  return last && !isSameDeletion(last, release) ? { ip, reason: 'separate' } : undefined;
 }
 
 /** Only the holds say what has become of the guest since its deletion. */

@@ -11,7 +11,11 @@ import { vmPath } from './path.ts';
 
 /** Released addresses among which a host name is looked up. */
 const SEARCHED = 100;
-const REASONS = { floating: 'a floating address', expired: 'its lease has ended' } as const;
+const REASONS = {
+  floating: 'a floating address',
+  expired: 'its lease has ended',
+  separate: 'released separately',
+} as const;
 
 interface RestoreProps {
   readonly client: Client;

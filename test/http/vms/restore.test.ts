@@ -38,6 +38,7 @@ describe('restoring a VM', () => {
     assert.deepEqual(restored.skipped.map(({ ip, reason }) => `${ip} ${reason}`).sort(), [
       '10.1.0.98 expired',
       '10.1.0.99 floating',
+      `${WAN} separate`,
     ]);
   });
 
