@@ -86,13 +86,14 @@ describe('ippool vm', () => {
     for (const [flags, message] of cases) assert.match((await run('vm', 'set', 'bad', ...flags)).stderr, message);
   });
 
-  it('sets aliases with the NICs, or alone by the host name', async () => {
+  it('sets aliases with the NICs, or alone by the ID', async () => {
     await output('network', 'add', '10.77.0.0/24', '--name', 'mail', '--domain', 'vm.test');
     await output('vm', 'set', 'mail-1', '-n', 'mail', '--hostname', 'mx', '--ptr', 'mx.example.org');
     assert.match(
-      await output('vm', 'set', 'mx', '--aliases', 'smtp,imap'),
+      await output('vm', 'set', 'mail-1', '--aliases', 'smtp,imap'),
       /Aliases: +smtp, imap\n +PTR: +mx\.example\.org/,
     );
+    assert.match((await run('vm', 'set', 'mx', '--aliases', 'none')).stderr, /host name of VM mail-1/);
     assert.match((await run('vm', 'set', 'mx', '--aliases', 'none', '--ttl', '60')).stderr, /--ttl needs the NICs/);
   });
 });

@@ -115,8 +115,7 @@ async function replaceAddresses({ input, client }: Context): Promise<DeclaredVm>
 
 async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
   allowWithoutNics(input, ['aliases', 'ptr']);
-  const id = await vmIdOf(await client(), input.operand ?? '', input.text('vrf'));
-  return (await client()).vms.update(id, namesIn(input), optionsOf(input));
+  return (await client()).vms.update(input.operand ?? '', namesIn(input), optionsOf(input));
 }
 
 /** Refuses the other flags of a declaration. */
@@ -172,7 +171,12 @@ const vmRestore: Command = {
     await out.value(vm, titleOf(`VM ${vm.vm_id} ${vm.restored ? 'restored' : 'was already restored'}`, vm), [
       ...factsOf(vm),
       ['Deleted at', vm.deleted_at],
-      ['Left out', vm.skipped.map(({ ip, reason }) => `${ip} (${reason})`).join(', ')],
+      [
+        'Left out',
+        vm.skipped
+          .map(({ ip, reason }) => `${ip} (${reason === 'separate' ? 'released separately' : reason})`)
+          .join(', '),
+      ],
     ]);
     return 0;
   },
@@ -291,11 +295,11 @@ function releasesOf({ released }: DeclaredVm): [string, string][] {
   const replaced = released.filter(({ replaced_by }) => replaced_by !== undefined);
   return [
     ['Released', dropped.map(({ ip }) => ip).join(', ')],
-    ...replaced.map(({ ip, reservation }): [string, string] => [
+    ...replaced.map(({ ip, network_id, reservation }): [string, string] => [
       'Replaced',
       reservation === undefined
         ? `${ip}, which stays held until the guest has stopped or has renewed the lease of its new address`
-        : `${ip}, which stays reserved. When the guest no longer uses it, run: ippool reservation delete ${reservation}`,
+        : `${ip}, which stays reserved. When the guest no longer uses it, run: ippool reservation delete ${ip} --network ${network_id}`,
     ]),
   ];
 }
