@@ -23,7 +23,7 @@ export interface GuestNetwork extends NetworkSettings {
 }
 
 /** All addresses are of the network's family. */
-export interface DhcpSettings {
+interface DhcpSettings {
   /** None: dnsmasq announces itself. */
   readonly dnsServers: readonly string[];
   readonly domains: readonly string[];
@@ -31,14 +31,14 @@ export interface DhcpSettings {
   readonly bootServer: string | undefined;
 }
 
-export interface Dhcp4Settings extends DhcpSettings {
+interface Dhcp4Settings extends DhcpSettings {
   readonly router: string | undefined;
   /** A client that gets routes ignores the router (RFC 3442), so they include the default route. */
   readonly routes: readonly Route[];
   readonly mtu: number | undefined;
 }
 
-export interface Dhcp6Settings extends DhcpSettings {
+interface Dhcp6Settings extends DhcpSettings {
   readonly bootUrl: string | undefined;
 }
 

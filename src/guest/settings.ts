@@ -124,7 +124,7 @@ export function defaultRoutesOf({ gateway4, gateway6 }: InterfaceSettings): Rout
 }
 
 /** See {@link InterfaceSettings.onLink}. Every interface has the link-local prefix, and the next hop 0.0.0.0 means "none". */
-export function needsOnLink({ addresses }: Nic, hop: string): boolean {
+function needsOnLink({ addresses }: Nic, hop: string): boolean {
   const address = parseAddress(hop);
   if (!address || address.value === 0n) return false;
   const prefixes = ['fe80::/10', ...addresses.map(withPrefix)].flatMap((text) => enclosingNetwork(text) ?? []);
