@@ -71,6 +71,8 @@ const THEMES: readonly Theme[] = [
     odds: { mac: 1, host: 0.1, lease: 0.1, ownerless: 0, token: 0 },
     favorites: /(?:PUT|DELETE) .*vms|PUT .*hosts/,
   },
+  // Served networks grow and shrink while their hosts report and VMs ask for addresses.
+  { hasAgents: true, favorites: /resize|PUT .*hosts|v1\/allocations$/ },
   // Imports meet changes of their networks, and reserved networks expire.
   { favorites: /import|split|merge|move|restore|(?:DELETE|PATCH) .*\{network\}$|v1\/networks$/ },
 ];

@@ -4,6 +4,7 @@ import { within } from '../../../src/retry.ts';
 import { TimeSlicer } from '../../../src/time-slicer.ts';
 import { Random } from '../random.ts';
 import { checkAnswers, checkGate, checkVerify } from './checks/answers.ts';
+import { checkGrowth } from './checks/growth.ts';
 import { Holds } from './checks/holds.ts';
 import { checkPromises } from './checks/promises.ts';
 import { checkRouted } from './checks/routed.ts';
@@ -103,6 +104,7 @@ class Run {
     const stored = this.#stored!;
     this.#failures.push(...checkPromises(this.#history.exchanges, stored));
     this.#failures.push(...new Holds(stored.log).failures, ...checkClaims(stored), ...checkRouted(stored));
+    this.#failures.push(...checkGrowth(stored.log));
     await this.#stop();
     await this.#start();
     await this.#check('after the restart');

@@ -68,6 +68,7 @@ export class AgentRun {
   }
 }
 
-function bindingOf({ name, isBridge }: Network): Binding {
-  return { [isBridge ? 'bridge' : 'libvirt_network']: name, networks: [name], dnsmasq: `/dnsmasq/${name}` };
+function bindingOf({ name, prefix, isBridge }: Network): Binding {
+  const networks = [isBridge ? `${prefix}0/28` : name];
+  return { [isBridge ? 'bridge' : 'libvirt_network']: name, networks, dnsmasq: `/dnsmasq/${name}` };
 }

@@ -120,7 +120,12 @@ export const HOSTS: readonly Operation[] = [
     const kept = ids.map((id) => ({ id, by: draw.pick(['running', 'saved', 'snapshot']) }));
     const missing = draw.maybe(0.1, [{ vm_id: draw.vm(), remedy: 'Delete it' }]);
     const addresses = draw.maybe(0.3, [draw.ip(), draw.ip()]);
-    const body = { bindings, addresses, missing, ...(draw.chance(0.8) ? { confirmed: ids } : { kept }) };
+    const subnets = draw.world.networks.map(({ vrf, cidr }) => ({
+      vrf,
+      cidr,
+      needs: draw.maybe(0.2, ['restart']) ?? [],
+    }));
+    const body = { bindings, subnets, addresses, missing, ...(draw.chance(0.8) ? { confirmed: ids } : { kept }) };
     return { path: [host], token: host, headers: identity(draw), body };
   }),
   api('PUT /hosts/{host}/vms/{vm_id}', 8, async (draw) => {
