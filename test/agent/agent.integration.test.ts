@@ -176,6 +176,7 @@ describe('an agent', () => {
   it('starts 100 VMs at once, each with an address of its own', async (t) => {
     const { admin, hv } = await start(t);
     await admin.networks.update('lan', { cidr: '10.9.0.0/24' });
+    for (const { id } of await admin.networks.reservations('lan')) await admin.networks.unreserve('lan', id);
     const ips = await Promise.all(Array.from({ length: 100 }, (_, index) => hv.boot(index + 2)));
     assert.deepEqual([new Set(ips).size, hv.lines('dhcp').length, hv.lines('hosts').length], [100, 101, 101]);
   });

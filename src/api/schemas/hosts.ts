@@ -90,7 +90,7 @@ const SubnetState = Type.Object(
     needs: Type.Array(Type.Enum(['netmask', 'restart'], { description: 'netmask or restart' }), {
       maxItems: 2,
       description:
-        'a list with netmask if the bridge does not span the subnet, and restart if dnsmasq has not loaded it',
+        'a list of at most 2 needs: netmask if the bridge does not span the subnet, and restart if dnsmasq has not loaded it',
     }),
   },
   { description: 'a JSON object such as {"vrf":"default","cidr":"10.0.0.0/23","needs":[]}' },
