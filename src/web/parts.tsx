@@ -148,6 +148,8 @@ export function Dialog(props: {
   readonly isDangerous?: boolean;
   /** False: it cannot be sent yet. */
   readonly isReady?: boolean;
+  /** Stays in view above the buttons, however long the form is. */
+  readonly note?: ComponentChildren;
   readonly onClose: () => void;
   readonly onSubmit: () => Promise<unknown>;
   readonly children: ComponentChildren;
@@ -177,6 +179,7 @@ export function Dialog(props: {
         <h2>{title}</h2>
         {children}
         <footer>
+          {props.note}
           <Problem error={error} />
           <button type="button" onClick={onClose}>
             Cancel

@@ -67,6 +67,7 @@ export function VmDialog({ client, vm: latest, vrf, onClose }: VmDialogProps) {
       action={vm ? 'Save' : 'Add'}
       onClose={onClose}
       onSubmit={save}
+      note={vm && <Consequences vm={vm} draft={draft} />}
     >
       <div class="vm-fields">
         <div class="pairs">
@@ -139,7 +140,7 @@ export function VmDialog({ client, vm: latest, vrf, onClose }: VmDialogProps) {
             </div>
           </details>
         </div>
-        {vm && <Consequences vm={vm} draft={draft} />}
+        {vm && <OtherAddresses vm={vm} />}
       </div>
       {requests.length > 0 && <CommandLine text={requests.map(curlOf).join(' && ')} />}
     </Dialog>
@@ -166,7 +167,15 @@ function refuseOutdated(shown: Vm | undefined, current: Vm | null): void {
     );
 }
 
-/** What becomes of the addresses that the VM has. */
+function OtherAddresses({ vm }: { readonly vm: Vm }) {
+  const shown = currentIn(draftOf(vm));
+  const ips = addressesOf(vm).flatMap((each) => (shown.includes(each) ? [] : each.ip));
+  return ips.length === 0 ? null : (
+    <p class="hint">The VM also keeps what was allocated separately: {ips.join(', ')}.</p>
+  );
+}
+
+/** The addresses that the VM will lose. */
 function Consequences({ vm, draft }: { readonly vm: Vm; readonly draft: VmDraft }) {
   const [shown, kept] = [currentIn(draftOf(vm)), currentIn(draft)];
   const groups = [
@@ -179,11 +188,6 @@ function Consequences({ vm, draft }: { readonly vm: Vm; readonly draft: VmDraft 
       'caution',
       shown.filter((each) => !kept.includes(each)),
       'will be released. Make sure that the guest has stopped using it.',
-    ],
-    [
-      'hint',
-      addressesOf(vm).filter((each) => !shown.includes(each)),
-      'was allocated separately, and stays with the VM.',
     ],
   ] as const;
   return (
