@@ -24,7 +24,7 @@ export async function refuseSwitchPort(
   if (right === wanted) return;
   const remedy =
     right === undefined
-      ? `Attach the VMs to a bridge for that VLAN, and pass it instead: ovs-vsctl add-br NAME ${bridge} ${tag}`
+      ? `Move the VMs and the port's address to a bridge for that VLAN, and pass it instead: ovs-vsctl add-br NAME ${bridge} ${tag}`
       : `Rename the port to ${right}, and pass that name`;
   throw flagError('bridge', `${problem}. ${remedy}`);
 }

@@ -153,11 +153,14 @@ export function isTagging(networkXml: string, portGroup: string | undefined): bo
   return taggingOf([...groups, root].flatMap((each) => below(each, 'vlan'))).isTagged === true;
 }
 
-/** The first `<vlan>` counts. The untagged frames of a guest go to the native VLAN if there is one, and the ID 0 stands for no VLAN. */
+/**
+ * The first `<vlan>` counts. The untagged frames of a guest go to the native VLAN if there is one. By default, a bridge itself is in
+ * VLAN 0 on Open vSwitch, and in VLAN 1 on Linux.
+ */
 function taggingOf([vlan]: readonly XmlElement[]): { readonly isTagged?: true } {
   const tags = vlan ? below(vlan, 'tag').map(({ attributes }) => attributes) : [];
   const native = tags.filter(({ nativeMode }) => nativeMode !== undefined);
-  const isPlain = tags.length === 0 || (native.length > 0 ? native : tags).some(({ id }) => id === '0');
+  const isPlain = tags.length === 0 || (native.length > 0 ? native : tags).some(({ id }) => id === '0' || id === '1');
   return isPlain ? {} : { isTagged: true };
 }
 

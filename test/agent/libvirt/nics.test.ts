@@ -19,7 +19,7 @@ describe('a libvirt NIC in a VLAN of a bound bridge', () => {
     for (const definitionWith of [domainWith, portWith]) {
       for (const vlan of [VLAN, "<vlan trunk='yes'><tag id='42' nativeMode='untagged'/><tag id='0'/></vlan>"])
         assert.deepEqual(localVmOf(definitionWith(vlan), agentWith()).nics, []);
-      for (const vlan of ['', "<vlan trunk='yes'><tag id='42'/><tag id='0'/></vlan>"])
+      for (const vlan of ['', VLAN.replace('42', '1'), "<vlan trunk='yes'><tag id='42'/><tag id='0'/></vlan>"])
         assert.deepEqual(localVmOf(definitionWith(vlan), agentWith()).nics, [nic]);
     }
   });
