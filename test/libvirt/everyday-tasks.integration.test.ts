@@ -72,6 +72,8 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
 
   it('starts the VM of a dead hypervisor on the other one', async () => {
     await hv1.run('ip link set eth0 down; virsh destroy web1');
+    // This saves waiting until the host counts as offline.
+    script[0].text += ' --force';
     await followThrough('vm move --from');
     await hv2.define(WEB1);
     await hv2.run('virsh start web1');
