@@ -1,6 +1,6 @@
 import { GUEST_LIMITS, type GuestAddress } from '../../api/schemas/guests.ts';
 import type { Seen } from '../../api/schemas/sightings.ts';
-import { Client } from '../../client/client.ts';
+import { Client, type Host } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
 import { packageVersion } from '../../host/version.ts';
 import { BRIDGES, type DemoVm } from './site.ts';
@@ -13,6 +13,8 @@ export class DemoAgent {
   readonly #host: string;
   readonly #client: Client;
   readonly #hosts: HostsClient;
+  /** From the last response. The host follows a resize by its next report. */
+  #networks: Host['networks'] = [];
 
   constructor(server: string, host: string) {
     this.#host = host;
@@ -21,11 +23,13 @@ export class DemoAgent {
   }
 
   async register(confirmed: string[] = []): Promise<void> {
-    await this.#hosts.report(this.#host, {
-      bindings: BRIDGES.map((networks) => ({ networks })),
+    const { networks } = await this.#hosts.report(this.#host, {
+      bindings: BRIDGES.map((names) => ({ networks: names })),
       confirmed,
       reports_guests: true,
+      subnets: this.#networks.map(({ vrf, cidr }) => ({ vrf, cidr, needs: [] })),
     });
+    this.#networks = networks;
   }
 
   /** @returns the IDs of the VM's allocations */
