@@ -18,9 +18,7 @@ export async function vmIdOf(client: Client, text: string, vrf?: string): Promis
   if (!(lookup instanceof ApiError) || lookup.code !== 'allocation_not_found') return text;
   const ids = await idsNamed(client, text, vrf);
   const [id, second] = ids;
-  if (id === undefined) return text;
-  const past = await client.history({ vm_id: text, limit: 1 }).catch(refusalOf);
-  if (!(past instanceof ApiError) && past.length > 0) return text;
+  if (id === undefined || (await wasId(client, text))) return text;
   if (second === undefined) return id;
   throw ambiguousError(text, ids);
 }
@@ -31,8 +29,7 @@ export async function vmIdOf(client: Client, text: string, vrf?: string): Promis
  * @throws PoolError `allocation_not_found` if several VMs have had that name
  */
 export async function formerVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
-  const own = await client.allocations.page({ vm_id: text, all: true }, { limit: 1 }).catch(refusalOf);
-  if (!(own instanceof ApiError) && own.rows.length > 0) return text;
+  if (await wasId(client, text)) return text;
   const found = new Set<string>();
   for await (const { vm_id, floating } of client.allocations.list({ hostname: text, vrf, all: true }))
     if (vm_id && !floating && found.add(vm_id).size > MAX_NAMED) break;
@@ -41,25 +38,45 @@ export async function formerVmIdOf(client: Client, text: string, vrf?: string): 
   return ids[0] ?? text;
 }
 
+/** As {@link vmIdOf}, or else the deleted VM with that name. */
+export async function anyVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
+  const id = await vmIdOf(client, text, vrf);
+  return id === text ? formerVmIdOf(client, text, vrf) : id;
+}
+
 /** The VM that `--vm` limits a list to. An ambiguous name is only a warning, because a list without matches succeeds. */
-export async function vmFilterOf({ input, out, client }: Context): Promise<string | undefined> {
+export async function vmFilterOf({ input, out, client }: Context, find = vmIdOf): Promise<string | undefined> {
   const text = input.text('vm');
   if (text === undefined) return undefined;
-  return vmIdOf(await client(), text, input.text('vrf')).catch((error: unknown) => {
+  return find(await client(), text, input.text('vrf')).catch((error: unknown) => {
     if (!(error instanceof PoolError) || error.code !== 'allocation_not_found') throw error;
     out.warn(error.message);
     return text;
   });
 }
 
+/** Warns a person who is declaring a VM under the host name of another. Scripts are spared the search. */
+export async function warnOfNamesake({ input, out, client }: Context, id: string): Promise<void> {
+  if (out.stdout.isTTY !== true) return;
+  const ids = await idsNamed(await client(), id, input.text('vrf'));
+  if (ids.length > 0 && !ids.includes(id))
+    out.warn(`This declares a separate VM with the ID ${id}. ${hintOf(id, ids)}`);
+}
+
 /** If an error says that a VM does not exist, adds the IDs of the VMs that have its ID as their host name. */
-export async function withIdHint(client: Context['client'], error: unknown): Promise<unknown> {
+export async function withIdHint({ input, client }: Context, error: unknown): Promise<unknown> {
   if (!(error instanceof ApiError || error instanceof PoolError)) return error;
   const { vm_id } = error.details;
   if (error.code !== 'allocation_not_found' || typeof vm_id !== 'string') return error;
-  const ids = await idsNamed(await client(), vm_id).catch((): string[] => []);
+  const ids = await idsNamed(await client(), vm_id, input.text('vrf')).catch((): string[] => []);
   if (ids.length > 0 && !ids.includes(vm_id)) error.message += `. ${hintOf(vm_id, ids)}`;
   return error;
+}
+
+/** Whether any VM has had this ID. If the service does not tell, the text stays an ID. */
+async function wasId(client: Client, text: string): Promise<boolean> {
+  const page = await client.allocations.page({ vm_id: text, all: true }, { limit: 1 }).catch(refusalOf);
+  return page instanceof ApiError || page.rows.length > 0;
 }
 
 async function idsNamed(client: Client, hostname: string, vrf?: string): Promise<string[]> {

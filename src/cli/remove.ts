@@ -37,10 +37,11 @@ interface Removal {
  * @returns the exit code of the first refusal
  */
 export async function removeEach(
-  { input, out, printError, client }: Context,
+  context: Context,
   [noun, done]: readonly [noun: string, done: 'deleted' | 'released' | 'revoked'],
   find: () => Promise<readonly Removal[]>,
 ): Promise<number> {
+  const { input, out, printError } = context;
   const ignoresMissing = input.on('ignore-not-found');
   const names: string[] = [];
   let code = 0;
@@ -50,7 +51,7 @@ export async function removeEach(
     } catch (error) {
       if (!(error instanceof ApiError || error instanceof PoolError)) throw error;
       if (ignoresMissing && MISSING.has(error.code)) return;
-      printError(await withIdHint(client, error));
+      printError(await withIdHint(context, error));
       code ||= exitCodeOf(error);
     }
   };

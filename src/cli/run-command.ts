@@ -43,7 +43,7 @@ export async function runCommand(
     const { watch } = await import('./watch.ts');
     return await watch((frame) => command.run({ ...context, out: frame }), context, view);
   } catch (error) {
-    throw await withIdHint(client, error);
+    throw await withIdHint(context, error);
   } finally {
     await connection?.close();
   }

@@ -42,6 +42,17 @@ describe('a host name in place of the ID of a VM', () => {
     assert.match((await run('vm', 'show', 'wiki')).stderr, /not found.*host name of VM id-2/);
   });
 
+  it('finds the history of a deleted VM', async () => {
+    await declare('id-6', 'gone');
+    await output('vm', 'delete', 'id-6');
+    assert.deepEqual(await owners('history', '--vm', 'gone'), ['id-6']);
+  });
+
+  it('is a new ID to a declaration, which warns of that', async () => {
+    const args = ['vm', 'set', 'mail', '-n', 'default', '--dry-run', '--server', server.url];
+    assert.match((await ippool(args, { columns: 80 })).stderr, /separate VM .* host name of VM id-1/);
+  });
+
   it('names the candidates if it is ambiguous', async () => {
     await declare('id-3', 'twin');
     await run('vm', 'set', 'id-4', '-n', 'default', '--hostname', 'twin');

@@ -2,7 +2,7 @@ import { isDay } from '../../api/time.ts';
 import type { Tenure } from '../../client/client.ts';
 import { ownerOf, secondOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
-import { vmFilterOf } from '../find-vm.ts';
+import { anyVmIdOf, vmFilterOf } from '../find-vm.ts';
 import { type Input, missingInputError, flagError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
@@ -56,7 +56,7 @@ export const history: Command = {
     const limit = input.whole('limit', 1, MAX_ENTRIES);
     if (ip === undefined && vm === undefined) throw missingInputError('an address or a VM', 'history 192.168.1.7');
     if (ip !== undefined && vm !== undefined) throw flagError('vm', 'cannot be combined with an address');
-    const vm_id = await vmFilterOf(context);
+    const vm_id = await vmFilterOf(context, anyVmIdOf);
     const tenures = await (await client()).history({ ip, vrf: input.text('vrf'), vm_id, at, limit });
     await out.list(tenures, known(ip === undefined ? 'vm_id' : 'ip'));
     return 0;

@@ -3,7 +3,7 @@ import type { DeclaredVm, MovedVm, Vm, VmRequest } from '../../client/client.ts'
 import { VM_WIDTH } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { exitCodeOf } from '../exit.ts';
-import { formerVmIdOf, vmIdOf } from '../find-vm.ts';
+import { formerVmIdOf, vmIdOf, warnOfNamesake } from '../find-vm.ts';
 import { NAME_FLAGS, nameFacts, namesIn } from '../metadata.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
@@ -86,7 +86,8 @@ function set(context: Context): Promise<DeclaredVm> {
   return Object.keys(namesIn(input)).length > 0 ? updateNames(context) : declare(context);
 }
 
-async function declare({ input, client }: Context): Promise<DeclaredVm> {
+async function declare(context: Context): Promise<DeclaredVm> {
+  const { input, client } = context;
   const request = defined({
     hostname: input.text('hostname'),
     ...namesIn(input),
@@ -101,6 +102,7 @@ async function declare({ input, client }: Context): Promise<DeclaredVm> {
   const { vms } = await client();
   // A host name in the place of the ID would otherwise create a second VM.
   if (request.replace) await vms.get(id, { vrf: input.text('vrf') });
+  else await warnOfNamesake(context, id);
   return vms.set(id, { ...request, nics }, optionsOf(input));
 }
 
