@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { unwritableText } from '../host/folder.ts';
 import { parseAddress } from '../net/address.ts';
-import { formatCidr, overlaps, parseCidr } from '../net/cidr.ts';
+import { type Cidr, contains, formatCidr, overlaps, parseCidr } from '../net/cidr.ts';
 import { Domains } from '../net/host-name.ts';
 import { isReloadCheaper } from './cost.ts';
 import type { Entry, OwnFiles, Subnet } from './entry.ts';
@@ -54,6 +54,8 @@ export class Files {
   readonly #hosts: Folder;
   readonly #options: Folder;
   #subnets: readonly Subnet[] = [];
+  /** The CIDRs that have a file of options, but are no longer those of a subnet. */
+  #formerCidrs: readonly Cidr[] = [];
   #domains = new Domains();
   readonly #claims = new NameClaims();
   readonly #macs = new MacClaims();
@@ -221,9 +223,14 @@ export class Files {
 
   #writeSubnets(onChange: (change: Change) => void): void {
     this.#updateConfig();
-    const options = new Map(this.#subnets.map((subnet) => [formatCidr(subnet.cidr), optionLines(subnet)]));
+    const options = new Map<string, string | undefined>(
+      this.#subnets.map((subnet) => [formatCidr(subnet.cidr), optionLines(subnet)]),
+    );
+    this.#formerCidrs = [...this.#options.keys]
+      .sort()
+      .flatMap((key) => (options.has(key) ? [] : (parseCidr(key) ?? [])));
+    for (const cidr of this.#formerCidrs) options.set(formatCidr(cidr), this.#formerOptions(cidr));
     for (const key of new Set([...this.#options.keys, ...options.keys()])) {
-      if (!options.has(key) && this.#isResized(key)) continue;
       if (parseAddress(key)) this.#dirty.add(key);
       else if (this.#options.set(key, options.get(key))) onChange({ needsReload: true });
     }
@@ -234,14 +241,23 @@ export class Files {
 
   #optionsEdit(ip: string): Edit[] {
     const entry = this.#macs.servedAt(ip);
-    const text = entry && nicOptionLines(entry);
+    const text =
+      entry &&
+      nicOptionLines(
+        entry,
+        this.#formerCidrs.filter((cidr) => overlaps(cidr, entry.subnet.cidr)),
+      );
     return text === this.#options.get(ip) ? [] : [{ folder: this.#options, key: ip, text }];
   }
 
   /** Until its restart, dnsmasq selects the options by the former CIDR. Without them, it would announce itself as the router. */
-  #isResized(former: string): boolean {
-    const cidr = parseCidr(former);
-    return cidr !== undefined && this.#subnets.some((subnet) => overlaps(subnet.cidr, cidr));
+  #formerOptions(cidr: Cidr): string | undefined {
+    const [subnet, another] = this.#subnets.filter((each) => overlaps(each.cidr, cidr));
+    if (!subnet) return undefined;
+    const gateway = parseAddress(subnet.gateway ?? '');
+    const isOutOfReach = gateway !== undefined && contains(subnet.cidr, gateway) && !contains(cidr, gateway);
+    // After a split or a merge, the current options may not suit guests with the old netmask.
+    return another || isOutOfReach ? this.#options.get(formatCidr(cidr)) : optionLines({ ...subnet, cidr });
   }
 
   #dhcpEdit(ip: string, onChange: (change: Change) => void): Edit[] {

@@ -2,7 +2,7 @@ import { dhcp4SettingsOf, dhcp6SettingsOf, encodeRoutes } from '../guest/dhcp.ts
 import { MAX_HOST_NAME_LENGTH } from '../guest/names.ts';
 import { isDefault, linkRouteTo, type Route } from '../guest/settings.ts';
 import { parseAddress } from '../net/address.ts';
-import { parseCidr } from '../net/cidr.ts';
+import { type Cidr, parseCidr } from '../net/cidr.ts';
 import { dnsName } from '../net/host-name.ts';
 import { parseMac } from '../net/mac.ts';
 import type { Entry, Subnet } from './entry.ts';
@@ -20,20 +20,21 @@ export function optionLines(subnet: Subnet): string {
   return linesOf([tagOf(subnet.cidr)], subnet.cidr.family === 4 ? ipv4Options(subnet) : ipv6Options(subnet));
 }
 
-/** The options of one NIC; undefined if it has none. */
-export function nicOptionLines(entry: Entry): string | undefined {
-  return [defaultRouteLines(entry), hostNameLine(entry)].join('') || undefined;
+/** The options of one NIC; undefined if it has none. @param formerCidrs those by which dnsmasq may still know its subnet */
+export function nicOptionLines(entry: Entry, formerCidrs: readonly Cidr[]): string | undefined {
+  const names = [entry.subnet.cidr, ...formerCidrs].map((cidr) => hostNameLine(entry, cidr));
+  return [defaultRouteLines(entry), ...names].join('') || undefined;
 }
 
 /** Tells a guest its host name, without the network's domain. In its DHCP line, that would become a DNS name outside the domain. */
-function hostNameLine({ subnet, name, mac = '' }: Entry): string | undefined {
+function hostNameLine({ subnet, name, mac = '' }: Entry, cidr: Cidr): string | undefined {
   const [given, domain, checked] = [dnsName(name), dnsName(subnet.domain), parseMac(mac)];
   if (given === undefined || checked === undefined || subnet.cidr.family === 6) return undefined;
   // dnsmasq finds a single label in `hostsdir` by itself.
   if (domain === undefined && !given.includes('.')) return undefined;
   const short = domain !== undefined && given.endsWith(`.${domain}`) ? given.slice(0, -domain.length - 1) : given;
   if (short.length > MAX_HOST_NAME_LENGTH) return undefined;
-  return linesOf([tagOf(subnet.cidr), ...tagsOfMac(checked)], [`12,${quoted(short)}`]);
+  return linesOf([tagOf(cidr), ...tagsOfMac(checked)], [`12,${quoted(short)}`]);
 }
 
 /** The options that take the default route from one NIC, if it needs any. dnsmasq prefers them to those with the tag of a range. */

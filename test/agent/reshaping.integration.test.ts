@@ -28,6 +28,15 @@ describe('a network that an agent serves', () => {
     }
   });
 
+  it('has its current options under its former CIDR too, which dnsmasq knows until its restart', async (t) => {
+    const { admin, hv } = await start(t, 'lan');
+    await admin.networks.update('lan', { cidr: '10.9.0.0/24', mtu: 1400, domain: 'vm.test' });
+    await eventually(() => {
+      for (const option of [/_29,option:mtu,1400/, /_29,.*,12,"web1"/])
+        assert.match(hv.lines('options').join('\n'), option);
+    });
+  });
+
   for (const binding of ['lan', '10.9.0.0/29']) {
     it(`can be resized if the agent knows it as ${binding}`, async (t) => {
       const { admin, hv } = await start(t, binding);
