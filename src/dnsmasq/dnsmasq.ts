@@ -18,7 +18,7 @@ import {
 import { type Entry, type OwnFiles, routedGatewayOf, type Subnet } from './entry.ts';
 import { type Change, Files, unwritable } from './files.ts';
 import { createFolder, readIfExists } from './folder.ts';
-import { readOwnAddresses, spansSubnet } from './interfaces.ts';
+import { devicesIn, readOwnAddresses, spansSubnet } from './interfaces.ts';
 import { type Lease, parseExpiries, parseLeases } from './leases.ts';
 import { LocalNames } from './local-names.ts';
 import type { MacConflict } from './mac-claims.ts';
@@ -135,8 +135,10 @@ export class Dnsmasq {
   /** For each subnet. */
   get coverage(): Coverage[] {
     const addresses = readOwnAddresses();
-    return this.#files.subnets.map(({ cidr }) => {
-      const needs: Coverage['needs'] = spansSubnet(cidr, addresses) ? [] : ['netmask'];
+    return this.#files.subnets.map((subnet) => {
+      const { cidr } = subnet;
+      const hasOnlyGateway = routedGatewayOf(subnet) !== undefined && devicesIn(cidr, addresses).length === 0;
+      const needs: Coverage['needs'] = hasOnlyGateway || spansSubnet(cidr, addresses) ? [] : ['netmask'];
       if (!this.#isServing || !this.#loaded.has(formatCidr(cidr))) needs.push('restart');
       return { cidr: formatCidr(cidr), needs };
     });

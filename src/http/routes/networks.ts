@@ -27,7 +27,7 @@ import { prefixOf } from '../prefix.ts';
 import { formatTreePosition, parseTreePosition } from '../../service/networks/tree-position.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../requests/container-spec.ts';
-import { warnOfUse } from '../use-warning.ts';
+import { warnOfGrowth, warnOfUse } from '../use-warning.ts';
 import { viewStats } from '../views/stats-view.ts';
 import type { Templates } from '../requests/templates.ts';
 import { Views } from '../views/view.ts';
@@ -190,6 +190,7 @@ export function networkHandlers(
       }
       const network = await networks.update(scopeOf(ctx), params.network, change, vrf, precondition);
       if (cidr !== undefined) warnOfUse(ctx, blocksOf(network.cidr, network.settings));
+      if (cidr !== undefined) warnOfGrowth(ctx, network);
       respondTagged(ctx, 200, shown(ctx, network));
     },
 

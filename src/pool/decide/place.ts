@@ -2,6 +2,7 @@ import { ownerKey, sameOwner } from '../allocation.ts';
 import { PoolError } from '../../errors.ts';
 import { countOf } from '../../net/count.ts';
 import type { Owner } from '../events.ts';
+import { addedRangeAdvice } from '../growth.ts';
 import type { AssignableTo } from '../space/assignable.ts';
 import type { CoolingSpan } from '../space/cooling-span.ts';
 import type { Network } from '../network.ts';
@@ -334,7 +335,8 @@ function exhausted(
   const hasRoom = (findObstacle?: FindObstacle) =>
     size === 1n &&
     pick(network, skipping(network.free, findObstacle), { size, isPrefix }, lowest, region) !== undefined;
-  let advice = '';
+  const waiting = addedRangeAdvice(network.reservationIndex.fromGrowth);
+  let advice = waiting === undefined ? '' : `: ${waiting}`;
   if (strangers && hasRoom(macChoice?.findObstacle))
     advice = ': unknown devices use the free addresses; see ippool drift list';
   else if (macChoice && hasRoom())

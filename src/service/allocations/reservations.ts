@@ -5,6 +5,7 @@ import {
   type ReservationSpec,
 } from '../../pool/decide/reservation.ts';
 import { PoolError } from '../../errors.ts';
+import { refuseReasonOfGrowth } from '../../pool/growth.ts';
 import type { Network } from '../../pool/network.ts';
 import { reservationOf } from '../../pool/event-records.ts';
 import type { Reservation } from '../../pool/reservation.ts';
@@ -66,6 +67,7 @@ export class Reservations {
     const id = newId('res', this.#random);
     return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
       refuseReasonOfHold(spec.reason);
+      refuseReasonOfGrowth(spec.reason);
       const expires_at = ttl === undefined ? spec.expires_at : origin.at + ttl * 1000;
       if (expires_at !== undefined && expires_at <= origin.at) {
         throw new PoolError('invalid_request', 'expires_at is invalid: it must be in the future', {

@@ -65,5 +65,5 @@ function serverOf(name: string, network: Network, needs: DhcpServer['needs']): D
 
 /** Whether the hosts route to the guests, so that a bridge need not have an address with the netmask of the network. */
 export function isRouted({ settings: { meta } }: Network): boolean {
-  return meta?.point_to_point === true || meta?.gateway_on_link === true;
+  return meta?.point_to_point === true;
 }

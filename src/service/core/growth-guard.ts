@@ -5,7 +5,7 @@ import { formatRange, normalizeRanges, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
-import type { NetworkAdded, NetworksReshaped, Origin, PoolEvent } from '../../pool/events.ts';
+import type { NetworkAdded, NetworksReshaped, NetworkUpdated, Origin, PoolEvent } from '../../pool/events.ts';
 import { ADDED_RANGE_REASON, FORMER_END_REASON, isAddedRange } from '../../pool/growth.ts';
 import type { Network } from '../../pool/network.ts';
 import { hostOf } from '../../pool/reservation.ts';
@@ -42,7 +42,8 @@ export class GrowthGuard {
         (cidrs ??= new Map()).set(event.network, event.cidr);
     }
     if (!cidrs) return events;
-    return [...events, ...[...cidrs].flatMap(([id, cidr]) => this.#decideResized(id, cidr, events, origin))];
+    const own = events.map((event) => (event.type === 'network_updated' ? this.#excludeTakenEnds(event) : event));
+    return [...own, ...[...cidrs].flatMap(([id, cidr]) => this.#decideResized(id, cidr, events, origin))];
   }
 
   /** Removes the reservations of the added ranges, if the network waits for no host any more. */
@@ -91,12 +92,17 @@ export class GrowthGuard {
         `Delete the other networks in ${part.cidr}, and run ippool network resize ${served.id} --cidr ${part.cidr}`;
       throw new PoolError('network_in_use', text, { network: served.id });
     }
-    const ends = clipSpans(joinSpans(networks.flatMap((each) => endsOf(each.cidr))), firstHost(cidr), lastHost(cidr));
-    const excluded = normalizeRanges([
-      ...part.excluded.flatMap((text) => parseRange(text) ?? []),
-      ...Array.from(ends, (span) => ({ family: cidr.family, ...span })),
-    ]);
-    return { ...event, parts: [{ ...part, excluded: excluded.map(formatRange) }] };
+    const ends = networks.flatMap((each) => endsOf(each.cidr));
+    return { ...event, parts: [{ ...part, excluded: withEnds(part.excluded, ends, cidr) }] };
+  }
+
+  /** An end that is taken cannot be reserved. It is excluded instead, so that no VM gets it when it becomes free. */
+  #excludeTakenEnds(update: NetworkUpdated): NetworkUpdated {
+    const [network, cidr] = [this.#options.pool.find(update.network), parseCidr(update.cidr ?? '')];
+    if (!network || !cidr || update.cidr === network.cidrText || !contains(cidr, network.cidr)) return update;
+    const ends = endsOf(network.cidr).filter(({ first }) => isTaken(network, first - network.origin));
+    if (ends.length === 0 || this.#namesOf(network).length === 0) return update;
+    return { ...update, excluded: withEnds(update.excluded, ends, cidr) };
   }
 
   /** An import replaces an unused network under its ID. It may bring allocations in the added range, which rules out a reservation. */
@@ -130,6 +136,16 @@ function isTaken(network: Network, offset: bigint): boolean {
   const reserved = network.assignable.reservedAt(offset)?.reservation;
   if (reserved && hostOf(reserved) === undefined) return true;
   return network.within({ first: offset, last: offset }) !== undefined;
+}
+
+/** Adds to a list of exclusions those former ends that are host addresses of a CIDR. */
+function withEnds(excluded: readonly string[], ends: readonly Span[], cidr: Cidr): string[] {
+  const inside = clipSpans(joinSpans(ends), firstHost(cidr), lastHost(cidr));
+  const ranges = [
+    ...excluded.flatMap((text) => parseRange(text) ?? []),
+    ...Array.from(inside, (span) => ({ family: cidr.family, ...span })),
+  ];
+  return normalizeRanges(ranges).map(formatRange);
 }
 
 function spanOf(cidr: Cidr): Span {

@@ -69,8 +69,8 @@ export function resolveBinding(
 }
 
 /**
- * The network that an agent means by a CIDR which no network has any more: the one that has grown around it, or the one that has
- * shrunk inside it while the host served it.
+ * The network that an agent means by a CIDR which no network has any more: one that the host has served and that overlaps the
+ * CIDR, or else one that is known to have grown and contains it. Any other CIDR is more likely a mistake.
  */
 export function findResized(
   visibility: Visibility,
@@ -80,10 +80,10 @@ export function findResized(
 ): Network | undefined {
   const cidr = parseCidr(text);
   if (!cidr) return undefined;
+  const [known, another] = new Set(served.filter((network) => network.vrf === vrf && overlaps(network.cidr, cidr)));
+  if (known) return another ? undefined : known;
   const around = visibility.networkAt(scope, formatAddress(cidr.family, cidr.base), vrf);
-  if (around && contains(around.cidr, cidr)) return around;
-  const inside = served.filter((network) => network.vrf === vrf && overlaps(network.cidr, cidr));
-  return inside.length === 1 ? inside[0] : undefined;
+  return around && contains(around.cidr, cidr) && around.reservationIndex.fromGrowth.length > 0 ? around : undefined;
 }
 
 /** The networks that the agent of a host has registered, as far as the scope may see them. */

@@ -70,7 +70,9 @@ export class Hosts {
         refuseOtherMachine(hosts.all.get(agent.host), agent);
         refuseLateReport(hosts.all.get(agent.host), agent, report);
         former = hosts.all.get(agent.host)?.report.networks ?? [];
-        const served = former.flatMap((id) => visibility.find(scope, id) ?? []);
+        // After an export and import, only the agent remembers its networks.
+        const remembered = report.subnets?.flatMap(({ cidr, vrf }) => visibility.named(scope, cidr, vrf)) ?? [];
+        const served = [...former.flatMap((id) => visibility.find(scope, id) ?? []), ...remembered];
         bindings = report.bindings.map((binding) => resolveBinding(this.#options, scope, binding, served));
         return decideReport(this.#options, agent, { ...report, addresses, subnets }, bindings, origin);
       });

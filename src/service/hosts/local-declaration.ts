@@ -1,6 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
+import { addedRangeAdvice } from '../../pool/growth.ts';
 import { guestIdOf, isOfGuest } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { isSameVm } from '../../pool/normalize.ts';
@@ -256,7 +257,12 @@ function refuseReserved(vmId: string, { resolved, ips = [] }: ResolvedNic): void
       const allocation = network.byOffset(offset);
       const guestId = allocation ? guestIdOf(allocation) : heldAt(network, offset)?.owner.vm_id;
       if (guestId !== undefined && isSameVm(guestId, vmId)) continue;
-      throw new PoolError('address_reserved', `${ip} was released, and is reserved`, { ip, network: network.id });
+      const advice = addedRangeAdvice(
+        network.reservationIndex.fromGrowth.filter(({ first, last }) => first <= offset && offset <= last),
+      );
+      const text =
+        advice === undefined ? `${ip} was released, and is reserved` : `${ip} is not available yet: ${advice}`;
+      throw new PoolError('address_reserved', text, { ip, network: network.id });
     }
   }
 }

@@ -15,6 +15,7 @@ import type { Network } from '../../pool/network.ts';
 import { lifecycleOf, statusOf } from '../../pool/network-status.ts';
 import { hostOf } from '../../pool/reservation.ts';
 
+export { addedRangeAdvice } from '../../pool/growth.ts';
 export { blocksOf, changeMetadata, guestMetadataOf, guestPrefixLength, hostOf, innerGateway, lifecycleOf, statusOf };
 export type { MetadataChange, Route, Network };
 import type { Span } from '../../collections/span.ts';

@@ -119,6 +119,7 @@ describe('a served network that grows', () => {
     await admin.networks.reserve('lan', { range: '10.9.0.6-10.9.0.7', reason: 'switches' });
     assert.ok((await resize(LARGE)).growth?.steps.at(-1)?.endsWith('--range 10.9.0.2-10.9.0.4,FIRST-LAST'));
     assert.deepEqual(await reserved(), ['10.9.0.6-10.9.0.7', ADDED]);
+    assert.deepEqual((await admin.networks.get('lan')).excluded, [END]);
   });
 
   it('needs no netmask on the bridges if it is routed', async (t) => {
@@ -128,6 +129,45 @@ describe('a served network that grows', () => {
     assert.doesNotMatch(String((await resize(LARGE)).growth?.steps), /prefix length/);
     await hv1.report(serving(LARGE, 'netmask'));
     assert.deepEqual(await reserved(), [END]);
+  });
+
+  it('still needs the netmask if only its gateway is on-link', async (t) => {
+    const { admin, register, reserved } = await setUp(t);
+    const hv1 = await register(1);
+    await admin.networks.update('lan', { gateway_on_link: true, cidr: LARGE });
+    await hv1.report(serving(LARGE, 'netmask'));
+    assert.deepEqual(await reserved(), [END, ADDED]);
+  });
+
+  it('is found by a smaller CIDR only if it is known to have grown, or the agent remembers it', async (t) => {
+    const { register, resize } = await setUp(t);
+    await resize(LARGE);
+    const [hv1, hv2] = [await register(1, { networks: [SMALL] }), await register(2, { networks: [SMALL] })];
+    assert.deepEqual((await hv1.report()).networks, []);
+    assert.equal((await hv1.report(serving(LARGE))).networks[0]?.cidr, LARGE);
+    await resize(LARGER);
+    assert.equal((await hv2.report()).networks[0]?.cidr, LARGER);
+  });
+
+  it('explains the wait to an update, an allocation, and an agent', async (t) => {
+    const { admin, url, register, allocate } = await setUp(t);
+    const hv1 = await register(1);
+    const { secret } = await admin.tokens.create({ name: 'script', role: 'operator' });
+    const headers = { authorization: `Bearer ${secret}`, 'content-type': 'application/json' };
+    const response = await fetch(`${url}/api/v1/networks/lan`, {
+      method: 'PATCH',
+      headers,
+      body: JSON.stringify({ cidr: LARGE }),
+    });
+    const message = /until every host serves it/;
+    assert.match(String(response.headers.get('warning')), message);
+    for (const last of [2, 3, 4, 5, 6]) await allocate(`10.9.0.${last}`);
+    await assert.rejects(hv1.declare(1), { code: 'pool_exhausted', message });
+    await assert.rejects(hv1.declare(1, { reason: 'recover', nics: [{ ...nicOf(1), ips: ['10.9.0.9'] }] }), {
+      message,
+    });
+    for (const { reason } of await admin.networks.reservations('lan'))
+      await assert.rejects(admin.networks.reserve('lan', { range: '10.9.0.1', reason }), { code: 'invalid_request' });
   });
 
   it('names no host to a limited token', async (t) => {
