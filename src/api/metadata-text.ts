@@ -10,6 +10,7 @@ export function parseMetadata({ kind }: MetadataField, text: string): unknown {
   if (kind === 'addresses' || kind === 'domains') return items;
   const pairs = items.map((item) => [item.slice(0, item.indexOf('=')), item.slice(item.indexOf('=') + 1)] as const);
   if (items.some((item) => !item.includes('='))) return undefined;
+  if (kind === 'macs' && new Map(pairs).size < pairs.length) return undefined;
   return kind === 'labels' || kind === 'macs' ? Object.fromEntries(pairs) : pairs.map(([to, via]) => ({ to, via }));
 }
 

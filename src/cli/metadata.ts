@@ -50,7 +50,8 @@ export function metadataIn(input: Input): Metadata {
     const text = field.kind === 'flag' ? input.switch(flagOf(name)) : input.clearable(flagOf(name));
     if (text === undefined) return [];
     const value = typeof text === 'string' ? parseMetadata(field, text) : text;
-    if (value === undefined) throw flagError(flagOf(name), `must be ${field.rule}, not ${String(text)}`);
+    const rule = field.kind === 'macs' ? 'a list of IP=MAC that has each address once' : field.rule;
+    if (value === undefined) throw flagError(flagOf(name), `must be ${rule}, not ${String(text)}`);
     return [[name, value] as const];
   });
   return Object.fromEntries(set);
