@@ -11,7 +11,7 @@ import { refuseInactive } from '../network-status.ts';
 import { type NetworkPool, poolField } from '../space/network-pools.ts';
 import type { AddressSpace } from '../address-space.ts';
 import type { Strategy } from '../space/strategy.ts';
-import { fixedMacAt, macChoiceIn, withFixedMac } from './fixed-macs.ts';
+import { fixedMacAt, macChoiceIn, refuseUnsuitable, withFixedMac } from './fixed-macs.ts';
 import { hostChange, type HostReport, standsForHost } from './host.ts';
 import { refuseSameMac } from './mac.ts';
 import { findPlace, type Placement } from './place.ts';
@@ -86,6 +86,7 @@ export function decideAllocate(
   };
   const strangers = pool.strangers?.isEmpty ? undefined : pool.strangers;
   const { floating, mac } = spec.attributes;
+  const macChoice = macChoiceIn(pool, network, owner, mac, size);
   const place = findPlace(
     network,
     {
@@ -98,7 +99,7 @@ export function decideAllocate(
       standsFor,
       strangers,
       mac,
-      macChoice: macChoiceIn(network, mac, size),
+      macChoice,
     },
     strategy,
     origin.at,
@@ -131,6 +132,7 @@ export function decideAllocate(
     place.requested ? endedCooling(network, place) : undefined,
   );
   const allocated = withFixedMac(network, place, event);
+  if (macChoice) refuseUnsuitable(network, macChoice, place);
   refuseSameMac(network, allocated);
   return [allocated];
 }

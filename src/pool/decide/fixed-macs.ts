@@ -2,7 +2,8 @@ import { clipSpans, type Span } from '../../collections/span.ts';
 import { invalid, PoolError } from '../../errors.ts';
 import { parseAddress } from '../../net/address.ts';
 import { type Cidr, firstHost, formatCidr, lastHost } from '../../net/cidr.ts';
-import type { Attributes } from '../attributes.ts';
+import type { AddressSpace } from '../address-space.ts';
+import type { Attributes, Owner } from '../events.ts';
 import type { Metadata } from '../metadata.ts';
 import type { Network } from '../network.ts';
 import type { FindObstacle } from '../space/skipping.ts';
@@ -52,18 +53,40 @@ export interface MacChoice {
   readonly findObstacle: FindObstacle;
 }
 
-/** @param mac as in the request */
-export function macChoiceIn(network: Network, mac: string | null | undefined, size: bigint): MacChoice | undefined {
+/** @param requested without a MAC in the request, the NIC has that of its other addresses in the VRF, if any */
+export function macChoiceIn(
+  pool: AddressSpace,
+  network: Network,
+  owner: Owner,
+  requested: string | null | undefined,
+  size: bigint,
+): MacChoice | undefined {
   if (!hasFixedMacs(network)) return undefined;
   const all = fixedIn(network);
+  const mac = requested && requested !== 'auto' ? requested : macOfNic(pool, network.vrf, owner);
   // A NIC without a MAC must not get one that another NIC already has.
   const suits = (fixed: string) =>
-    size === 1n && (mac && mac !== 'auto' ? fixed === mac : network.countByMac(fixed) === 0);
+    size === 1n && (mac === undefined ? !pool.hasMac(fixed, network.vrf) : fixed === mac);
   const unsuitable = all.filter((each) => !suits(each.mac));
   return {
     own: size === 1n ? all.find((each) => each.mac === mac)?.first : undefined,
     findObstacle: ({ first, last }) => [...clipSpans(unsuitable, first, last)].at(-1)?.last,
   };
+}
+
+/** Addresses without a NIC name may belong to different NICs. */
+function macOfNic(pool: AddressSpace, vrf: string, { vm_id, nic }: Owner): string | undefined {
+  if (vm_id === '' || nic === '') return undefined;
+  const own = pool.ofVm(vm_id).filter(({ network, allocation }) => network.vrf === vrf && allocation.nic === nic);
+  return own.map(({ allocation }) => allocation.attributes).find(({ mac, floating }) => mac && !floating)?.mac;
+}
+
+/** Refuses a requested or reserved address that the choice would have skipped. @throws PoolError `address_reserved` */
+export function refuseUnsuitable(network: Network, { findObstacle }: MacChoice, { offset, last }: Place): void {
+  if (findObstacle({ first: offset, last }) === undefined) return;
+  const ip = network.ipAt(offset);
+  const text = `ip ${ip} has a fixed MAC that another NIC uses, or that differs from this NIC's: change that MAC first, or choose another address`;
+  throw new PoolError('address_reserved', text, { field: 'mac', ip, network: network.id });
 }
 
 /** Orders the networks of one NIC so that an address with a fixed MAC is chosen first, and the others can share its MAC. */

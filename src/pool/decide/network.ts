@@ -227,6 +227,9 @@ function settingsOf(
   const flags = spec.flags ?? before.flags;
   const meta = changeMetadata(before.meta, spec.meta);
   refuseInvalidFixedMacs(cidr, meta);
+  // So wide a CIDR may include loopback and multicast addresses.
+  if (gateway !== undefined && meta?.point_to_point && cidr.prefixLength < 8)
+    routerAt({ family: cidr.family, value: gateway });
   const excluded = spec.excluded ? rangeTexts(cidr, spec.excluded, 'excluded') : before.excluded;
   const assignable = () => new Assignable(cidr, gateway, { ranges, excluded, ...(meta && { meta }) }, [], 0n).spans;
   const pools = poolsFor(cidr, spec.pools, before.pools ?? [], assignable);
@@ -294,14 +297,14 @@ export function gatewayIn(cidr: Cidr, gateway: Gateway | undefined, meta?: Metad
   const { family, value } = gateway;
   if (family === cidr.family && value >= first && value <= last) return value;
   const isOutside = family === cidr.family && !contains(cidr, gateway);
-  if (isOutside && meta?.gateway_on_link) return outsideGateway(gateway);
+  if (isOutside && meta?.gateway_on_link) return routerAt(gateway);
   const hosts = `${formatAddress(cidr.family, first)} to ${formatAddress(cidr.family, last)}`;
   const what = `gateway ${formatAddress(family, value)} is not a host address of ${formatCidr(cidr)}`;
   const onLink = isOutside ? ', or set gateway_on_link (--gateway-on-link) if guests reach it directly' : '';
   throw invalid('gateway', `${what}: use one from ${hosts}${onLink}`);
 }
 
-function outsideGateway({ family, value }: Address): bigint {
+function routerAt({ family, value }: Address): bigint {
   const use = findSpecialUse({ family, base: value, prefixLength: BITS[family] });
   if (!use || use.name === 'link-local') return value;
   throw invalid(

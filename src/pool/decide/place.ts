@@ -340,7 +340,8 @@ function exhausted(
   if (strangers && hasRoom(macChoice?.findObstacle))
     advice = ': unknown devices use the free addresses; see ippool drift list';
   else if (macChoice && hasRoom())
-    advice = ': the free addresses have fixed MACs; give the NIC one of those MACs, or omit mac';
+    advice =
+      ': the free addresses have fixed MACs; give the NIC one of those MACs, after taking it from any other NIC that has it';
   else if (hasRoomElsewhere)
     advice = ': the free addresses are in pools that a request must name; set pool, or change the pools';
   const text = `No available IPs in pool${advice}`;

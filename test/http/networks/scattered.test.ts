@@ -57,6 +57,12 @@ describe('scattered addresses', () => {
     );
   });
 
+  it('need a gateway that a router can have', async () => {
+    const { patch } = await start();
+    for (const gateway of ['first', '127.0.0.1', '224.0.0.1'])
+      assertError(await patch('/networks/public', { gateway }), 400, 'invalid_request', 'gateway');
+  });
+
   it('need ranges that guests can use, and point_to_point', async () => {
     const { patch } = await start();
     for (const change of [{ ranges: [] }, { ranges: ['127.0.0.1'] }, { point_to_point: false }])
@@ -90,6 +96,17 @@ describe('a fixed MAC', () => {
     const { pairOf, allocate } = await start();
     await allocate('a', { ip: PLAIN, mac: MAC_A });
     assert.deepEqual(await pairOf('b'), [B, MAC_B]);
+  });
+
+  it('respects the MACs that NICs have in other networks of the VRF', async () => {
+    const { add, allocate, pairOf } = await start();
+    await add('fd07::/64', { name: 'six', vrf: 'public' });
+    await allocate('a', { network: 'six', nic: 'eth0', mac: MAC_A });
+    await allocate('b', { network: 'six', nic: 'eth0', mac: MAC });
+    assert.equal((await allocate('b', { nic: 'eth0' })).body.ip, PLAIN);
+    assertError(await allocate('c', { ip: A }), 409, 'address_reserved', 'mac');
+    assert.deepEqual(await pairOf('c'), [B, MAC_B]);
+    assert.equal((await allocate('a', { nic: 'eth0' })).body.ip, A);
   });
 
   it('is shared by the other addresses of its NIC', async () => {
