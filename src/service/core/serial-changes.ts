@@ -36,7 +36,12 @@ export class SerialChanges {
   }
 
   /** Resolves with the events when they are durable. @throws PoolError what `decide` throws, and the errors of the gate */
-  run<E extends DomainEvent>({ actor, requestId }: Scope, decide: (origin: Origin) => E[]): Promise<E[]> {
+  run<E extends DomainEvent>(scope: Scope, decide: (origin: Origin) => E[]): Promise<E[]> {
+    return this.#mutex.runExclusive(() => this.runUnordered(scope, decide));
+  }
+
+  /** As {@link run}, but beside other changes. It is for frequent events on which no decision depends. */
+  runUnordered<E extends DomainEvent>({ actor, requestId }: Scope, decide: (origin: Origin) => E[]): Promise<E[]> {
     const attempt = async () => {
       await this.#transactions.latest();
       const events = decide({ at: this.#transactions.now(), actor, request_id: requestId });
@@ -50,6 +55,6 @@ export class SerialChanges {
       if (!(error instanceof LocalConflict)) throw error;
       return this.#transactions.alone(attempt);
     };
-    return this.#mutex.runExclusive(() => retryConflicts(() => attempt().catch(retryAlone)));
+    return retryConflicts(() => attempt().catch(retryAlone));
   }
 }

@@ -46,7 +46,7 @@ export class GuestReports {
 
   /** Stores only what is new, and ignores addresses that the host has no reason to serve. @throws PoolError as {@link requireRegistered} */
   async record(scope: Scope, agent: Agent, report: Report): Promise<void> {
-    await this.#options.changes.run(scope, (origin) => this.#decide(scope, agent, report, origin));
+    await this.#options.changes.runUnordered(scope, (origin) => this.#decide(scope, agent, report, origin));
   }
 
   /** Logs and stores the error of a request, if it keeps a VM from starting. It never throws. */

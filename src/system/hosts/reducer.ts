@@ -23,8 +23,9 @@ export class HostReducer {
     this.#hosts = hosts;
   }
 
+  /** Reports about guests claim nothing: they are valid in any order. */
   requirementsOf(events: readonly FamilyEvent[]): Requirements {
-    const aspects = [...new Set(events.map(({ name }) => `hosts/${name}`))];
+    const aspects = [...new Set(events.filter(isHostEvent).map(({ name }) => `hosts/${name}`))];
     return { claims: aspects.map((aspect) => ['same', aspect] as const), changes: aspects };
   }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../../src/client/client.ts';
 import { nameLink } from '../../../src/service/why/name.ts';
+import { MemoryStore } from '../../../src/store/memory.ts';
 import { HostReducer } from '../../../src/system/hosts/reducer.ts';
 import { HostTable } from '../../../src/system/hosts/table.ts';
 import { macOf, nicOf, startSite } from '../hosts/site.ts';
@@ -10,8 +11,8 @@ const ADDRESS = { vrf: 'default', ip: '10.9.0.2', mac: macOf(1) };
 const LEASED = { ...ADDRESS, guest: 'running', lease: 'current' } as const;
 
 /** hv1 has started vm1. */
-async function startVm(t: TestContext) {
-  const site = await startSite(t);
+async function startVm(t: TestContext, store = new MemoryStore()) {
+  const site = await startSite(t, { store });
   const hv1 = await site.register(1);
   await hv1.report({ reports_guests: true });
   await hv1.declare(1);
@@ -135,6 +136,20 @@ describe('a report about guests', () => {
     await hv1.release(1);
     await tell({});
     assert.deepEqual(stored().get('hv1')?.addresses, []);
+  });
+
+  it('keeps no other change waiting while it is written', { timeout: 30_000 }, async (t) => {
+    const store = new MemoryStore();
+    const { admin, hv1, tell } = await startVm(t, store);
+    const commit = store.commit.bind(store);
+    const others = async () => {
+      await tell({ addresses: [LEASED] });
+      await hv1.report({ problems: ['A new problem'] });
+      await admin.hosts.declareDead('hv1', { force: true });
+    };
+    t.mock.method(store, 'commit', (events) => others().then(() => commit(events)), { times: 1 });
+    await tell({ addresses: [{ ...ADDRESS, guest: 'booting' }] });
+    assert.equal((await admin.hosts.get('hv1')).status, 'dead');
   });
 
   it('displaces the oldest of 100 refused starts', async (t) => {
