@@ -1,9 +1,8 @@
 import { type DhcpFault, GUEST_LIMITS, type GuestAddress, type RefusedStart } from '../../api/schemas/guests.ts';
-import { ApiError } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
 import type { Log } from '../../dnsmasq/keeper.ts';
 import { nearestHostName } from '../../net/host-name.ts';
-import { sleep } from '../../retry.ts';
+import { backoffMs, sleep } from '../../retry.ts';
 import type { AddressBook } from '../address-book.ts';
 import { keyOf } from '../record.ts';
 import type { Records } from '../records.ts';
@@ -14,8 +13,8 @@ import { GuestStates } from './states.ts';
 
 /** The pause between rounds, which is longer on a host with more than 1,000 VMs; milliseconds. */
 const [ROUND_MS, ROUND_MS_PER_VM] = [2000, 2] as const;
-/** How long the agent waits after the service has refused a report, as an older one does; milliseconds. */
-const REFUSED_MS = 60_000;
+/** The longest pause while reports fail, as they do with an older or overloaded service; milliseconds. */
+const MAX_BACKOFF_MS = 60_000;
 /** How often everything is sent again, in case the service has lost it; milliseconds. */
 const REPEAT_MS = 300_000;
 /** How many refused starts wait for the service. */
@@ -39,7 +38,8 @@ export class GuestReporter {
   #refusals: readonly (Omit<RefusedStart, 'age'> & { readonly at: number })[] = [];
   /** What the service knows, as JSON, and when it last got everything. */
   #sent: { readonly addresses: ReadonlyMap<string, string>; readonly faults: string; readonly at: number } | undefined;
-  #isWorking = true;
+  /** Since the last report that succeeded. */
+  #failures = 0;
 
   constructor(options: GuestReporterOptions) {
     this.#options = options;
@@ -48,7 +48,7 @@ export class GuestReporter {
 
   /** Whether the service can rely on what it has been told. */
   get isWorking(): boolean {
-    return this.#isWorking;
+    return this.#failures === 0;
   }
 
   started(id: string, { resumes = false }: { readonly resumes?: boolean | undefined }): void {
@@ -73,7 +73,8 @@ export class GuestReporter {
   async run(isConnected: () => boolean, signal: AbortSignal): Promise<void> {
     const { book, records, log, now } = this.#options;
     const pause = (ms: number) => sleep(ms, signal).then(() => !signal.aborted);
-    while (await pause(Math.max(ROUND_MS, records.all.length * ROUND_MS_PER_VM))) {
+    const backoff = () => (this.isWorking ? 0 : backoffMs(this.#failures, ROUND_MS, MAX_BACKOFF_MS));
+    while (await pause(Math.max(ROUND_MS, records.all.length * ROUND_MS_PER_VM, backoff()))) {
       try {
         const expiries = new Map(book.segments.flatMap((segment) => segment.expiries()));
         const addresses = this.#states.read(records.all, expiries, now());
@@ -82,9 +83,8 @@ export class GuestReporter {
       } catch (error) {
         const { message } = error as Error;
         if (this.isWorking) log.info(`Cannot report the leases, so ippool why shows them as unknown: ${message}`);
-        this.#isWorking = false;
+        this.#failures++;
         this.#sent = undefined;
-        if (error instanceof ApiError) await pause(REFUSED_MS);
       }
     }
   }
@@ -109,7 +109,7 @@ export class GuestReporter {
       this.#refusals = this.#refusals.filter((each) => !refusals.includes(each));
     }
     this.#sent = current;
-    this.#isWorking = true;
+    this.#failures = 0;
   }
 }
 

@@ -8,9 +8,15 @@ function startReporter(t: TestContext, count: number) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const entryOf = (n: number) => ({ vrf: 'default', ip: `10.9.${n >> 8}.${n & 255}`, mac: '52:54:00:00:00:01' });
   const all = Array.from({ length: count }, (_, n) => ({ id: `vm${n}`, state: 'stopped', dhcp: [entryOf(n)] }));
-  const [reports, service] = [[], { isDown: false }];
+  const [reports, service] = [[], { isDown: false, calls: 0 }];
   const reporter = new GuestReporter({
-    hosts: { reportGuests: async (_, report) => (service.isDown ? assert.fail('down') : reports.push(report)) },
+    hosts: {
+      reportGuests: async (_, report) => {
+        service.calls++;
+        if (service.isDown) throw new Error('down');
+        reports.push(report);
+      },
+    },
     book: { segments: [] },
     records: { all },
     log: { info: () => undefined, warn: () => undefined },
@@ -33,6 +39,13 @@ describe('the reports about guests', () => {
     assert.deepEqual(await sizes(), []);
     all[7].state = 'running';
     assert.deepEqual(await sizes(), [1]);
+  });
+
+  it('become rare while they fail', async (t) => {
+    const { service, round } = startReporter(t, 1);
+    service.isDown = true;
+    for (let count = 0; count < 60; count++) await round();
+    assert.ok(service.calls >= 10 && service.calls < 30, `${service.calls} calls`);
   });
 
   it('keep a refused start through an outage', async (t) => {
