@@ -5,7 +5,18 @@ import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import { epochOf, type Vm, type VmFinder, type VmReference } from '../vms/vm.ts';
 import { followDelivery, serverOf } from './delivery.ts';
-import { ago, broken, type Finding, type Findings, type LinkName, LINKS, ok, unknown } from './finding.ts';
+import {
+  ago,
+  broken,
+  command,
+  type Finding,
+  type Findings,
+  inVrf,
+  type LinkName,
+  LINKS,
+  ok,
+  unknown,
+} from './finding.ts';
 import { nameLink } from './name.ts';
 import { hostLink, macLink } from './placement.ts';
 import { latestRefusal, type Refusal, refusalNamed, refusedLink } from './refusals.ts';
@@ -53,7 +64,11 @@ export class Chains {
     const vm = finder.assemble(reference.vmId, allocations);
     const refusal = latestRefusal(hosts, scope, vm);
     if (allocations.length === 0) {
-      const allocation = withoutAddress(vm.id, refusal ?? refusalNamed(hosts, scope, vm.id), now);
+      const allocation = withoutAddress(
+        { ...reference, vmId: vm.id },
+        refusal ?? refusalNamed(hosts, scope, vm.id),
+        now,
+      );
       return { vmId: vm.id, links: linksOf([{ allocation }]), refusal };
     }
     const all = this.#followAll(subjectsOf(scope, vm, now));
@@ -101,12 +116,12 @@ function linksOf(all: readonly Findings[]): Chain['links'] {
   });
 }
 
-function withoutAddress(id: string, refusal: Refusal | undefined, now: number): Finding {
+function withoutAddress({ vmId: id, vrf }: VmReference, refusal: Refusal | undefined, now: number): Finding {
   const text = `${id} has no address`;
   if (refusal) return refusedLink(`${text}: the start of VM ${refusal.vm_id}`, refusal, now);
   return broken(
     text,
-    `Check the ID with ippool vm list. If the VM was deleted, run ippool vm restore ${id}. If it has started without asking ippool, run ippool doctor on its host`,
+    `Check the ID with ippool vm list. If the VM was deleted, run ${command('vm restore', id, ...inVrf(vrf))}. If it has started without asking ippool, run ippool doctor on its host`,
   );
 }
 

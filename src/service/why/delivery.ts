@@ -5,7 +5,18 @@ import type { Host } from '../../system/hosts/table.ts';
 import type { LocalDhcp } from '../core/dhcp-servers.ts';
 import { isLimited } from '../core/scope.ts';
 import type { HostStatus } from '../hosts/status.ts';
-import { ago, ASK_OPERATOR, broken, brokenBy, type Finding, type Findings, ok, skipped, unknown } from './finding.ts';
+import {
+  ago,
+  ASK_OPERATOR,
+  broken,
+  brokenBy,
+  command,
+  type Finding,
+  type Findings,
+  ok,
+  skipped,
+  unknown,
+} from './finding.ts';
 import { leaseLink, startLink } from './lease.ts';
 import { hostLink, macLink } from './placement.ts';
 import type { Sources, Subject } from './subject.ts';
@@ -71,7 +82,7 @@ function followAgent({ hosts, statuses }: Sources, subject: Subject, host: Host)
   const address = guests?.at({ vrf: network.vrf, ip });
   if (!address || address.mac !== allocation.attributes.mac) {
     const pending = unknown('The agent has not reported this yet');
-    const remedy = `Try again in a few seconds, and then see ippool host show ${name}`;
+    const remedy = `Try again in a few seconds, and then see ${command('host show', name)}`;
     return { agent, dnsmasq: { ...pending, remedy }, start: pending, lease: pending };
   }
   return { agent, dnsmasq: ok(`Offers ${ip}`), start: startLink(address), lease: leaseLink(subject, address) };
@@ -81,12 +92,12 @@ function agentLink({ name, status, lastSeen, restoredAt }: HostStatus, now: numb
   if (status !== 'online')
     return broken(
       `The agent on ${name} is offline: it last reported ${ago(lastSeen, now)}`,
-      `Run ippool doctor on ${name}. If the host is gone, run ippool host declare-dead ${name}`,
+      `Run ippool doctor on ${name}. If the host is gone, run ${command('host declare-dead', name)}`,
     );
   if (restoredAt !== undefined)
     return broken(
       `A backup was restored, and the agent on ${name} has not registered its VMs again`,
-      `See ippool host show ${name}`,
+      `See ${command('host show', name)}`,
     );
   return ok(`Reported ${ago(lastSeen, now)}`);
 }

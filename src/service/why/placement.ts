@@ -2,14 +2,14 @@
 import { isWithinEdits } from '../../api/edit-distance.ts';
 import { isLimited } from '../core/scope.ts';
 import { isSharedMac, ServedNetworks } from '../hosts/served.ts';
-import { broken, type Finding, ok, skipped } from './finding.ts';
+import { broken, command, type Finding, inVrf, ok, skipped } from './finding.ts';
 import type { Sources, Subject } from './subject.ts';
 
 /** For an address in a network that DHCP serves. */
 export function macLink({ renumberings, visibility }: Sources, { scope, network, allocation, ip }: Subject): Finding {
   const { mac, floating } = allocation.attributes;
   const isFurther = floating === true || allocation.size > 1n || allocation.nic.includes('#');
-  const setMac = `ippool allocation edit ${ip} --mac MAC`;
+  const setMac = command('allocation edit', ip, ...inVrf(network.vrf), '--mac', 'MAC');
   if (mac === undefined && !isFurther)
     return broken(`${ip} has no MAC, so DHCP cannot offer it`, `Unless the guest configures it itself, run ${setMac}`);
   if (mac !== undefined && isSharedMac(network, mac))
@@ -26,7 +26,7 @@ export function macLink({ renumberings, visibility }: Sources, { scope, network,
 /** For an address in a network that agents serve. A limited token does not learn which other hosts exist. */
 export function hostLink({ hosts }: Sources, { scope, vm, network, host: name }: Subject): Finding {
   const { id, cidrText } = network;
-  const move = (target = 'HOST') => `ippool vm move ${vm.id} --to ${target}`;
+  const move = (target = 'HOST', ...flags: string[]) => command('vm move', vm.id, '--to', target, ...flags);
   if (name === undefined)
     return broken('The VM has no host, so no agent serves it', `Start it on a host with an agent, or run ${move()}`);
   if (hosts.serves(name, id))
@@ -37,13 +37,13 @@ export function hostLink({ hosts }: Sources, { scope, vm, network, host: name }:
   if (host || isLimited(scope))
     return broken(
       `No agent on ${name} serves ${cidrText}`,
-      `Add the network to a binding of the agent on ${name}, or stop the VM and run ${move()} --force`,
+      `Add the network to a binding of the agent on ${name}, or stop the VM and run ${move('HOST', '--force')}`,
     );
   const similar = [...hosts.all.keys()].filter((each) => hosts.serves(each, id) && isSimilar(each, name));
   const hint = similar.length > 0 ? `Did you mean ${similar.slice(0, 3).join(' or ')}?` : 'See ippool host list.';
   return broken(
     `No agent has registered as ${name}`,
-    `${hint} If the name is wrong, run ${move(similar.length === 1 ? similar[0] : undefined)} --force`,
+    `${hint} If the name is wrong, run ${move(similar.length === 1 ? similar[0] : undefined, '--force')}`,
   );
 }
 

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { isChoiceOf } from '../../input/columns.ts';
 import { DATE_ORDERS } from '../../input/date.ts';
 import type { Table } from '../../input/table.ts';
-import { shellQuoted } from '../../shell-quote.ts';
+import { shellWord } from '../../shell-quote.ts';
 import { Check, Field, Select } from '../parts.tsx';
 import { Folded } from '../settings/setting-field.tsx';
 import type { ImportChoices } from './preview.ts';
@@ -111,5 +111,5 @@ export function commandOf(
     ...(isStrict ? ['--strict'] : []),
     ...['--server', server],
   ];
-  return words.map((word) => (/^[\w./:=+-]+$/.test(word) ? word : shellQuoted(word))).join(' ');
+  return words.map(shellWord).join(' ');
 }

@@ -90,6 +90,15 @@ describe('the chain of a VM', () => {
       assert.match((await admin.vms.why(text)).links[0].text, /VM vm6 was refused on hv1/);
   });
 
+  it('suggests commands that a shell takes literally, and that name the VRF', async (t) => {
+    const { admin } = await startVm(t);
+    const remedyOf = async (id: string, vrf?: string) =>
+      (await admin.vms.why(id, { vrf })).links.map(({ remedy }) => remedy).join();
+    await admin.vms.set('a{1..3}', { host: 'hvv1', nics: [{ name: 'eth0', ...nicOf(2) }] });
+    assert.match(await remedyOf('a{1..3}'), /ippool vm move 'a\{1\.\.3\}' --to hv1 --force/);
+    assert.match(await remedyOf('~a', 'blue'), /ippool vm restore '~a' --vrf blue/);
+  });
+
   it('shows a limited token nothing about other VMs and hosts', async (t) => {
     const { admin, clientWith, register, tell } = await startVm(t);
     const hv2 = await register(2);
