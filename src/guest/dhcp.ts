@@ -60,13 +60,19 @@ export function nicIn({ cidr, ...settings }: GuestNetwork): Nic {
   return { addresses: [{ ...settings, ip, prefix_length }] };
 }
 
+/** Why dnsmasq can give no guest of a network its address, with the remedy. */
+export function dhcpObstacleOf({ cidr: { family, prefixLength }, gateway_on_link }: GuestNetwork): string | undefined {
+  if (family === 6 && prefixLength < 64)
+    return 'Guests get no address by DHCP, because dnsmasq needs a /64 or a longer prefix: use such a network, or a static configuration';
+  if (prefixLength === 0) return 'dnsmasq cannot serve a /0: use smaller networks, or a static configuration';
+  if (prefixLength === 32 && !gateway_on_link)
+    return 'dnsmasq serves a /32 only if its host is the gateway: set gateway and gateway_on_link, or use a static configuration';
+  return undefined;
+}
+
 export function dhcp4SettingsOf(network: GuestNetwork, warn = ignore): Dhcp4Settings {
-  const { cidr, gateway_on_link } = network;
-  if (cidr.prefixLength === 0) warn('dnsmasq cannot serve a /0: use smaller networks, or a static configuration');
-  if (cidr.prefixLength === 32 && !gateway_on_link)
-    warn(
-      'dnsmasq serves a /32 only if its host is the gateway: set gateway and gateway_on_link, or use a static configuration',
-    );
+  const obstacle = dhcpObstacleOf(network);
+  if (obstacle !== undefined) warn(obstacle);
   const settings = settingsOf(nicIn(network));
   const { gateway4: router, onLink, mtu } = settings;
   const listed = ofFamily(network, 'routes', network.routes?.map(({ to }) => to) ?? [], warn);
@@ -92,10 +98,8 @@ export function dhcp4SettingsOf(network: GuestNetwork, warn = ignore): Dhcp4Sett
 }
 
 export function dhcp6SettingsOf(network: GuestNetwork, warn = ignore): Dhcp6Settings {
-  if (network.cidr.prefixLength < 64)
-    warn(
-      'Guests get no address by DHCP, because dnsmasq needs a /64 or a longer prefix: use such a network, or a static configuration',
-    );
+  const obstacle = dhcpObstacleOf(network);
+  if (obstacle !== undefined) warn(obstacle);
   const lost = (['gateway_on_link', 'point_to_point', 'routes', 'mtu'] as const).filter((field) => network[field]);
   if (lost.length > 0)
     warn(`DHCPv6 cannot send ${lost.join(', ')}: use router advertisements, or a static configuration`);

@@ -1,10 +1,12 @@
 // The links from an address to its lease: MAC, host, agent, dnsmasq, start, and lease.
+import { dhcpObstacleOf } from '../../guest/dhcp.ts';
 import { guestIdOf } from '../../pool/link.ts';
 import { foldVm } from '../../pool/uuid.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import type { LocalDhcp } from '../core/dhcp-servers.ts';
 import { isLimited } from '../core/scope.ts';
 import type { HostStatus } from '../hosts/status.ts';
+import { guestNetworkOf } from '../vms/guest-settings.ts';
 import {
   ago,
   ASK_OPERATOR,
@@ -23,7 +25,7 @@ import type { Sources, Subject } from './subject.ts';
 
 /** Who is supposed to serve an address. Undefined: nobody, so its guest needs a static configuration. */
 export function serverOf({ hosts, localDhcp }: Sources, { network, host = '' }: Subject): 'agent' | 'self' | undefined {
-  if (network.cidr.family === 6 && network.cidr.prefixLength < 64) return undefined; // dnsmasq has no DHCP for it
+  if (dhcpObstacleOf(guestNetworkOf(network)) !== undefined) return undefined;
   if (hosts.all.get(host)?.report.networks.includes(network.id)) return 'agent';
   if (localDhcp?.serves(network.id)) return 'self';
   return hosts.isServed(network.id) ? 'agent' : undefined;

@@ -39,13 +39,14 @@ describe('the chain of a VM', () => {
     assert.deepEqual(await statuses('static'), { allocation: 'ok', dnsmasq: 'skipped', seen: 'unknown' });
   });
 
-  it('expects no lease in an IPv6 network that is too large for dnsmasq', async (t) => {
-    const { admin, register, statuses } = await startVm(t);
-    await admin.networks.add({ name: 'wide', cidr: 'fd00::/56', unique_mac: true });
-    await register(2, { networks: ['wide'] });
-    await admin.vms.set('vm2', { host: 'hv2', nics: [{ name: 'eth0', ...nicOf(2, 'wide') }] });
-    assert.equal((await statuses('vm2')).dnsmasq, 'skipped');
-  });
+  for (const cidr of ['fd00::/56', '192.0.2.7/32'])
+    it(`expects no lease in ${cidr}, which dnsmasq cannot serve`, async (t) => {
+      const { admin, register, statuses } = await startVm(t);
+      await admin.networks.add({ name: 'odd', cidr, unique_mac: true });
+      await register(2, { networks: ['odd'] });
+      await admin.vms.set('vm2', { host: 'hv2', nics: [{ name: 'eth0', ...nicOf(2, 'odd') }] });
+      assert.equal((await statuses('vm2')).dnsmasq, 'skipped');
+    });
 
   it('calls a lease broken or fine only with evidence', async (t) => {
     const { hv1, tell, statuses } = await startVm(t);
