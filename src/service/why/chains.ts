@@ -28,6 +28,8 @@ const MAX_ADDRESSES = 64;
 const MAX_WARNINGS = 4;
 /** A sighting is renewed about once an hour; milliseconds. */
 const RECENT_MS = 2 * 3_600_000;
+/** After this time, a refused start no longer explains a missing address: the VM may have run and been deleted since. */
+const REFUSAL_MS = 86_400_000;
 
 interface Chain {
   readonly vmId: string;
@@ -64,12 +66,9 @@ export class Chains {
     const vm = finder.assemble(reference.vmId, allocations);
     const refusal = latestRefusal(hosts, scope, vm);
     if (allocations.length === 0) {
-      const allocation = withoutAddress(
-        { ...reference, vmId: vm.id },
-        refusal ?? refusalNamed(hosts, scope, vm.id),
-        now,
-      );
-      return { vmId: vm.id, links: linksOf([{ allocation }]), refusal };
+      const latest = refusal ?? refusalNamed(hosts, scope, vm.id);
+      const allocation = withoutAddress({ ...reference, vmId: vm.id }, latest, now);
+      return { vmId: vm.id, links: linksOf([{ allocation }]), refusal: latest };
     }
     const all = this.#followAll(subjectsOf(scope, vm, now));
     // An epoch is the time of the last start or move.
@@ -118,7 +117,8 @@ function linksOf(all: readonly Findings[]): Chain['links'] {
 
 function withoutAddress({ vmId: id, vrf }: VmReference, refusal: Refusal | undefined, now: number): Finding {
   const text = `${id} has no address`;
-  if (refusal) return refusedLink(`${text}: the start of VM ${refusal.vm_id}`, refusal, now);
+  if (refusal && now - refusal.at < REFUSAL_MS)
+    return refusedLink(`${text}: the start of VM ${refusal.vm_id}`, refusal, now);
   return broken(
     text,
     `Check the ID with ippool vm list. If the VM was deleted, run ${command('vm restore', id, ...inVrf(vrf))}. If it has started without asking ippool, run ippool doctor on its host`,

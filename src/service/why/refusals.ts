@@ -18,7 +18,7 @@ export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): Refusal |
   const ids = [vm.id, vm.linkedUuid ?? vm.id].map(foldVm);
   const addresses = vm.nics.flatMap((nic) => nic.addresses);
   const hasDomain = addresses.some(({ allocation }) => allocation.attributes.epoch !== undefined);
-  return latest(hosts, scope, (host, { vm_id, macs }) => {
+  const matches = (host: string, { vm_id, macs }: RefusedStart) => {
     const hasId = ids.includes(vm_id);
     const hasMac = () =>
       addresses.some(
@@ -26,8 +26,9 @@ export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): Refusal |
       );
     // Another tenant may have a VM with the same ID.
     if (isLimited(scope)) return hasId && (scope.host === undefined ? hasMac() : scope.host === host);
-    return hasId || (!hasDomain && hasMac());
-  });
+    return hasId || hasMac();
+  };
+  return latest(hosts, scope, matches, hasDomain || isLimited(scope) ? ids : undefined);
 }
 
 /** A VM that was refused its first address is not in the pool, so nothing else can find it by its name or MAC. */
@@ -42,14 +43,16 @@ export function refusedLink(subject: string, { host, at, text }: Refusal, now: n
   return broken(`${subject} was refused${host === undefined ? '' : ` on ${host}`} ${ago(at, now)}`, text);
 }
 
+/** @param ids only the refusals of these VMs, which saves reading all others */
 function latest(
   hosts: HostTable,
   scope: Scope,
   matches: (host: string, refusal: RefusedStart) => boolean,
+  ids?: readonly string[],
 ): Refusal | undefined {
   let found: Refusal | undefined;
   for (const [host, { refusals }] of hosts.guests)
-    for (const refusal of refusals.values())
+    for (const refusal of ids?.flatMap((id) => refusals.get(id) ?? []) ?? refusals.values())
       if (refusal.at >= (found?.at ?? 0) && matches(host, refusal)) found = { ...refusal, host };
   return found && isLimited(scope) ? { ...found, host: undefined, text: ASK_OPERATOR } : found;
 }

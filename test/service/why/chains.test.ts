@@ -100,6 +100,15 @@ describe('the chain of a VM', () => {
     assert.match(await remedyOf('~a', 'blue'), /ippool vm restore '~a' --vrf blue/);
   });
 
+  it('does not blame an old refusal for the missing address of a deleted VM', async (t) => {
+    const { admin, tell } = await startVm(t);
+    await tell({ refusals: [{ vm_id: 'vm1', macs: [], text: 'No service', age: 2 * 86_400 }] });
+    await admin.vms.delete('vm1');
+    const { links, refused_start } = await admin.vms.why('vm1');
+    assert.match(links[0].remedy, /vm restore vm1/);
+    assert.equal(refused_start?.text, 'No service');
+  });
+
   it('shows a limited token nothing about other VMs and hosts', async (t) => {
     const { admin, clientWith, register, tell } = await startVm(t);
     const hv2 = await register(2);
