@@ -4,6 +4,7 @@ import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { Entry, Subnet } from '../dnsmasq/entry.ts';
 import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
 import { Keeper, type Log, unreachedText } from '../dnsmasq/keeper.ts';
+import type { NameFault } from '../dnsmasq/name-claims.ts';
 import { overlaps, parseCidr } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { waitWhile, within } from '../retry.ts';
@@ -27,7 +28,7 @@ export type Content = Omit<Entry, 'ip' | 'subnet'>;
 
 /** What the agent needs of a dnsmasq. */
 export type DhcpServer = Omit<Pick<Dnsmasq, keyof Dnsmasq>, 'files'> & {
-  readonly files: Pick<Dnsmasq['files'], 'set' | 'replace'>;
+  readonly files: Pick<Dnsmasq['files'], 'set' | 'replace' | 'nameFaultAt'>;
 };
 
 /** A binding at work: its networks, and the dnsmasq that serves them. */
@@ -112,6 +113,11 @@ export class Segment {
 
   leases(): ReturnType<Dnsmasq['leases']> {
     return this.#dnsmasq.leases().filter(({ ip }) => this.includes({ vrf: this.vrf, ip }));
+  }
+
+  /** Undefined for an address of another segment. @param own all addresses of its VM */
+  nameFaultAt({ vrf, ip }: Place, own: readonly string[]): NameFault | undefined {
+    return vrf === this.vrf ? this.#dnsmasq.files.nameFaultAt(ip, own) : undefined;
   }
 
   includes(place: Place): boolean {

@@ -42,7 +42,7 @@ interface Coverage {
 
 /** Keeps a dnsmasq that somebody else runs in step with a list of entries: change {@link files}, and then call {@link sync}. */
 export class Dnsmasq {
-  readonly files: Pick<Files, 'get' | 'set' | 'replace' | 'configPath'>;
+  readonly files: Pick<Files, 'get' | 'nameFaultAt' | 'set' | 'replace' | 'configPath'>;
   readonly #files: Files;
   readonly #localNames: LocalNames;
   readonly #own: OwnFiles;

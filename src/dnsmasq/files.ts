@@ -10,7 +10,7 @@ import type { Entry, OwnFiles, Subnet } from './entry.ts';
 import { createFolder, FILES_PER_TURN, Folder, readIfExists, writeNoticed, writeUnnoticed } from './folder.ts';
 import { configText, dhcpLine, hostsLine, macIn, namesIn, quoted } from './format.ts';
 import { MacClaims, type MacConflict, type Surroundings } from './mac-claims.ts';
-import { NameClaims } from './name-claims.ts';
+import { NameClaims, type NameFault } from './name-claims.ts';
 import { nicOptionLines, optionLines } from './options.ts';
 import { staticHostConflicts } from './static-hosts.ts';
 import { tagsText } from './tags.ts';
@@ -102,6 +102,12 @@ export class Files {
   /** @param hosts the static hosts that dnsmasq has from elsewhere */
   conflictsWith(hosts: readonly string[]): MacConflict[] {
     return staticHostConflicts(hosts, this.#macs);
+  }
+
+  /** See {@link NameClaims.faultOf}. An address that waits for a {@link write} has none. */
+  nameFaultAt(ip: string, own: readonly string[]): NameFault | undefined {
+    const entry = this.#isAllDirty || this.#dirty.has(ip) ? undefined : this.#entries.get(ip);
+    return entry && this.#claims.faultOf(entry, own);
   }
 
   get(ip: string): Entry | undefined {

@@ -1,5 +1,13 @@
-import type { Domains, QualifiedNames } from '../net/host-name.ts';
+import { Domains, type QualifiedNames } from '../net/host-name.ts';
 import type { Entry } from './entry.ts';
+
+/** A name that does not lead to its VM. */
+export interface NameFault {
+  /** Fully qualified. */
+  readonly name: string;
+  /** `withheld`: it belongs to another VM or domain. `shared`: it is also the host name of another VM. */
+  readonly kind: 'withheld' | 'shared';
+}
 
 /** An address that asks for a DNS name. */
 interface Claim {
@@ -43,6 +51,20 @@ export class NameClaims {
   /** The names of an address as of the last {@link settle}, with its host name first. */
   grantedTo(ip: string): string[] {
     return (this.#byAddress.get(ip) ?? []).filter(({ isGranted }) => isGranted).map(({ name }) => name);
+  }
+
+  /** The first fault among the valid names of an entry, as of the last {@link settle}. @param own all addresses of its VM */
+  faultOf(entry: Entry, own: readonly string[]): NameFault | undefined {
+    // Without the other domains, this includes the names that those take away.
+    const wanted = claimsOf(entry, new Domains([entry.subnet]).qualifyAll(entry, entry.subnet));
+    const granted = this.grantedTo(entry.ip);
+    for (const { name, isAlias } of wanted) {
+      if (this.#changed.has(name)) continue;
+      if (!granted.includes(name)) return { name, kind: 'withheld' };
+      if (!isAlias && this.#byName.get(name)?.some(({ ip, isGranted }) => isGranted && !own.includes(ip)))
+        return { name, kind: 'shared' };
+    }
+    return undefined;
   }
 
   /** @param entry undefined: the address is not served */

@@ -4,6 +4,7 @@ import { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
 import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
 import { Keeper, type Log } from '../dnsmasq/keeper.ts';
+import type { NameFault } from '../dnsmasq/name-claims.ts';
 import type { Network } from '../pool/network.ts';
 import { type DhcpServer, type LocalDhcp, SERVER } from '../service/core/dhcp-servers.ts';
 import { hostAddressProblems } from '../service/core/host-addresses.ts';
@@ -128,6 +129,10 @@ export class DnsmasqSync implements LocalDhcp {
   get faults(): Fault[] {
     const cidrs = this.#entries.served.map(({ cidrText }) => cidrText);
     return faultsOf(this.#dnsmasq, this.#keeper.problem, cidrs);
+  }
+
+  nameFaultAt(ip: string, own: readonly string[]): NameFault | undefined {
+    return this.#dnsmasq.files.nameFaultAt(ip, own);
   }
 
   leasedAddresses(): Set<string> {

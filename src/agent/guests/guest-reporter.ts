@@ -77,7 +77,7 @@ export class GuestReporter {
     while (await pause(Math.max(ROUND_MS, records.all.length * ROUND_MS_PER_VM, backoff()))) {
       try {
         const expiries = new Map(book.segments.flatMap((segment) => segment.expiries()));
-        const addresses = this.#states.read(records.all, expiries, now());
+        const addresses = this.#states.read(records.all, expiries, now()).map((each) => withNameFault(book, each));
         if (isConnected()) await this.#report(await this.#answers.complete(addresses, now()));
         else this.#sent = undefined;
       } catch (error) {
@@ -111,6 +111,14 @@ export class GuestReporter {
     this.#sent = current;
     this.#failures = 0;
   }
+}
+
+function withNameFault(book: AddressBook, address: GuestAddress): GuestAddress {
+  const record = book.userOf(address);
+  if (!record) return address;
+  const own = [...record.dhcp, ...record.view.vm.nics.flatMap(({ addresses }) => addresses)].map(({ ip }) => ip);
+  const [name_fault] = book.segments.flatMap((segment) => segment.nameFaultAt(address, own) ?? []);
+  return name_fault ? { ...address, name_fault } : address;
 }
 
 /** A fault with many subjects is split. */

@@ -11,6 +11,16 @@ const { addresses, faults, subjects, refusals, macs, text } = GUEST_LIMITS;
 const Mac = Type.String({ pattern: '^[0-9a-f]{2}(?::[0-9a-f]{2}){5}$', description: 'a MAC address in lower case' });
 const Text = Type.String({ maxLength: text, description: `the cause and the remedy, in at most ${text} characters` });
 
+const NameFault = Type.Object(
+  {
+    name: Type.String({ maxLength: 253, description: 'a DNS name' }),
+    kind: Type.Enum(['withheld', 'shared'], {
+      description: 'withheld (dnsmasq does not give it to this address) or shared (another VM has the same host name)',
+    }),
+  },
+  { description: 'a JSON object with name and kind' },
+);
+
 const GuestAddress = Type.Object(
   {
     vrf: Vrf,
@@ -27,6 +37,7 @@ const GuestAddress = Type.Object(
     answer: Type.Optional(
       Type.Union([Mac, Type.Null()], { description: 'the MAC that answered a probe, or null if none did' }),
     ),
+    name_fault: Type.Optional(NameFault),
   },
   { description: 'a JSON object with vrf, ip, mac, and guest' },
 );

@@ -2,7 +2,7 @@
 import { isAddedRange } from '../../pool/growth.ts';
 import type { Network } from '../../pool/network.ts';
 import type { HostReported, SubnetNeed } from '../../system/hosts/events.ts';
-import type { DhcpFault } from '../../system/hosts/guests.ts';
+import type { DhcpFault, GuestAddress } from '../../system/hosts/guests.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 
 /** Names the machine of `serve --dnsmasq`, also in stored reservations. Unlike a host name, it never changes, and no agent can have it. */
@@ -14,6 +14,8 @@ export interface LocalDhcp {
   /** See {@link DhcpServer.needs}. */
   needsOf(network: Network): readonly SubnetNeed[] | undefined;
   readonly faults: readonly Omit<DhcpFault, 'vrf'>[];
+  /** @param own all addresses of the VM that has `ip` */
+  nameFaultAt(ip: string, own: readonly string[]): GuestAddress['name_fault'];
   /** Reads the lease file. */
   leasedAddresses(): ReadonlySet<string>;
 }

@@ -105,6 +105,7 @@ function windowOf<T>(all: readonly T[], time: number): T[] {
 }
 
 function isSame(a: GuestAddress, b: GuestAddress | undefined): boolean {
+  if (a.name_fault?.name !== b?.name_fault?.name || a.name_fault?.kind !== b?.name_fault?.kind) return false;
   return a.mac === b?.mac && a.guest === b.guest && a.lease === b.lease && a.answer === b.answer;
 }
 

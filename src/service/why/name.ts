@@ -1,7 +1,11 @@
-// The link of a VM's DNS name.
+// The link of a VM's host name and aliases.
+import { parseAddress } from '../../net/address.ts';
 import { Domains, isInDomain } from '../../net/host-name.ts';
-import { broken, brokenBy, type Finding, type Findings, ok, skipped, unknown } from './finding.ts';
-import type { SiteDnsStatus, Sources, Subject } from './subject.ts';
+import type { GuestAddress } from '../../system/hosts/guests.ts';
+import { isLimited } from '../core/scope.ts';
+import { serverOf } from './delivery.ts';
+import { broken, brokenBy, command, type Finding, type Findings, inVrf, ok, skipped, unknown } from './finding.ts';
+import { type SiteDnsStatus, type Sources, type Subject, subjectsOf } from './subject.ts';
 
 /** An update that takes longer is stuck; seconds. */
 const MAX_LAG = 5;
@@ -9,30 +13,74 @@ const MAX_LAG = 5;
 /** Undefined if ippool publishes no name for the address. @param delivery the links before this one */
 export function nameLink(sources: Sources, subject: Subject, delivery: Findings): Finding | undefined {
   const { network, allocation, ip } = subject;
-  const { hostname } = allocation.attributes;
+  const { hostname, meta } = allocation.attributes;
   const space = { domain: network.settings.meta?.domain };
   const site = space.domain === undefined ? undefined : sources.siteDns?.();
   const hasDnsmasq = delivery.lease !== undefined;
   if ((!site && !hasDnsmasq) || allocation.size > 1n) return undefined;
-  if (hostname === undefined) return skipped(`${ip} has no host name`);
-  const name = new Domains([space]).qualify(hostname, space);
-  if (name === undefined)
+  const { name, aliases } = new Domains([space]).qualifyAll({ name: hostname, aliases: meta?.aliases }, space);
+  if (hostname !== undefined && name === undefined)
     return broken(
       `DNS cannot serve the host name "${hostname}" of ${ip}`,
-      `Use letters, digits, and hyphens, and dots only in a network with a domain: ippool allocation edit ${ip} --hostname NAME`,
+      `Use letters, digits, and hyphens, and dots only in a network with a domain: ${renaming(subject, false)}`,
     );
-  const inSite = site && inSiteDns(subject, name, site);
-  if (inSite ?? !hasDnsmasq) return inSite;
-  return delivery.dnsmasq?.status === 'ok' ? ok(name) : unknown(`dnsmasq may not serve ${name}`);
+  const names = name === undefined ? aliases : [name, ...aliases];
+  if (names.length === 0) return skipped(`${ip} has no host name`);
+  const findings = names.flatMap((each) => {
+    const inSite = site && inSiteDns(subject, each, site);
+    if (!hasDnsmasq) return inSite ?? [];
+    const local =
+      delivery.dnsmasq?.status === 'ok'
+        ? inDnsmasq(sources, subject, each, each !== name)
+        : unknown(`dnsmasq may not serve ${each}`);
+    return local.status === 'broken' ? local : (inSite ?? local);
+  });
+  if (findings.length === 0) return undefined;
+  const first = (wanted: Finding['status']) => findings.find(({ status }) => status === wanted);
+  return first('broken') ?? first('unknown') ?? ok(findings.map(({ text }) => text).join(', '));
+}
+
+/** It does not say who has the name, which may be another tenant. */
+function inDnsmasq(sources: Sources, subject: Subject, name: string, isAlias: boolean): Finding {
+  const { host = '' } = subject;
+  const isLocal = serverOf(sources, subject) === 'self';
+  if (!isLocal && !sources.hosts.all.get(host)?.report.reports_guests)
+    return unknown(`The agent does not report whether it serves ${name}`);
+  const fault = isLocal ? localFaultOf(sources, subject) : reportedFaultOf(sources, subject);
+  if (fault?.name !== name) return ok(name);
+  const cause =
+    fault.kind === 'shared'
+      ? 'also resolves to another VM with the same host name'
+      : 'is taken, and does not resolve to this VM';
+  return broken(`${name} ${cause}`, `Choose another name: ${renaming(subject, isAlias)}`);
+}
+
+function localFaultOf({ localDhcp }: Sources, { scope, vm, ip, now }: Subject): GuestAddress['name_fault'] {
+  const own = subjectsOf(scope, vm, now).map((each) => each.ip);
+  const fault = localDhcp?.nameFaultAt(ip, own);
+  // A limited token may not see all addresses of the VM, which would then look like those of another one.
+  return fault?.kind === 'shared' && isLimited(scope) ? undefined : fault;
+}
+
+function reportedFaultOf({ hosts }: Sources, { network, ip, host = '' }: Subject): GuestAddress['name_fault'] {
+  return hosts.guests.get(host)?.at({ vrf: network.vrf, ip })?.name_fault;
+}
+
+function renaming({ network, ip }: Subject, isAlias: boolean): string {
+  return command('allocation edit', ip, ...inVrf(network.vrf), isAlias ? '--aliases' : '--hostname', 'NAME');
 }
 
 /** Undefined if no zone has the name. */
-function inSiteDns({ scope }: Subject, name: string, { active, zones }: SiteDnsStatus): Finding | undefined {
+function inSiteDns({ scope, ip }: Subject, name: string, { active, zones }: SiteDnsStatus): Finding | undefined {
   if (!active) return unknown(`Only the node that updates the DNS server knows whether it has ${name}`);
   const [zone] = zones.filter((each) => isInDomain(name, each.zone)).sort((a, b) => b.zone.length - a.zone.length);
   if (!zone) return undefined;
-  const problem = zone.error ?? zone.problems.find((text) => text.split(/[.,:]?(?: |$)/).includes(name));
+  const wordsOf = (text = '') => text.split(/[.,:]?(?: |$)/);
+  const own = zone.problems.find((text) => wordsOf(text).includes(name));
+  // If tenants compete for a name, the problem has only the first address that was left out.
+  const isOfOther = wordsOf(own).some((word) => word !== ip && parseAddress(word));
+  const problem = zone.error ?? (isOfOther ? undefined : own);
   if (problem !== undefined) return brokenBy(scope, problem, `ippool cannot update ${name} in the DNS server`);
-  const isCertain = zone.failed_names === zone.problems.length && zone.lag_seconds <= MAX_LAG;
+  const isCertain = !isOfOther && zone.failed_names === zone.problems.length && zone.lag_seconds <= MAX_LAG;
   return isCertain ? ok(name) : unknown(`The DNS server lacks some updates, which may include ${name}`);
 }

@@ -19,6 +19,8 @@ export interface GuestAddress extends Place {
   readonly lease?: 'current' | 'earlier' | 'never' | 'none';
   /** The MAC that answered a probe; null if none did. Absent: not probed, or as the lease suggests. */
   readonly answer?: string | null;
+  /** The first of its DNS names that dnsmasq withholds from it, or that is also the host name of another VM. */
+  readonly name_fault?: { readonly name: string; readonly kind: 'withheld' | 'shared' };
 }
 
 /** A reason why dnsmasq does not serve some addresses. */

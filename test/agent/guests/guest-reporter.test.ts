@@ -17,7 +17,7 @@ function startReporter(t: TestContext, count: number) {
         reports.push(report);
       },
     },
-    book: { segments: [] },
+    book: { segments: [], userOf: () => undefined },
     records: { all },
     log: { info: () => undefined, warn: () => undefined },
     now: () => Date.now(),

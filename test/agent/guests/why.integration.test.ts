@@ -156,6 +156,17 @@ describe('ippool why, with agents', { skip: missingHost() }, () => {
     await assertWhy(idOf(21), 'DNS name', /"my_vm"/);
   });
 
+  it('names a host name or an alias that another VM has, until it is free', async () => {
+    await declare(22, { aliases: ['www', 'web23'] });
+    await declare(23);
+    await until(idOf(22), 'is taken');
+    await assertWhy('web22', 'DNS name', /web23\.vm\.test is taken.*--aliases/s);
+    await declare(23, { hostname: 'web22' });
+    await until(idOf(22), 'web22.vm.test also resolves');
+    await declare(23, { hostname: 'apart' });
+    await until(idOf(22), '"broken":null.*web22.vm.test, www.vm.test, web23.vm.test');
+  });
+
   it('names a dnsmasq that is down', async () => {
     await stopDnsmasq();
     await until('linked', '"broken":"dnsmasq"');
@@ -207,5 +218,11 @@ describe('ippool why, with serve --dnsmasq', { skip: missingHost() }, () => {
     await until('web', '"lease","status":"unknown"');
     await lease(HEALTHY);
     await assertWhy('web', undefined, /ok +Lease/);
+  });
+
+  it('names a host name that two VMs have', async () => {
+    for (const id of ['a', 'b'])
+      await api('PUT', `vms/${id}`, { hostname: 'twin', nics: [{ name: 'eth0', networks: ['lan'], mac: 'auto' }] });
+    await assertWhy('a', 'DNS name', /twin also resolves/);
   });
 });

@@ -131,12 +131,15 @@ describe('the chain of a VM', () => {
 
   it("includes the site's DNS server", () => {
     const network = { settings: { meta: { domain: 'vm.test' } } };
-    const subject = { scope: {}, network, allocation: { size: 1n, attributes: { hostname: 'web' } } };
+    const attributes = { hostname: 'web', meta: { aliases: ['www'] } };
+    const subject = { scope: {}, network, ip: ADDRESS.ip, allocation: { size: 1n, attributes } };
     const zone = { zone: 'vm.test', lag_seconds: 0, error: null, failed_names: 0, problems: [] };
     const statusOf = (more: object, active = true) =>
       nameLink({ siteDns: () => ({ active, zones: [{ ...zone, ...more }] }) }, subject, {})?.status;
     assert.equal(statusOf({ failed_names: 1, problems: ['myweb.vm.test is taken'] }), 'ok');
     assert.equal(statusOf({ failed_names: 1, problems: ['web.vm.test is taken'] }), 'broken');
+    assert.equal(statusOf({ failed_names: 1, problems: ['www.vm.test is taken, so 10.9.0.2 is left out'] }), 'broken');
+    assert.equal(statusOf({ failed_names: 1, problems: ['web.vm.test is taken, so 10.8.0.2 is left out'] }), 'unknown');
     assert.equal(statusOf({ error: 'No answer' }), 'broken');
     assert.deepEqual([statusOf({ failed_names: 21 }), statusOf({}, false)], ['unknown', 'unknown']);
   });

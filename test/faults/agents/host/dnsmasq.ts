@@ -51,6 +51,7 @@ export class Dnsmasq {
     const hasFiles = () => this.entries !== undefined;
     return {
       files: {
+        nameFaultAt: () => undefined,
         set(ip, entry) {
           isChanged ||= (['mac', 'name', 'isTemporary'] as const).some((key) => wanted.get(ip)?.[key] !== entry?.[key]);
           if (entry) wanted.set(ip, entry);

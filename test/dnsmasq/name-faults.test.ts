@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { NameClaims } from '../../src/dnsmasq/name-claims.ts';
+import { Domains } from '../../src/net/host-name.ts';
+
+const RED = { domain: 'vm.test', realm: 'red' };
+const BLUE = { domain: 'vm.test', realm: 'blue' };
+const LAB = { domain: 'lab.vm.test', realm: 'blue' };
+
+/** The kind of fault of each entry, all of different VMs. */
+function faultsOf(...given: object[]) {
+  const claims = new NameClaims();
+  const entries = given.map((each, index) => ({ ip: `10.9.0.${index}`, subnet: RED, ...each }));
+  for (const entry of entries) claims.set(entry.ip, entry, new Domains([RED, BLUE, LAB]));
+  claims.settle(() => false);
+  return entries.map((entry) => claims.faultOf(entry, [entry.ip])?.kind);
+}
+
+describe('the fault of a name', () => {
+  it('concerns only the tenant that came second', () => {
+    assert.deepEqual(faultsOf({ name: 'web' }, { name: 'web', subnet: BLUE }), [undefined, 'withheld']);
+  });
+
+  it("includes a name in another network's domain", () => {
+    assert.deepEqual(faultsOf({ name: 'db.lab' }), ['withheld']);
+  });
+
+  it('includes a shared host name, but not a shared alias', () => {
+    assert.deepEqual(faultsOf({ name: 'web' }, { name: 'WEB' }), ['shared', 'shared']);
+    assert.deepEqual(faultsOf({ aliases: ['www'] }, { aliases: ['www'] }), [undefined, undefined]);
+  });
+});
