@@ -1,23 +1,22 @@
 import { CONFIG_FORMATS } from '../../api/config-formats.ts';
-import type { DeclaredVm, MovedVm, Vm, VmRequest } from '../../client/client.ts';
+import type { DeclaredVm, Vm } from '../../client/client.ts';
 import { VM_WIDTH } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { exitCodeOf } from '../exit.ts';
 import { formerVmIdOf, vmIdOf, warnOfNamesake } from '../find-vm.ts';
-import { NAME_FLAGS, nameFacts, namesIn } from '../metadata.ts';
+import { NAME_FLAGS, namesIn } from '../metadata.ts';
+import { nicsOf } from '../nic-flags.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
 import { writeSeed } from '../seed.ts';
-
-type NicRequest = VmRequest['nics'][number];
+import { describeMove, factsOf, releasesOf, titleOf } from '../vm-facts.ts';
 
 const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' };
 const DRY_RUN_FLAG: Flag = { name: 'dry-run', kind: 'switch', help: 'Show the result without changing anything' };
 const FAMILIES = { '4': 4, '6': 6 } as const;
-const NIC_KEYS = ['network', 'mac', 'ip', 'pool', 'vrf', 'primary'] as const;
 
 const VMS: Listed<Vm> = {
   none: 'No VMs found.',
@@ -279,92 +278,4 @@ export const VM_COMMANDS: readonly Command[] = [vmSet, vmShow, vmList, vmConfig,
 
 function optionsOf(input: Input): { readonly vrf: string | undefined; readonly dry_run: boolean | undefined } {
   return { vrf: input.text('vrf'), dry_run: input.switch('dry-run') };
-}
-
-function titleOf(text: string, { dry_run }: { readonly dry_run: boolean }): string {
-  return dry_run ? `${text} (dry run, nothing was changed)` : text;
-}
-
-function describeMove(vm: MovedVm, host: string): string {
-  const { vm_id, hostname, moved_from } = vm;
-  const name = hostname === null || hostname === vm_id ? vm_id : `${vm_id} (${hostname})`;
-  const source = moved_from === null ? '' : ` from ${moved_from}`;
-  return titleOf(moved_from === host ? `VM ${name} stays on ${host}` : `VM ${name} moved${source} to ${host}`, vm);
-}
-
-function releasesOf({ released }: DeclaredVm): [string, string][] {
-  const dropped = released.filter(({ replaced_by }) => replaced_by === undefined);
-  const replaced = released.filter(({ replaced_by }) => replaced_by !== undefined);
-  return [
-    ['Released', dropped.map(({ ip }) => ip).join(', ')],
-    ...replaced.map(({ ip, network_id, reservation }): [string, string] => [
-      'Replaced',
-      reservation === undefined
-        ? `${ip}, which stays held until the guest has stopped or has renewed the lease of its new address`
-        : `${ip}, which stays reserved. When the guest no longer uses it, run: ippool reservation delete ${ip} --network ${network_id}`,
-    ]),
-  ];
-}
-
-function factsOf({ hostname, linked_uuid, host, migrating_to, nics, ...names }: Vm): [string, string | undefined][] {
-  return [
-    ['Hostname', hostname ?? undefined],
-    ...nameFacts(names),
-    ['Linked to', linked_uuid],
-    ['Host', host ?? undefined],
-    ['Migrating to', migrating_to ?? undefined],
-    ...nics.map(({ name, mac, primary, addresses }): [string, string] => [
-      name === '' ? 'NIC' : `NIC ${name}`,
-      [
-        ...addresses.map(describeAddress),
-        ...(mac === null ? [] : [`MAC ${mac}`]),
-        ...(primary ? ['primary'] : []),
-      ].join(', '),
-    ]),
-  ];
-}
-
-function describeAddress(address: Vm['nics'][number]['addresses'][number]): string {
-  const { ip, end_ip, prefix_length, floating, replaced_by, expires_at } = address;
-  return [
-    end_ip === undefined ? `${ip}/${prefix_length}` : `${ip}-${end_ip}`,
-    ...(floating ? ['(floating)'] : []),
-    ...(replaced_by === undefined ? [] : [`(replaced by ${replaced_by})`]),
-    ...(expires_at === null ? [] : [`(expires ${expires_at})`]),
-  ].join(' ');
-}
-
-function nicsOf(input: Input): NicRequest[] {
-  const [networks, parts] = [input.list('network'), input.list('nic')];
-  const details = defined({ mac: input.text('mac'), ips: input.list('ip'), pool: input.text('pool') });
-  if (networks && parts) throw flagError('nic', 'cannot be combined with --network');
-  if (networks) return [{ name: 'eth0', networks, ...details }];
-  if (!parts && details.ips) throw flagError('ip', 'needs --network, or --replace to change the address of a VM');
-  if (!parts) throw missingInputError('the NICs of the VM', 'vm set web1 --network lan');
-  if (Object.keys(details).length > 0) throw flagError('nic', 'cannot be combined with --mac, --ip, or --pool');
-  return parseNics(parts);
-}
-
-/** @param parts the values of all --nic flags, split at commas. A part without `=` is a name, and begins the next NIC. */
-function parseNics(parts: readonly string[]): NicRequest[] {
-  const nics: NicRequest[] = [];
-  for (const part of parts) {
-    const [, key, value = ''] = /^([^=]*)=(.*)$/.exec(part) ?? [];
-    const nic = nics.at(-1);
-    if (key === undefined) nics.push({ name: part, networks: [] });
-    else if (!nic) throw flagError('nic', 'must begin with the name of the NIC, such as eth0,network=lan');
-    else if (value === '') throw flagError('nic', `has no value for ${key}`);
-    else if (key === 'network') nic.networks.push(value);
-    else if (key === 'ip') nic.ips = [...(nic.ips ?? []), value];
-    else if (key === 'primary' && /^(?:yes|no|true|false)$/.test(value))
-      nic.primary = value === 'yes' || value === 'true';
-    else if (key === 'primary') nic.primary_networks = [...(nic.primary_networks ?? []), value];
-    else if (key !== 'mac' && key !== 'pool' && key !== 'vrf')
-      throw flagError('nic', `has the unknown key ${key}: use ${NIC_KEYS.join(', ')}`);
-    else if (key in nic) throw flagError('nic', `has ${key} twice for ${nic.name}`);
-    else nic[key] = value;
-  }
-  const bare = nics.find(({ networks }) => networks.length === 0);
-  if (bare) throw flagError('nic', `needs a network for ${bare.name}, such as ${bare.name},network=lan`);
-  return nics;
 }
