@@ -11,7 +11,7 @@ export function nicsOf(input: Input): NicRequest[] {
   const details = defined({ mac: input.text('mac'), ips: input.list('ip'), pool: input.text('pool') });
   if (networks && parts) throw flagError('nic', 'cannot be combined with --network');
   if (networks) return [{ name: 'eth0', networks, ...details }];
-  if (!parts && details.ips) throw flagError('ip', 'needs --network, or --replace to change the address of a VM');
+  if (!parts && input.list('ip')) throw flagError('ip', 'needs --network, or --replace to change the address of a VM');
   if (!parts) throw missingInputError('the NICs of the VM', 'vm set web1 --network lan');
   if (Object.keys(details).length > 0) throw flagError('nic', 'cannot be combined with --mac, --ip, or --pool');
   return parseNics(parts);

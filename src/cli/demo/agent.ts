@@ -24,7 +24,7 @@ export class DemoAgent {
 
   async register(confirmed: string[] = []): Promise<void> {
     const { networks } = await this.#hosts.report(this.#host, {
-      bindings: BRIDGES.map((names) => ({ networks: names })),
+      bindings: BRIDGES.map((names) => ({ networks: [...names] })),
       confirmed,
       reports_guests: true,
       subnets: this.#networks.map(({ vrf, cidr }) => ({ vrf, cidr, needs: [] })),

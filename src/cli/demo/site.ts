@@ -18,8 +18,8 @@ export interface DemoVm {
 export const DAYS = 42;
 export const HOSTS = ['hv1', 'hv2', 'hv3', 'hv4'] as const;
 
-const SERVED = { site: 'ams1', gateway: 'first', unique_mac: true, domain: 'ams1.example.net' };
-const PRODUCTION = { ...SERVED, environment: 'production' };
+const SERVED = { site: 'ams1', gateway: 'first', unique_mac: true, domain: 'ams1.example.net' } as const;
+const PRODUCTION = { ...SERVED, environment: 'production' } as const;
 
 export const NETWORKS: readonly NetworkRequest[] = [
   { name: 'ams1', cidr: '10.20.0.0/21', kind: 'container', description: 'Data center' },
@@ -31,12 +31,18 @@ export const NETWORKS: readonly NetworkRequest[] = [
   { name: 'dmz', cidr: '10.20.4.0/28', vlan: 30, description: 'Reachable from outside', ...PRODUCTION },
 ];
 
-const SERVERS = ['servers', 'servers6'];
+const SERVERS = ['servers', 'servers6'] as const;
 /** The networks of each bridge. All hosts have the same bridges. */
-export const BRIDGES = [SERVERS, ['build'], ['staging'], ['storage'], ['dmz']];
+export const BRIDGES = [SERVERS, ['build'], ['staging'], ['storage'], ['dmz']] as const;
 
 /** VMs of one kind: how many there were at first, how many there are today, and the networks of each NIC. */
-type Group = readonly [name: string, description: string, before: number, today: number, ...nics: string[][]];
+type Group = readonly [
+  name: string,
+  description: string,
+  before: number,
+  today: number,
+  ...nics: (readonly string[])[],
+];
 
 const GROUPS: readonly Group[] = [
   ['web', 'Shop front end', 8, 14, SERVERS],
@@ -67,7 +73,7 @@ export function demoVms(): DemoVm[] {
         host: hosts[index % hosts.length] ?? HOSTS[0],
         nics: nics.map((networks, nic) => ({
           mac: `52:54:00${digest.toString('hex', 16 + 3 * nic, 19 + 3 * nic).replaceAll(/../g, ':$&')}`,
-          networks,
+          networks: [...networks],
         })),
         age: DAYS * (1 - progress),
       };
