@@ -36,6 +36,11 @@ export function configurationOf(pid: number): Configuration {
   return parseConfiguration(textOf(`/proc/${pid}/cmdline`).split('\0').slice(1));
 }
 
+/** The configuration that the dnsmasq service of a distribution would have. */
+export function systemConfiguration(): Configuration {
+  return parseConfiguration(['--conf-dir=/etc/dnsmasq.d']);
+}
+
 /** Follows a command line into the files that it names. */
 export function parseConfiguration(args: readonly string[]): Configuration {
   const options = args.flatMap((arg, index): [string, string][] => {

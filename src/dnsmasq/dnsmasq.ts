@@ -3,7 +3,14 @@ import { join, resolve } from 'node:path';
 import { PoolError } from '../errors.ts';
 import { lockFolder } from '../host/folder.ts';
 import { type Cidr, formatCidr, parseCidr } from '../net/cidr.ts';
-import { type Configuration, configurationOf, isDynamicIn, isStaticFor, staticHostsOf } from './configuration.ts';
+import {
+  type Configuration,
+  configurationOf,
+  isDynamicIn,
+  isStaticFor,
+  staticHostsOf,
+  systemConfiguration,
+} from './configuration.ts';
 import {
   drainDhcp,
   hasTentativeAddress,
@@ -83,6 +90,7 @@ export class Dnsmasq {
     this.files = this.#files = new Files(dir, own, {
       ownAddresses: readOwnAddresses,
       leaseEnds: () => this.#leaseEnds(),
+      hasOtherServersFile: () => this.#hasOtherServersFile(),
     });
     this.#localNames = new LocalNames(this.#files);
   }
@@ -226,6 +234,13 @@ export class Dnsmasq {
       source === 'foreign' ? ranges.some((range) => isStaticFor(cidr, range)) : source === 'current';
     this.#loaded = new Set(written.filter(isLoaded).map(({ cidr }) => formatCidr(cidr)));
     return this.#misconfiguration(this.#configuration, source);
+  }
+
+  /** Reads the files again, because what matters is the next start of dnsmasq. */
+  #hasOtherServersFile(): boolean {
+    const pid = findDnsmasq(this.#pidFile);
+    if (pid === undefined) return this.isNew && systemConfiguration().serverFiles.length > 0;
+    return configurationOf(pid).serverFiles.length > (this.isNew ? 0 : 1);
   }
 
   #sourceOf({ files }: Configuration): Source {

@@ -8,7 +8,7 @@ import { Domains } from '../net/host-name.ts';
 import { isReloadCheaper } from './cost.ts';
 import type { Entry, OwnFiles, Subnet } from './entry.ts';
 import { createFolder, FILES_PER_TURN, Folder, readIfExists, writeNoticed, writeUnnoticed } from './folder.ts';
-import { configText, dhcpLine, hostsLine, macIn, namesIn, quoted } from './format.ts';
+import { configText, dhcpLine, hostsLine, includeLine, macIn, namesIn, serversFileLine } from './format.ts';
 import { MacClaims, type MacConflict, type Surroundings } from './mac-claims.ts';
 import { NameClaims, type NameFault } from './name-claims.ts';
 import { nicOptionLines, optionLines } from './options.ts';
@@ -25,6 +25,11 @@ export interface Change {
   readonly needsReload?: boolean;
   /** Whether a name has been removed or replaced. */
   readonly dropsName?: boolean;
+}
+
+interface FileSurroundings extends Surroundings {
+  /** Whether dnsmasq is known to have a `servers-file` besides the one in our configuration file. */
+  readonly hasOtherServersFile: () => boolean;
 }
 
 /** The new text of a file; undefined: it is removed. */
@@ -59,15 +64,17 @@ export class Files {
   #domains = new Domains();
   readonly #claims = new NameClaims();
   readonly #macs = new MacClaims();
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: FileSurroundings;
   #entries = new Map<string, Entry>();
   /** The addresses whose files may be out of date. */
   readonly #dirty = new Set<string>();
   #isAllDirty = false;
   #needsScan = true;
+  /** As of the last scan. */
+  #hasOtherServersFile = false;
 
   /** @param dir absolute */
-  constructor(dir: string, own: OwnFiles, surroundings: Surroundings) {
+  constructor(dir: string, own: OwnFiles, surroundings: FileSurroundings) {
     this.#surroundings = surroundings;
     this.#dir = dir;
     this.#own = own;
@@ -202,29 +209,35 @@ export class Files {
 
   async #scan(): Promise<void> {
     createFolder(this.#dir);
+    this.#hasOtherServersFile = this.#surroundings.hasOtherServersFile();
     const tags = tagsText();
     if (readIfExists(this.tagsPath) !== tags) writeNoticed(this.tagsPath, tags);
     if (!existsSync(this.localNamesPath)) writeNoticed(this.localNamesPath, '');
     for (const folder of [this.#dhcp, this.#hosts, this.#options]) {
       // A running dnsmasq does not watch a new folder. A new configuration file shows that it needs a restart.
-      if (folder.create()) writeNoticed(this.configPath, this.#configTexts().withTags);
+      if (folder.create()) writeNoticed(this.configPath, this.#configAfter(readIfExists(this.configPath)));
       await folder.scan();
     }
     this.#needsScan = false;
     this.#isAllDirty = true;
   }
 
-  #configTexts(): { readonly withoutTags: string; readonly withTags: string } {
-    const withoutTags = configText(this.#dir, this.#subnets, this.#own);
-    const additions = `servers-file=${quoted(this.localNamesPath)}\nconf-file=${quoted(this.tagsPath)}\n`;
-    return { withoutTags, withTags: withoutTags + additions };
+  /**
+   * dnsmasq does not start with two `servers-file` settings, and we may not see all of its configuration. So only a new file gets that
+   * line, and an existing one at most keeps it.
+   */
+  #configAfter(current: string | undefined): string {
+    const line = serversFileLine(this.localNamesPath);
+    const hasLine = !this.#hasOtherServersFile && (current?.includes(line) ?? true);
+    return configText(this.#dir, this.#subnets, this.#own) + (hasLine ? line : '') + includeLine(this.tagsPath);
   }
 
   /** The file of an earlier release lacks the tags. It stays until they are needed, so that an upgrade needs no restart of dnsmasq. */
   #updateConfig(): void {
-    const { withoutTags, withTags } = this.#configTexts();
     const current = readIfExists(this.configPath);
-    if (current !== withTags && (current !== withoutTags || this.needsTags)) writeNoticed(this.configPath, withTags);
+    if (current === configText(this.#dir, this.#subnets, this.#own) && !this.needsTags) return;
+    const text = this.#configAfter(current);
+    if (text !== current) writeNoticed(this.configPath, text);
   }
 
   #writeSubnets(onChange: (change: Change) => void): void {

@@ -61,6 +61,14 @@ export function configText(dir: string, subnets: readonly Subnet[], { pidFile, l
   return `${lines.join('\n')}\n`;
 }
 
+export function serversFileLine(path: string): string {
+  return `servers-file=${quoted(path)}\n`;
+}
+
+export function includeLine(path: string): string {
+  return `conf-file=${quoted(path)}\n`;
+}
+
 /** A static range, from which dnsmasq never picks an address by itself. Its tag selects the options of the subnet. */
 function rangeLine(cidr: Cidr): string {
   const start = `dhcp-range=set:${tagOf(cidr)},${formatAddress(cidr.family, cidr.base)},static`;

@@ -17,7 +17,11 @@ function setUp(t: TestContext) {
   const dir = mkdtempSync(join(tmpdir(), 'ippool-files-'));
   t.after(() => rmSync(dir, { recursive: true }));
   const open = (entries: readonly Entry[]) => {
-    const files = new Files(dir, {}, { ownAddresses: assert.fail, leaseEnds: assert.fail });
+    const files = new Files(
+      dir,
+      {},
+      { ownAddresses: assert.fail, leaseEnds: assert.fail, hasOtherServersFile: () => false },
+    );
     files.replace([A, B], entries);
     return files;
   };
@@ -37,7 +41,7 @@ describe('the options of a NIC', () => {
     const { dir, open, write } = setUp(t);
     await write(open([entry]));
     const path = join(dir, 'ippool.conf');
-    const [current, earlier] = [readFileSync(path, 'utf8'), configText(dir, [A, B])];
+    const [current, earlier] = [readFileSync(path, 'utf8').replace(/^servers-file=.*\n/m, ''), configText(dir, [A, B])];
     assert.notEqual(current, earlier);
     writeFileSync(path, earlier);
     const files = open([entry]);

@@ -32,7 +32,7 @@ function setUp(t: TestContext, pair: readonly Entry[]) {
     });
   const leaseEnds = () => Promise.resolve(({ ip }: Entry) => host.leases[ip] ?? 0);
   const open = (...entries: Entry[]) => {
-    const files = new Files(dir, {}, { ownAddresses, leaseEnds });
+    const files = new Files(dir, {}, { ownAddresses, leaseEnds, hasOtherServersFile: () => false });
     files.replace([], entries);
     return files;
   };

@@ -7,6 +7,7 @@ import { Host, missingHost, withLibrariesOf } from './host.ts';
 
 const DIR = '/var/lib/dnsmasq';
 const SERVE = `ippool serve --network 10.88.0.0/24 --data data --dnsmasq ${DIR}`;
+const OUR_SERVERS = `--servers-file=${DIR}/local-names`;
 const IN_GUEST = 'nsenter --net=/run/netns/guest';
 const UPSTREAM_NAMES = ['printer.vm.test', 'app.web1.vm.test'];
 const macOf = (number: number) => `52:54:00:00:0a:${number}`;
@@ -97,14 +98,14 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     await host.run(`echo >> ${DIR}/ippool.conf`);
     await host.crash();
     await host.serve(SERVE);
-    await restartDnsmasq();
+    await restartDnsmasq(OUR_SERVERS);
     assert.equal(await leasedName(20), 'new');
     await host.machine.until(`! ${IS_FORWARDED}`);
   });
 
   it('reach the guests of dnsmasq 2.85 too, which goes on forwarding', async () => {
     host.install('dnsmasq', `${withLibrariesOf(cached('dnsmasq'))} ${cached('dnsmasq-2.85')}/usr/sbin/dnsmasq`);
-    await restartDnsmasq();
+    await restartDnsmasq(OUR_SERVERS);
     assert.equal(await leasedName(12), '4711');
     await host.machine.until(IS_FORWARDED);
   });
