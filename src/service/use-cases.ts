@@ -53,7 +53,7 @@ import { DecisionChecks, type DecisionChecksOptions } from './core/checks.ts';
 import type { LocalDhcp } from './core/dhcp-servers.ts';
 import { GrowthGuard } from './core/growth-guard.ts';
 import { Gate, type GateOptions } from './core/gate.ts';
-import { NameWarnings } from './core/name-warnings.ts';
+import { NameWarnings } from './vms/name-warnings.ts';
 import { Quotas } from './core/quotas.ts';
 import { RealizationGuard } from './cloud/realization/guard.ts';
 import { type RealizationTasks, type RealizationUseCases, realizationUseCases } from './cloud/realization/use-cases.ts';

@@ -1,6 +1,7 @@
 import { isTenantEvent } from '../access/tenant-table.ts';
 import { type Address, parseAddress } from '../net/address.ts';
 import { dnsName, Domains, isInDomain, type NameSpace, type QualifiedNames } from '../net/host-name.ts';
+import { reverseName } from '../net/reverse-name.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { RenumberingTable } from '../plan/renumbering/table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
@@ -184,12 +185,4 @@ function isSame(a: Published | undefined, b: Published | undefined): boolean {
 
 function domainOf({ settings }: Network): string | undefined {
   return settings.meta?.domain;
-}
-
-/** @param prefixLength for the smallest reverse domain that contains a network */
-function reverseName({ family, value }: Address, prefixLength = Infinity): string {
-  const [count, bits, radix, suffix] = family === 4 ? [4, 8, 10, 'in-addr.arpa'] : [32, 4, 16, 'ip6.arpa'];
-  const labels = Array.from({ length: count }, (_, index) => BigInt.asUintN(bits, value >> BigInt(index * bits)));
-  const fixed = labels.slice(Math.max(0, count - Math.floor(prefixLength / bits)));
-  return [...fixed.map((label) => label.toString(radix)), suffix].join('.');
 }

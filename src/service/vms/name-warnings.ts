@@ -4,8 +4,8 @@ import { dnsName, Domains, type GivenNames, isLabel, type NameSpace } from '../.
 import type { PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
-import type { Scope } from './scope.ts';
-import type { Visibility } from './visibility.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
 
 /** The size of a header is limited. */
 const MAX_WARNINGS = 3;
