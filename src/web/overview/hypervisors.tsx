@@ -4,7 +4,7 @@ import { amount } from '../parts.tsx';
 import { HostLink } from '../vms/vm-link.tsx';
 import { Panel } from './panels.tsx';
 
-const SHOWN = 6;
+const SHOWN = 5;
 
 /** The hypervisors with the most VMs. */
 export function Hypervisors({ hosts }: Pick<NonNullable<Summary['vms']>, 'hosts'>) {

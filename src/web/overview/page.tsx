@@ -28,7 +28,9 @@ export function OverviewPage(props: PageProps) {
   const isDrawn = useDrawn(summary);
   if (!summary) return <Problem error={error} />;
   const isEmpty = summary.networks === 0 && key === '{}';
-  const { cluster } = summary;
+  const { cluster, fullest, containers } = summary;
+  // The left column has room for ten rows, and a container takes two.
+  const hasRoomLeft = fullest.length + 2 * containers.length <= 10;
   return (
     <div class="overview">
       <h1 class="hidden">Overview</h1>
@@ -53,7 +55,7 @@ export function OverviewPage(props: PageProps) {
             <div>
               <FillingFirst {...forecast} fullest={summary.fullest} />
               <Fullest fullest={summary.fullest} isCalm={forecast.value?.networks.length === 0} />
-              <Containers containers={summary.containers} />
+              {hasRoomLeft && <Containers containers={containers} />}
             </div>
             <div>
               <Created days={forecast.value?.days ?? []} />
@@ -63,6 +65,7 @@ export function OverviewPage(props: PageProps) {
             <div>
               {cluster && <Nodes cluster={cluster} />}
               {recent && isDrawn && <Changes changes={recent.changes} />}
+              {!hasRoomLeft && <Containers containers={containers} />}
             </div>
           </div>
           <Command path={`/api/v1/summary?${new URLSearchParams([...route.query, ['vms', 'true']]).toString()}`} />
