@@ -1,7 +1,8 @@
 import { addressField, cidrField, invalid, macField } from '../../api/fields.ts';
 import { METADATA_FIELDS, type MetadataField } from '../../api/metadata-fields.ts';
-import { formatAddress } from '../../net/address.ts';
+import { BITS, formatAddress } from '../../net/address.ts';
 import { formatCidr } from '../../net/cidr.ts';
+import { findSpecialUse } from '../../net/special-use.ts';
 import type { MetadataChange, Route } from '../../service/networks/networks.ts';
 
 const FIELDS: readonly (readonly [string, MetadataField])[] = Object.entries(METADATA_FIELDS);
@@ -26,9 +27,9 @@ export function takeMetadata<Body extends object>(body: Body): { meta: MetadataC
 /** Addresses in their one spelling. The schemas have checked everything else. */
 function canonical(name: string, value: unknown): unknown {
   if (value === null) return null;
-  if (name === 'dns_servers' || name === 'ntp_servers')
-    return (value as string[]).map((text) => addressText(name, text));
-  if (name === 'boot_server') return addressText(name, value as string);
+  if (name === 'dns_servers') return (value as string[]).map((text) => addressText(name, text));
+  if (name === 'ntp_servers') return (value as string[]).map((text) => serverText(name, text));
+  if (name === 'boot_server') return serverText(name, value as string);
   if (name === 'routes') return (value as Route[]).map(routeOf);
   if (name === 'fixed_macs') return fixedMacsOf(value as Record<string, string>);
   return value;
@@ -47,6 +48,14 @@ function fixedMacsOf(requested: Readonly<Record<string, string>>): Record<string
 function addressText(field: string, text: string): string {
   const { family, value } = addressField(field, text);
   return formatAddress(family, value);
+}
+
+/** A server that guests can reach. Clouds offer time at link-local addresses. `dns_servers` stays unchecked, for compatibility. */
+function serverText(field: string, text: string): string {
+  const { family, value } = addressField(field, text);
+  const use = findSpecialUse({ family, base: value, prefixLength: BITS[family] });
+  if (!use || use.name === 'link-local') return formatAddress(family, value);
+  throw invalid(field, `${text} is in ${use.cidr} (${use.name}); use the address of a server`);
 }
 
 function routeOf({ to, via }: Route): Route {
