@@ -73,8 +73,8 @@ export class Dnsmasq {
   #loaded: ReadonlySet<string> = new Set();
   #pid: number | undefined;
   #version = NaN;
-  /** Whether the current pass has changed no file. */
-  #isUnchanged = true;
+  /** How many changes of the files there have been. */
+  #changes = 0;
   #configuration: Configuration | undefined;
   #isBehind = true;
   #isServing = false;
@@ -207,7 +207,7 @@ export class Dnsmasq {
   async #pass(): Promise<string | undefined> {
     // Subnets that are set during this pass may not be in the files yet.
     const written = this.#files.subnets;
-    this.#isUnchanged = true;
+    const changes = this.#changes;
     await this.#files.write(this.#note, () => parseLeases(this.#readLeases()).length);
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) {
@@ -222,7 +222,7 @@ export class Dnsmasq {
     }
     if (pid !== this.#pid || !this.#configuration) this.#configuration = configurationOf(pid);
     this.#staticConflicts = this.#files.conflictsWith(staticHostsOf(this.#configuration));
-    if (pid === this.#pid && this.#isUnchanged)
+    if (pid === this.#pid && this.#changes === changes)
       this.#needsReload ||= this.#localNames.update(this.#configuration, this.#version);
     // A process that we have not reloaded yet may still know files that were removed before a crash.
     if (pid !== this.#pid || this.#needsReload) this.#reload(pid);
@@ -272,7 +272,7 @@ export class Dnsmasq {
 
   readonly #note = ({ ip, formerMac, needsReload = false, dropsName = false }: Change): void => {
     this.#isSettled = false;
-    this.#isUnchanged = false;
+    this.#changes++;
     this.#needsReload ||= needsReload;
     this.#hasDroppedName ||= dropsName;
     if (ip !== undefined) this.#changed.set(ip, this.#changed.get(ip) ?? formerMac);

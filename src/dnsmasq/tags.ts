@@ -8,7 +8,7 @@ import { type Cidr, formatCidr } from '../net/cidr.ts';
 export const UEFI_TAG = 'ippool-uefi';
 
 /** The values of option 93 for UEFI on x86, x64 (two values), ARM, ARM64, and RISC-V 64. */
-const UEFI_ARCHITECTURES = [6, 7, 9, 10, 11, 27];
+const UEFI_ARCHITECTURES = [6, 7, 9, 10, 11, 27] as const;
 
 /** The range of a subnet sets it. */
 export function tagOf(cidr: Cidr): string {
