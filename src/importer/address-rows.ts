@@ -11,6 +11,7 @@ import { parseMetadata } from '../api/metadata-text.ts';
 import { commonOf, flagOf, FREE, wholeOf } from './cells.ts';
 import type { Converted, ImpliedNetwork } from './file-rows.ts';
 import type { VrfNames } from './foreign-names.ts';
+import { aliasesAmong, ptrIn } from './further-names.ts';
 import type { Layout } from './layout.ts';
 import type { ReadChoices } from './choices.ts';
 import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
@@ -121,8 +122,8 @@ export class AddressRows {
       labels: labels && (parseMetadata(METADATA_FIELDS.labels, labels) ?? labels),
       floating: flagOf(values.floating),
       host: values.host,
-      aliases: values.aliases?.match(/[^\s,;]+/g) ?? undefined,
-      ptr: values.ptr,
+      aliases: values.aliases && aliasesAmong(values.aliases.match(/[^\s,;]+/g) ?? [], changes),
+      ptr: values.ptr && ptrIn(values.ptr, changes),
     };
     return { item, changes };
   }

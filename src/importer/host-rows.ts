@@ -5,6 +5,7 @@ import { addressIn, macIn, withoutPadding } from '../input/spelling.ts';
 import { parseCidr } from '../net/cidr.ts';
 import { choiceError } from './choices.ts';
 import { type Converted, FileRows } from './file-rows.ts';
+import { aliasesAmong } from './further-names.ts';
 import type { ReadOptions } from './table-rows.ts';
 
 /**
@@ -29,15 +30,17 @@ export function rowsOfHosts({ hosts, networks, skipped }: StaticHosts, options: 
   return rows;
 }
 
-function requestOf({ ip: text, mac, name, hostname = name, aliases = [] }: StaticHost, vm_id?: string): Converted {
+function requestOf(
+  { ip: text, mac, name, hostname = name, otherNames = [], unread = [] }: StaticHost,
+  vm_id?: string,
+): Converted {
   const [ip, prefix] = [addressIn(text.split('/')[0] ?? ''), text.includes('/') ? text : undefined];
   if (ip === undefined || (prefix !== undefined && !parseCidr(prefix)))
     return { invalid: `${quoted(text)} is not an IP address`, field: 'ip' };
   const changes = [
     ...(withoutPadding(text) === text ? [] : [`${text} is read as decimal`]),
-    ...(aliases.length === 0
-      ? []
-      : [`without ${quoted(aliases.join(' '))}: only the first name and the first MAC are read`]),
+    ...(unread.length === 0 ? [] : [`without ${quoted(unread.join(' '))}: only DNS names and the first MAC are read`]),
   ];
-  return { item: { ip, prefix, vm_id, hostname, mac: mac && (macIn(mac) ?? mac) }, changes };
+  const aliases = aliasesAmong(otherNames, changes);
+  return { item: { ip, prefix, vm_id, hostname, aliases, mac: mac && (macIn(mac) ?? mac) }, changes };
 }

@@ -142,8 +142,8 @@ function refuseTypos(columns: readonly Column[], known: readonly string[], file:
   for (const { heading, field, isChosen } of columns) {
     const name = plainOf(heading);
     const suggestion = field === undefined && !isChosen ? suggestionFor(name, known, isPresent) : undefined;
-    // These only help to find the network, so a similar heading, such as subnet_id, is no reason to stop.
-    if (suggestion === undefined || /^(?:subnet|netmask|gateway|floating)$/.test(suggestion)) continue;
+    // A row is complete without these, so a similar heading, such as subnet_id, is no reason to stop.
+    if (suggestion === undefined || /^(?:subnet|netmask|gateway|floating|aliases|ptr)$/.test(suggestion)) continue;
     const remedy = `add --map '${heading}=${suggestion}' or --map '${heading}=${IGNORE}'`;
     throw fileError(file, `has the unknown column ${name} (did you mean ${suggestion}?): ${remedy}`);
   }

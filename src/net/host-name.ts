@@ -1,5 +1,7 @@
 const LABEL = /^(?!-)[a-z\d-]{1,63}(?<!-)$/i;
 const MAX_LENGTH = 253;
+/** Of one address. */
+export const MAX_ALIASES = 16;
 
 /** Whether a text is a host name without a dot. */
 export function isLabel(text: string): boolean {

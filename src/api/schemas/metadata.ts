@@ -1,4 +1,5 @@
 import * as Type from 'typebox';
+import { MAX_ALIASES } from '../../net/host-name.ts';
 import { METADATA_FIELDS, type MetadataField, type MetadataName } from '../metadata-fields.ts';
 
 // The schemas of metadata, made of the table of its fields.
@@ -98,12 +99,12 @@ export const GUEST_METADATA = {
   boot_file_uefi: METADATA.boot_file_uefi,
 } as const;
 
-const ALIASES_RULE = 'a list of at most 16 DNS names such as www, of letters, digits, hyphens, and dots';
+const ALIASES_RULE = `a list of at most ${MAX_ALIASES} DNS names such as www, of letters, digits, hyphens, and dots`;
 const PTR_RULE = 'a fully qualified name such as mail.example.org';
 const LABEL = '(?!-)[A-Za-z0-9-]{1,63}(?<!-)';
 const Aliases = Type.Unsafe<readonly string[]>({
   type: 'array',
-  maxItems: 16,
+  maxItems: MAX_ALIASES,
   items: { type: 'string', maxLength: 253, pattern: `^${LABEL}(?:\\.${LABEL})*\\.?$` },
   description: ALIASES_RULE,
 });

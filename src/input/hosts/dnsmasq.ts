@@ -52,7 +52,7 @@ function readHost({ hosts, skipped }: StaticHosts, line: number, values: readonl
   }
   const [[mac, ...otherMacs], [name, ...otherNames]] = [macs, names];
   if (addresses.length === 0) skipped.push(withoutAddress(line, name ?? mac));
-  for (const ip of addresses) hosts.push({ line, ip, mac, name, aliases: [...otherMacs, ...otherNames] });
+  for (const ip of addresses) hosts.push({ line, ip, mac, name, otherNames, unread: otherMacs });
 }
 
 /** `START,END,NETMASK,…` or `START,static,NETMASK,…`. Without a netmask, dnsmasq takes that of its interface. */

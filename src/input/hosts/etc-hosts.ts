@@ -6,7 +6,7 @@ import { noHosts, type StaticHosts } from './static-hosts.ts';
 const NO_MACHINE = /^(?:127\.|0\.0\.0\.0$|255\.255\.255\.255$|::[01]?$|f[ef][\da-f]{2}:)/i;
 const NAME = /^[\p{L}\p{N}_][^=:]*$/u;
 
-/** Reads a hosts file. An address has its first name. */
+/** Reads a hosts file. An address has the names of its first line. */
 export function readEtcHosts(text: string): StaticHosts {
   const found = noHosts();
   const lines = new Map<string, number>();
@@ -22,8 +22,10 @@ export function readEtcHosts(text: string): StaticHosts {
       lines.set(address, line);
       // Lists that people write in this form have MACs, netmasks, and remarks too.
       const mac = words.find((word) => word.split(/[:-]/).length === 6 && macIn(word) !== undefined);
-      const name = words.find((word) => word !== mac && NAME.test(word) && addressIn(word) === undefined);
-      found.hosts.push({ line, ip, mac, name, aliases: words.filter((word) => word !== mac && word !== name) });
+      const isName = (word: string) => word !== mac && NAME.test(word) && addressIn(word) === undefined;
+      const name = words.find(isName);
+      const rest = words.filter((word) => word !== mac && word !== name);
+      found.hosts.push({ line, ip, mac, name, ...(words.every(isName) ? { otherNames: rest } : { unread: rest }) });
     }
   });
   return found;

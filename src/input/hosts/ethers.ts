@@ -7,11 +7,11 @@ export function readEthers(text: string): StaticHosts {
   const found = noHosts();
   text.split('\n').forEach((content, index) => {
     const line = index + 1;
-    const [mac = '', ip = '', name, ...aliases] = content.replace(/#.*/s, '').trim().split(/\s+/);
+    const [mac = '', ip = '', name, ...unread] = content.replace(/#.*/s, '').trim().split(/\s+/);
     if (mac === '') return;
-    if (addressIn(ip) !== undefined || /^[\d.]+$/.test(ip)) found.hosts.push({ line, ip, mac, name, aliases });
+    if (addressIn(ip) !== undefined || /^[\d.]+$/.test(ip)) found.hosts.push({ line, ip, mac, name, unread });
     else if (name !== undefined && addressIn(name) !== undefined)
-      found.hosts.push({ line, ip: name, mac, name: ip, aliases });
+      found.hosts.push({ line, ip: name, mac, name: ip, unread });
     else found.skipped.push(withoutAddress(line, ip || mac));
   });
   return found;

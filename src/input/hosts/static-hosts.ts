@@ -10,8 +10,9 @@ export interface StaticHost {
   readonly name?: string | undefined;
   /** Undefined: the same as the name. */
   readonly hostname?: string | undefined;
-  /** Further names, MAC addresses, or remarks, which are not imported. */
-  readonly aliases?: readonly string[];
+  readonly otherNames?: readonly string[];
+  /** Further MAC addresses or remarks, which are not imported. */
+  readonly unread?: readonly string[];
 }
 
 export interface HostNetwork {

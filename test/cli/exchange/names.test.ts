@@ -22,4 +22,27 @@ describe('aliases and PTR names', () => {
     assert.match(await site.import(rows.join('\n')), /line 2: without ptr[^]*line 3: without aliases/);
     assert.deepEqual(await site.held('aliases', 'ptr'), ['10.6.0.5 www,shop', '10.6.0.6 mx.example.org']);
   });
+
+  it('do not stop a table with our own headings either', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import('ip,hostname,ptr,aliases\n10.6.0.5,a,yes,old_db db', '--strict');
+    assert.match(output, /without aliases "old_db"[^]*without ptr "yes"/);
+    await site.import('ip,hostname,aliasses,ptrs\n10.6.0.6,b,x,y');
+    assert.equal((await site.run('allocate', '--from', site.write('vm_id,ptr\nc,yes'))).code, 0);
+    assert.deepEqual(await site.held('aliases', 'ptr'), ['10.6.0.2', '10.6.0.5 db', '10.6.0.6']);
+  });
+
+  it('come from the further names of a static host, but not from remarks', async (t) => {
+    const site = await startSite(t);
+    assert.match(await site.import('10.6.0.5 a www old_db\n10.6.0.6 b 255.255.255.0 in rack'), /"old_db"[^]*in rack"/);
+    await site.import('host-record=c,shop,10.6.0.7,300');
+    assert.deepEqual(await site.held('aliases'), ['10.6.0.5 www', '10.6.0.6', '10.6.0.7 shop']);
+  });
+
+  it('do not stop a file that was imported without them', async (t) => {
+    const site = await startSite(t);
+    await site.import('10.6.0.5 a');
+    await site.import('10.6.0.5 a www', '--strict');
+    assert.deepEqual(await site.held('hostname'), ['10.6.0.5 a']);
+  });
 });

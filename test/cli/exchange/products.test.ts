@@ -96,8 +96,8 @@ describe('ippool import of static hosts', () => {
   it('reads a hosts file', async (t) => {
     const site = await startSite(t);
     const output = await site.import('127.0.0.1 localhost\nff02::1 all\n10.6.0.9\tfir www # rack\n192.0.2.9 far');
-    assert.match(output, /Changed line 3: without "www"[^]*1 allocation \(3 left out\)/);
-    assert.deepEqual(await site.held('hostname'), ['10.6.0.9 fir']);
+    assert.match(output, /1 allocation \(3 left out\)/);
+    assert.deepEqual(await site.held('hostname', 'aliases'), ['10.6.0.9 fir www']);
   });
 
   it('says what a file is that it does not read', async (t) => {
