@@ -177,6 +177,16 @@ export class AddressSpace {
     return this.#records.hasLinks;
   }
 
+  /** False only if no allocation has aliases or a PTR name. */
+  get mayHaveFurtherNames(): boolean {
+    return this.#records.hasFurtherNames;
+  }
+
+  /** Whether the domain of any network begins with a DNS label. */
+  beginsDomain(label: string): boolean {
+    return this.#networks.beginsDomain(label);
+  }
+
   /** Whether an allocation of a VRF has a MAC. */
   hasMac(mac: string, vrf: string): boolean {
     const networks = this.#records.vms?.networksWithMac(mac).flatMap((id) => this.#networks.get(id) ?? []);

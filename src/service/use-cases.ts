@@ -216,11 +216,19 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const { heapShare, onCommit, localDhcp, applier, log } = options;
   const growth = new GrowthGuard({ pool, hosts, localDhcp });
   const gate = new Gate({ store: options.store, reducers, applier, log });
+  const vmFinder = new VmFinder({ pool, visibility, renumberings, realms: new Realms(tokens.tenants) });
   const guestWarnings = new GuestWarnings({
     visibility,
     hosts,
-    finder: new VmFinder({ pool, visibility, renumberings, realms: new Realms(tokens.tenants) }),
-    names: new NameWarnings(visibility, tokens.tenants),
+    finder: vmFinder,
+    names: new NameWarnings({
+      pool,
+      visibility,
+      hosts,
+      finder: vmFinder,
+      tenants: tokens.tenants,
+      siteDns: options.siteDns,
+    }),
   });
   const checks = new DecisionChecks({
     pool,

@@ -88,7 +88,8 @@ describe('ippool vm', () => {
 
   it('sets aliases with the NICs, or alone by the ID', async () => {
     await output('network', 'add', '10.77.0.0/24', '--name', 'mail', '--domain', 'vm.test');
-    await output('vm', 'set', 'mail-1', '-n', 'mail', '--hostname', 'mx', '--ptr', 'mx.example.org');
+    const { stderr } = await run('vm', 'set', 'mail-1', '-n', 'mail', '--hostname', 'mx', '--ptr', 'mx.example.org');
+    assert.match(stderr, /^Warning: The PTR name .* --dns-zones/);
     assert.match(
       await output('vm', 'set', 'mail-1', '--aliases', 'smtp,imap'),
       /Aliases: +smtp, imap\n +PTR: +mx\.example\.org/,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Domains } from '../../src/net/host-name.ts';
 import { nic, startVmSite } from './vms/site.ts';
 
 const warningIn = (response) => {
@@ -67,5 +68,65 @@ describe('warnings about names', () => {
     );
     limit({ networks: new Set([wan.id]) });
     assert.equal(await warningFor({ network: 'wan', vm_id: 'c', aliases: ['www'] }), '');
+  });
+
+  it('cover a host name that is the domain of another network', async () => {
+    const { warningFor, patch } = await start();
+    for (const hostname of ['Lab', 'lab.vm.test']) assert.match(await warningFor({ hostname }), /another network/);
+    await patch('/networks/lan6', { domain: null });
+    assert.equal(await warningFor({ hostname: 'lab' }), '');
+  });
+
+  it('cover the existing names that get no record with a new domain', async () => {
+    const { give, patch, post } = await start();
+    await give({ network: 'wan', hostname: 'my_vm' });
+    await give({ network: 'wan', hostname: 'db.dev', aliases: ['dev'] });
+    assert.match(warningIn(await patch('/networks/wan', { domain: 'wan.test' })), /^[^']*'my_vm'[^']*$/);
+    assert.equal(warningIn(await patch('/networks/wan', { mtu: 1400 })), '');
+    const added = await post('/networks', { cidr: '10.3.0.0/24', domain: 'dev.wan.test' });
+    assert.deepEqual(warningIn(added).match(/'.*?'/g), ["'db.dev'", "'dev'"]);
+  });
+
+  it('cover a PTR name without a zone, and aliases on an old agent', async () => {
+    const { api, patch, warningFor, limit } = await start();
+    assert.match(await warningFor({ ptr: 'mx.example.org' }), /--dns-zones/);
+    await patch('/networks/lan', { unique_mac: true });
+    const report = { bindings: [{ networks: ['lan'] }] };
+    await api.put('/api/v1/hosts/new').set('X-Agent-Version', '0.2.0').send(report);
+    assert.equal(await warningFor({ aliases: ['www'] }), '');
+    await api.put('/api/v1/hosts/hv1').send(report);
+    assert.match(await warningFor({ aliases: ['www'] }), /on hv1 is too old/);
+    limit({ networks: new Set(['default']) });
+    assert.match(await warningFor({ aliases: ['www'] }), /on a host is too old/);
+  });
+
+  it("cover a further address that lacks its VM's names", async () => {
+    const { declare, post, patch, get, warningFor } = await start();
+    await declare('a', [nic('eth0')], { hostname: 'a', aliases: ['www'], ptr: 'mx.example.org' });
+    const added = await post('/ip/allocate?network=lan6', { vm_id: 'a', hostname: 'a' });
+    assert.match(warningIn(added), /fd00:1::2 lacks the aliases and ptr of a/);
+    assert.equal(await warningFor({ network: 'wan', vm_id: 'a', nic: 'x', hostname: 'backup' }), '');
+    await patch('/vms/a', { aliases: ['www'] });
+    assert.equal((await get('/allocations?q=www')).body.length, 2);
+  });
+
+  it('give no wrong advice about an alias that resolves', async () => {
+    const { put, declare, warningFor } = await start();
+    assert.match(await warningFor({ aliases: ['api.n4'] }), /resolves as .* their network"$/);
+    const nics = [nic('san', { networks: ['wan'] }), nic('eth0')];
+    for (const path of ['a?dry_run=true', 'a'])
+      assert.equal(warningIn(await put(path, { aliases: ['www'], nics })), '');
+    await declare('b', [nic('eth0')], { aliases: ['www'] });
+    assert.equal(warningIn(await put('b', { nics })), '');
+  });
+
+  it('find the host name that displaces an alias without checking all others', async (t) => {
+    const { post, give, warningFor } = await start();
+    const requests = Array.from({ length: 100 }, (_, index) => ({ network: 'lan', hostname: `vm${index}` }));
+    await post('/allocations/bulk', { requests });
+    await give({ network: 'lan', vm_id: 'a', hostname: 'Shop.vm.test', description: '店' });
+    const { mock } = t.mock.method(Domains.prototype, 'qualify');
+    assert.match(await warningFor({ vm_id: 'b', aliases: ['shop'] }), /host name of a"/);
+    assert.ok(mock.callCount() < 10, String(mock.callCount()));
   });
 });

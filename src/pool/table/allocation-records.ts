@@ -42,6 +42,8 @@ export class AllocationRecords implements Bounds<number> {
   vms: VmIndex | undefined;
   /** Whether an allocation has been linked since the start. The tables set it. */
   hasLinks = false;
+  /** The same for aliases and PTR names. */
+  hasFurtherNames = false;
   readonly #slabs = new SlabAllocator();
   /** Shared by all lists, because a test of a record is synchronous. */
   readonly cursor = new RecordCursor(this.#slabs, this);

@@ -365,6 +365,8 @@ export class AllocationTable {
     this.pools?.count(allocation, size);
     this.#addresses += size;
     this.#amount.add(attributes, size);
+    const { meta } = attributes;
+    if (meta && (meta.aliases ?? meta.ptr)) this.#records.hasFurtherNames = true;
     if (!this.#total) return;
     this.#total.add(attributes, size);
     this.#records.tally.add(attributes, size);

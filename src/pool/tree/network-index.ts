@@ -18,6 +18,8 @@ export class NetworkIndex {
   readonly #byId = new Map<string, Network>();
   readonly #names = new NameIndex<Network>();
   readonly #metadata = new MetadataIndex<Network>();
+  /** How many networks have a domain that begins with each DNS label, in lower case. */
+  readonly #domains = new Map<string, number>();
   /** By VRF: a row for IPv4, and one for IPv6. */
   readonly #rows = new Map<string, Readonly<Record<4 | 6, Row>>>();
 
@@ -59,6 +61,7 @@ export class NetworkIndex {
     rows[network.cidr.family].set(network);
     this.#names.add(network);
     this.#metadata.add(network);
+    this.#countDomain(network, 1);
   }
 
   unlabel(network: Network): void {
@@ -67,6 +70,19 @@ export class NetworkIndex {
     if (rows && rows[4].size + rows[6].size === 0) this.#rows.delete(network.vrf);
     this.#names.delete(network);
     this.#metadata.delete(network);
+    this.#countDomain(network, -1);
+  }
+
+  #countDomain({ settings }: Network, change: number): void {
+    const label = settings.meta?.domain?.toLowerCase().split('.', 1)[0];
+    if (label === undefined) return;
+    const count = (this.#domains.get(label) ?? 0) + change;
+    if (count > 0) this.#domains.set(label, count);
+    else this.#domains.delete(label);
+  }
+
+  beginsDomain(label: string): boolean {
+    return this.#domains.size > 0 && this.#domains.has(label.toLowerCase());
   }
 
   /** The networks with a name or CIDR, at most one in each VRF. A name has no `/`. */

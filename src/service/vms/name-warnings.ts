@@ -1,136 +1,109 @@
-import type { TenantTable } from '../../access/tenant-table.ts';
 import type { Steps } from '../../collections/steps.ts';
-import { dnsName, Domains, type GivenNames, isLabel, type NameSpace } from '../../net/host-name.ts';
-import type { PoolEvent } from '../../pool/events.ts';
-import type { Network } from '../../pool/network.ts';
+import { isLabel } from '../../net/host-name.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
+import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../pool/events.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
-import type { Visibility } from '../core/visibility.ts';
+import { hasDns, NameCheck, type NameCheckOptions, type NameChanges } from './name-check.ts';
 
 /** The size of a header is limited. */
 const MAX_WARNINGS = 3;
-/** The cost of checking a name; see {@link Steps}. */
-const CHECK = 20;
+/** The VMs of a larger decision are looked up later, in slices. */
+const FEW_EVENTS = 16;
 
-/** The names that a request has given an address. */
-interface Naming extends GivenNames {
-  readonly network: string;
-  readonly vmId: string;
+interface NameWarningsOptions extends NameCheckOptions {
+  readonly pool: Pick<AddressSpace, 'beginsDomain' | 'mayHaveFurtherNames'>;
 }
 
 /**
- * Tells a caller which of its host names and aliases DNS will not serve as given. It sees every decision, so it covers every route, and it
- * consults only what the caller may see.
+ * Tells a caller which names DNS will not serve as given. It sees every decision, and picks the few changes that need a
+ * {@link NameCheck}, so that an ordinary allocation stays cheap.
  */
 export class NameWarnings {
-  readonly #visibility: Visibility;
-  readonly #tenants: TenantTable;
-  readonly #doubtful = new WeakMap<Scope, Naming[]>();
+  readonly #options: NameWarningsOptions;
+  /** By VRF. */
+  readonly #doubtful = new WeakMap<Scope, Map<string, NameChanges>>();
 
-  constructor(visibility: Visibility, tenants: TenantTable) {
-    this.#visibility = visibility;
-    this.#tenants = tenants;
+  constructor(options: NameWarningsOptions) {
+    this.#options = options;
   }
 
-  /** Remembers the new names in a decision, except ordinary host names. */
   note(scope: Scope, events: readonly PoolEvent[]): void {
+    const { pool } = this.#options;
     for (const event of events) {
-      if (event.type !== 'ip_allocated' && event.type !== 'ip_updated' && event.type !== 'ip_adopted') continue;
-      let name = event.hostname;
-      // Checking an alias reads its whole domain, which must not delay a failover.
-      let aliases = event.type === 'ip_adopted' && event.floating ? undefined : event.meta?.aliases;
-      if (event.type === 'ip_updated') {
-        const { hostname, meta } = event.before ?? {};
-        if (hostname === undefined) name = undefined;
-        if (meta === undefined || meta?.aliases?.join() === aliases?.join()) aliases = undefined;
+      if (event.type === 'ip_allocated' || event.type === 'ip_updated' || event.type === 'ip_adopted') {
+        this.#noteNames(scope, event);
+        if (!pool.mayHaveFurtherNames || event.type === 'ip_updated' || event.vm_id === '' || event.floating) continue;
+        if (events.length > FEW_EVENTS || this.#hasFurtherNames(scope, event.vm_id))
+          this.#changesIn(scope, event).additions.push({ network: event.network, ip: event.ip, vmId: event.vm_id });
+      } else if (event.type === 'network_updated' && event.changed?.includes('domain')) {
+        this.#changesIn(scope, event).domains.set(event.network, event.meta?.domain);
+      } else if (event.type === 'network_added') {
+        const domain = event.meta?.domain;
+        const mayBeSubdomain = domain?.split('.').some((label, index) => index > 0 && pool.beginsDomain(label));
+        if (mayBeSubdomain) this.#changesIn(scope, event).domains.set(event.network, domain);
       }
-      if (!aliases && (name === undefined || this.#isOrdinary(scope, name, event.network))) continue;
-      const naming = { network: event.network, vmId: event.vm_id, name, aliases };
-      if (this.#doubtful.get(scope)?.push(naming) === undefined) this.#doubtful.set(scope, [naming]);
     }
   }
 
   /** The warnings of a request that has succeeded. It is undefined for most requests, which then need not wait. */
   of(scope: Scope): Promise<string[]> | undefined {
-    const namings = this.#doubtful.get(scope);
-    if (!namings) return undefined;
+    const byVrf = this.#doubtful.get(scope);
+    if (!byVrf) return undefined;
     this.#doubtful.delete(scope);
-    return new TimeSlicer().run(this.#check(scope, namings));
+    return new TimeSlicer().run(this.#check(scope, byVrf));
+  }
+
+  #noteNames(scope: Scope, event: IpAllocated | IpUpdated | IpAdopted): void {
+    // Checking an alias searches its domain, which must not delay a failover.
+    const given = event.type === 'ip_adopted' && event.floating ? undefined : event.meta;
+    let name = event.hostname;
+    let aliases = given?.aliases;
+    let ptr = given?.ptr;
+    if (event.type === 'ip_updated') {
+      const { hostname, meta } = event.before ?? {};
+      if (hostname === undefined) name = undefined;
+      if (meta === undefined || meta?.aliases?.join() === aliases?.join()) aliases = undefined;
+      if (meta === undefined || meta?.ptr === ptr) ptr = undefined;
+    }
+    if (!aliases && !ptr && (name === undefined || this.#isOrdinary(scope, name, event.network))) return;
+    const { network, ip, vm_id: vmId } = event;
+    this.#changesIn(scope, event).namings.push({ network, ip, vmId, name, aliases, ptr });
   }
 
   #isOrdinary(scope: Scope, name: string, id: string): boolean {
-    if (isLabel(name) && name !== 'localhost') return true;
-    const network = this.#visibility.find(scope, id);
+    if (this.#isFreeLabel(name)) return true;
+    const network = this.#options.visibility.find(scope, id);
     if (!network) return false; // The same decision adds it.
+    if (!hasDns(network)) return true;
     const dot = name.indexOf('.');
-    return !hasDns(network) || (name.slice(dot + 1) === network.settings.meta?.domain && isLabel(name.slice(0, dot)));
+    return name.slice(dot + 1) === network.settings.meta?.domain && this.#isFreeLabel(name.slice(0, dot));
   }
 
-  *#check(scope: Scope, namings: readonly Naming[]): Steps<string[]> {
-    const byVrf = new Map<string, [Network, Naming][]>();
-    for (const naming of namings) {
-      const network = this.#visibility.find(scope, naming.network);
-      if (network && byVrf.get(network.vrf)?.push([network, naming]) === undefined)
-        byVrf.set(network.vrf, [[network, naming]]);
-      yield 1;
-    }
+  #isFreeLabel(text: string): boolean {
+    return isLabel(text) && text !== 'localhost' && !this.#options.pool.beginsDomain(text);
+  }
+
+  #hasFurtherNames(scope: Scope, vmId: string): boolean {
+    const all = this.#options.finder.visible(scope, { vmId });
+    return all.some(({ allocation: { attributes } }) => attributes.meta?.aliases ?? attributes.meta?.ptr);
+  }
+
+  #changesIn(scope: Scope, { vrf = DEFAULT_VRF }: { readonly vrf?: string }): NameChanges {
+    const byVrf = this.#doubtful.get(scope) ?? new Map<string, NameChanges>();
+    const changes = byVrf.get(vrf) ?? { namings: [], additions: [], domains: new Map() };
+    this.#doubtful.set(scope, byVrf.set(vrf, changes));
+    return changes;
+  }
+
+  *#check(scope: Scope, byVrf: ReadonlyMap<string, NameChanges>): Steps<string[]> {
     const texts = new Set<string>();
-    for (const [vrf, inVrf] of byVrf) yield* this.#checkVrf(scope, vrf, inVrf, texts);
+    for (const [vrf, changes] of byVrf) {
+      const networks = yield* this.#options.visibility.listNetworks(scope, vrf);
+      yield* new NameCheck(this.#options, scope, networks, texts).run(changes);
+    }
     const rest = texts.size - MAX_WARNINGS;
     return [...[...texts].slice(0, MAX_WARNINGS), ...(rest > 0 ? [`Further warnings about names: ${rest}`] : [])];
   }
-
-  *#checkVrf(scope: Scope, vrf: string, namings: readonly [Network, Naming][], texts: Set<string>): Steps {
-    const networks = (yield* this.#visibility.listNetworks(scope, vrf)).filter(hasDns);
-    const domains = new Domains(networks.map((network) => this.#spaceOf(network)));
-    const vmsByAlias = new Map<string | undefined, string>();
-    const aliasDomains = new Set<string | undefined>();
-    for (const [network, { vmId, name, aliases = [] }] of namings) {
-      const space = this.#spaceOf(network);
-      const problem = name !== undefined && hasDns(network) && problemOf(name, network, domains.qualify(name, space));
-      if (problem) texts.add(`The host name '${name}' ${problem}`);
-      for (const alias of aliases) {
-        const full = hasDns(network) ? domains.qualify(alias, space) : undefined;
-        const problem = problemOf(alias, network, full);
-        if (problem) texts.add(`The alias '${alias}' ${problem}`);
-        if (full === undefined) continue;
-        vmsByAlias.set(full, vmId);
-        aliasDomains.add(space.domain);
-      }
-      yield CHECK * (1 + aliases.length);
-    }
-    for (const network of networks) {
-      const space = this.#spaceOf(network);
-      if (!aliasDomains.has(space.domain)) continue;
-      for (const { vm_id, size, attributes } of network.allocations()) {
-        const isSeen = size === 1n && this.#visibility.canSeeAllocation(scope, attributes);
-        const name = isSeen ? domains.qualify(attributes.hostname, space) : undefined;
-        if (name !== undefined && (vmsByAlias.get(name) ?? vm_id) !== vm_id)
-          texts.add(`The alias ${name} has no effect while it is the host name of ${vm_id || 'another address'}`);
-        yield CHECK;
-      }
-    }
-  }
-
-  #spaceOf(network: Network): NameSpace {
-    return { domain: dnsName(network.settings.meta?.domain), realm: this.#tenants.nameOf(network) };
-  }
-}
-
-/** Whether dnsmasq or the site's DNS server can serve the names of a network. Elsewhere, a host name is only a note. */
-function hasDns({ settings }: Network): boolean {
-  return settings.unique_mac === true || settings.meta?.domain !== undefined;
-}
-
-/** The end of a sentence about a name; undefined if there is nothing to say. @param full the name that DNS serves */
-function problemOf(text: string, { settings, cidrText }: Network, full: string | undefined): string | undefined {
-  const [name, domain] = [dnsName(text), settings.meta?.domain];
-  if (name === undefined)
-    return 'gets no DNS record: use only letters, digits, and inner hyphens, at most 63 between two dots';
-  if (domain === undefined)
-    return full === undefined ? `gets no DNS record in ${cidrText}: give that network a domain` : undefined;
-  if (full === undefined)
-    return `gets no DNS record, because in ${domain} it is too long or belongs to the domain of another network: choose another name`;
-  if (full === name || !name.includes('.')) return undefined;
-  return `resolves as ${full}, because names stay inside the domain of their network. For a PTR record in another domain, set ptr`;
 }
