@@ -27,14 +27,17 @@ export function nicOptionLines(entry: Entry, formerCidrs: readonly Cidr[]): stri
 }
 
 /** Tells a guest its host name, without the network's domain. In its DHCP line, that would become a DNS name outside the domain. */
-function hostNameLine({ subnet, name, mac = '' }: Entry, cidr: Cidr): string | undefined {
-  const [given, domain, checked] = [dnsName(name), dnsName(subnet.domain), parseMac(mac)];
-  if (given === undefined || checked === undefined || subnet.cidr.family === 6) return undefined;
-  // dnsmasq finds a single label in `hostsdir` by itself.
-  if (domain === undefined && !given.includes('.')) return undefined;
+function hostNameLine({ subnet, name, aliases, mac = '' }: Entry, cidr: Cidr): string | undefined {
+  const [given = '', domain, checked] = [dnsName(name), dnsName(subnet.domain), parseMac(mac)];
+  if (checked === undefined || subnet.cidr.family === 6) return undefined;
+  // Without a domain, dnsmasq sends the first name in `hostsdir` by itself, even if that is an alias.
+  const maySendAlias = domain === undefined && aliases !== undefined && aliases.length > 0;
+  if (domain === undefined && !given.includes('.') && !maySendAlias) return undefined;
   const short = domain !== undefined && given.endsWith(`.${domain}`) ? given.slice(0, -domain.length - 1) : given;
-  if (short.length > MAX_HOST_NAME_LENGTH) return undefined;
-  return linesOf([tagOf(cidr), ...tagsOfMac(checked)], [`12,${quoted(short)}`]);
+  const tags = [tagOf(cidr), ...tagsOfMac(checked)];
+  if (short !== '' && short.length <= MAX_HOST_NAME_LENGTH) return linesOf(tags, [`12,${quoted(short)}`]);
+  // An option without a value is not sent. dnsmasq may also remove a `domain` of its own from an alias.
+  return aliases?.length ? linesOf(tags, ['12']) : undefined;
 }
 
 /** The options that take the default route from one NIC, if it needs any. dnsmasq prefers them to those with the tag of a range. */

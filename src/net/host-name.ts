@@ -91,8 +91,11 @@ export class Domains {
   /** Applies {@link qualify} to a host name and its aliases. */
   qualifyAll(given: GivenNames, network: NameSpace): QualifiedNames {
     const name = this.qualify(given.name, network);
-    if (!given.aliases) return { name, aliases: [] };
-    const aliases = new Set(given.aliases.flatMap((alias) => this.qualify(alias, network) ?? []));
+    // Clients may rely on vm.test.vm.test, which earlier releases served for the host name vm.test.
+    const isApex = name !== undefined && name === network.domain?.toLowerCase().replace(/\.$/, '');
+    const texts = isApex ? [...(given.aliases ?? []), `${name}.${name}`] : given.aliases;
+    if (!texts) return { name, aliases: [] };
+    const aliases = new Set(texts.flatMap((alias) => this.qualify(alias, network) ?? []));
     return { name, aliases: [...aliases].filter((alias) => alias !== name) };
   }
 }

@@ -71,6 +71,21 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     assert.equal(await leasedName(11), '');
   });
 
+  it('include the doubled form of a host name that equals the domain', async () => {
+    await declare(16, { hostname: 'vm.test' });
+    for (const name of ['vm.test', 'vm.test.vm.test']) assert.deepEqual(await host.resolve('A', name), ['10.88.0.16']);
+  });
+
+  it('never make an alias the host name of a guest, even after the domain is removed', async () => {
+    await declare(17, { aliases: ['www'] });
+    await declare(18, { hostname: 'my_vm', aliases: ['www'] });
+    await declare(19, { hostname: 'shop', aliases: ['www'] });
+    for (const domain of [null, 'vm.test']) {
+      await api('PATCH', 'networks/default', { domain });
+      assert.deepEqual([await leasedName(17), await leasedName(18), await leasedName(19)], ['', '', 'shop']);
+    }
+  });
+
   it('are answered without the upstream server, which is still asked for all other names', async () => {
     await host.machine.until(`! ${IS_FORWARDED}`);
     const { stdout } = await host.machine.run('busybox nslookup -type=AAAA web1.vm.test 10.88.0.1');
@@ -95,7 +110,7 @@ describe('the names in a network with a domain', { skip: missingHost() }, () => 
     await host.serve(SERVE);
     assert.doesNotMatch(await declare(20, { hostname: 'new' }), /^Warning/im);
     assert.equal(await leasedName(20), '');
-    await host.run(`echo >> ${DIR}/ippool.conf`);
+    await host.run(`echo conf-file=${DIR}/tags.conf >> ${DIR}/ippool.conf`);
     await host.crash();
     await host.serve(SERVE);
     await restartDnsmasq(OUR_SERVERS);

@@ -95,7 +95,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.call('PATCH /networks/default', DOMAIN);
     await site.allocate('a', FORWARD);
     await site.host.machine.until(`dig +short @127.0.0.1 ${FORWARD} | grep -x 10.88.0.2`);
-    await site.expect(FORWARD);
+    await site.expect(FORWARD, marked(FORWARD, 'A', '10.88.0.2'));
     await site.call('DELETE /vms/a');
     await site.host.machine.until(`test -z "$(dig +short @127.0.0.1 ${FORWARD} A ${FORWARD} TXT)"`);
   });
@@ -126,6 +126,18 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.expect(REVERSE, marked('2.0.88', 'PTR', 'mx.vm.test'));
     await site.call('DELETE /vms/a');
     for (const zone of [FORWARD, REVERSE]) await site.expect(zone);
+  });
+
+  it('warn of a PTR name only if no zone has its address', async (t) => {
+    const site = await Site.running(t, { [REVERSE]: OPEN });
+    await site.serve(REVERSE);
+    await site.call('POST /networks', { name: 'far', cidr: '192.0.2.0/24' });
+    const allocateIn = (network: string) =>
+      site.host.run(
+        `curl -isS --fail --json '{"network":"${network}","ptr":"mx.other.test"}' 127.0.0.1:8080/api/v1/allocations`,
+      );
+    await eventually(async () => assert.match(await allocateIn('far'), /^Warning.*--dns-zones/im));
+    assert.doesNotMatch(await allocateIn('default'), /^Warning/im);
   });
 
   it('catch up after an outage of BIND, and after a crash of ippool', async (t) => {
