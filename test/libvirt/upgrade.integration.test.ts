@@ -40,9 +40,13 @@ describe('an upgrade in place', { skip: missingUpgrade() }, () => {
 
   it('of a host is finished by setup, and doctor names what is outdated until then', async () => {
     await hv1.install();
-    assert.match((await brokenLinks(hv1)).join('\n'), /^Hooks: .*outdated.*\nAgent: it still runs another release/);
+    assert.match(
+      (await brokenLinks(hv1)).join('\n'),
+      /^Hooks: .*outdated.*\nAgent: it still runs another release[^]*\ndnsmasq: .*host names/,
+    );
     await hv1.run('ippool setup libvirt');
     assert.deepEqual(await brokenLinks(hv1), []);
+    assert.match(await hv1.run('cat /var/lib/ippool-dnsmasq/*/ippool.conf'), /^servers-file=.*\nconf-file=.*tags/m);
     assert.deepEqual(await versions(), [(await hv1.run('ippool --version')).match(/\d\S+/)?.[0], null]);
     assert.equal(await hv1.lease('br0', macOf(RUNNING)), ips[RUNNING]);
   });

@@ -155,7 +155,10 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
   });
 
   it('lets doctor name the network that needs a restart for IPv6', async () => {
-    assert.match(await complaints(host), /^libvirt: .* ask DHCP for their IPv6 addresses → run: ippool setup libvirt$/);
+    assert.match(
+      await complaints(host),
+      /^libvirt: .* ask DHCP for their IPv6 addresses → run: ippool setup libvirt\ndnsmasq: .* host names → run: ippool setup libvirt$/,
+    );
     await host.run('ippool setup libvirt');
     assert.equal(await complaints(host), '');
   });

@@ -2,10 +2,11 @@ import { type AgentSettings, type Binding, hypervisorOf, readSettings, serversOf
 import { clientOf } from '../../agent/connect.ts';
 import { ApiError, type Client } from '../../client/client.ts';
 import { type AgentStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
+import { withholdsHostNames } from '../setup/dnsmasq-config.ts';
 import { dnsmasqUnit, isRunning } from '../setup/dnsmasq.ts';
 import { currentCidrOf } from '../setup/networks.ts';
 import { Programs } from '../setup/programs.ts';
-import { readRecord, type Segment } from '../setup/record.ts';
+import { bindingOf, readRecord, type Segment } from '../setup/record.ts';
 import { ifPermitted } from '../setup/service.ts';
 import { hasSystemd } from '../setup/systemd.ts';
 import { repairOf } from './chain.ts';
@@ -45,6 +46,12 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
       finding,
       ...(finding.level === 'ok' ? await checkOffer(binding, programs) : []),
     );
+    if (withholdsHostNames(binding)) {
+      const what = `${binding.dnsmasq}/ippool.conf is from an earlier release, so guests do not get their host names`;
+      const byHand = `add conf-file=${binding.dnsmasq}/tags.conf to it, and restart dnsmasq`;
+      const isSetUp = segments.some((segment) => bindingOf(segment).dnsmasq === binding.dnsmasq);
+      dnsmasqs.push(warning('dnsmasq', what, isSetUp ? repair : byHand));
+    }
   }
   for (const segment of segments) dnsmasqs.push(...(await checkChecksums(segment, programs, repair)));
   const isServiceFine = service.every(({ level }) => level !== 'problem');

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Binding } from '../../agent/settings.ts';
 import { findDnsmasq } from '../../dnsmasq/process.ts';
+import { configUpgradeSteps } from './dnsmasq-config.ts';
 import { changedAt } from './files.ts';
 import type { Programs } from './programs.ts';
 import { bindingOf, type Segment } from './record.ts';
@@ -17,12 +18,14 @@ export function dnsmasqUnit(bridge: string, programs: Programs): Unit {
 
 export async function dnsmasqSteps(segment: Segment, programs: Programs): Promise<Step[]> {
   const folder = bindingOf(segment).dnsmasq;
+  const upgrades = configUpgradeSteps(bindingOf(segment));
   if (hasSystemd()) {
     const unit = dnsmasqUnit(segment.bridge, programs);
-    const installs = unit.installSteps();
+    const installs = [...upgrades, ...unit.installSteps()];
     return [...installs, ...(await unit.startSteps(installs.length > 0 || needsRestart(bindingOf(segment))))];
   }
-  if (isRunning(bindingOf(segment))) return [];
+  if (isRunning(bindingOf(segment)))
+    return upgrades.length === 0 ? [] : [...upgrades, { text: `Restart the dnsmasq on ${segment.bridge}` }];
   const flags = `--conf-file=${folder}/ippool.conf --interface=${segment.bridge} --except-interface=lo --bind-dynamic`;
   return [{ text: `Have your service manager run this as root, at every boot and before VMs start: dnsmasq ${flags}` }];
 }

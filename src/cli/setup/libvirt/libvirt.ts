@@ -5,6 +5,7 @@ import { parseNetwork } from '../../../provider/libvirt/definition.ts';
 import { plural } from '../../output/output.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { bridgeNotes, bridgeSegment, guestSettings } from '../bridge.ts';
+import { configUpgradeSteps } from '../dnsmasq-config.ts';
 import { isRunning, needsRestart } from '../dnsmasq.ts';
 import { textOf } from '../files.ts';
 import type { Hypervisor } from '../hypervisor.ts';
@@ -94,11 +95,12 @@ export class Libvirt implements Hypervisor {
       const note = `Running VMs were detached when ${name} stopped. Restart them, or libvirtd, which attaches them again.`;
       return { steps: [start, ...last], used: [], notes: isUsed ? [note] : [] };
     }
-    if (isCurrent && isRunning(bindingOf(segment)) && !needsRestart(bindingOf(segment)))
+    const upgrades = configUpgradeSteps(bindingOf(segment), stored);
+    if (isCurrent && upgrades.length === 0 && isRunning(bindingOf(segment)) && !needsRestart(bindingOf(segment)))
       return { steps: last, used: [], notes: [] };
 
     const text = `Let ippool serve DHCP in the libvirt network ${name}`;
-    const steps = [await this.#redefineStep(text, network, boundXml(stored, segment), bridge)];
+    const steps = [...upgrades, await this.#redefineStep(text, network, boundXml(stored, segment), bridge)];
     steps.push(...(live === undefined ? [start] : []), ...last);
     if (isServed) return { steps, used: [], notes: [] };
     const evidence = {
