@@ -4,6 +4,7 @@ import { renderConfig } from '../../guest/render.ts';
 import { parseListPosition } from '../../service/allocations/list-position.ts';
 import { parseSortKey } from '../../service/core/sorted-list.ts';
 import type { UseCases } from '../../service/use-cases.ts';
+import { keptMacWarnings } from '../../service/vms/replacer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { Log } from '../error-handler.ts';
@@ -64,6 +65,7 @@ export function vmHandlers(
       // The warning names the other VM, which a host's token may not see.
       if (!dry_run && scope.host === undefined) new SameMacs(log).add(declared).report(ctx);
       warnOfStrangers(ctx, strangers, declared);
+      for (const warning of keptMacWarnings(vm, released)) ctx.append('Warning', warningOf(warning));
       for (const warning of chains.warningsOf(scope, vm)) ctx.append('Warning', warningOf(warning));
       const response: DeclaredVm = { ...view.vm(vm), released: released.map(view.released), dry_run };
       respondJson(ctx, created && !dry_run ? 201 : 200, response);
@@ -79,6 +81,7 @@ export function vmHandlers(
       const request = { vmId: params.vm_id, vrf, ips: body.ips, nic: body.nic ?? undefined };
       const { vm, declared, released } = await readdressing.replace(scopeOf(ctx), request, { dryRun: dry_run });
       warnOfStrangers(ctx, strangers, declared);
+      for (const warning of keptMacWarnings(vm, released)) ctx.append('Warning', warningOf(warning));
       respondJson(ctx, 200, { ...view.vm(vm), released: released.map(view.released), dry_run } satisfies DeclaredVm);
     },
 

@@ -3,6 +3,7 @@ import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { attachmentKeysOf } from '../../pool/attachment.ts';
 import { leaseOf } from '../../pool/decide/allocate.ts';
+import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import { type AttributesSpec, merge } from '../../pool/decide/update.ts';
@@ -19,7 +20,7 @@ import type { Quotas } from '../core/quotas.ts';
 import type { Scope } from '../core/scope.ts';
 import { decideReallocation } from './reallocation.ts';
 import type { Realms } from './realms.ts';
-import { epochOf, isLinked, type VmFinder } from './vm.ts';
+import { epochOf, isLinked, type Vm, type VmFinder } from './vm.ts';
 
 /** Stored reservations are recognized by this reason, so its wording must not change. */
 const FORMER_ADDRESS = 'Former address, which the guest may still be using';
@@ -77,6 +78,7 @@ export class Replacer {
     this.#refuseIrreplaceable(replacement);
     const owner = { vm_id: old.allocation.vm_id, nic };
     const attributes = merge(old.allocation.attributes, { ...replacement.change, ...leaseChange(replacement, origin) });
+    refuseOtherFixedMac(replacement, attributes.mac);
     const request = { network, ip, pool, owner, attributes, isReplacement: network === old.network };
     const event = decideReallocation(this.#options.pool, request, origin);
     const allocation = allocationOf(network, event);
@@ -150,6 +152,25 @@ export class Replacer {
 /** Whether an allocation is a single address that stays with its VM. */
 export function isFixedAddress({ allocation: { size, attributes } }: LocatedAllocation): boolean {
   return size === 1n && attributes.prefix_length === undefined && !attributes.floating;
+}
+
+/** Warns of each address that a VM has given up without its fixed MAC. The guest's device has that MAC, so only a user can change it. */
+export function keptMacWarnings({ nics }: Vm, released: readonly Released[]): string[] {
+  return released.flatMap(({ network, allocation: { offset } }) => {
+    const mac = fixedMacAt(network, offset);
+    if (mac === undefined || !nics.some((nic) => nic.mac === mac)) return [];
+    return `The VM keeps the MAC ${mac}, which is fixed to ${network.ipAt(offset)}, so no other VM can get that address: give the NIC another MAC`;
+  });
+}
+
+/** The allocation would be refused anyway, but with the advice to change the MAC, which the old address may not allow. */
+function refuseOtherFixedMac({ network, ip }: Replacement, current: string | undefined): void {
+  const offset = network.offsetOf(ip);
+  const mac = offset === undefined ? undefined : fixedMacAt(network, offset);
+  if (mac === undefined || [undefined, 'auto', mac].includes(current)) return;
+  const flags = `--nic NAME,network=${network.id},ip=${ip},mac=${mac} --replace`;
+  const text = `ip ${ip} has the fixed MAC ${mac}: to change the address and the MAC together, declare all NICs with replace (${flags})`;
+  throw new PoolError('address_reserved', text, { field: 'mac', ip, mac, network: network.id });
 }
 
 /** An agent renews a lease only in a pool that requires one, so such a lease must not follow the VM out of these pools. */

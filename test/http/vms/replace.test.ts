@@ -133,6 +133,34 @@ describe('replacing an address', () => {
     assert.equal((await replace([NEW])).body.code, 'address_mismatch');
   });
 
+  it('warns if the NIC keeps the fixed MAC of its old address, which no other VM can then get', async () => {
+    const { patch, put, post, remove, replace } = await start({ nic: 'eth0' });
+    const changed = await patch('/networks/lan', { ranges: [OLD, NEW], fixed_macs: { [OLD]: MAC } });
+    assert.equal(changed.status, 200, changed.text);
+    const warning = /keeps the MAC \S+, which is fixed to 10\.1\.0\.2\b/;
+    const declaration = { nics: [nic('eth0', { ips: [NEW] })], replace: true };
+    assert.match((await replace([NEW])).get('Warning') ?? '', warning);
+    assert.equal((await replace([OLD])).get('Warning'), undefined);
+    const declared = await put('web', declaration);
+    assert.match(declared.get('Warning') ?? '', warning);
+
+    await remove(`/networks/lan/reservations/${declared.body.released[0].reservation}`);
+    const other = () => post('/allocations', { network: 'lan', vm_id: 'other' });
+    assert.match((await other()).text, /any other NIC that has it/);
+    await put('web', { nics: [nic('eth0', { mac: OTHER_MAC })] });
+    assert.equal((await other()).body.ip, OLD);
+  });
+
+  it('names the declaration that changes an address and its fixed MAC together', async () => {
+    const { patch, put, replace } = await start({ nic: 'eth0' });
+    await patch('/networks/lan', { fixed_macs: { [OLD]: MAC, [NEW]: OTHER_MAC } });
+    const { code, error } = (await replace([NEW])).body;
+    assert.equal(code, 'address_reserved');
+    assert.ok(error.includes(`,ip=${NEW},mac=${OTHER_MAC} --replace`), error);
+    const { body, headers } = await put('web', { nics: [nic('eth0', { ips: [NEW], mac: OTHER_MAC })], replace: true });
+    assert.deepEqual([ipsOf(body), body.nics[0].mac, headers.warning], [{ eth0: [NEW] }, OTHER_MAC, undefined]);
+  });
+
   it('derives a missing MAC from the new address', async () => {
     const { declare } = await start({ mac: null });
     const { nics } = await declare('web', [nic('eth0', { ips: [NEW], mac: 'auto' })], { replace: true });
