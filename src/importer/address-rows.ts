@@ -98,6 +98,8 @@ export class AddressRows {
     }
     if (block.end_ip !== undefined) this.#noteRange(values, row);
     if (nic !== undefined && vm_id === undefined) changes.push(`without the NIC ${quoted(nic)}: the row names no VM`);
+    const primary = flagOf(values.primary);
+    if (typeof primary === 'string') changes.push(`without primary ${quoted(primary)}: expected true or false`);
     // Spreading the parts would take longer than all the rest of this method.
     const item = {
       network: place.network,
@@ -124,6 +126,7 @@ export class AddressRows {
       host: values.host,
       aliases: values.aliases && aliasesAmong(values.aliases.match(/[^\s,;]+/g) ?? [], changes),
       ptr: values.ptr && ptrIn(values.ptr, changes),
+      primary: primary === true ? true : undefined,
     };
     return { item, changes };
   }

@@ -25,7 +25,13 @@ export interface Layout extends Dialect {
 export type Purpose = 'import' | 'allocate';
 
 /** What `--map` accepts. */
-export const FIELDS: readonly string[] = Object.keys({ ...ADDRESS_FIELDS, second_ip: [], host: [], ...NETWORK_FIELDS });
+export const FIELDS: readonly string[] = Object.keys({
+  ...ADDRESS_FIELDS,
+  second_ip: [],
+  host: [],
+  primary: [],
+  ...NETWORK_FIELDS,
+});
 
 const REQUIRED: readonly string[] = ['ip', 'prefix', 'network', 'network_id', 'cidr', 'subnet', 'vm_id'];
 /** Only an allocation has these. */
@@ -84,6 +90,8 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
     // Nautobot's parent is a prefix, and its host is the address.
     ...(isNetBox && !isNautobot && { vm_id: [...(ADDRESS_FIELDS.vm_id ?? []), 'parent', 'device/vm'] }),
     ...(purpose === 'import' && { second_ip: [] }),
+    // In other programs, `Primary` marks the address by which a device is managed.
+    ...((hasHeading('vmid') || choices.some(({ field }) => field === 'primary')) && { primary: [] }),
     ...(isNautobot ? {} : hostFields(hasField, choices, purpose)),
     ...labelFieldsOf(choices),
   };

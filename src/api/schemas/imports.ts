@@ -3,6 +3,7 @@ import * as Type from 'typebox';
 import { AccountRecord } from './accounts.ts';
 import { BulkItem } from './allocations.ts';
 import { EXPORT_VERSION } from './exports.ts';
+import { ALLOCATION_METADATA } from './metadata.ts';
 import { PlainNetworkRequest } from './networks.ts';
 
 // Imports of networks and allocations. An import succeeds or fails as a whole.
@@ -54,7 +55,7 @@ export const ImportBody = Type.Object(
 export type ImportBody = Static<typeof ImportBody>;
 
 export const NetworkRow = PlainNetworkRequest;
-export const AllocationRow = BulkItem;
+export const AllocationRow = Type.Object({ ...BulkItem.properties, primary: ALLOCATION_METADATA.primary });
 export type AllocationRow = Static<typeof AllocationRow>;
 
 const List = Type.Union([

@@ -29,6 +29,7 @@ export const COLUMNS = [
   'host',
   'aliases',
   'ptr',
+  'primary',
 ] as const;
 
 export function cellsOf(allocation: NetworkAllocation): string[] {

@@ -96,7 +96,9 @@ export function importRowOf(item: AllocationRowBody): AllocationRow {
       field: 'ip',
     });
   }
-  return { ...requestOf(item, '', blockOf(item), ownerOf(item, undefined, 0)), network };
+  const row = { ...requestOf(item, '', blockOf(item), ownerOf(item, undefined, 0)), network };
+  if (!item.primary) return row;
+  return { ...row, attributes: { ...row.attributes, meta: { ...row.attributes.meta, primary: true } } };
 }
 
 /**

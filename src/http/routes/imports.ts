@@ -32,7 +32,9 @@ interface Services {
 }
 
 const checkNetwork = rowChecker(NetworkRow, Network, [NETWORK_END]);
-const checkAllocation = rowChecker(AllocationRow, NetworkAllocation);
+const checkAllocation = rowChecker(AllocationRow, NetworkAllocation, [
+  { names: ['primary'], onlyWith: ['primary', true] },
+]);
 
 /** The handlers of exports and imports. */
 export function importHandlers(
