@@ -197,6 +197,7 @@ export const LAYERS = {
       ],
       // `ippool setup` and `ippool doctor` work with the libvirt and dnsmasq of their own host.
       ...['provider/libvirt/', 'provider/program.ts', 'provider/error.ts', 'dnsmasq/process.ts', 'dnsmasq/discover.ts'],
+      ...['dnsmasq/configuration.ts', 'dnsmasq/format.ts', 'dnsmasq/tags.ts'],
     ],
     packages: [
       '@rgrove/parse-xml',
