@@ -199,3 +199,24 @@ describe('ippool setup libvirt without systemd', { skip }, () => {
     assert.equal(await host.lease('br0', mac(1)), '10.50.0.3', "the first address of the range is the host's own");
   });
 });
+
+describe('ippool setup libvirt on a rented server', { skip }, () => {
+  it('serves the routed network whose gateway the bridge has', async (t) => {
+    const host = await Hypervisor.make();
+    t.after(() => host.stop());
+    await host.run(
+      'ip link add br0 up type bridge; ip address add 10.255.0.1/30 dev br0; ip route add 203.0.113.7 dev br0',
+    );
+    await host.machine.start('ippool serve --data data', 'service.log');
+    await host.machine.until('curl --silent --fail http://127.0.0.1:8080/readyz');
+    await host.run(
+      'ippool network add 203.0.113.0/24 --range 203.0.113.7,203.0.113.80-203.0.113.87 --point-to-point --gateway 10.255.0.1 --gateway-on-link',
+    );
+    await host.run('ippool setup libvirt --bridge br0');
+    assert.match(await host.run('ippool setup libvirt --bridge br0'), /^Nothing to do\./);
+    await host.define({ name: 'web1', nics: nicXml('bridge', 'br0', mac(1)) });
+    await host.run('virsh start web1');
+    assert.equal(await host.lease('br0', mac(1)), '203.0.113.7');
+    assert.deepEqual(await brokenLinks(host), []);
+  });
+});

@@ -1,6 +1,6 @@
 import type { Network, NetworkRequest } from '../../client/client.ts';
 import { parseAddress } from '../../net/address.ts';
-import { type Cidr, contains, formatCidr } from '../../net/cidr.ts';
+import { type Cidr, contains, formatCidr, parseCidr } from '../../net/cidr.ts';
 import { isHostName } from '../../net/host-name.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
@@ -22,7 +22,8 @@ interface Surroundings {
 }
 
 /**
- * The segment for `--bridge`: each subnet of the bridge that has a `--range`, or that ippool knows already.
+ * The segment for `--bridge`: each subnet of the bridge that has a `--range`, or that ippool knows already, and each routed
+ * network whose gateway is the bridge.
  *
  * @throws PoolError
  */
@@ -36,7 +37,9 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
   if (link.addresses.length === 0)
     throw refusal(`${bridge} has no address. Give it one in the subnet of the VMs, because dnsmasq answers from there`);
 
-  const subnets = new Map(link.addresses.map(({ cidr }) => [formatCidr(cidr), cidr]));
+  const vrf = input.text('vrf') ?? DEFAULT_VRF;
+  const cidrs = [...link.addresses.map(({ cidr }) => cidr), ...routedThrough(link, networks, vrf)];
+  const subnets = new Map(cidrs.map((cidr) => [formatCidr(cidr), cidr]));
   const requireInside = (flag: string, text: string) => {
     const range = parseRange(text);
     if (range && [...subnets.values()].some((cidr) => isInside(cidr, range))) return range;
@@ -49,7 +52,7 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
 
   const requests = [...subnets].flatMap(([text, cidr]): NetworkRequest[] => {
     const inside = ranges.filter((range) => isInside(cidr, range)).map(formatRange);
-    const existing = findNetwork(networks, text, input.text('vrf') ?? DEFAULT_VRF);
+    const existing = findNetwork(networks, text, vrf);
     if (!existing && inside.length === 0) return [];
     const limit = existing ? rangesForNewVms(existing) : [];
     if (inside.length > 0 && limit.length > 0 && limit.join() !== inside.join()) {
@@ -60,6 +63,8 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
     }
     if (cidr.family === 6 && cidr.prefixLength < 64)
       throw refusal(`dnsmasq cannot serve ${text}: it needs a /64 or a longer prefix`);
+    if (cidr.prefixLength === 0)
+      throw refusal(`dnsmasq cannot serve ${text}: use smaller networks, or a static configuration`);
     const gateway = existing?.gateway ?? [...gateways, ...routers].find((ip) => isInRanges([text], ip));
     if (!existing && gateway === undefined && cidr.family === 4)
       throw flagError('gateway', `is missing, and ${bridge} has no default route: pass the router of ${text}`);
@@ -70,6 +75,8 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
         cidr: text,
         name: cidr.family === 4 ? bridge : `${bridge}-v6`,
         gateway: gateway ?? 'none',
+        // The record of the segment must be enough to create the network again.
+        ...defined({ gateway_on_link: existing?.gateway_on_link, point_to_point: existing?.point_to_point }),
         ranges: served,
         excluded: own.filter((ip) => served.length === 0 || isInRanges(served, ip)),
         ...guestSettings(input),
@@ -82,6 +89,14 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
       `is missing: pass the addresses of ${[...subnets.keys()].join(' or ')} that ippool may allocate, as FIRST-LAST. No other DHCP server or host may use them`,
     );
   return { bridge, is_local: false, networks: requests };
+}
+
+/** dnsmasq serves a routed IPv4 network from the address of its gateway, without an address in its CIDR. */
+function routedThrough({ addresses }: Link, networks: readonly Network[], vrf: string): Cidr[] {
+  return networks
+    .filter((each) => each.vrf === vrf && (each.gateway_on_link ?? each.point_to_point))
+    .filter(({ gateway }) => addresses.some(({ ip, cidr }) => ip === gateway && cidr.family === 4))
+    .flatMap(({ cidr }) => parseCidr(cidr) ?? []);
 }
 
 /** What the user should know about a bridge that is being added. @param more the hypervisor's own notes */
