@@ -65,7 +65,7 @@ describe('the remedies of networks', () => {
     await site.patch('/networks/web', { unique_mac: true });
     const reported = await site.api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: ['10.0.1.0/24'] }] });
     assert.equal(reported.status, 200, reported.text);
-    await site.see([{ ...WEB, cidrs: ['10.0.0.0/23'] }]);
+    await site.see([{ ...WEB, cidrs: ['10.0.4.0/23'], gateway: '10.0.4.1' }]);
     for (const dry_run of [true, false]) {
       const { results } = await site.remedy({ remedy: 'correct', dry_run });
       assert.deepEqual(
@@ -73,6 +73,16 @@ describe('the remedies of networks', () => {
         ['network_in_use'],
       );
     }
+  });
+
+  it('correct reserves what it adds to a served network', async () => {
+    const site = await imported();
+    await site.patch('/networks/web', { unique_mac: true });
+    await site.api.put('/api/v1/hosts/hv1').send({ bindings: [{ networks: ['10.0.1.0/24'] }] });
+    await site.see([{ ...WEB, cidrs: ['10.0.0.0/23'] }]);
+    assert.equal((await site.apply('correct')).applied, 1);
+    const { body } = await site.api.get('/api/v1/networks/web/reservations');
+    assert.deepEqual(body.map(({ range }) => range).sort(), ['10.0.0.1-10.0.0.255', '10.0.1.0']);
   });
 
   it('correct follows a subnet into another account', async () => {

@@ -52,7 +52,7 @@ describe('the address of a stranger', () => {
     await hv1.see(seen(2, 7), seen(3, 8), seen(4, 9));
     await allocations.create({ network: 'lan', ip: '10.9.0.2', mac: macOf(7) });
     await allocations.create({ network: 'lan', ip: '10.9.0.3', mac: macOf(1) });
-    await vms.set('web', { nics: [{ name: 'eth0', networks: ['lan'], ips: ['10.9.0.4'] }] });
+    await vms.set('web', { nics: [{ name: 'eth0', networks: ['lan'], ips: ['10.9.0.4'], mac: 'auto' }] });
     assert.deepEqual(
       warnings.map((text) => text.split(' at ')[0]),
       [`10.9.0.3 was in use by ${macOf(8)}`, `10.9.0.4 was in use by ${macOf(9)}`],
