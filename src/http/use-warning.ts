@@ -12,6 +12,25 @@ export function warnOfGrowth(ctx: Context, { cidrText, reservationIndex }: Netwo
   if (advice !== undefined) ctx.append('Warning', `299 - "In ${cidrText}, ${advice}"`);
 }
 
+/** Warns if a network of scattered addresses has lost its ranges. The rest of its CIDR usually belongs to others. */
+export function warnOfClearedRanges(ctx: Context, { cidrText, settings }: Network): void {
+  if (settings.ranges !== undefined) return;
+  const text = 'It no longer has ranges, so ippool may allocate any address in it: set ranges unless all are yours';
+  ctx.append('Warning', `299 - "${cidrText}: ${text}"`);
+}
+
+/** A fixed MAC outside the ranges is probably a typo, which lets the intended address go to any MAC. */
+export function warnOfStrayMacs(ctx: Context, network: Network): void {
+  const [first, ...others] = Object.keys(network.settings.meta?.fixed_macs ?? {}).filter((ip) => {
+    const offset = network.offsetOf(ip);
+    return offset !== undefined && !network.assignable.isInRanges({ first: offset, last: offset });
+  });
+  if (first === undefined) return;
+  const which = others.length === 0 ? first : `${first} and ${others.length} more`;
+  const text = `fixed_macs lists ${which} outside the ranges: correct fixed_macs, or extend ranges`;
+  ctx.append('Warning', `299 - "${network.cidrText}: ${text}"`);
+}
+
 /** Warns of networks with addresses that many hosts do not accept, such as multicast. */
 export function warnOfUse(ctx: Context, networks: readonly Cidr[]): void {
   const texts = networks.flatMap((cidr) => {

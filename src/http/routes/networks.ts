@@ -8,7 +8,7 @@ import { matcherOf } from '../../service/core/network-filter.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { sortTree } from '../../service/networks/tree-order.ts';
 import { isLimited, type Scope } from '../../service/core/scope.ts';
-import { blocksOf, type Networks } from '../../service/networks/networks.ts';
+import { blocksOf, isScattered, type Networks } from '../../service/networks/networks.ts';
 import type { Carving } from '../../service/networks/carving.ts';
 import type { DeletedNetworks } from '../../service/networks/deleted-networks.ts';
 import type { Deletions } from '../../service/networks/deletions.ts';
@@ -27,7 +27,7 @@ import { prefixOf } from '../prefix.ts';
 import { formatTreePosition, parseTreePosition } from '../../service/networks/tree-position.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../requests/container-spec.ts';
-import { warnOfGrowth, warnOfUse } from '../use-warning.ts';
+import { warnOfClearedRanges, warnOfGrowth, warnOfStrayMacs, warnOfUse } from '../use-warning.ts';
 import { viewStats } from '../views/stats-view.ts';
 import type { Templates } from '../requests/templates.ts';
 import { Views } from '../views/view.ts';
@@ -150,6 +150,7 @@ export function networkHandlers(
       const network = await networks.add(scopeOf(ctx), spec);
       ctx.set('Location', `${prefixOf(ctx)}/api/v1/networks/${network.id}`);
       warnOfUse(ctx, blocksOf(network.cidr, network.settings));
+      warnOfStrayMacs(ctx, network);
       respondTagged(ctx, 201, shown(ctx, network));
     },
 
@@ -188,7 +189,10 @@ export function networkHandlers(
         respondRealized(ctx, 200, await changed);
         return;
       }
+      const wasScattered = isScattered(block.cidr, block.settings);
       const network = await networks.update(scopeOf(ctx), params.network, change, vrf, precondition);
+      if (wasScattered) warnOfClearedRanges(ctx, network);
+      warnOfStrayMacs(ctx, network);
       if (cidr !== undefined) warnOfUse(ctx, blocksOf(network.cidr, network.settings));
       if (cidr !== undefined) warnOfGrowth(ctx, network);
       respondTagged(ctx, 200, shown(ctx, network));

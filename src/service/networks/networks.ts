@@ -8,7 +8,7 @@ import {
 } from '../../pool/decide/network.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
-import { blocksOf } from '../../pool/scattered.ts';
+import { blocksOf, isScattered } from '../../pool/scattered.ts';
 import { guestPrefixLength, innerGateway } from '../../pool/network-shape.ts';
 import { changeMetadata, guestMetadataOf, type MetadataChange, type Route } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
@@ -16,7 +16,17 @@ import { lifecycleOf, statusOf } from '../../pool/network-status.ts';
 import { hostOf } from '../../pool/reservation.ts';
 
 export { addedRangeAdvice } from '../../pool/growth.ts';
-export { blocksOf, changeMetadata, guestMetadataOf, guestPrefixLength, hostOf, innerGateway, lifecycleOf, statusOf };
+export {
+  blocksOf,
+  isScattered,
+  changeMetadata,
+  guestMetadataOf,
+  guestPrefixLength,
+  hostOf,
+  innerGateway,
+  lifecycleOf,
+  statusOf,
+};
 export type { MetadataChange, Route, Network };
 import type { Span } from '../../collections/span.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';

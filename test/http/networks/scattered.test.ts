@@ -57,6 +57,14 @@ describe('scattered addresses', () => {
     );
   });
 
+  it('cause a warning when their ranges are cleared, unlike an ordinary network', async () => {
+    const { patch } = await startVmSite();
+    const warningOf = async (change: object) => (await patch('/networks/wan', change)).get('Warning') ?? '';
+    for (const change of [{ ranges: ['10.2.0.7'] }, { ranges: [] }, { point_to_point: true }, { ranges: ['10.2.0.7'] }])
+      assert.equal(await warningOf(change), '');
+    assert.match(await warningOf({ ranges: [] }), /10\.2\.0\.0\/24: It no longer has ranges/);
+  });
+
   it('need a gateway that a router can have', async () => {
     const { patch } = await start();
     for (const gateway of ['first', '127.0.0.1', '224.0.0.1'])
@@ -137,6 +145,16 @@ describe('a fixed MAC', () => {
     body.allocations[0]!.mac = MAC;
     await remove('/vms/a');
     assert.match((await post('/import', body)).text, /has the fixed MAC/);
+  });
+
+  it('causes a warning if its address is outside the ranges', async () => {
+    const { patch, post } = await start();
+    const added = await post('/networks', { ...PUBLIC, name: 'other', vrf: 'other', ranges: [PLAIN] });
+    assert.match(added.get('Warning') ?? '', /10\.7\.0\.7 and 1 more outside the ranges/);
+    assert.equal((await patch('/networks/wan', { fixed_macs: { '10.2.0.7': MAC } })).get('Warning'), undefined);
+    const mistyped = await patch('/networks/public', { fixed_macs: { '10.7.0.70': MAC_A, [B]: MAC_B } });
+    assert.match(mistyped.get('Warning') ?? '', /fixed_macs lists 10\.7\.0\.70 outside the ranges/);
+    assert.equal((await patch('/networks/public', { ranges: ['10.7.0.70', B] })).get('Warning'), undefined);
   });
 
   it('is refused if it is invalid, or contradicts an allocation', async () => {
