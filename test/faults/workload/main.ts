@@ -6,7 +6,7 @@ const USAGE = `Usage: node --import tsx test/faults/workload/main.ts ${STORES.jo
 
   --seeds   one seed or a range; default: 1-20
   --routes  print how often each route was sent and succeeded
-  --trace   print the errors that the service logs, every request, and every stored event`;
+  --trace   print every request and every stored event`;
 
 const { store, first, last, routes, trace } = parseCommandLine();
 const began = performance.now();

@@ -20,7 +20,7 @@ export async function runRange(store: StoreName, { first, last, trace }: Range):
   const summary = new Summary(store);
   try {
     for (let seed = first; seed <= last; seed++) {
-      const outcome = await runSeed(site, seed, trace ? { logLevel: 'error' } : {});
+      const outcome = await runSeed(site, seed, { logLevel: 'error' });
       summary.add(outcome);
       if (trace)
         console.log([...outcome.exchanges.map(describeExchange), ...outcome.log.map(describeEvent)].join('\n'));
