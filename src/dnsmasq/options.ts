@@ -45,10 +45,11 @@ function defaultRouteLines({ subnet, mac = '', defaultRoute }: Entry): string | 
   if (defaultRoute !== 'withheld' || subnet.cidr.family === 6) return undefined;
   const { router, routes } = dhcp4SettingsOf(subnet);
   const checked = parseMac(mac);
-  if (router === undefined || checked === undefined) return undefined;
+  const hop = router ?? routes.find(isDefault)?.via;
+  if (hop === undefined || checked === undefined) return undefined;
   const others = routes.filter((route) => !isDefault(route));
   // Only another list replaces the routes of the subnet, and a list cannot be empty.
-  if (routes.length > 0 && others.length === 0) others.push(linkRouteTo(router));
+  if (routes.length > 0 && others.length === 0) others.push(linkRouteTo(hop));
   return linesOf(tagsOfMac(checked), ['option:router', ...routesOption(others)]);
 }
 

@@ -5,12 +5,13 @@ import {
   defaultNicOf,
   defaultRoutesOf,
   familyOf,
-  gatewayOf,
+  isDefault,
   isPrimary,
   linkRouteTo,
   type NetworkSettings,
   type Nic,
   type NicAddress,
+  offersDefault,
   type Route,
   settingsOf,
   type Warn,
@@ -87,7 +88,7 @@ export function dhcp4SettingsOf(network: GuestNetwork, warn = ignore): Dhcp4Sett
   }
   if (mtu !== undefined && mtu < MIN_MESSAGE_BYTES)
     warn(`DHCP clients may ignore the MTU ${mtu}: set mtu to at least ${MIN_MESSAGE_BYTES}`);
-  const essential = [...onLink.filter((hop) => hop === router).map(linkRouteTo), ...defaultRoutesOf(settings)];
+  const essential = [...onLink.filter((hop) => hop === router).map(linkRouteTo), ...all.filter(isDefault)];
   const routes = listed.length + onLink.length === 0 ? [] : fits ? all : essential;
   const result = { ...commonSettingsOf(network, warn), router, routes, mtu };
   if (!fitsSmallMessage(network, result))
@@ -122,7 +123,7 @@ export function defaultRouteOf(
   const family = familyOf(ip);
   const isSame = (each: NicAddress) => each.ip === ip && each.vrf === vrf;
   const address = defaultNicOf(nics, family)?.addresses.find(isSame);
-  if (address) return address.primary && gatewayOf({ addresses: [address] }, family) ? 'chosen' : undefined;
+  if (address) return address.primary && offersDefault({ addresses: [address] }, family) ? 'chosen' : undefined;
   // A running guest may have an address that the VM has lost, perhaps on the primary NIC.
   return nics.some(({ addresses }) => addresses.some(isSame)) ? 'withheld' : undefined;
 }

@@ -4,7 +4,7 @@ import { familyOf, type Warn, withPrefix } from './settings.ts';
 
 /** The body of Firecracker's `PUT /mmds`, in the layout of EC2's metadata. MMDS serves only texts and objects as plain text. */
 export function renderFirecracker(guest: Guest, warn: Warn): string[] {
-  const macs = Object.fromEntries(guest.interfaces.map((nic) => [macOf(nic), entryOf(nic, warn)]));
+  const macs = Object.fromEntries(guest.interfaces.map((nic) => [macOf(nic), entryOf(guest, nic, warn)]));
   const metaData = {
     'instance-id': guest.id,
     'local-hostname': hostnameOf(guest, warn),
@@ -18,10 +18,10 @@ function macOf(nic: GuestInterface): string {
   throw formatError(`The format firecracker lists NICs by MAC, and ${describeNic(nic)} has none: set its mac, or auto`);
 }
 
-function entryOf(nic: GuestInterface, warn: Warn): Record<string, string | undefined> {
+function entryOf(guest: Guest, nic: GuestInterface, warn: Warn): Record<string, string | undefined> {
   const ips = nic.addresses.map(({ ip }) => ip);
   return {
-    'device-number': String(deviceNumberOf(nic, warn)),
+    'device-number': String(deviceNumberOf(guest, nic, warn)),
     'local-ipv4s': lines(ips.filter((ip) => familyOf(ip) === 4)),
     ipv6s: lines(ips.filter((ip) => familyOf(ip) === 6)),
     addresses: lines(nic.addresses.map(withPrefix)),

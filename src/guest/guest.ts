@@ -2,7 +2,7 @@ import { PoolError } from '../errors.ts';
 import {
   conflictsOf,
   familyOf,
-  hasFamily,
+  foreignRoutesOf,
   type InterfaceSettings,
   type NicAddress,
   settingsOf,
@@ -24,6 +24,8 @@ interface GuestNic {
   readonly addresses: readonly GuestAddress[];
 }
 
+type NumberedNic = GuestNic & Pick<GuestInterface, 'position' | 'isDeclared'>;
+
 export interface GuestAddress extends NicAddress {
   readonly vrf: string;
   readonly declared?: boolean;
@@ -40,15 +42,17 @@ export interface Guest {
   readonly interfaces: readonly [GuestInterface, ...GuestInterface[]];
   /** The names of all NICs that have an address to configure, including those that a selection leaves out. */
   readonly nicNames: readonly string[];
-  /** How many NICs the guest has at least, including those that have lost their addresses. */
+  /** The highest number of a NIC, plus one. */
   readonly nicCount: number;
 }
 
 export interface GuestInterface extends InterfaceSettings {
   /** The name of the NIC in ippool, which need not be valid in the guest. */
   readonly name: string;
-  /** Its number, from 0. It stays the same when another NIC loses its addresses. */
+  /** Its number, from 0. */
   readonly position: number;
+  /** Whether the number comes from a declaration, instead of the names of the NICs. */
+  readonly isDeclared: boolean;
   readonly mac: string | undefined;
   readonly addresses: readonly GuestAddress[];
 }
@@ -93,13 +97,7 @@ export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: Warn): Gu
     warn(`${lease.ip} expires at ${String(lease.expires_at)}, but the guest will keep using it: renew the VM's leases`);
   for (const each of interfaces) {
     conflictsOf(each).forEach(warn);
-    const foreign = each.addresses
-      .flatMap(({ routes = [] }) => routes)
-      .find(({ via }) => !hasFamily(each, familyOf(via)));
-    if (foreign && family === undefined)
-      warn(
-        `The route to ${foreign.to} is left out, because ${describeNic(each)} has no IPv${familyOf(foreign.via)} address`,
-      );
+    if (family === undefined) foreignRoutesOf(each, describeNic(each)).forEach(warn);
   }
   const nicCount = Math.max(...nics.map(({ position }) => position)) + 1;
   return { id: vm.vm_id, hostname: vm.hostname ?? undefined, interfaces, nicNames, nicCount };
@@ -132,14 +130,14 @@ function isStatic({ floating, replaced_by, end_ip }: GuestAddress): boolean {
 }
 
 /** The NICs that have an address to configure. Each is numbered by its position in the declaration, or else by its name. */
-function staticNicsOf(vm: GuestVm): Required<GuestNic>[] {
-  const nics: Required<GuestNic>[] = [];
+function staticNicsOf(vm: GuestVm): NumberedNic[] {
+  const nics: NumberedNic[] = [];
   for (const [index, nic] of vm.nics.entries()) {
     const addresses = nic.addresses.filter(isStatic);
     const isDeclared = nic.addresses.some(({ declared }) => declared);
     let position = isDeclared ? (nic.position ?? index) : (numberIn(nic.name) ?? nics.length);
     while (nics.some((other) => other.position === position)) position++;
-    if (addresses.length > 0) nics.push({ ...nic, addresses, position });
+    if (addresses.length > 0) nics.push({ ...nic, addresses, position, isDeclared });
   }
   return nics;
 }

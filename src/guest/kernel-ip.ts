@@ -1,4 +1,4 @@
-import { describeNic, formatError, type Guest, onlyAddress, onlyInterface } from './guest.ts';
+import { describeNic, formatError, type Guest, type GuestInterface, onlyAddress, onlyInterface } from './guest.ts';
 import { hostnameOf, isInterfaceName } from './names.ts';
 import { familyOf, type Warn } from './settings.ts';
 import { netmaskOf } from '../net/netmask.ts';
@@ -9,13 +9,7 @@ export function renderKernelIp(guest: Guest, warn: Warn): string[] {
   const address = onlyAddress(nic, 4, 'kernel-ip');
   if (!address || nic.addresses.length > 1)
     throw formatError('The format kernel-ip has no IPv6: set family to 4, or use cloud-init', 'family');
-  // Without a device, the guest uses its only interface, whatever its name is.
-  const device = guest.nicCount === 1 ? '' : isInterfaceName(nic.name) ? nic.name : `eth${nic.position}`;
-  if (guest.nicNames.length > 1 && !isInterfaceName(nic.name))
-    throw formatError(
-      `The format kernel-ip needs the guest's name for ${describeNic(nic)}: rename it, such as to eth0`,
-      'nic',
-    );
+  const device = deviceOf(guest, nic, warn);
   const servers = nic.dnsServers.filter((server) => familyOf(server) === 4).slice(0, 2);
   const ntp = nic.ntpServers.filter((server) => familyOf(server) === 4).slice(0, 1);
   const omitted = [
@@ -36,4 +30,22 @@ export function renderKernelIp(guest: Guest, warn: Warn): string[] {
   const fields = [ip, '', nic.gateway4 ?? '', netmaskOf(prefix_length), hostnameOf(guest, warn) ?? '', device, 'off'];
   const optional = ntp.length === 0 ? servers : [servers[0] ?? '', servers[1] ?? '', ...ntp];
   return [`ip=${[...fields, ...optional].join(':')}`];
+}
+
+/** Empty for a VM with one NIC: the guest then uses its only interface, whatever its name is. */
+function deviceOf({ nicNames }: Guest, nic: GuestInterface, warn: Warn): string {
+  const { name, position, isDeclared } = nic;
+  if (nicNames.length > 1) {
+    if (isInterfaceName(name)) return name;
+    throw formatError(
+      `The format kernel-ip needs the guest's name for ${describeNic(nic)}: rename it, such as to eth0`,
+      'nic',
+    );
+  }
+  if (position === 0) return '';
+  if (isDeclared) return isInterfaceName(name) ? name : `eth${position}`;
+  warn(
+    `The format kernel-ip takes ${describeNic(nic)} for the guest's only NIC: if there are others, declare all NICs`,
+  );
+  return '';
 }

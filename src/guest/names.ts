@@ -30,10 +30,14 @@ export function interfaceNameOf({ nicNames, nicCount }: Guest, nic: GuestInterfa
   return `eth${number}`;
 }
 
-/** The number of a NIC's device, for formats that have no names. */
-export function deviceNumberOf(nic: GuestInterface, warn: Warn): number {
-  const { name, position } = nic;
-  if ((numberIn(name) ?? position) !== position)
+/** The number of a NIC's device, for formats that have no names. It warns if the number is a guess, or contradicts the name. */
+export function deviceNumberOf({ nicNames }: Guest, nic: GuestInterface, warn: Warn): number {
+  const { name, position, isDeclared } = nic;
+  const isCertain =
+    isDeclared || name === ''
+      ? (numberIn(name) ?? position) === position
+      : numberIn(name) === position && position < nicNames.length;
+  if (!isCertain)
     warn(
       `${describeNic(nic)} has the number ${position}: if that is not its device, declare all NICs in the order of their devices`,
     );

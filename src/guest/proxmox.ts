@@ -3,13 +3,14 @@ import { deviceNumberOf } from './names.ts';
 import { defaultRoutesOf, type Warn, withPrefix } from './settings.ts';
 
 /** Options of a Proxmox VM, as `qm config` prints them. `ipconfigN` configures the device `netN`. */
-export function renderProxmox({ interfaces, nicNames }: Guest, warn: Warn): string[] {
+export function renderProxmox(guest: Guest, warn: Warn): string[] {
+  const { interfaces, nicNames } = guest;
   const hasDeviceNames = nicNames.every((name) => /^net(?:0|[1-9]\d?)$/.test(name));
   const lines = interfaces.map((nic) => {
     const [four, six] = [onlyAddress(nic, 4, 'proxmox'), onlyAddress(nic, 6, 'proxmox')];
     const values = { ip: four && withPrefix(four), gw: nic.gateway4, ip6: six && withPrefix(six), gw6: nic.gateway6 };
     const pairs = Object.entries(values).flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`));
-    return `ipconfig${hasDeviceNames ? nic.name.slice('net'.length) : deviceNumberOf(nic, warn)}: ${pairs.join(',')}`;
+    return `ipconfig${hasDeviceNames ? nic.name.slice('net'.length) : deviceNumberOf(guest, nic, warn)}: ${pairs.join(',')}`;
   });
   const servers = [...new Set(interfaces.flatMap(({ dnsServers }) => dnsServers))];
   const domains = [...new Set(interfaces.flatMap((nic) => nic.domains))];

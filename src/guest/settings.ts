@@ -42,7 +42,7 @@ export interface InterfaceSettings {
   /** The default routes. In a guest, only one interface has one for each family. */
   readonly gateway4: string | undefined;
   readonly gateway6: string | undefined;
-  /** All other routes. */
+  /** All other routes, including a default route that has no next hop. */
   readonly routes: readonly Route[];
   /** The gateways and next hops outside the interface's prefixes. A guest uses them only if it is told that they are on the link. */
   readonly onLink: readonly string[];
@@ -68,7 +68,11 @@ export function settingsOf(nic: Nic, nics: readonly Nic[] = [nic]): InterfaceSet
   const { addresses } = nic;
   const gatewayFor = (family: Family) => (defaultNicOf(nics, family) === nic ? gatewayOf(nic, family) : undefined);
   const [gateway4, gateway6] = [gatewayFor(4), gatewayFor(6)];
-  const listed = routesOf(addresses).filter((route) => !isDefault(route) && hasFamily(nic, familyOf(route.via)));
+  const listed = routesOf(addresses).filter((route) => {
+    const family = familyOf(route.via);
+    if (!isDefault(route)) return hasFamily(nic, family);
+    return defaultNicOf(nics, family) === nic && gatewayOf(nic, family) === undefined;
+  });
   const routes = listed.filter((route, index) => listed.findIndex(({ to }) => to === route.to) === index);
   const hops = unique([gateway4, gateway6, ...routes.map(({ via }) => via)]);
   const mtus = addresses.flatMap(({ mtu }) => mtu ?? []);
@@ -93,12 +97,38 @@ export function conflictsOf(nic: Nic): string[] {
   const lost = routesOf(nic.addresses).find(({ to, via }) => routes.some((each) => each.to === to && each.via !== via));
   if (lost)
     texts.push(`A guest gets only the first route to ${lost.to}, not the one via ${lost.via}: remove one of them`);
+  const direct = routesOf(nic.addresses).find(
+    (route) => isDefault(route) && isZero(route.via) && gatewayOf(nic, familyOf(route.via)),
+  );
+  if (direct)
+    texts.push(`A guest uses the gateway instead of the route to ${direct.to} via ${direct.via}: remove one of them`);
+  const isRouted = (family: Family) => offersDefault(nic, family) || routes.some(({ to }) => familyOf(to) === family);
+  if (nic.addresses.some(({ ip, point_to_point }) => point_to_point && !isRouted(familyOf(ip))))
+    texts.push('With point_to_point and no gateway, a guest gets no route at all: set a gateway');
   return texts;
 }
 
+/** A warning if a NIC lacks the address family of some of its routes. @param name what the warning calls the NIC */
+export function foreignRoutesOf(nic: Nic, name: string): string[] {
+  const route = routesOf(nic.addresses).find(({ via }) => !hasFamily(nic, familyOf(via)));
+  return route
+    ? [`The route to ${route.to} is left out, because ${name} has no IPv${familyOf(route.via)} address`]
+    : [];
+}
+
+/** Whether the `routes` of a NIC's networks include a default route. */
+export function listsDefault({ addresses }: Nic, family: Family): boolean {
+  return routesOf(addresses).some((route) => isDefault(route) && familyOf(route.to) === family);
+}
+
+/** Whether a NIC could have the default route. */
+export function offersDefault(nic: Nic, family: Family): boolean {
+  return gatewayOf(nic, family) !== undefined || (hasFamily(nic, family) && listsDefault(nic, family));
+}
+
 /** The NIC that has a VM's default route: the primary one if it has a gateway of that family, or else the first that has one. */
-export function defaultNicOf(nics: readonly Nic[], family: Family): Nic | undefined {
-  const candidates = nics.filter((nic) => gatewayOf(nic, family) !== undefined);
+export function defaultNicOf<N extends Nic>(nics: readonly N[], family: Family): N | undefined {
+  const candidates = nics.filter((nic) => offersDefault(nic, family));
   return candidates.find(isPrimary) ?? candidates[0];
 }
 
@@ -113,7 +143,7 @@ export function gatewayOf(nic: Nic, family: Family): string | undefined {
     ...routesOf(addresses).flatMap((route) => (isDefault(route) ? route.via : [])),
     ...addresses.flatMap(({ gateway }) => gateway ?? []),
   ]);
-  return routers.find((ip) => familyOf(ip) === family);
+  return routers.find((ip) => familyOf(ip) === family && !isZero(ip));
 }
 
 export function defaultRoutesOf({ gateway4, gateway6 }: InterfaceSettings): Route[] {
@@ -123,10 +153,10 @@ export function defaultRoutesOf({ gateway4, gateway6 }: InterfaceSettings): Rout
   ];
 }
 
-/** See {@link InterfaceSettings.onLink}. Every interface has the link-local prefix, and the next hop 0.0.0.0 means "none". */
-function needsOnLink({ addresses }: Nic, hop: string): boolean {
+/** See {@link InterfaceSettings.onLink}. Every interface has the link-local prefix. */
+export function needsOnLink({ addresses }: Nic, hop: string): boolean {
   const address = parseAddress(hop);
-  if (!address || address.value === 0n) return false;
+  if (!address || isZero(hop)) return false;
   const prefixes = ['fe80::/10', ...addresses.map(withPrefix)].flatMap((text) => enclosingNetwork(text) ?? []);
   return !prefixes.some((prefix) => contains(prefix, address));
 }
@@ -138,6 +168,11 @@ export function linkRouteTo(hop: string): Route {
 
 export function hasFamily({ addresses }: Nic, family: Family): boolean {
   return addresses.some(({ ip }) => familyOf(ip) === family);
+}
+
+/** The next hops 0.0.0.0 and :: mean "none". */
+function isZero(hop: string): boolean {
+  return parseAddress(hop)?.value === 0n;
 }
 
 function routesOf(addresses: readonly NicAddress[]): Route[] {

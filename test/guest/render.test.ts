@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
+import { dhcp4SettingsOf } from '../../src/guest/dhcp.ts';
 import type { GuestVm } from '../../src/guest/guest.ts';
 import { renderConfig } from '../../src/guest/render.ts';
+import { parseCidr } from '../../src/net/cidr.ts';
 import { address, FULL_VM, MACS, simpleVm } from './vms.ts';
 
 const textOf = (...args: Parameters<typeof renderConfig>) => renderConfig(...args).text;
@@ -127,7 +129,7 @@ describe('a guest configuration', () => {
   it("keeps a NIC's number when an earlier NIC has no address to configure", () => {
     const declared = { name: 'lan', mac: MACS[1], addresses: [address('10.2.0.2', 24, { declared: true })] };
     const floating = { name: 'wan', mac: MACS[0], addresses: [address('10.1.0.2', 24, { floating: true })] };
-    for (const nics of [[{ ...declared, position: 1 }], [floating, declared], simpleVm(null, 'eth1').nics]) {
+    for (const nics of [[{ ...declared, position: 1 }], [floating, declared]]) {
       const vm = { ...FULL_VM, nics };
       assert.match(textOf(vm, 'proxmox'), /^ipconfig1: /);
       assert.match(textOf(vm, 'firecracker'), /"device-number": "1"/);
@@ -135,6 +137,37 @@ describe('a guest configuration', () => {
     }
     const { warnings } = renderConfig({ ...FULL_VM, nics: [{ ...declared, name: 'eth1' }] }, 'proxmox');
     assert.match(warnings.join(), /"eth1" has the number 0/);
+  });
+
+  it('for the kernel names no device for a single undeclared NIC, whatever its name is', () => {
+    for (const name of ['net1', 'eth1']) {
+      const { text, warnings } = renderConfig(simpleVm(null, name), 'kernel-ip');
+      assert.equal(text.split(':')[5], '');
+      assert.match(warnings.join(), /only NIC/);
+    }
+  });
+
+  it('warns if the number of an undeclared NIC is a guess', () => {
+    for (const format of ['proxmox', 'firecracker'] as const) {
+      const guessesFor = (...names: string[]) => {
+        const nics = names.flatMap((name, index) => simpleVm(null, name, MACS[index]).nics);
+        return renderConfig({ ...FULL_VM, nics }, format).warnings.map((text) => text.split(':')[0]);
+      };
+      assert.deepEqual(guessesFor('ens4'), ['NIC "ens4" has the number 0']);
+      assert.deepEqual(guessesFor('eth1'), ['NIC "eth1" has the number 1']);
+      assert.deepEqual([...guessesFor('eth0', 'eth1'), ...guessesFor('', 'eth1')], []);
+    }
+  });
+
+  it('never has the zero address as its gateway, nor does DHCP', () => {
+    const routes = [{ to: '0.0.0.0/0', via: '0.0.0.0' }];
+    const [cidr, gateway] = [parseCidr('10.1.0.0/24')!, '10.1.0.254'];
+    const { text, warnings } = renderConfig(withAddresses(address('10.1.0.2', 24, { gateway, routes })), 'proxmox');
+    assert.equal(text, `ipconfig0: ip=10.1.0.2/24,gw=${gateway}\n`);
+    assert.match(warnings.join(), /uses the gateway instead/);
+    assert.equal(dhcp4SettingsOf({ cidr, gateway, routes }).router, gateway);
+    const direct = dhcp4SettingsOf({ cidr, routes });
+    assert.deepEqual([direct.router, direct.routes], [undefined, routes]);
   });
 
   it('warns of an MTU that turns IPv6 off, and of routes that it leaves out', () => {
