@@ -66,6 +66,8 @@ const Config = Type.Object(
     cniVersion: Version,
     name: Name,
     ipam: Ipam,
+    isGateway: Type.Optional(Type.Unknown()),
+    isDefaultGateway: Type.Optional(Type.Unknown()),
     mtu: Type.Optional(Type.Unknown()),
     runtimeConfig: Type.Optional(Type.Object({ ips: Ips, mac: Type.Optional(Type.String()) })),
     args: Type.Optional(Type.Object({ cni: Type.Optional(Type.Object({ ips: Ips })) })),

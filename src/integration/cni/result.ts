@@ -1,18 +1,23 @@
 import {
   conflictsOf,
   defaultNicOf,
+  defaultRoutesOf,
   familyOf,
+  foreignRoutesOf,
   gatewayOf,
   hasFamily,
+  type InterfaceSettings,
   isDefault,
   isPrimary,
   linkRouteTo,
+  listsDefault,
+  needsOnLink,
   type Nic,
   settingsOf,
   type Warn,
   withPrefix,
 } from '../../guest/settings.ts';
-import type { Family } from '../../net/address.ts';
+import { formatAddress, parseAddress } from '../../net/address.ts';
 import { enclosingNetwork, formatCidr, parseCidr } from '../../net/cidr.ts';
 import type { Config, Route } from './config.ts';
 
@@ -28,16 +33,20 @@ const LINK_SCOPE = 253;
  */
 export function resultView(config: Config, nic: Nic, nics: readonly Nic[]): object {
   const { addresses } = nic;
-  const { dnsServers, domains, ntpServers, mtu, onLink } = settingsOf(nic);
+  const settings = settingsOf(nic);
+  const { dnsServers, domains, ntpServers, mtu } = settings;
   const domain = addresses.find((address) => address.domain !== undefined)?.domain;
-  const warnings = conflictsOf(nic);
+  const warnings = [...conflictsOf(nic), ...foreignRoutesOf(nic, 'the interface')];
+  const warn: Warn = (text) => warnings.push(text);
   if (mtu !== undefined && mtu !== config.mtu)
-    warnings.push(`An IPAM plugin cannot set the MTU: set mtu to ${mtu} in the CNI configuration`);
-  if (ntpServers.length > 0) warnings.push('CNI cannot pass on NTP servers: set them in the guest');
-  const wanted = routesOf(config.ipam.routes ?? [], nic).filter((route) => !yieldsToPrimary(route, nic, nics));
-  const routes = withLinkRoutes(wanted, nic, config, (text) => warnings.push(text));
+    warn(`An IPAM plugin cannot set the MTU: set mtu to ${mtu} in the CNI configuration`);
+  if (ntpServers.length > 0) warn('CNI cannot pass on NTP servers: set them in the guest');
+  const wanted = routesOf(config.ipam.routes ?? [], nic, settings, warn).filter(
+    (route) => !yieldsToPrimary(route, nic, nics),
+  );
+  const { routes, linked } = withLinkRoutes(wanted, nic, config, warn);
   // A plugin sends a route without `gw` to the gateway, and Linux refuses `::`. So a direct IPv6 route needs a result without a gateway.
-  const hidesGateway6 = onLink.some((hop) => familyOf(hop) === 6 && wanted.some(({ gw }) => gw === hop));
+  const hidesGateway6 = linked.some((hop) => familyOf(hop) === 6);
   return {
     cniVersion: config.cniVersion,
     ips: addresses.map((address) => ({
@@ -55,14 +64,13 @@ export function resultView(config: Config, nic: Nic, nics: readonly Nic[]): obje
  * The routes of the configuration, and then those of the networks. Only the first route to a destination counts, and only if the
  * interface has an address of its family. `bridge` and `ptp` fail if they cannot add a route.
  */
-function routesOf(configured: readonly Route[], nic: Nic): Route[] {
-  const announced = nic.addresses
-    .flatMap(({ routes = [] }) => routes)
-    .map((route) => ({
-      dst: route.to,
-      gw: (isDefault(route) ? gatewayOf(nic, familyOf(route.to)) : undefined) ?? route.via,
-    }));
+function routesOf(configured: readonly Route[], nic: Nic, settings: InterfaceSettings, warn: Warn): Route[] {
+  // In CNI, a gateway alone makes no default route.
+  const defaults = defaultRoutesOf(settings).filter(({ to }) => listsDefault(nic, familyOf(to)));
+  const announced = [...settings.routes, ...defaults].map(({ to, via }) => ({ dst: to, gw: via }));
   const own = nic.addresses.flatMap((address) => enclosingNetwork(withPrefix(address)) ?? []).map(formatCidr);
+  for (const { dst } of announced.filter((route) => own.includes(route.dst)))
+    warn(`The route to ${dst} is left out, because CNI reaches the interface's own prefix directly`);
   const listed: Route[] = [...configured, ...announced];
   const routes: Route[] = [];
   for (const route of listed) {
@@ -75,15 +83,11 @@ function routesOf(configured: readonly Route[], nic: Nic): Route[] {
     const isRepeated = routes.some(
       (each) => each.dst === dst && each.table === table && (priority === undefined || each.priority === priority),
     );
-    const gw = route.gw ?? announced.find((each) => each.dst === dst)?.gw ?? explicitGatewayOf(nic, cidr.family);
+    const hop = parseAddress(route.gw ?? '');
+    const gw = hop ? formatAddress(hop.family, hop.value) : announced.find((each) => each.dst === dst)?.gw;
     if (!isRepeated) routes.push({ ...route, dst, ...(gw !== undefined && { gw }) });
   }
   return routes;
-}
-
-/** The next hop for a route without one, unless the plugin's own choice, the gateway of the first address, is right. */
-function explicitGatewayOf(nic: Nic, family: Family): string | undefined {
-  return isPrimary(nic) || settingsOf(nic).onLink.length > 0 ? gatewayOf(nic, family) : undefined;
 }
 
 /** Whether a route is a default route of the main table that a user has given to another NIC. */
@@ -92,15 +96,44 @@ function yieldsToPrimary({ dst, table }: Route, nic: Nic, nics: readonly Nic[]):
   return isDefault({ to: dst }) && table === undefined && chosen !== undefined && isPrimary(chosen) && !isPrimary(nic);
 }
 
-/** Adds a direct route to each next hop outside the interface's prefixes. For IPv4, it needs a scope, which CNI has had since 1.1.0. */
-function withLinkRoutes(routes: readonly Route[], nic: Nic, { cniVersion }: Config, warn: Warn): object[] {
-  const hops = settingsOf(nic).onLink.filter((hop) => routes.some(({ gw }) => gw === hop));
-  const unreachable = hops.filter((hop) => familyOf(hop) === 4 && cniVersion < '1.1.0');
-  for (const hop of unreachable)
-    warn(`The routes via ${hop} are left out, because it is outside the interface's prefix: set cniVersion to 1.1.0`);
-  const direct = hops.filter((hop) => !unreachable.includes(hop)).map(linkRouteTo);
-  return [
-    ...direct.map(({ to, via }) => (familyOf(to) === 4 ? { dst: to, gw: via, scope: LINK_SCOPE } : { dst: to })),
-    ...routes.filter(({ gw = '' }) => !unreachable.includes(gw)),
-  ];
+/** Adds a direct route to each gateway and next hop outside the interface's prefixes. `linked` lists those that have got one. */
+function withLinkRoutes(
+  wanted: readonly Route[],
+  nic: Nic,
+  config: Config,
+  warn: Warn,
+): { routes: Route[]; linked: string[] } {
+  const hops = new Set([gatewayOf(nic, 4), gatewayOf(nic, 6), ...wanted.map(({ gw }) => gw)]);
+  const outside = [...hops].filter((hop) => hop !== undefined).filter((hop) => needsOnLink(nic, hop));
+  const linked: string[] = [];
+  for (const hop of outside) {
+    const remedy = remedyFor(hop, config);
+    if (remedy === undefined) linked.push(hop);
+    else warn(`The routes via ${hop} are left out, because it is outside the interface's prefix: ${remedy}`);
+  }
+  const direct = linked
+    .map(linkRouteTo)
+    .map(({ to, via }) => (familyOf(to) === 4 ? { dst: to, gw: via, scope: LINK_SCOPE } : { dst: to }));
+  // Otherwise the plugin's own choice for a route without `gw`, the gateway of the first address, is right.
+  const isExplicit = isPrimary(nic) || outside.length > 0;
+  const others = wanted
+    .map((route) => (isExplicit ? withGateway(route, nic) : route))
+    .filter(({ gw = '' }) => linked.includes(gw) || !outside.includes(gw))
+    .filter(({ dst, table }) => table !== undefined || !direct.some((each) => each.dst === dst));
+  return { routes: [...direct, ...others], linked };
+}
+
+function withGateway(route: Route, nic: Nic): Route {
+  const gw = route.gw ?? gatewayOf(nic, familyOf(route.dst));
+  return gw === undefined ? route : { ...route, gw };
+}
+
+/** What must change in a configuration before its result can have a direct route to a next hop; undefined if nothing. */
+function remedyFor(hop: string, { cniVersion, isGateway, isDefaultGateway }: Config): string | undefined {
+  // The route needs a scope.
+  if (familyOf(hop) === 4) return cniVersion < '1.1.0' ? 'set cniVersion to 1.1.0' : undefined;
+  // For a result without a gateway, `bridge` would choose one and give it to the host, although a guest may have that address.
+  return isGateway === true || isDefaultGateway === true
+    ? 'use a link-local address, or unset isGateway and isDefaultGateway'
+    : undefined;
 }

@@ -58,6 +58,42 @@ describe('the CNI routes', () => {
     assert.deepEqual([older.routes, older.warnings.length], [[], 1]);
   });
 
+  it('have one direct route to the gateway of a /32, and to each next hop of the configuration', async () => {
+    const site = await start();
+    const routesFor = async (...routes: object[]) => (await site.call('ADD', { ipam: { routes } })).routes;
+    const direct = (ip: string) => ({ dst: `${ip}/32`, gw: '0.0.0.0', scope: 253 });
+    const route = { dst: '10.9.0.0/16', gw: '10.1.0.9' };
+    assert.deepEqual(await routesFor(route), [route]);
+    await site.patch('/networks/lan', { point_to_point: true });
+    assert.deepEqual(await routesFor(), [direct('10.1.0.1')]);
+    assert.deepEqual(await routesFor(direct('10.1.0.1')), [direct('10.1.0.1')]);
+    assert.deepEqual(await routesFor(route), [direct('10.1.0.1'), direct('10.1.0.9'), route]);
+    assert.match((await site.call('ADD', { config: { cniVersion: '1.0.0' } })).warnings.join(), /set cniVersion/);
+  });
+
+  it('replace the gateway of a /128 with a direct route, unless the plugin would then choose a gateway', async () => {
+    const site = await start();
+    await site.patch('/networks/lan6', { point_to_point: true });
+    const ipam = { network: 'lan6', routes: [{ dst: '::/0' }] };
+    const { ips, routes } = await site.call('ADD', { ipam });
+    assert.deepEqual(ips, [{ address: 'fd00:1::2/128' }]);
+    assert.deepEqual(routes, [{ dst: 'fd00:1::1/128' }, { dst: '::/0', gw: 'fd00:1::1' }]);
+    for (const config of [{ isGateway: true }, { isDefaultGateway: true }]) {
+      const result = await site.call('ADD', { ipam, config });
+      assert.deepEqual([result.ips[0].gateway, result.routes], ['fd00:1::1', []]);
+      assert.match(result.warnings.join(), /unset isGateway/);
+    }
+  });
+
+  it("warn of the network's routes that they leave out", async () => {
+    const site = await start();
+    const ipv4 = ['10.1.0.0/24', '0.0.0.0/0'].map((to) => ({ to, via: '10.1.0.9' }));
+    await site.patch('/networks/lan', { routes: [...ipv4, { to: 'fd00:9::/64', via: 'fd00:1::9' }] });
+    const { routes, warnings } = await site.call('ADD');
+    assert.deepEqual(routes, [{ dst: '0.0.0.0/0', gw: '10.1.0.9' }]);
+    assert.match(warnings.join(), /fd00:9::\/64 is left out.*10\.1\.0\.0\/24 is left out/);
+  });
+
   it('warn of an MTU only if the configuration lacks it', async () => {
     const site = await start();
     await site.patch('/networks/lan', { mtu: 1400 });
