@@ -66,6 +66,8 @@ install_all() {
   done
   has /usr/lib/cni/host-local || cached cni unpack containernetworking-plugins
   cached cnitool from_conda_forge cni=1.0.1 cni-plugins=1.3.0
+  # Routes with a scope need version 1.6 of the plugins.
+  cached cni-current unpack_from_release forky containernetworking-plugins
   # For `npm run bench -- peers`.
   has kea-dhcp4 perfdhcp ||
     cached kea unpack kea-dhcp4-server kea-admin kea-common liblog4cplus-2.0.5 libmariadb3 mariadb-common "${libpq[@]}"
@@ -134,13 +136,27 @@ unpack() {
 
 # Unpacks a package of another Debian release, by its path in the pool and its SHA-256 checksum.
 unpack_from_pool() {
-  local mirror
   update_package_lists
-  # shellcheck disable=SC2016 # apt expands it
-  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
   mkdir -p "$1/debs"
-  /usr/lib/apt/apt-helper -qq -o Acquire::Retries=3 download-file "${mirror}pool/main/$2" "$1/debs/package.deb" "SHA256:$3"
+  /usr/lib/apt/apt-helper -qq -o Acquire::Retries=3 download-file "$(debian_mirror)pool/main/$2" "$1/debs/package.deb" "SHA256:$3"
   extract "$1"
+}
+
+# Unpacks packages of a later Debian release. Their versions still change, so a path in the pool would not last.
+unpack_from_release() {
+  local options=(-qq -o Acquire::Retries=3 -o Acquire::Languages=none -o Dir::Cache="$1/debs" -o Dir::State::lists="$1/debs/lists"
+    -o Dir::Etc::sourcelist="$1/debs/sources.list" -o Dir::Etc::sourceparts=-)
+  update_package_lists
+  mkdir -p "$1/debs/lists/partial"
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $(debian_mirror) $2 main" >"$1/debs/sources.list"
+  apt-get update "${options[@]}"
+  (cd "$1/debs" && apt-get download "${options[@]}" "${@:3}")
+  extract "$1"
+}
+
+debian_mirror() {
+  # shellcheck disable=SC2016 # apt expands it
+  apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p
 }
 
 # Unpacks the kernel that Debian's metapackage for cloud guests depends on.
