@@ -20,11 +20,12 @@ export interface Case {
 
 export const DHCP = ['udhcpc', 'dhclient', 'networkd-dhcp'];
 const YAML = ['netplan', 'cloud-init', 'cloud-init-netplan'];
-export const STATIC = ['networkd', ...YAML, 'cni'];
+const CNI = ['cni-1.0.0', 'cni-1.1.0'];
+export const STATIC = ['networkd', ...YAML, ...CNI];
 export const USUAL = { dns: ['10.9.0.53'], search: [], ntp: [], mtu: 1500 };
 
 const MANY_ROUTES = Array.from({ length: 28 }, (_, index) => ({ to: `10.200.0.${index + 10}/32`, via: '10.7.0.1' }));
-const NO_ROUTES_BY_CNI = [['cni'], { routes: [] }, /routes via .* are left out.*cniVersion/] as const;
+const NO_ROUTES_BY_CNI = [['cni-1.0.0'], { routes: [] }, /routes via .* are left out.*cniVersion/] as const;
 
 export const CASES: readonly Case[] = [
   {
@@ -52,7 +53,7 @@ export const CASES: readonly Case[] = [
     },
     except: [
       [YAML, { ntp: [] }, /NTP servers/],
-      [['cni'], { ntp: [], mtu: 1500 }, /mtu to 1400.*NTP servers/],
+      [CNI, { ntp: [], mtu: 1500 }, /mtu to 1400.*NTP servers/],
     ],
   },
   {

@@ -70,6 +70,15 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       }
     }
 
+    if (!isAgent) {
+      it('reaches the gateway of a /32, and a next hop of the configuration, with cni-1.1.0', async () => {
+        const vm = CASES.findIndex(({ networks }) => 'rented' in networks);
+        await site.plug([]);
+        await site.attach(`vm${vm}`, nicsOf(CASES[vm]!, vm), '1.1.0', [{ dst: `${FAR[4]}/32`, gw: '10.88.0.1' }]);
+        for (const ip of ['198.51.100.1', FAR[4]]) await site.host.run(`${IN_GUEST} ping -c 1 -W 60 ${ip}`);
+      });
+    }
+
     it('has two default routes until a NIC is primary, and follows each choice while dnsmasq runs', async () => {
       const routers = async () => [(await site.lease(macOf(20))).router, (await site.lease(macOf(20, 1))).router];
       const choose = (first?: boolean, second?: boolean) =>

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Host, missingHost, variablesIn } from '../dnsmasq/host.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingChroot } from '../support/programs/chroot.ts';
-import { condaPlugins } from '../support/programs/cni.ts';
+import { condaPlugins, currentPlugins } from '../support/programs/cni.ts';
 import { quoted } from '../support/programs/machine.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 
@@ -12,6 +12,7 @@ export const DIR = '/var/lib/dhcp';
 export const FAR = { 4: '192.0.2.2', 6: 'fd00:fa::2' } as const;
 export const IN_GUEST = 'nsenter --net=/run/netns/guest';
 const SERVER = 'http://127.0.0.1:8080';
+const DEFAULT_ROUTES = [{ dst: '0.0.0.0/0' }, { dst: '::/0' }];
 
 export interface Nic {
   readonly name: string;
@@ -30,7 +31,8 @@ export interface Outcome {
   readonly mtu: number;
 }
 
-export const missingSite = () => missingHost() || missingChroot('guest') || missingProgram(condaPlugins);
+export const missingSite = () =>
+  missingHost() || missingChroot('guest') || missingProgram(condaPlugins) || missingProgram(currentPlugins);
 
 /** A host that routes for the bridge br0, and one guest at a time, which is a network namespace with the programs of a chroot. */
 export class Site {
@@ -84,11 +86,12 @@ export class Site {
       ${links.join('\n')}`);
   }
 
-  /** Lets a program configure a new guest. @param consumer `cni`, or one that configure.sh knows */
+  /** Lets a program configure a new guest. @param consumer `cni-VERSION`, or one that configure.sh knows */
   async boot(consumer: string, vm: string, nics: readonly Nic[]): Promise<{ outcome: Outcome; warnings: string }> {
-    await this.plug(consumer === 'cni' ? [] : nics);
-    const { printed, warnings } = await (consumer === 'cni'
-      ? this.#attach(vm, nics)
+    const cniVersion = /^cni-(.+)/.exec(consumer)?.[1];
+    await this.plug(cniVersion ? [] : nics);
+    const { printed, warnings } = await (cniVersion
+      ? this.attach(vm, nics, cniVersion)
       : this.#configure(consumer, vm, nics));
     const valuesOf = (name: string) => {
       const words = [...printed.matchAll(new RegExp(`^${name}=(.+)`, 'gm'))].flatMap(([, line]) =>
@@ -135,7 +138,9 @@ export class Site {
     return { printed, warnings };
   }
 
-  async #attach(vm: string, nics: readonly Nic[]) {
+  /** Runs the plugin `bridge` for each NIC. @param routes those of the CNI configuration */
+  async attach(vm: string, nics: readonly Nic[], cniVersion: string, routes: readonly object[] = DEFAULT_ROUTES) {
+    const plugins = cniVersion === '1.0.0' ? condaPlugins() : currentPlugins();
     const { folder } = this.host.machine;
     let [printed, warnings] = ['', ''];
     for (const { name, networks } of nics) {
@@ -144,15 +149,15 @@ export class Site {
         server: SERVER,
         host: 'hv1',
         network: networks,
-        routes: [{ dst: '0.0.0.0/0' }, { dst: '::/0' }],
+        routes,
       };
       writeFileSync(
         join(folder, 'cni.json'),
-        JSON.stringify({ cniVersion: '1.0.0', name, type: 'bridge', bridge: 'br0', ipam }),
+        JSON.stringify({ cniVersion, name, type: 'bridge', bridge: 'br0', ipam }),
       );
       const result = await this.host
         .run(`CNI_COMMAND=ADD CNI_CONTAINERID=${vm} CNI_IFNAME=${name} CNI_NETNS=/run/netns/guest \
-        CNI_PATH=$PWD/guest/bin ${quoted(condaPlugins())}/bridge < cni.json 2> cni.log`);
+        CNI_PATH=$PWD/guest/bin ${quoted(plugins)}/bridge < cni.json 2> cni.log`);
       const { nameservers = [], domain = '', search = [domain] } = JSON.parse(result).dns;
       printed += `DNS=${nameservers.join(' ')}\nDOMAINS=${search.join(' ')}\n`;
       warnings += readFileSync(join(folder, 'cni.log'), 'utf8');

@@ -12,6 +12,11 @@ export function condaPlugins(): string {
   return join(cached('cnitool'), 'lib/cni');
 }
 
+/** The folder of plugins that support CNI 1.1.0. @throws Error when they are not installed */
+export function currentPlugins(): string {
+  return join(cached('cni-current'), 'usr/lib/cni');
+}
+
 /** Calls plugins through libcni, as a runtime does. @throws Error when it is not installed */
 export function cnitool(): string {
   return join(cached('cnitool'), 'bin/cnitool');
