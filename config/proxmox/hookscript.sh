@@ -64,7 +64,7 @@ load_settings() {
 # post SECONDS: sets $status and $body. Returns the exit code of curl.
 post() {
   body=$(curl --disable --silent --noproxy '*' --unix-socket "$IPPOOL_HOOK_SOCKET" --max-time "$1" --data "$vmid" \
-    --write-out '%{http_code}' "http://agent/proxmox/$action") || return
+    --header 'X-Hook-Version: 2' --write-out '%{http_code}' "http://agent/proxmox/$action") || return
   status=${body#"${body%???}"} body=${body%???}
 }
 
@@ -95,5 +95,11 @@ done
 [ "$action" = ipconfig ] || exec printf %s "$body"
 
 IFS=$newline
-# shellcheck disable=SC2086 # one argument on each line
-exec qm set "$vmid" $body
+set --
+for line in $body; do
+  case $line in
+    'warning: '*) printf 'ippool: %s\n' "$line" >&2 ;;
+    *) set -- "$@" "$line" ;;
+  esac
+done
+exec qm set "$vmid" "$@"

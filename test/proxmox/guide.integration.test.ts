@@ -64,6 +64,14 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.match(await node.run(`${HOOK} 102 ipconfig; qm start 102; qm stop 102`), /has 10\.1\.0\.102/);
   });
 
+  it('warns of what ipconfig0 cannot hold, and sends an older hookscript only arguments', async () => {
+    await node.run(`ippool network update 10.20.0.0/24 --mtu 1400
+      sed "s/--header 'X-Hook-Version: 2'//" ${HOOK} > older-hook`);
+    assert.match(await node.run(`${HOOK} 120 ipconfig 2>&1 >/dev/null`), /^ippool: warning: .* the MTU$/m);
+    assert.match(await node.run('qm config 120'), /^ipconfig\d: ip=10\.20\.0\.100\//m);
+    assert.doesNotMatch(await node.run('sh older-hook 120 ipconfig 2>&1; qm set 120 --delete ipconfig0'), /warning/);
+  });
+
   it('leaves containers and templates alone, and explains bad calls', async () => {
     const allocations = await node.run('ippool list --json');
     await node.run(`echo 'net0: name=eth0,bridge=vmbr0,hwaddr=${macOf(200)}' > /etc/pve/lxc/200.conf

@@ -1,13 +1,16 @@
 // The static addresses that Proxmox passes to a guest through cloud-init.
 import type { Vm } from '../../client/client.ts';
 import { renderConfig } from '../../guest/render.ts';
+import type { Warn } from '../../guest/settings.ts';
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { parseProperties } from '../../provider/proxmox/properties.ts';
 import type { VmConfig } from './config.ts';
 
 /** The arguments of `qm set` that give a guest its addresses, one on each line. @param vm whose NICs are named like `net0` */
-export function ipconfigArguments(vm: Vm): string {
-  return renderConfig(vm, 'proxmox').text.replaceAll(/^(\w+): /gm, '--$1\n');
+export function ipconfigArguments(vm: Vm, warn: Warn): string {
+  const { text, warnings } = renderConfig(vm, 'proxmox');
+  for (const warning of warnings) warn(warning);
+  return text.replaceAll(/^(\w+): /gm, '--$1\n');
 }
 
 /**

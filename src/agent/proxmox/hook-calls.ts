@@ -1,4 +1,5 @@
 import { ApiError, type Vm } from '../../client/client.ts';
+import type { Warn } from '../../guest/settings.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
@@ -83,14 +84,14 @@ export class HookCalls {
   }
 
   /** Allocates without a start. @returns the arguments of `qm set` */
-  async ipconfig(guest: Guest, cluster: Cluster): Promise<string> {
+  async ipconfig(guest: Guest, cluster: Cluster, warn: Warn): Promise<string> {
     // A start would give up the addresses that are held for a running guest.
     const isRunning = this.#agent.get(guest.id)?.state === 'running';
     const { vm } = await this.#asStart(guest, () =>
       isRunning ? this.#agent.addNic(guest) : this.start(guest, cluster),
     );
     await this.settle(guest);
-    return ipconfigArguments(this.#withDevices(vm, guest));
+    return ipconfigArguments(this.#withDevices(vm, guest), warn);
   }
 
   /** From here on, the VM's process tells whether it runs. */

@@ -42,12 +42,12 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
     return '';
   };
   /** For what a user runs. */
-  const command = (run: (guest: Guest, cluster: Cluster) => ReturnType<Handler>): Handler => {
-    return async (vmid) => {
+  const command = (run: (guest: Guest, cluster: Cluster, hookVersion: number) => ReturnType<Handler>): Handler => {
+    return async (vmid, hookVersion) => {
       const { cluster, guest } = await find(vmid);
       if (!guest) throw new Error(`VM ${vmid} is a template, or has no NIC on a bridge or VLAN that ippool serves`);
       if (guest.config.node !== cluster.node) throw new Error(`VM ${vmid} is on ${guest.config.node}. Run this there`);
-      return run(guest, cluster);
+      return run(guest, cluster, hookVersion);
     };
   };
 
@@ -62,7 +62,15 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
     },
     'POST /proxmox/post-start': settle,
     'POST /proxmox/post-stop': settle,
-    'POST /proxmox/ipconfig': command((guest, cluster) => hooks.ipconfig(guest, cluster)),
+    'POST /proxmox/ipconfig': command(async (guest, cluster, hookVersion) => {
+      const warnings: string[] = [];
+      const args = await hooks.ipconfig(guest, cluster, (text) => {
+        // The first version of the hookscript passes every line to `qm set`.
+        if (hookVersion < 2) log.warn(`VM ${guest.config.vmid}: ${text}`);
+        else warnings.push(`warning: ${text}\n`);
+      });
+      return [...warnings, args].join('');
+    }),
     'POST /proxmox/show': command(({ id, config }) => {
       const known = agent.get(id);
       if (known?.vm.nics.length) return renderConfig(known.vm, 'env').text;

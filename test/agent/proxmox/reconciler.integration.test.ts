@@ -41,7 +41,7 @@ async function start(t: TestContext) {
     const ipconfig = async (vmid: string) => {
       const cluster = await root.files.cluster();
       const config = cluster.vms.find((vm) => vm.vmid === vmid) ?? assert.fail();
-      return hooks.ipconfig(hooks.guestOf(config, cluster) ?? assert.fail(), cluster);
+      return hooks.ipconfig(hooks.guestOf(config, cluster) ?? assert.fail(), cluster, () => undefined);
     };
     return { host, root, ipconfig, pass: () => reconciler.pass() };
   };
