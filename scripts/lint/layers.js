@@ -235,7 +235,7 @@ export const ROOMS = {
   why: ['core', 'vms', 'hosts'],
   ovn: ['core', 'allocations'],
   networks: ['core', 'transfer'],
-  reports: ['core', 'networks'],
+  reports: ['core', 'vms', 'networks'],
   search: ['core', 'allocations', 'networks'],
   cloud: ['core', 'allocations', 'networks'],
   planning: ['core', 'allocations', 'networks', 'cloud'],
