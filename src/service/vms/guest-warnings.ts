@@ -1,6 +1,8 @@
 import type { Steps } from '../../collections/steps.ts';
-import { dhcp4SettingsOf, dhcp6SettingsOf, type GuestNetwork, nicIn } from '../../guest/dhcp.ts';
-import { conflictsOf, gatewayOf, isPrimary, settingsOf } from '../../guest/settings.ts';
+import { dhcpObstacleOf, type GuestNetwork, nicIn } from '../../guest/dhcp.ts';
+import { describeNic } from '../../guest/guest.ts';
+import { conflictsOf, defaultNicOf, hasFamily, isPrimary, offersDefault, settingsOf } from '../../guest/settings.ts';
+import type { IpAllocated, IpUpdated, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
@@ -10,15 +12,18 @@ import { networkIdsOf } from '../core/network-events.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { guestNetworkOf, guestNicOf } from './guest-settings.ts';
+import { DHCP_ONLY, networkWarningsOf } from './network-warnings.ts';
+import { type GuestState, Preview } from './preview.ts';
 import { primaryIndexOf } from './primary.ts';
-import type { Vm, VmFinder, VmNic } from './vm.ts';
+import type { Vm, VmAddress, VmFinder, VmNic } from './vm.ts';
 
 /** The size of a header is limited. */
 const MAX_WARNINGS = 5;
 /** The cost of checking a network or a VM; see {@link Steps}. */
 const CHECK = 100;
+/** The cost of previewing an event. */
+const PREVIEW = 20;
 
-const DHCP_ONLY = ['dhcp_lease_seconds', 'boot_server', 'boot_file', 'boot_file_uefi'] as const;
 /** The agents that ignore these settings are those that report no version. */
 const NEWER_SETTINGS = ['gateway_on_link', 'point_to_point', 'search_domains', 'ntp_servers', ...DHCP_ONLY] as const;
 
@@ -33,9 +38,14 @@ interface GuestWarningsOptions {
 interface Changed {
   readonly networks: Set<string>;
   readonly vms: Set<string>;
+  /** The events of a dry run, which the state does not show. */
+  pending?: readonly PoolEvent[];
 }
 
-/** Tells a caller which parts of its input will not reach the guests. It sees every decision, so it covers every route. */
+/**
+ * Tells a caller which parts of its input will not reach the guests. It sees the decisions of every route. An allocation with neither
+ * metadata nor a MAC is not checked, because it must stay cheap; its guest's configuration has the warnings.
+ */
 export class GuestWarnings {
   readonly #options: GuestWarningsOptions;
   readonly #changed = new WeakMap<Scope, Changed>();
@@ -46,16 +56,16 @@ export class GuestWarnings {
 
   note(scope: Scope, { events, isDryRun }: Decision<unknown>): void {
     this.#options.names.note(scope, events);
-    // Settings are read from the state, which a dry run does not change.
-    if (isDryRun) return;
+    // Some requests check a decision with a dry run before they make the real one.
+    if (this.#changed.get(scope)?.pending) this.#changed.delete(scope);
     for (const event of events) {
       if (event.type === 'ip_allocated' || event.type === 'ip_updated') {
-        // Every declared address has metadata. A plain allocation has none, and must stay cheap.
-        if (event.meta && event.vm_id !== '') this.#changedBy(scope).vms.add(event.vm_id);
+        if (this.#needsCheck(scope, event, events)) this.#changedBy(scope).vms.add(event.vm_id);
       } else if (event.type !== 'ip_released') {
         for (const id of networkIdsOf(event)) this.#changedBy(scope).networks.add(id);
       }
     }
+    if (isDryRun && this.#changed.has(scope)) this.#changedBy(scope).pending = events;
   }
 
   /** The warnings of a request that has succeeded. It is undefined for most requests, which then need not wait. */
@@ -67,24 +77,55 @@ export class GuestWarnings {
     return Promise.all([ofSettings, ofNames]).then(([settings, names = []]) => [...settings, ...names]);
   }
 
+  #needsCheck(
+    scope: Scope,
+    { vm_id: vmId, meta, mac, network }: IpAllocated | IpUpdated,
+    all: readonly PoolEvent[],
+  ): boolean {
+    // Every declared address has metadata.
+    if (meta) return vmId !== '';
+    if (mac === undefined || vmId === '') return false;
+    const { visibility, finder } = this.#options;
+    const stored = visibility.find(scope, network);
+    if (stored && !stored.settings.unique_mac) return false;
+    return all.length > 1 || finder.visible(scope, { vmId }).some((other) => other.network !== stored);
+  }
+
   #changedBy(scope: Scope): Changed {
     const changed = this.#changed.get(scope) ?? { networks: new Set(), vms: new Set() };
     this.#changed.set(scope, changed);
     return changed;
   }
 
-  *#check(scope: Scope, { networks, vms }: Changed): Steps<string[]> {
+  *#stateAfter(scope: Scope, pending: Changed['pending']): Steps<GuestState> {
     const { visibility, finder } = this.#options;
+    const stored: GuestState = {
+      network: (id) => visibility.find(scope, id),
+      allocationsOf: (vmId) => finder.visible(scope, { vmId }),
+    };
+    if (!pending) return stored;
+    const preview = new Preview(stored);
+    for (const event of pending) {
+      preview.apply(event);
+      yield PREVIEW;
+    }
+    return preview;
+  }
+
+  *#check(scope: Scope, { networks, vms, pending }: Changed): Steps<string[]> {
+    const { finder } = this.#options;
+    const state = yield* this.#stateAfter(scope, pending);
     const texts: string[] = [];
     for (const id of networks) {
-      const network = visibility.find(scope, id);
+      const network = state.network(id);
       if (network) texts.push(...this.#ofNetwork(scope, network).map((text) => `${network.cidrText}: ${text}`));
       yield CHECK;
     }
     for (const vmId of vms) {
-      const all = finder.visible(scope, { vmId });
-      // A single address has only the problems of its network.
-      if (all.length > 1) texts.push(...this.#ofVm(finder.assemble(vmId, all)));
+      const all = state.allocationsOf(vmId);
+      // A single address has only the problems of its network, of which only the worst is repeated.
+      if (all.length > 1 || all.some(({ network }) => obstacleOf(network) !== undefined))
+        texts.push(...this.#ofVm(finder.assemble(vmId, all)));
       yield CHECK * all.length;
     }
     const rest = texts.length - MAX_WARNINGS;
@@ -92,18 +133,9 @@ export class GuestWarnings {
   }
 
   #ofNetwork(scope: Scope, network: Network): string[] {
-    const { unique_mac, meta } = network.settings;
-    if (!unique_mac && !meta) return [];
-    const settings = guestNetworkOf(network);
-    const texts = conflictsOf(nicIn(settings));
-    if (!unique_mac) {
-      const unserved = DHCP_ONLY.filter((field) => settings[field]).join(', ');
-      return unserved
-        ? [...texts, `Only DHCP sends ${unserved}, and it does not serve this network: set unique_mac`]
-        : texts;
-    }
-    (network.cidr.family === 4 ? dhcp4SettingsOf : dhcp6SettingsOf)(settings, (text) => texts.push(text));
-    const newer = newerSettingsIn(settings).join(', ');
+    const texts = networkWarningsOf(network);
+    if (!network.settings.unique_mac) return texts;
+    const newer = newerSettingsIn(guestNetworkOf(network)).join(', ');
     const old = newer ? [...this.#options.hosts.all.keys()].filter((name) => this.#hasOldAgent(name, network)) : [];
     if (old.length === 0) return texts;
     const which = isLimited(scope) ? 'a host' : `${old.slice(0, 3).join(', ')}${old.length > 3 ? ', and others' : ''}`;
@@ -114,12 +146,43 @@ export class GuestWarnings {
     const texts = nics.flatMap((nic) =>
       problemsOf(nic).map((text) => `${id}${nic.name && `, NIC ${nic.name}`}: ${text}`),
     );
+    texts.push(...this.#ofDefaultRoutes(nics, host).map((text) => `${id}: ${text}`));
     const isServedByOld = nics.some(({ addresses }) =>
       addresses.some(({ network }) => this.#hasOldAgent(host, network)),
     );
     if (isServedByOld && primaryIndexOf(nics) !== -1)
       texts.push(`${id}: The agent on ${host} is too old to give only the primary NIC a default route: upgrade it`);
     return texts;
+  }
+
+  /** Where DHCP cannot follow the choice of a primary NIC. */
+  #ofDefaultRoutes(all: readonly VmNic[], host: string): string[] {
+    if (primaryIndexOf(all) === -1) return [];
+    const nics = all.map(({ name, mac, addresses }) => {
+      const fixed = addresses.filter(isFixed);
+      const served = mac === undefined ? [] : fixed.filter(({ network }) => this.#hasDhcp(host, network));
+      return { name, ...guestNicOf({ addresses: fixed }), byDhcp: guestNicOf({ addresses: served }) };
+    });
+    const texts: string[] = [];
+    const chosen = defaultNicOf(nics, 4);
+    const routed = nics.filter(({ byDhcp }) => offersDefault(byDhcp, 4));
+    if (chosen && routed.length > 0 && !routed.includes(chosen))
+      texts.push(
+        `The guest gets no default route by DHCP, which does not serve ${describeNic(chosen)}: give that NIC a MAC and a served network, or configure it in the guest`,
+      );
+    const withIpv6 = nics.filter((nic) => hasFamily(nic, 6));
+    if (withIpv6.length > 1 && withIpv6.some((nic) => !isPrimary(nic) && hasFamily(nic.byDhcp, 6)))
+      texts.push(
+        'DHCPv6 cannot give only the primary NIC a default route: ignore router advertisements on the other NICs',
+      );
+    return texts;
+  }
+
+  /** On a host without an agent, `serve --dnsmasq` may serve any network with unique MACs. */
+  #hasDhcp(host: string, network: Network): boolean {
+    const { hosts } = this.#options;
+    if (!network.settings.unique_mac || obstacleOf(network) !== undefined) return false;
+    return !hosts.all.has(host) || hosts.serves(host, network.id);
   }
 
   #hasOldAgent(host: string, { id }: Network): boolean {
@@ -129,18 +192,29 @@ export class GuestWarnings {
 }
 
 function problemsOf({ addresses, mac }: VmNic): string[] {
-  const fixed = addresses.filter(
-    ({ allocation, replacedBy }) => allocation.size === 1n && !allocation.attributes.floating && !replacedBy,
-  );
+  const fixed = addresses.filter(isFixed);
   const nic = guestNicOf({ addresses: fixed });
   const texts = conflictsOf(nic);
   for (const family of mac === undefined ? [] : [4, 6]) {
     if (fixed.filter(({ network }) => network.settings.unique_mac && network.cidr.family === family).length > 1)
       texts.push(`DHCP gives it only one of its IPv${family} addresses: configure the others in the guest`);
   }
-  if (isPrimary(nic) && (gatewayOf(nic, 4) ?? gatewayOf(nic, 6)) === undefined)
+  for (const { network } of mac === undefined ? [] : fixed) {
+    const obstacle = obstacleOf(network);
+    if (obstacle !== undefined) texts.push(obstacle);
+  }
+  if (isPrimary(nic) && !offersDefault(nic, 4) && !offersDefault(nic, 6))
     texts.push('It is primary, but gets no default route: give its network a gateway');
   return texts;
+}
+
+function isFixed({ allocation, replacedBy }: VmAddress): boolean {
+  return allocation.size === 1n && !allocation.attributes.floating && !replacedBy;
+}
+
+/** Why a network that is meant for DHCP gets none. */
+function obstacleOf(network: Network): string | undefined {
+  return network.settings.unique_mac ? dhcpObstacleOf(guestNetworkOf(network)) : undefined;
 }
 
 /** What an old agent does not send. */

@@ -20,6 +20,11 @@ describe('the response that accepts a setting', () => {
     [{ mtu: 500 }, /may ignore the MTU/],
     [{ boot_file: 'pxelinux.0', unique_mac: false }, /Only DHCP sends boot_file/],
     [{ cidr: '10.7.0.7/32', gateway: null }, /serves a \/32 only/],
+    [{ point_to_point: true, gateway: null, unique_mac: false }, /no route at all/],
+    [{ point_to_point: true }, /^$/],
+    [{ dhcp_lease_seconds: 7200, cooldown_seconds: 3600 }, /7200 s outlasts the cool-down of 3600 s/],
+    [{ dhcp_lease_seconds: 7200, cooldown_seconds: 7200 }, /^$/],
+    [{ dhcp_lease_seconds: 7200 }, /^$/],
     [{ cidr: SIX }, /^$/],
     [{ cidr: 'fd07::/56' }, /needs a \/64/],
     [{ cidr: SIX, mtu: 1200, unique_mac: false }, /turns IPv6 off/],
@@ -51,6 +56,68 @@ describe('the response that accepts a setting', () => {
     assert.equal(await warningOf('d', nic('eth0', { primary: true }), nic('eth1', { networks: ['lan6'] })), '');
   });
 
+  it('of a primary NIC warns if DHCP cannot give it the only default route', async () => {
+    const { api, add, patch, put } = await startVmSite();
+    let count = 0;
+    const warningOf = async (other: string, primary: object, host?: string) => {
+      const nics = [
+        nic('eth0', { networks: [other], mac: 'auto' }),
+        nic('eth1', { networks: ['wan'], mac: 'auto', primary: true, ...primary }),
+      ];
+      const { status, headers, text } = await put(`vm${count++}`, { nics, host });
+      assert.equal(status, 201, text);
+      return headers.warning ?? '';
+    };
+    const unserved = /no default route by DHCP.*eth1/;
+    assert.equal(await warningOf('lan', {}), '');
+    await patch('/networks/lan', { unique_mac: true });
+    assert.match(await warningOf('lan', {}), unserved);
+    await patch('/networks/wan', { unique_mac: true });
+    assert.equal(await warningOf('lan', {}), '');
+    assert.match(await warningOf('lan', { mac: undefined }), unserved);
+    await api.put(`${V1}/hosts/hv1`).send({ bindings: [{ networks: ['lan'] }] });
+    assert.match(await warningOf('lan', {}, 'hv1'), unserved);
+    await add(SIX, { name: 'six', gateway: 'first', unique_mac: true });
+    assert.match(await warningOf('six', { networks: ['lan6'] }), /DHCPv6 cannot give only the primary/);
+  });
+
+  it('of a MAC warns of an address that DHCP will not give it', async () => {
+    const { add, patch, post, put } = await startVmSite();
+    await add('fd07::/56', { name: 'wide', unique_mac: true });
+    const declared = await put('a', { nics: [nic('eth0', { networks: ['wide'], mac: OTHER_MAC })] });
+    assert.match(declared.headers.warning ?? '', /NIC eth0: .*needs a \/64/);
+    const warningIn = async (network: string) => {
+      await patch(`/networks/${network}`, { unique_mac: true });
+      return (await post('/allocations', { network, vm_id: 'b', mac: MAC })).headers.warning ?? '';
+    };
+    assert.equal(await warningIn('lan'), '');
+    assert.match(await warningIn('wan'), /only one of its IPv4/);
+  });
+
+  it('has the same warnings in a dry run', async () => {
+    const { patch, post, put } = await startVmSite();
+    await patch('/networks/lan', { mtu: 1200 });
+    const declare = (networks: string[]) => (dry: boolean) =>
+      put(`a?dry_run=${dry}`, { nics: [nic('eth0', { networks })] });
+    const rows = {
+      networks: [{ cidr: SIX, name: 'six', unique_mac: true, dns_servers: ['10.9.0.53'] }],
+      allocations: [{ ip: 'fd07::9', vm_id: 'a', nic: 'eth0', mac: MAC }],
+    };
+    for (const [send, warning] of [
+      [declare(['lan']), /^$/],
+      [declare(['lan', 'lan6']), /turns IPv6 off/],
+      [declare(['lan', 'wan']), /^$/],
+      [(dry: boolean) => post(`/import?dry_run=${dry}`, rows), /in dns_servers.*turns IPv6 off/],
+      [(dry_run: boolean) => post('/networks/six/resize', { cidr: 'fd07::/56', dry_run }), /needs a \/64/],
+      [(dry_run: boolean) => post('/networks/six/split', { prefix_length: 57, dry_run }), /\/57: Guests get no/],
+    ] as const) {
+      const [dry, real] = [await send(true), await send(false)];
+      assert.ok(dry.status < 300, dry.text);
+      assert.match(dry.headers.warning ?? '', warning);
+      assert.equal(dry.headers.warning, real.headers.warning);
+    }
+  });
+
   it('names the hosts whose agents are too old for it, unless the token is limited', async () => {
     const { api, patch, put, limit } = await startVmSite();
     await patch('/networks/lan', { unique_mac: true });
@@ -60,7 +127,7 @@ describe('the response that accepts a setting', () => {
     const warningOf = async (body: object) => (await patch('/networks/lan', body)).headers.warning ?? '';
     assert.equal(await warningOf({ mtu: 1400 }), '');
     assert.match(await warningOf({ ntp_servers: ['10.9.0.123'] }), /agent on old is too old to send ntp_servers/);
-    const nics = [nic('eth0', { mac: 'auto' }), nic('eth1', { networks: ['wan'], primary: true })];
+    const nics = [nic('eth0', { mac: 'auto', primary: true }), nic('eth1', { networks: ['wan'] })];
     assert.match((await put('a', { host: 'old', nics })).headers.warning ?? '', /agent on old .* primary NIC/);
     assert.equal((await put('b', { host: 'new', nics })).headers.warning, undefined);
     limit({ networks: new Set(['default']) });
