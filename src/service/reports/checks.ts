@@ -20,6 +20,7 @@ import type { Occupancy } from '../core/occupied.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
+import { checkGuestSettings } from './guest-check.ts';
 
 /** What the settings say about the rules. */
 export interface CheckSettings {
@@ -95,6 +96,7 @@ export class Checks {
       if (tenant !== undefined) byId.set(block.id, tenant);
       found.add(checkBlock(block, this.#settings.names, transactions.now()), tenant);
       if (block.kind !== 'network') continue;
+      found.add(checkGuestSettings(block), tenant);
       networks.push(block);
       const group = groups.get(tenant);
       if (group) group.push(block);

@@ -36,6 +36,7 @@ const CAUSES: Readonly<Record<(typeof RULE_NAMES)[number], (site: Site) => Promi
     await give({ network: 'dns', vm_id: 'dns-1', hostname: 'Web' });
     await give({ network: 'default', vm_id: 'dns-2', hostname: 'web.example.net' });
   },
+  guest_settings: ({ add }) => add('fd12:3456:789a::/56', { name: 'wide', unique_mac: true }),
   overlap: async ({ add }) => {
     await add('10.2.0.0/16', { vrf: 'blue', name: 'large' });
     await add('10.2.3.0/24', { vrf: 'green', name: 'small' });

@@ -1,0 +1,11 @@
+import { type Finding, findingOf, subjectOf } from '../../plan/check/finding.ts';
+import type { Network } from '../../pool/network.ts';
+import { networkWarningsOf } from '../vms/network-warnings.ts';
+
+/** Repeats the warnings of a network's last change, which an earlier release may have accepted without them. */
+export function checkGuestSettings(network: Network): Finding[] {
+  const facts = networkWarningsOf(network).join('. ');
+  if (facts === '') return [];
+  const remedy = ['Review the settings of the network', `ippool network show ${network.id}`] as const;
+  return [findingOf('guest_settings', [subjectOf(network)], `${network.cidrText}: ${facts}`, remedy, { facts })];
+}
