@@ -1,4 +1,3 @@
-import { changesText } from './audit-changes.ts';
 import type { AuditEntry } from './schemas/history.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
@@ -6,20 +5,19 @@ type Facts = Readonly<Record<string, unknown>>;
 /** The sentence for each action. A resource is an address, a range, the CIDR of a network, or the name of a token. */
 const SENTENCES: Readonly<Record<string, (resource: string, details: Facts) => string>> = {
   network_added: (cidr, { restored }) => `${restored ? 'Restored' : 'Created'} network ${cidr}`,
-  network_updated: (cidr, details) => `Updated network ${cidr}${text(': ', changesText(details))}`,
+  network_updated: (cidr) => `Updated network ${cidr}`,
   network_removed: (cidr) => `Deleted network ${cidr}`,
   networks_reshaped: (cidr, { parts, vrf = 'default', to_vrf }) =>
     to_vrf === undefined
       ? `Put ${partsText(parts)} in the place of network ${cidr}`
       : `Moved network ${cidr}${text(' from the VRF ', vrf)}${text(' to the VRF ', to_vrf)}`,
   container_added: (cidr, { restored }) => `${restored ? 'Restored' : 'Created'} container ${cidr}`,
-  container_updated: (cidr, details) => `Updated container ${cidr}${text(': ', changesText(details))}`,
+  container_updated: (cidr) => `Updated container ${cidr}`,
   container_removed: (cidr) => `Deleted container ${cidr}`,
   reservation_added: (range, { reason }) => `Reserved ${range}${text(': ', reason)}`,
-  reservation_removed: (range, { reason }) =>
-    `Removed the reservation of ${range}${reason === 'removed' ? '' : text(': ', reason)}`,
+  reservation_removed: (range, { reason }) => `Removed the reservation of ${range}${text(': ', reason)}`,
   ip_allocated: (ip, details) => `Allocated ${ip}${text(' to ', nameOf(details))}`,
-  ip_updated: (ip, details) => `Updated ${ip}${text(' of ', nameOf(details))}${text(': ', changesText(details))}`,
+  ip_updated: (ip, details) => `Updated ${ip}${text(' of ', nameOf(details))}`,
   ip_adopted: (ip, details) => `Gave ${ip}${text(' to ', nameOf(details))}`,
   ip_remembered: (ip, details) => `Restored the cool-down of ${ip}${text(' for ', nameOf(details))}`,
   token_added: (name, { role }) => `Created token ${name}${text(' with the role ', role)}`,

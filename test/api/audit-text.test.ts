@@ -15,20 +15,12 @@ describe('the sentence of an entry of the audit log', () => {
     assert.equal(sentence('ip_remembered', { vm_id: 'vm-2' }), 'Restored the cool-down of 10.0.0.2 for vm-2');
   });
 
-  it('says what an update has changed', () => {
-    for (const [details, expected] of [
-      [{ host: 'hv2', before: { host: 'hv1', epoch: 1 } }, ': host from hv1 to hv2'],
-      [{ tags: ['a', 'b'], before: { tags: null, hostname: 'web' } }, ': tags set to a, b; host name removed'],
-      [{ meta: { role: 'db', labels: { a: '1' } }, before: { meta: { role: 'db' } } }, ': labels set to a=1'],
-      [{ migrating_to: 'hv2', before: { migrating_to: null } }, ': migration to hv2 began'],
-      [{ description: '😀'.repeat(61), before: { description: null } }, `: description set to ${'😀'.repeat(60)}…`],
-      [{ before: {} }, ': no setting changed'],
-      [{ host: 'hv2' }, ''],
-    ] as const)
-      assert.equal(sentence('ip_updated', details), `Updated 10.0.0.2${expected}`);
+  it('stays as programs know it', () => {
+    assert.equal(sentence('ip_updated', { vm_id: 'a', host: 'hv2', before: { host: 'hv1' } }), 'Updated 10.0.0.2 of a');
+    assert.equal(sentence('network_updated', { name: 'lan', changed: ['name'] }), 'Updated network 10.0.0.2');
     assert.equal(
-      sentence('network_updated', { name: 'lan', gateway: null, meta: { mtu: 9000 }, changed: ['gateway', 'mtu'] }),
-      'Updated network 10.0.0.2: gateway removed; MTU set to 9000',
+      sentence('reservation_removed', { reason: 'removed' }),
+      'Removed the reservation of 10.0.0.2: removed',
     );
   });
 

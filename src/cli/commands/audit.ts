@@ -37,11 +37,16 @@ const ENTRIES: Listed<AuditEntry> = {
       head: 'Details',
       rank: 4,
       shrinksTo: 24,
-      cell: ({ details, resource }) => summaryOf(newIn(details, resource)),
-      exact: ({ details }) => summaryOf(details),
+      cell: (entry) => summaryOf(newIn(detailsOf(entry), entry.resource)),
+      exact: (entry) => summaryOf(detailsOf(entry)),
     },
   ],
 };
+
+/** Scripts parse the column, so only JSON has the list of changed settings. */
+function detailsOf({ action, details }: AuditEntry): AuditEntry['details'] {
+  return action === 'network_updated' || action === 'container_updated' ? { ...details, changed: undefined } : details;
+}
 
 export const audit: Command = {
   words: 'audit',

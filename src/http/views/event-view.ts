@@ -40,11 +40,11 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   ip_released: [...ALLOCATION, 'reason', 'cooling_until'],
   ip_remembered: [...ADDRESS, 'cooling_until'],
   network_added: [...SETTINGS, 'expires_at', 'restored'],
-  network_updated: [...SETTINGS, 'expires_at', 'changed'],
+  network_updated: [...SETTINGS, 'expires_at'],
   network_removed: ['cidr'],
   networks_reshaped: ['cidr', 'merged', 'to_vrf'], // and parts, as of network_added
   container_added: [...CONTAINER, 'restored'],
-  container_updated: [...CONTAINER, 'changed'],
+  container_updated: CONTAINER,
   container_removed: ['cidr'],
   reservation_added: RESERVATION,
   reservation_removed: RESERVATION,

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { AuditEntry, Client } from '../../client/client.ts';
-import { auditText } from '../../api/audit-text.ts';
+import { sentenceOf } from './sentence.ts';
 import { useLoaded } from '../live.ts';
 import { differencesOf, textOf } from '../network/differences.ts';
 import { Problem } from '../parts.tsx';
@@ -31,7 +31,7 @@ interface ChangeProps {
 export function Change({ client, entry }: ChangeProps) {
   const [isOpen, setOpen] = useState(false);
   const { resource, action, details } = entry;
-  const [before = '', ...after] = auditText(entry).split(resource);
+  const [before = '', ...after] = sentenceOf(entry).split(resource);
   const link = linkOf(entry);
   return (
     <>

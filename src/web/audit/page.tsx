@@ -1,5 +1,5 @@
 import type { AuditEntry, Client } from '../../client/client.ts';
-import { ACTIONS, auditText } from '../../api/audit-text.ts';
+import { ACTIONS } from '../../api/audit-text.ts';
 import type { PageProps } from '../page.ts';
 import { Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -7,6 +7,7 @@ import type { Column } from '../table/column.ts';
 import { type Filter, NETWORK_FILTERS } from '../table/filter.ts';
 import { Table } from '../table/table.tsx';
 import { labelOf } from '../../api/field-labels.ts';
+import { sentenceOf } from './sentence.ts';
 import { Change } from './change.tsx';
 
 const FILTERS: readonly Filter[] = [
@@ -32,7 +33,7 @@ const columnsOf = (client: Client): readonly Column<AuditEntry>[] => [
   {
     name: 'details',
     title: 'Change',
-    value: auditText,
+    value: sentenceOf,
     cell: (entry) => <Change client={client} entry={entry} />,
     look: 'text',
   },

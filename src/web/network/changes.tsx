@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { auditText } from '../../api/audit-text.ts';
+import { sentenceOf } from '../audit/sentence.ts';
 import type { AuditEntry, Network } from '../../client/client.ts';
 import { take } from '../lists.ts';
 import { type Loaded, useLoaded } from '../live.ts';
@@ -61,7 +61,7 @@ function Entries(props: { readonly entries: readonly AuditEntry[]; readonly hasD
     <ol class="changes">
       {entries.map((entry, index) => (
         <li key={entry.id}>
-          <Time at={entry.timestamp} /> <span class="text">{auditText(entry)}</span>{' '}
+          <Time at={entry.timestamp} /> <span class="text">{sentenceOf(entry)}</span>{' '}
           {entry.user !== 'anonymous' && <small>{entry.user}</small>}
           {hasDifferences && <Differences entry={entry} before={entries[index + 1]} />}
         </li>

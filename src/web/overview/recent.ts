@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { auditText } from '../../api/audit-text.ts';
+import { sentenceOf } from '../audit/sentence.ts';
 import type { Activity, AuditEntry } from '../../client/client.ts';
 import { entryOf } from '../entry.ts';
 import { take } from '../lists.ts';
@@ -78,5 +78,5 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
 const minuteOf = (time: Date) => Math.floor(time.getTime() / MINUTE_MS);
 
 function toChange(entry: AuditEntry): Change {
-  return { id: entry.id, at: entry.timestamp, text: auditText(entry), user: entry.user };
+  return { id: entry.id, at: entry.timestamp, text: sentenceOf(entry), user: entry.user };
 }

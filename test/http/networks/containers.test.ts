@@ -121,7 +121,7 @@ describe('containers', () => {
     const actions = audit.body.map(({ action, details }) => [action, details]);
     assert.deepEqual(actions.slice(0, 2), [
       ['container_removed', 'Deleted container 10.0.0.0/8'],
-      ['container_updated', 'Updated container 10.0.0.0/8: name set to site; tags removed'],
+      ['container_updated', 'Updated container 10.0.0.0/8'],
     ]);
   });
 

@@ -1,4 +1,6 @@
-import { wordsOf } from './field-labels.ts';
+import { auditText } from '../../api/audit-text.ts';
+import { wordsOf } from '../../api/field-labels.ts';
+import type { AuditEntry } from '../../client/client.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
 
@@ -7,8 +9,18 @@ const INTERNAL: ReadonlySet<string> = new Set(['epoch', 'allocated_by']);
 /** Longer values are cut; the details of the entry have them in full. */
 const MAX_LENGTH = 60;
 
+const UPDATES: ReadonlySet<string> = new Set(['ip_updated', 'network_updated', 'container_updated']);
+
+/** The API's sentence for an entry, followed by what an update has changed. Programs parse the API's, so it cannot grow. */
+export function sentenceOf(entry: Pick<AuditEntry, 'action' | 'resource' | 'details'>): string {
+  const { action, details } = entry;
+  if (action === 'reservation_removed' && details.reason === 'removed') return auditText({ ...entry, details: {} });
+  const changes = UPDATES.has(action) ? changesText(details) : '';
+  return changes === '' ? auditText(entry) : `${auditText(entry)}: ${changes}`;
+}
+
 /** What an update has changed, such as `host from hv1 to hv2; description removed`. Empty if its event does not record that. */
-export function changesText(details: Facts): string {
+function changesText(details: Facts): string {
   const { before, changed } = details as { readonly before?: Facts; readonly changed?: readonly string[] };
   const next = flat(details);
   if (!before) return (changed ?? []).map((name) => changeText(name, undefined, next[name])).join('; ');
@@ -16,8 +28,6 @@ export function changesText(details: Facts): string {
   const names = Object.keys({ ...old, ...('meta' in before && (details.meta as Facts | undefined)) }).filter(
     (name) => !INTERNAL.has(name) && valueText(old[name]) !== valueText(next[name]),
   );
-  // Each start of a VM raises its epoch, and often changes nothing else.
-  if (names.length === 0) return 'no setting changed';
   return names.map((name) => changeText(name, old[name], next[name])).join('; ');
 }
 
@@ -31,6 +41,7 @@ function changeText(name: string, before: unknown, after: unknown): string {
   if (name === 'missing_since') return next === '' ? 'no longer missing' : 'reported missing';
   const words = name === 'expires_at' ? 'expiry' : wordsOf(name);
   if (next === '') return `${words} removed`;
+  if (old === next) return `${words} changed`;
   return old === '' ? `${words} set to ${next}` : `${words} from ${old} to ${next}`;
 }
 
