@@ -15,6 +15,7 @@ describe("the diagnosis on a VM's page", () => {
     const shows = (text: string) => page.locator('.why').getByText(text).waitFor();
     await shows('First broken link: Host.');
     await shows('Did you mean hv1?');
+    assert.deepEqual(await page.locator('.why .tag:visible').allTextContents(), ['broken']);
 
     await client.vms.set('vm1', { host: 'hv1', force: true, nics });
     await shows('No broken link found.');
@@ -24,7 +25,8 @@ describe("the diagnosis on a VM's page", () => {
     await assertAccessible(page);
 
     await hv1.boot(1);
-    await page.getByText('No broken link found.').click();
+    await shows('No broken link found.');
+    await page.locator('.why summary').click();
     await shows('The VM is running');
     await shows('Latest refused start');
     assert.deepEqual(problems, []);

@@ -4,7 +4,7 @@ import type { Chain } from '../../api/schemas/why.ts';
 import { useLoaded } from '../live.ts';
 import { Panel } from '../overview/panels.tsx';
 import type { PageProps } from '../page.ts';
-import { Problem, Time } from '../parts.tsx';
+import { counted, Problem, Time } from '../parts.tsx';
 
 /** The reports of agents are not in the stream of changes, so the panel polls; milliseconds. */
 const POLL_MS = 5000;
@@ -14,7 +14,7 @@ interface WhyProps extends Pick<PageProps, 'client' | 'live'> {
   readonly vrf: string | undefined;
 }
 
-/** The chain from a VM's allocation to its lease, as `ippool why` shows it. */
+/** The chain from a VM's allocation to its lease. Only its broken links are unfolded. */
 export function Why({ client, live, id, vrf }: WhyProps) {
   const [round, setRound] = useState(0);
   const { value: chain, error } = useLoaded(
@@ -37,25 +37,19 @@ export function Why({ client, live, id, vrf }: WhyProps) {
 
 function Links({ chain }: { readonly chain: Chain }) {
   const { broken, links, refused_start: refused } = chain;
+  const others = links.filter(({ status }) => status !== 'broken');
   return (
     <>
-      <details open={broken !== null}>
-        <summary class="why-verdict" data-status={broken === null ? undefined : 'broken'} aria-live="polite">
-          {verdictOf(chain)}
-        </summary>
-        <ol>
-          {links.map(({ link, status, text, remedy }, index) => (
-            <li key={index} data-status={status}>
-              <small class="tag">{status}</small>
-              <b>{LINK_TITLES[link]}</b>
-              <div>
-                {text}
-                {remedy !== null && <p class="why-remedy">{remedy}</p>}
-              </div>
-            </li>
-          ))}
-        </ol>
-      </details>
+      <p class="why-verdict" data-status={broken === null ? undefined : 'broken'} aria-live="polite">
+        {verdictOf(chain)}
+      </p>
+      {broken !== null && <Rows links={links.filter(({ status }) => status === 'broken')} />}
+      {others.length > 0 && (
+        <details>
+          <summary>{counted(others.length, broken === null ? 'check' : 'other check')}</summary>
+          <Rows links={others} />
+        </details>
+      )}
       {refused && !links.some(({ remedy }) => remedy === refused.text) && (
         <p class="why-refusal">
           Latest refused start, <Time at={refused.at} hasDay />
@@ -63,5 +57,22 @@ function Links({ chain }: { readonly chain: Chain }) {
         </p>
       )}
     </>
+  );
+}
+
+function Rows({ links }: Pick<Chain, 'links'>) {
+  return (
+    <ol>
+      {links.map(({ link, status, text, remedy }, index) => (
+        <li key={index} data-status={status}>
+          <small class="tag">{status}</small>
+          <b>{LINK_TITLES[link]}</b>
+          <div>
+            {text}
+            {remedy !== null && <p class="why-remedy">{remedy}</p>}
+          </div>
+        </li>
+      ))}
+    </ol>
   );
 }
