@@ -110,7 +110,7 @@ describe('one dialog of the console', () => {
     await form.dialog.waitFor();
     await client.vms.set('raced', { nics: [...nics, { name: 'eth1', networks: [network] }] });
     await nic('eth1').waitFor();
-    assert.match(await form.refusal('Save'), /changed since you opened/);
+    assert.match(await form.refusal('Save', { Description: 'late' }), /changed since you opened/);
     await form.submit('Cancel');
     await press('Edit');
     await press('Remove 10.182.3.1');
@@ -184,6 +184,8 @@ describe('one dialog of the console', () => {
     await visit('#/');
     assert.match(await page.locator('.tiles').innerText(), /VMs\s+4\s.*Hypervisors\s+1\s/s);
     await link('2 VMs are left on the dead hypervisor hv1').click();
+    await row('hv1').waitFor();
+    assert.deepEqual(await row('hv1').getByRole('button').allInnerTexts(), ['Move VMs']);
     await pressIn('hv1', 'Move VMs');
     await form.submit('Move', target);
     await row('hv2').getByRole('cell', { name: '4', exact: true }).waitFor();
@@ -193,6 +195,92 @@ describe('one dialog of the console', () => {
     const { rows } = await client.vms.page({ host: 'hv2' }, { limit: 10 });
     assert.deepEqual(rows.flatMap(ipsOf), ['10.1.0.1', '10.1.0.2', '10.1.0.3', '10.1.0.4']);
     assert.deepEqual(problems, []);
+  });
+
+  it('replaces only the address that it announces', async () => {
+    const { client, open, network } = await siteWith(7);
+    const { network: other } = await siteWith(8);
+    await client.vms.set('paired', { nics: [{ name: 'eth0', networks: [network, other] }] });
+    const { form, press } = vmPage((await open('#/vms/paired')).page);
+    const addresses = form.dialog.getByLabel(/^Address/);
+    await press('Edit');
+    await addresses.first().fill('10.182.8.9');
+    assert.match(await form.refusal('Save'), /enter an address in 10\.182\.7\.0/);
+    await press('Add an address');
+    await form.dialog.getByRole('combobox', { name: 'Network' }).selectOption(network);
+    await press('Remove 10.182.7.1');
+    await form.says('10.182.7.1 will be replaced');
+    await addresses.last().fill('10.182.7.9');
+    await form.submit('Save');
+    assert.deepEqual(ipsOf(await client.vms.get('paired')).sort(), ['10.182.7.9', '10.182.8.1']);
+  });
+
+  it('refuses an edit in which a new NIC would inherit from a removed one', async () => {
+    const { client, open, network, nics } = await siteWith(9);
+    await client.vms.set('heir', { nics: [...nics, { name: 'eth1', networks: [network] }] });
+    const before = await client.vms.get('heir');
+    const { form, press } = vmPage((await open('#/vms/heir')).page);
+    await press('Edit');
+    await press('Remove 10.182.9.2');
+    await press('Add a NIC');
+    await form.dialog.getByRole('combobox', { name: 'Network' }).selectOption(network);
+    await form.dialog.locator('[name="nics[1].name"]').fill('eth1');
+    assert.match(await form.refusal('Save'), /would keep all addresses, not release 10\.182\.9\.2/);
+    await form.dialog
+      .getByLabel(/^Address/)
+      .first()
+      .fill('10.182.9.50');
+    await form.send('Save');
+    await form.says('cannot add, remove, and replace');
+    assert.deepEqual(await client.vms.get('heir'), before);
+  });
+
+  it('sends only what was changed, so that a missing VM stays missing', async () => {
+    const { client, open, network, nics } = await siteWith(10);
+    await client.vms.set('leaked', { host: 'hv-a', nics });
+    await client.reconcile({ network, live: ['another'], force: true });
+    const { page } = await open('#/vms/leaked');
+    const { form, press, act } = vmPage(page);
+    const sent: unknown[] = [];
+    page.on('request', (request) => {
+      if (request.method() !== 'GET' && !request.url().includes('dry_run')) sent.push(request.postDataJSON());
+    });
+    await act('Edit', 'Save');
+    await press('Edit');
+    await form.fill({ Description: 'probably leaked', Hypervisor: 'hv-b' });
+    await form.dialog.getByLabel('no longer runs on hv-a').check();
+    await form.submit('Save');
+    assert.deepEqual(sent, [{ description: 'probably leaked' }, { host: 'hv-b', from: 'hv-a', force: true }]);
+    assert.equal((await client.vms.page({ network }, { limit: 1 })).rows[0]?.missing, true);
+  });
+
+  it('forces a move only past what the user has confirmed', async () => {
+    const { client, open, network, nics } = await siteWith(11);
+    for (const host of ['hv-source', 'hv-sink'])
+      await client.hosts.report(host, { bindings: [{ networks: [network] }] });
+    for (const id of ['resting', 'moving']) await client.vms.set(id, { host: 'hv-source', nics });
+    await client.vms.set('moving', { host: 'hv-sink', migrating: true, nics });
+    await client.hosts.declareDead('hv-source', { force: true });
+    const { form, press, pressIn, visit } = tablePage((await open('#/hypervisors')).page);
+    const chooseTarget = async () => {
+      await form.fill({ 'New hypervisor': 'bare' });
+      await form.dialog.getByLabel('bare is spelled correctly').check();
+    };
+    await pressIn('hv-source', 'Move VMs');
+    await chooseTarget();
+    assert.match(await form.refusal('Move'), /moving may be running on hv-sink/);
+    await form.submit('Cancel');
+
+    await visit('#/vms/moving');
+    await press('Move');
+    await chooseTarget();
+    await form.dialog.getByLabel('no longer runs on hv-sink').check();
+    await form.submit('Move');
+    await visit('#/hypervisors');
+    await pressIn('hv-source', 'Move VMs');
+    await chooseTarget();
+    await form.submit('Move');
+    for (const id of ['resting', 'moving']) assert.equal((await client.vms.get(id)).host, 'bare');
   });
 
   it('restores a VM by its host name, or says who has its address', async () => {

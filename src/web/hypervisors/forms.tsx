@@ -36,7 +36,7 @@ export function RemoveHost({ client, name, onClose }: FormProps) {
       onClose={onClose}
       onSubmit={() => client.hosts.remove(name)}
     >
-      <p>Its VMs keep their addresses.</p>
+      <p>It has no VMs left.</p>
       <Command method="DELETE" path={`/api/v1/hosts/${encodeURIComponent(name)}`} />
     </Dialog>
   );

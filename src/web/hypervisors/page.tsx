@@ -134,9 +134,10 @@ function HowToConnect() {
 }
 
 function actionsFor({ status, vms }: Row, can: PageProps['can']): Action[] {
-  const actions: Action[] = status === 'dead' && vms !== 0 ? ['Move VMs'] : [];
-  if (status !== 'online' && can('operate')) actions.push(status === 'dead' ? 'Remove' : 'Declare dead');
-  return actions;
+  // Removing a dead hypervisor would end the warning about its VMs, and each would need force to move.
+  if (status === 'dead' && vms !== 0) return ['Move VMs'];
+  if (status === 'online' || !can('operate')) return [];
+  return [status === 'dead' ? 'Remove' : 'Declare dead'];
 }
 
 async function loadRows(client: Client): Promise<Row[]> {

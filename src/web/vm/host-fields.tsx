@@ -1,15 +1,11 @@
 import type { Host } from '../../client/client.ts';
 import { Field } from '../parts.tsx';
+import type { Risks } from './move-risks.ts';
 
 interface HostProps {
   readonly hosts: readonly Host[];
   /** Where the VM is now. */
   readonly from: string | null;
-}
-
-/** Whether a move takes a VM from a hypervisor that may still run it. */
-export function needsForce({ hosts, from }: HostProps, to: string): boolean {
-  return from !== null && from !== to && !hosts.some(({ name, status }) => name === from && status === 'dead');
 }
 
 /** The name of a hypervisor. Any name is accepted, because a hypervisor needs no agent. */
@@ -32,13 +28,34 @@ export function HostField(
   );
 }
 
-/** The form cannot be sent until the user has confirmed this. */
-export function ConfirmStopped({ from }: Pick<HostProps, 'from'>) {
+/** The form cannot be sent until the user has confirmed each risk. The keys clear a checkbox when its host changes. */
+export function ConfirmRisks({ rivals, unknown }: Risks) {
+  return (
+    <>
+      {rivals.map((host) => (
+        <Confirm
+          key={host}
+          text={`The VM no longer runs on ${host}`}
+          hint="Otherwise, two guests can end up with the same address."
+        />
+      ))}
+      {unknown !== undefined && (
+        <Confirm
+          key={unknown}
+          text={`${unknown} is spelled correctly`}
+          hint="It has no agent to answer DHCP requests."
+        />
+      )}
+    </>
+  );
+}
+
+function Confirm({ text, hint }: { readonly text: string; readonly hint: string }) {
   return (
     <label class="check explained">
       <input type="checkbox" required />
       <span class="text">
-        The VM no longer runs on {from} <small>Otherwise, two guests can end up with the same address.</small>
+        {text} <small>{hint}</small>
       </span>
     </label>
   );

@@ -4,7 +4,8 @@ import { shellQuoted } from '../../shell-quote.ts';
 import { useHosts } from '../hypervisors/use-hosts.ts';
 import { Command, CommandLine, counted, Dialog } from '../parts.tsx';
 import { urlOf } from '../root.ts';
-import { ConfirmStopped, HostField, needsForce } from './host-fields.tsx';
+import { ConfirmRisks, HostField } from './host-fields.tsx';
+import { needsForce, refuseUnconfirmed, risksOf } from './move-risks.ts';
 import { vmPath } from './path.ts';
 
 /** How many refused VMs an error names. */
@@ -25,21 +26,26 @@ export function MoveVm({
   const [from] = useState(vm.host); // the service refuses the move if the VM has left meanwhile
   const [host, setHost] = useState('');
   const place = { hosts: useHosts(client), from };
-  const force = host !== '' && needsForce(place, host);
+  const risks = risksOf(place.hosts, { host: from, migrating_to: vm.migrating_to }, host);
+  const force = needsForce(risks);
   const body = { host, ...(from !== null && { from }), ...(force && { force }) };
+  const move = async () => {
+    if (force) await refuseUnconfirmed(client, [await client.vms.get(vm.vm_id, { vrf })], host, risks);
+    await client.vms.move(vm.vm_id, body, { vrf });
+  };
   return (
     <Dialog
       title={`Move ${vm.hostname ?? vm.vm_id}`}
       action="Move"
       isReady={host !== ''}
       onClose={onClose}
-      onSubmit={() => client.vms.move(vm.vm_id, body, { vrf })}
+      onSubmit={move}
     >
       <p>
         The VM keeps its addresses. ippool does not move the guest itself: start it on the new hypervisor afterwards.
       </p>
       <HostField {...place} label="New hypervisor" value={host} onInput={setHost} />
-      {force && <ConfirmStopped from={from} />}
+      <ConfirmRisks {...risks} />
       <Command method="POST" path={vmPath(vm.vm_id, vrf, '/move')} body={body} />
     </Dialog>
   );
@@ -49,8 +55,12 @@ export function MoveVm({
 export function MoveAllVms({ client, name: from, onClose }: MoveProps & { readonly name: string }) {
   const [host, setHost] = useState('');
   const hosts = useHosts(client);
+  // A VM that may still be running is confirmed on its own page.
+  const risks = { ...risksOf(hosts, { host: from, migrating_to: null }, host), rivals: [] };
+  const force = needsForce(risks);
   const move = async () => {
-    const { moved, refused } = await client.vms.moveAll({ from, host });
+    if (force) await refuseUnconfirmed(client, client.vms.list({ host: from }), host, risks);
+    const { moved, refused } = await client.vms.moveAll({ from, host, ...(force && { force }) });
     if (refused.length === 0) return;
     const reasons = refused.slice(0, MAX_NAMED).map(({ vm_id, error }) => `${vm_id}: ${error.message}.`);
     throw new Error(`${counted(moved.length, 'VM')} moved, ${refused.length} refused. ${reasons.join(' ')}`);
@@ -62,8 +72,9 @@ export function MoveAllVms({ client, name: from, onClose }: MoveProps & { readon
         afterwards.
       </p>
       <HostField hosts={hosts} from={from} label="New hypervisor" value={host} onInput={setHost} />
+      <ConfirmRisks {...risks} />
       <CommandLine
-        text={`ippool vm move --from ${shellQuoted(from)} --to ${shellQuoted(host)} --server ${shellQuoted(urlOf(''))}`}
+        text={`ippool vm move --from ${shellQuoted(from)} --to ${shellQuoted(host)}${force ? ' --force' : ''} --server ${shellQuoted(urlOf(''))}`}
       />
     </Dialog>
   );

@@ -79,7 +79,7 @@ export function VmPage({ client, live, route, can, id }: PageProps & { readonly 
             </div>
             <GuestConfig route={route} vm={vm} vrf={vrf} />
           </div>
-          {form === 'edit' && <VmDialog {...dialog} vm={vm} />}
+          {form === 'edit' && <VmDialog {...dialog} vm={vm} canUpdate={can('operate')} />}
           {form === 'move' && <MoveVm {...dialog} vm={vm} />}
           {form === 'release' && <ReleaseVm {...dialog} vm={vm} />}
         </>

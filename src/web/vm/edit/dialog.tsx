@@ -5,8 +5,10 @@ import { useHosts } from '../../hypervisors/use-hosts.ts';
 import { useLoaded } from '../../live.ts';
 import { CommandLine, curlOf, Dialog, Field, Problem, STAY_OPEN } from '../../parts.tsx';
 import { linkTo } from '../../route.ts';
-import { ConfirmStopped, HostField, needsForce } from '../host-fields.tsx';
+import { ConfirmRisks, HostField } from '../host-fields.tsx';
 import { loadVm } from '../load.ts';
+import { needsForce, NO_RISKS, refuseUnconfirmed, risksOf } from '../move-risks.ts';
+import { refuseAmbiguous, refuseOutdated, refuseUnannounced } from './checks.ts';
 import {
   addressesOf,
   currentIn,
@@ -14,11 +16,13 @@ import {
   isDeclarable,
   newNic,
   type NicDraft,
+  removedIn,
   replacedIn,
   type VmDraft,
+  withPairedRows,
 } from './draft.ts';
 import { NicFields } from './nic-fields.tsx';
-import { requestsOf, sendAll } from './requests.ts';
+import { dryRun, requestsOf } from './requests.ts';
 
 /** With more networks, the user types one instead of choosing it. */
 const MAX_CHOICES = 200;
@@ -28,11 +32,13 @@ interface VmDialogProps {
   /** Absent: a new VM. */
   readonly vm?: Vm;
   readonly vrf?: string | undefined;
+  /** Whether the user may change single allocations. */
+  readonly canUpdate?: boolean;
   readonly onClose: () => void;
 }
 
 /** Adds or edits a VM. */
-export function VmDialog({ client, vm: latest, vrf, onClose }: VmDialogProps) {
+export function VmDialog({ client, vm: latest, vrf, canUpdate = false, onClose }: VmDialogProps) {
   const [vm] = useState(latest); // the page goes on loading it
   const [draft, setDraft] = useState(() => draftOf(vm));
   const change = (part: Partial<VmDraft>) => setDraft({ ...draft, ...part });
@@ -41,21 +47,26 @@ export function VmDialog({ client, vm: latest, vrf, onClose }: VmDialogProps) {
     client,
   ]);
   const networks = page?.rows.filter(({ kind, status }) => kind === 'network' && status === 'active') ?? [];
-  const force = needsForce(place, draft.host);
-  const requests = requestsOf({ client, vm, vrf, draft, force });
+  const risks = vm && draft.host !== vm.host ? risksOf(place.hosts, vm, draft.host) : NO_RISKS;
+  const force = needsForce(risks);
+  const requests = requestsOf({ client, vm, vrf, draft, force, canUpdate });
   const canDeclare = !vm || isDeclarable(vm);
   // The host name follows the ID until the user types another.
   const changeId = (id: string) =>
     change({ id, ...(draft.hostname === hostnameOf(draft.id) && { hostname: hostnameOf(id) }) });
   const changeNic = (old: NicDraft, next: NicDraft) => {
     const nics = draft.nics.map((nic) =>
-      nic === old ? next : { ...nic, isPrimary: nic.isPrimary && !next.isPrimary },
+      nic === old ? withPairedRows(next) : { ...nic, isPrimary: nic.isPrimary && !next.isPrimary },
     );
     change({ nics: nics.filter(({ addresses }) => addresses.length > 0) });
   };
   const save = async () => {
+    if (requests.length === 0) return undefined;
+    refuseAmbiguous(vm, draft);
     refuseOutdated(vm, await loadVm(client, draft.id, vrf));
-    await sendAll(requests);
+    if (vm && force) await refuseUnconfirmed(client, [vm], draft.host, risks);
+    if (vm) refuseUnannounced(vm, draft, await dryRun(requests));
+    for (const { send } of requests) await send({});
     if (vm) return undefined;
     onClose(); // first, because it changes the URL of the list
     location.hash = linkTo('vms', draft.id);
@@ -94,7 +105,7 @@ export function VmDialog({ client, vm: latest, vrf, onClose }: VmDialogProps) {
             onInput={(description) => change({ description })}
           />
         </div>
-        {force && <ConfirmStopped from={place.from} />}
+        <ConfirmRisks {...risks} />
         <Problem error={error} />
         {draft.nics.map((nic, position) => (
           <NicFields
@@ -149,24 +160,6 @@ export function VmDialog({ client, vm: latest, vrf, onClose }: VmDialogProps) {
 
 const hostnameOf = (id: string) => (dnsName(id) === undefined ? '' : id);
 
-/** A declaration would release the addresses that the user has not seen. */
-function refuseOutdated(shown: Vm | undefined, current: Vm | null): void {
-  if (!shown && current)
-    throw new Error(`A VM with the ID ${current.vm_id} already exists: edit it, or choose another ID`);
-  const keyOf = ({ host, nics }: Vm) =>
-    JSON.stringify([
-      host,
-      nics.map(({ name, addresses }) => [
-        name,
-        addresses.map(({ allocation_id, declared }) => [allocation_id, declared]),
-      ]),
-    ]);
-  if (shown && (!current || keyOf(current) !== keyOf(shown)))
-    throw new Error(
-      'The addresses or the hypervisor of this VM have changed since you opened this dialog: cancel it, and edit the VM again',
-    );
-}
-
 function OtherAddresses({ vm }: { readonly vm: Vm }) {
   const shown = currentIn(draftOf(vm));
   const ips = addressesOf(vm).flatMap((each) => (shown.includes(each) ? [] : each.ip));
@@ -177,18 +170,13 @@ function OtherAddresses({ vm }: { readonly vm: Vm }) {
 
 /** The addresses that the VM will lose. */
 function Consequences({ vm, draft }: { readonly vm: Vm; readonly draft: VmDraft }) {
-  const [shown, kept] = [currentIn(draftOf(vm)), currentIn(draft)];
   const groups = [
     [
       'outcome',
       replacedIn(draft),
       'will be replaced. No other VM gets it until the agent confirms that the guest has given it up; without an agent, until you end its reservation.',
     ],
-    [
-      'caution',
-      shown.filter((each) => !kept.includes(each)),
-      'will be released. Make sure that the guest has stopped using it.',
-    ],
+    ['caution', removedIn(draft, vm), 'will be released. Make sure that the guest has stopped using it.'],
   ] as const;
   return (
     <>

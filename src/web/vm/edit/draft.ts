@@ -99,3 +99,22 @@ export function replacedIn({ nics }: VmDraft): Address[] {
     addresses.flatMap(({ ip, current }) => (current && ip !== current.ip ? current : [])),
   );
 }
+
+/** The addresses of a VM whose rows were removed. */
+export function removedIn(draft: VmDraft, vm: Vm | undefined): Address[] {
+  const kept = currentIn(draft);
+  return currentIn(draftOf(vm)).filter((each) => !kept.includes(each));
+}
+
+/** A NIC has one address in each network, so a new row in the network of a removed one replaces that address. */
+export function withPairedRows(nic: NicDraft): NicDraft {
+  const removed = new Set(nic.current?.addresses.filter(({ declared }) => declared));
+  for (const { current } of nic.addresses) if (current) removed.delete(current);
+  const addresses = nic.addresses.map((row) => {
+    const current = [...removed].find(({ network_id }) => network_id === row.network);
+    if (row.current || !current) return row;
+    removed.delete(current);
+    return { ...row, current };
+  });
+  return { ...nic, addresses };
+}

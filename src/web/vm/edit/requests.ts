@@ -1,5 +1,5 @@
 // The requests that save a draft. They name only what was changed, so that the VM keeps everything else.
-import type { VmChange, VmRequest } from '../../../api/schemas/vms.ts';
+import type { DeclaredVm, VmChange, VmRequest } from '../../../api/schemas/vms.ts';
 import type { Client, Vm } from '../../../client/client.ts';
 import { vmPath } from '../path.ts';
 import { draftOf, isDeclarable, newIpsOf, type NicDraft, replacedIn, type VmDraft } from './draft.ts';
@@ -8,7 +8,7 @@ interface Request {
   readonly method: string;
   readonly path: string;
   readonly body: object;
-  readonly send: (options: { readonly dry_run?: boolean }) => Promise<unknown>;
+  readonly send: (options: { readonly dry_run?: boolean }) => Promise<object | DeclaredVm>;
 }
 
 interface Edit {
@@ -17,20 +17,30 @@ interface Edit {
   readonly vm: Vm | undefined;
   readonly vrf: string | undefined;
   readonly draft: VmDraft;
-  /** Takes the VM from a hypervisor that was not declared dead. */
+  /** The user has confirmed the risks of a move. */
   readonly force: boolean;
+  /** Whether the user may change single allocations. */
+  readonly canUpdate: boolean;
 }
 
-/** One declaration if possible. Otherwise, each allocation is changed in place. */
+/** Changes a VM in place unless its NICs change: a declaration releases what it does not list, and marks the VM as alive. */
 export function requestsOf(edit: Edit): Request[] {
-  if (!edit.vm || isDeclarable(edit.vm)) return [declarationOf(edit)];
-  return [...updatesOf(edit), ...namingsOf(edit), ...movesOf(edit), ...replacementsOf(edit)];
+  const { vm, draft, canUpdate } = edit;
+  const updates = updatesOf(edit);
+  const changesNics = JSON.stringify(nicsOf(draft)) !== JSON.stringify(nicsOf(draftOf(vm)));
+  const needsDeclaration = changesNics || (updates.length > 0 && !canUpdate);
+  if (!vm || (isDeclarable(vm) && needsDeclaration)) return [declarationOf(edit)];
+  return [...updates, ...namingsOf(edit), ...movesOf(edit), ...replacementsOf(edit)];
 }
 
-/** Several requests are tried as dry runs first, so that a mistake in one field changes nothing. */
-export async function sendAll(requests: readonly Request[]): Promise<void> {
-  if (requests.length > 1) for (const { send } of requests) await send({ dry_run: true });
-  for (const { send } of requests) await send({});
+/** Tries all requests, so that a mistake in one field changes nothing. Returns the addresses that the VM would lose. */
+export async function dryRun(requests: readonly Request[]): Promise<DeclaredVm['released']> {
+  const released: DeclaredVm['released'] = [];
+  for (const { send } of requests) {
+    const result = await send({ dry_run: true });
+    if ('released' in result) released.push(...result.released);
+  }
+  return released;
 }
 
 function declarationOf(edit: Edit): Request {
@@ -40,20 +50,24 @@ function declarationOf(edit: Edit): Request {
     ...changedNames(edit),
     ...changedHost(edit),
     ...(replacedIn(draft).length > 0 && { replace: true }),
-    nics: draft.nics.map((nic) => {
-      const ips = newIpsOf(nic);
-      return {
-        name: nic.name,
-        networks: nic.addresses.map(({ network }) => network),
-        ...(!nic.current && { mac: 'auto' }),
-        ...changedMac(nic),
-        ...(nic.isPrimary !== (nic.current?.primary ?? false) && { primary: nic.isPrimary }),
-        ...(ips.length > 0 && { ips }),
-      };
-    }),
+    nics: nicsOf(draft),
   };
   const send: Request['send'] = (options) => client.vms.set(draft.id, body, { vrf, ...options });
   return { method: 'PUT', path: vmPath(draft.id, vrf), body, send };
+}
+
+function nicsOf(draft: VmDraft): VmRequest['nics'] {
+  return draft.nics.map((nic) => {
+    const ips = newIpsOf(nic);
+    return {
+      name: nic.name,
+      networks: nic.addresses.map(({ network }) => network),
+      ...(!nic.current && { mac: 'auto' }),
+      ...changedMac(nic),
+      ...(nic.isPrimary !== (nic.current?.primary ?? false) && { primary: nic.isPrimary }),
+      ...(ips.length > 0 && { ips }),
+    };
+  });
 }
 
 function updatesOf(edit: Edit): Request[] {
@@ -62,7 +76,7 @@ function updatesOf(edit: Edit): Request[] {
     nic.addresses.flatMap(({ current }) => {
       const body = { ...changedTexts(edit), ...changedMac(nic) };
       if (typeof current?.hostname === 'string') delete body.hostname; // the address has a name of its own
-      if (!current || Object.keys(body).length === 0) return [];
+      if (!current || current.floating || Object.keys(body).length === 0) return [];
       const id = current.allocation_id;
       const send: Request['send'] = ({ dry_run }) =>
         dry_run ? allocations.previewUpdate(id, body) : allocations.update(id, body);
@@ -80,9 +94,10 @@ function namingsOf(edit: Edit): Request[] {
 }
 
 function movesOf(edit: Edit): Request[] {
-  const { client, vrf, draft } = edit;
-  const body = changedHost(edit);
-  if (!body) return [];
+  const { client, vm, vrf, draft } = edit;
+  const move = changedHost(edit);
+  if (!move) return [];
+  const body = { ...move, ...(typeof vm?.host === 'string' && { from: vm.host }) };
   const send: Request['send'] = (options) => client.vms.move(draft.id, body, { vrf, ...options });
   return [{ method: 'POST', path: vmPath(draft.id, vrf, '/move'), body, send }];
 }

@@ -1,0 +1,58 @@
+// Refuses a save that would do something other than what the dialog shows.
+import type { DeclaredVm } from '../../../api/schemas/vms.ts';
+import type { Vm } from '../../../client/client.ts';
+import { parseAddress } from '../../../net/address.ts';
+import { contains, parseCidr } from '../../../net/cidr.ts';
+import { removedIn, replacedIn, type VmDraft } from './draft.ts';
+
+/** A declaration would release the addresses that the user has not seen. */
+export function refuseOutdated(shown: Vm | undefined, current: Vm | null): void {
+  if (!shown && current)
+    throw new Error(`A VM with the ID ${current.vm_id} already exists: edit it, or choose another ID`);
+  const keyOf = ({ host, migrating_to, nics }: Vm) =>
+    JSON.stringify([
+      host,
+      migrating_to,
+      nics.map(({ name, addresses }) => [
+        name,
+        addresses.map(({ allocation_id, declared }) => [allocation_id, declared]),
+      ]),
+    ]);
+  if (shown && (!current || keyOf(current) !== keyOf(shown)))
+    throw new Error(
+      'The addresses or the hypervisor of this VM have changed since you opened this dialog: cancel it, and edit the VM again',
+    );
+}
+
+/** The service knows no rows: it matches addresses by network, and during a replacement pairs new ones with removed ones. */
+export function refuseAmbiguous(vm: Vm | undefined, draft: VmDraft): void {
+  const rows = draft.nics.flatMap(({ addresses }) => addresses);
+  for (const { ip, current } of rows) {
+    if (!current) continue;
+    const [cidr, address] = [parseCidr(current.network), parseAddress(ip)];
+    if (cidr && address && !contains(cidr, address))
+      throw new Error(`${ip} cannot replace ${current.ip}: enter an address in ${current.network}`);
+  }
+  const [replaced] = replacedIn(draft);
+  if (replaced && removedIn(draft, vm).length > 0 && rows.some(({ current }) => !current))
+    throw new Error(
+      `One edit cannot add, remove, and replace addresses: keep ${replaced.ip} for now, and replace it afterwards`,
+    );
+}
+
+/** @param released what the VM loses in a dry run */
+export function refuseUnannounced(vm: Vm | undefined, draft: VmDraft, released: DeclaredVm['released']): void {
+  const textOf = (effects: string[]) => effects.sort().join(' and ') || 'keep all addresses';
+  const announced = textOf([
+    ...replacedIn(draft).map(({ ip }) => `replace ${ip}`),
+    ...removedIn(draft, vm).map(({ ip }) => `release ${ip}`),
+  ]);
+  const actual = textOf(
+    released.map(({ ip, replaced_by }) => `${replaced_by === undefined ? 'release' : 'replace'} ${ip}`),
+  );
+  if (actual !== announced)
+    throw new Error(
+      `Nothing was changed: this would ${actual}, not ${announced}. Save one change at a time. ` +
+        'An address that a container or a renumbering uses cannot be removed here',
+    );
+}

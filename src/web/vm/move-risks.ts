@@ -1,0 +1,47 @@
+import { ApiError, type Client, type Host, type Vm } from '../../client/client.ts';
+
+type Place = Pick<Vm, 'host' | 'migrating_to'>;
+
+/** Why the service would refuse a move. `force` overrides all of it, so the user must confirm each part. */
+export interface Risks {
+  /** The hypervisors that may still run the VM. */
+  readonly rivals: readonly string[];
+  /** The target, if the VM would leave a hypervisor with an agent for one without. */
+  readonly unknown?: string | undefined;
+}
+
+export const NO_RISKS: Risks = { rivals: [] };
+
+export const needsForce = ({ rivals, unknown }: Risks): boolean => rivals.length > 0 || unknown !== undefined;
+
+/** @param target empty: not chosen yet */
+export function risksOf(hosts: readonly Host[], { host, migrating_to }: Place, target: string): Risks {
+  if (target === '') return NO_RISKS;
+  const named = (name: string | null) => hosts.find((each) => each.name === name);
+  return {
+    rivals: [host, migrating_to]
+      .filter((name) => name !== null)
+      .filter((name) => name !== target && named(name)?.status !== 'dead'),
+    unknown: named(host) && !named(target) ? target : undefined,
+  };
+}
+
+/** Before a forced move: a migration may have begun, or a dead hypervisor may have returned, since the user confirmed it. */
+export async function refuseUnconfirmed(
+  client: Client,
+  vms: Iterable<Vm> | AsyncIterable<Vm>,
+  target: string,
+  confirmed: Risks,
+): Promise<void> {
+  const hosts = await client.hosts.list().catch((error: unknown) => {
+    if (error instanceof ApiError && error.code === 'forbidden') return [];
+    throw error;
+  });
+  for await (const vm of vms) {
+    const rival = risksOf(hosts, vm, target).rivals.find((name) => !confirmed.rivals.includes(name));
+    if (rival !== undefined)
+      throw new Error(
+        `Nothing was changed: ${vm.vm_id} may be running on ${rival}. Cancel, and press Move on the page of that VM`,
+      );
+  }
+}
