@@ -11,7 +11,7 @@ import {
   command,
   type Finding,
   type Findings,
-  inVrf,
+  vrfFlagOf,
   type LinkName,
   LINKS,
   ok,
@@ -121,7 +121,7 @@ function withoutAddress({ vmId: id, vrf }: VmReference, refusal: Refusal | undef
     return refusedLink(`${text}: the start of VM ${refusal.vm_id}`, refusal, now);
   return broken(
     text,
-    `Check the ID with ippool vm list. If the VM was deleted, run ${command('vm restore', id, ...inVrf(vrf))}. If it has started without asking ippool, run ippool doctor on its host`,
+    `Check the ID with ippool vm list. If the VM was deleted, run ${command('vm restore', id, ...vrfFlagOf(vrf))}. If it has started without asking ippool, run ippool doctor on its host`,
   );
 }
 

@@ -39,7 +39,7 @@ export function command(name: string, ...words: string[]): string {
 }
 
 /** The flag that keeps a {@link command} from the same address or ID in another VRF. */
-export function inVrf(vrf = DEFAULT_VRF): string[] {
+export function vrfFlagOf(vrf = DEFAULT_VRF): string[] {
   return vrf === DEFAULT_VRF ? [] : ['--vrf', vrf];
 }
 

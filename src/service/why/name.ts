@@ -4,7 +4,7 @@ import { Domains, isInDomain } from '../../net/host-name.ts';
 import type { GuestAddress } from '../../system/hosts/guests.ts';
 import { isLimited } from '../core/scope.ts';
 import { serverOf } from './delivery.ts';
-import { broken, brokenBy, command, type Finding, type Findings, inVrf, ok, skipped, unknown } from './finding.ts';
+import { broken, brokenBy, command, type Finding, type Findings, vrfFlagOf, ok, skipped, unknown } from './finding.ts';
 import { type SiteDnsStatus, type Sources, type Subject, subjectsOf } from './subject.ts';
 
 /** An update that takes longer is stuck; seconds. */
@@ -67,7 +67,7 @@ function reportedFaultOf({ hosts }: Sources, { network, ip, host = '' }: Subject
 }
 
 function renaming({ network, ip }: Subject, isAlias: boolean): string {
-  return command('allocation edit', ip, ...inVrf(network.vrf), isAlias ? '--aliases' : '--hostname', 'NAME');
+  return command('allocation edit', ip, ...vrfFlagOf(network.vrf), isAlias ? '--aliases' : '--hostname', 'NAME');
 }
 
 /** Undefined if no zone has the name. */

@@ -2,14 +2,14 @@
 import { isWithinEdits } from '../../api/edit-distance.ts';
 import { isLimited } from '../core/scope.ts';
 import { isSharedMac, ServedNetworks } from '../hosts/served.ts';
-import { broken, command, type Finding, inVrf, ok, skipped } from './finding.ts';
+import { broken, command, type Finding, vrfFlagOf, ok, skipped } from './finding.ts';
 import type { Sources, Subject } from './subject.ts';
 
 /** For an address in a network that DHCP serves. */
 export function macLink({ renumberings, visibility }: Sources, { scope, network, allocation, ip }: Subject): Finding {
   const { mac, floating } = allocation.attributes;
   const isFurther = floating === true || allocation.size > 1n || allocation.nic.includes('#');
-  const setMac = command('allocation edit', ip, ...inVrf(network.vrf), '--mac', 'MAC');
+  const setMac = command('allocation edit', ip, ...vrfFlagOf(network.vrf), '--mac', 'MAC');
   if (mac === undefined && !isFurther)
     return broken(`${ip} has no MAC, so DHCP cannot offer it`, `Unless the guest configures it itself, run ${setMac}`);
   if (mac !== undefined && isSharedMac(network, mac))
