@@ -188,6 +188,7 @@ export const LAYERS = {
       ...[
         'agent/',
         'retry.ts',
+        'shell-quote.ts',
         'drift/resource.ts',
         'provider/canonical.ts',
         'provider/present.ts',

@@ -7,6 +7,7 @@ import {
   type Host,
   type Summary,
 } from '../client/client.ts';
+import { shellWord } from '../shell-quote.ts';
 import type { Context } from './command.ts';
 import { targetOf } from './connect/target.ts';
 import { EXIT_TRY_AGAIN } from './exit.ts';
@@ -46,7 +47,12 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   const ready = health.status === 'healthy';
   const hosts = summary && db === undefined ? await hostsOf(service) : [];
   const attention = summary
-    ? [...clusterAttention(summary), ...hostAttention(hosts), ...networkAttention(summary)]
+    ? [
+        ...clusterAttention(summary),
+        ...hostAttention(hosts),
+        ...(await deadHostAttention(service, hosts)),
+        ...networkAttention(summary),
+      ]
     : [];
   const place = db === undefined ? { server: service.server } : { folder: db };
   const report = { ...place, ready, ...health, summary: summary ?? null, attention };
@@ -83,6 +89,16 @@ async function hostsOf(client: Client): Promise<Host[]> {
     if (error instanceof ApiError && (error.code === 'forbidden' || error.code === 'route_not_found')) return [];
     throw error;
   }
+}
+
+async function deadHostAttention({ vms }: Client, hosts: readonly Host[]): Promise<Attention[]> {
+  const found: Attention[] = [];
+  for (const { name, status } of hosts) {
+    if (status !== 'dead' || (await vms.page({ host: name }, { limit: 1 })).rows.length === 0) continue;
+    const command = `ippool vm move --from ${shellWord(name)} --to HOST`;
+    found.push({ kind: 'vms_on_dead_host', problem: `VMs are left on the dead host ${name}`, command });
+  }
+  return found;
 }
 
 function whyHidden(refusal: ApiError | undefined): string {

@@ -50,6 +50,17 @@ describe('ippool status', () => {
     assert.doesNotMatch(text, /offline|restore/);
   });
 
+  it('warns for as long as VMs are left on a dead host', async () => {
+    await output('vm', 'set', 'stranded', '-n', 'default', '--host', 'hv2');
+    await output('host', 'declare-dead', 'hv2', '--force');
+    assert.match(
+      await output('status'),
+      /VMs are left on the dead host hv2\n +→ ippool vm move --from hv2 --to HOST\n/,
+    );
+    await output('vm', 'move', '--from', 'hv2', '--to', 'hv1');
+    assert.doesNotMatch(await output('status'), /dead host/);
+  });
+
   it('shows a limited token what it may see, and fails without a token', async () => {
     const admin = (await output('token', 'create', 'root', '--role', 'admin', '-q')).trim();
     const statusWith = async (name: string, ...flags: string[]) => {
