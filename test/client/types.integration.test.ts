@@ -17,7 +17,7 @@ const MISTAKES = [
   ['a wrong result type', 'tokens.ts', 'Promise<Tenant[]>', 'Promise<Token[]>'],
   ['a wrong type for one of several results', 'addresses.ts', '= {}): Promise<Allocation>', '= {}): Promise<Stats>'],
   ['a result where the response has no body', 'networks.ts', 'Promise<void>', 'Promise<Network>'],
-  ['a wrong type for the rows of a page', 'vms.ts', 'Page<Vm>', 'Page<DeletedVm[]>'],
+  ['a wrong type for the rows of a page', 'vms.ts', 'Page<ListedVm>', 'Page<DeletedVm[]>'],
   ['a wrong type for the lines of a list', 'proposals.ts', 'AsyncGenerator<Proposal,', 'AsyncGenerator<Policy,'],
   ['a wrong type for the lines of a feed', 'hosts.ts', 'AsyncGenerator<HostFeedMessage,', 'AsyncGenerator<Host,'],
 ] as const;
