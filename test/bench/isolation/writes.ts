@@ -79,7 +79,7 @@ function allocationSamples(part: Part): Samples {
     'POST /api/v1/allocations/{id}/release': [{ prepare }],
     'PUT /api/v1/vms/{vm_id}': [{ path: { vm_id: 'declared' }, body: () => ({ nics }) }],
     'DELETE /api/v1/vms/{vm_id}': [{ prepare, query: 'all_vrfs=true' }],
-    'POST /api/v1/vms/{vm_id}/replace-addresses': [{ prepare, body: () => ({ ips: ['10.127.255.200'] }) }],
+    'POST /api/v1/vms/{vm_id}/replace-addresses': [{ prepare, body: () => ({ ips: ['10.95.255.200'] }) }],
     'PATCH /api/v1/vms/{vm_id}': [{ prepare, body: () => ({ aliases: ['www'] }) }],
     'POST /api/v1/vms/{vm_id}/move': [{ prepare, body: () => ({ host: 'target' }) }],
     'POST /api/v1/vms/{vm_id}/restore': [{ prepare: deleted }],
