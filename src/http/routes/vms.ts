@@ -79,9 +79,11 @@ export function vmHandlers(
 
     'POST /api/v1/vms/{vm_id}/replace-addresses': async (ctx, { params, query: { vrf, dry_run = false }, body }) => {
       const request = { vmId: params.vm_id, vrf, ips: body.ips, nic: body.nic ?? undefined };
-      const { vm, declared, released } = await readdressing.replace(scopeOf(ctx), request, { dryRun: dry_run });
+      const scope = scopeOf(ctx);
+      const { vm, declared, released } = await readdressing.replace(scope, request, { dryRun: dry_run });
       warnOfStrangers(ctx, strangers, declared);
       for (const warning of keptMacWarnings(vm, released)) ctx.append('Warning', warningOf(warning));
+      for (const warning of chains.warningsOf(scope, vm)) ctx.append('Warning', warningOf(warning));
       respondJson(ctx, 200, { ...view.vm(vm), released: released.map(view.released), dry_run } satisfies DeclaredVm);
     },
 

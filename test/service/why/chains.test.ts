@@ -200,3 +200,15 @@ describe('the declaration of a VM', () => {
     assert.deepEqual([await warningsOf('hv1', 'auto'), await warningsOf(undefined, 'auto')], ['', '']);
   });
 });
+
+describe('the replacement of an address', () => {
+  it('warns if no agent will serve the new one', async (t) => {
+    const { admin, url } = await startVm(t);
+    await admin.vms.set('new', { host: 'hv1', nics: [{ name: 'eth0', networks: ['lan'] }] });
+    const { secret: token } = await admin.tokens.create({ name: 'user', role: 'allocator' });
+    const warnings: string[] = [];
+    const { vms } = new Client({ server: url, token, onWarning: (text) => warnings.push(text) });
+    await vms.replaceAddresses('new', { ips: ['10.9.0.6'] });
+    assert.match(warnings.join(), /DHCP will not serve this VM.*has no MAC/);
+  });
+});
