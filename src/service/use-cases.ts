@@ -220,6 +220,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const guestWarnings = new GuestWarnings({
     visibility,
     hosts,
+    growth,
     finder: vmFinder,
     names: new NameWarnings({
       pool,

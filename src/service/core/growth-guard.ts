@@ -1,6 +1,6 @@
 import { clipSpans, joinSpans, type Span, subtractSpans } from '../../collections/span.ts';
-import { PoolError } from '../../errors.ts';
-import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost, parseCidr } from '../../net/cidr.ts';
+import { dhcpObstacleOf } from '../../guest/dhcp.ts';
+import { type Cidr, contains, firstHost, lastAddress, lastHost, parseCidr } from '../../net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
@@ -11,9 +11,6 @@ import type { Network } from '../../pool/network.ts';
 import { hostOf } from '../../pool/reservation.ts';
 import { dhcpServersOf, type DhcpServersOptions, isReady } from './dhcp-servers.ts';
 import { newId, numbersFrom } from './id.ts';
-
-/** dnsmasq offers no DHCPv6 in a larger network. */
-const MIN_IPV6_PREFIX_LENGTH = 64;
 
 interface GrowthGuardOptions extends DhcpServersOptions {
   readonly pool: AddressSpace;
@@ -30,13 +27,12 @@ export class GrowthGuard {
     this.#options = options;
   }
 
-  /** The events, with the reservations that each resize needs, and the exclusions of a merge. @throws PoolError `network_in_use` */
+  /** The events, with the reservations that each resize needs, and the exclusions of a merge. */
   protect(events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
     let cidrs: Map<string, string> | undefined;
     for (const event of events) {
       // This is always the only event of its commit.
       if (event.type === 'networks_reshaped' && event.merged) return [this.#protectMerge(event)];
-      if (event.type === 'network_added') this.#refuseReplacement(event);
       if (event.type === 'network_removed') cidrs?.delete(event.network);
       if (event.type === 'network_updated' && event.cidr !== undefined)
         (cidrs ??= new Map()).set(event.network, event.cidr);
@@ -44,6 +40,16 @@ export class GrowthGuard {
     if (!cidrs) return events;
     const own = events.map((event) => (event.type === 'network_updated' ? this.#excludeTakenEnds(event) : event));
     return [...own, ...[...cidrs].flatMap(([id, cidr]) => this.#decideResized(id, cidr, events, origin))];
+  }
+
+  /**
+   * Warns of an import or a merge that enlarges a served network. Either may bring allocations in the added range, which rules out a
+   * reservation. Call it before the event is applied.
+   */
+  warningOf(event: PoolEvent): string | undefined {
+    if (event.type === 'network_added' && this.#enlargesServed(event)) return unservedWarning(event.cidr);
+    const [merged] = event.type === 'networks_reshaped' && this.#mergesAcrossHosts(event) ? event.parts : [];
+    return merged && unservedWarning(merged.cidr);
   }
 
   /** Removes the reservations of the added ranges, if the network waits for no host any more. */
@@ -71,27 +77,19 @@ export class GrowthGuard {
         reservationOf(network, span, reason, origin),
       );
     if (!contains(cidr, network.cidr)) return reserve(ADDED_RANGE_REASON, removedRangesOf(network, events));
-    refuseTooLarge(network, cidr);
-    const added = this.#isRestored(network) ? [] : subtractSpans([spanOf(cidr)], [spanOf(network.cidr)]);
+    // No host would ever report that it serves a network which is too large for dnsmasq.
+    const waitsForHosts = !this.#isRestored(network) && dhcpObstacleOf({ cidr }) === undefined;
+    const added = waitsForHosts ? subtractSpans([spanOf(cidr)], [spanOf(network.cidr)]) : [];
     const ends = endsOf(network.cidr).filter(({ first }) => !isTaken(network, first - network.origin));
     return [...reserve(ADDED_RANGE_REASON, added), ...reserve(FORMER_END_REASON, ends)];
   }
 
-  /** A merge cannot add reservations. So every host must serve all its networks already, and their ends become exclusions. */
+  /** A merge cannot add reservations, so the ends of its networks become exclusions. */
   #protectMerge(event: NetworksReshaped): NetworksReshaped {
-    const networks = [event.network, ...(event.merged ?? [])].flatMap((id) => this.#options.pool.find(id) ?? []);
-    const served = networks.find((network) => this.#namesOf(network).length > 0);
+    const networks = this.#networksOf(event);
     const [part] = event.parts;
     const cidr = part && parseCidr(part.cidr);
-    if (!served || !cidr) return event;
-    refuseTooLarge(served, cidr);
-    const other = networks.find((network) => String(this.#namesOf(network)) !== String(this.#namesOf(served)));
-    if (other) {
-      const text =
-        `${served.cidrText} and ${other.cidrText} are not served by the same hosts, so they cannot be merged. ` +
-        `Delete the other networks in ${part.cidr}, and run ippool network resize ${served.id} --cidr ${part.cidr}`;
-      throw new PoolError('network_in_use', text, { network: served.id });
-    }
+    if (!cidr || networks.every((network) => this.#namesOf(network).length === 0)) return event;
     const ends = networks.flatMap((each) => endsOf(each.cidr));
     return { ...event, parts: [{ ...part, excluded: withEnds(part.excluded, ends, cidr) }] };
   }
@@ -105,23 +103,28 @@ export class GrowthGuard {
     return { ...update, excluded: withEnds(update.excluded, ends, cidr) };
   }
 
-  /** An import replaces an unused network under its ID. It may bring allocations in the added range, which rules out a reservation. */
-  #refuseReplacement({ network: id, cidr: cidrText, vrf = DEFAULT_VRF }: NetworkAdded): void {
+  /** An import replaces an unused network under its ID. */
+  #enlargesServed({ network: id, cidr: cidrText, vrf = DEFAULT_VRF }: NetworkAdded): boolean {
     const network = this.#options.pool.find(id);
     const cidr = network?.vrf === vrf && network.cidrText !== cidrText ? parseCidr(cidrText) : undefined;
-    if (!network || !cidr || !contains(cidr, network.cidr) || this.#namesOf(network).length === 0) return;
-    const text =
-      `DHCP serves ${network.cidrText}, so an import cannot enlarge it. ` +
-      `Run ippool network resize ${id} --cidr ${cidrText}, follow its steps, and import again`;
-    throw new PoolError('network_in_use', text, { field: 'cidr', network: id });
+    if (!network || !cidr) return false;
+    return contains(cidr, network.cidr) && this.#namesOf(network).length > 0;
+  }
+
+  #mergesAcrossHosts(event: NetworksReshaped): boolean {
+    return new Set(this.#networksOf(event).map((network) => this.#namesOf(network).join())).size > 1;
+  }
+
+  #networksOf({ network, merged = [] }: NetworksReshaped): Network[] {
+    return [network, ...merged].flatMap((id) => this.#options.pool.find(id) ?? []);
   }
 }
 
-function refuseTooLarge({ id, cidr: before, cidrText }: Network, cidr: Cidr): void {
-  const isServable = ({ family, prefixLength }: Cidr) => family === 4 || prefixLength >= MIN_IPV6_PREFIX_LENGTH;
-  if (isServable(cidr) || !isServable(before)) return;
-  const text = `The guests of ${cidrText} would lose DHCP in ${formatCidr(cidr)}, because dnsmasq serves at most a /64. Add another network instead`;
-  throw new PoolError('network_in_use', text, { field: 'cidr', network: id });
+function unservedWarning(cidr: string): string {
+  return (
+    `${cidr}: DHCP may not serve all of this network yet. Before you start new VMs, change the netmask on the router and the bridges, ` +
+    'check that ippool host show lists the network for each of its hosts, and restart dnsmasq'
+  );
 }
 
 /** The added ranges that a shrinking network removes. Parts of them may remain in the network. */

@@ -7,11 +7,12 @@ import type { Network } from '../../pool/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Decision } from '../core/decision.ts';
-import type { NameWarnings } from './name-warnings.ts';
+import type { GrowthGuard } from '../core/growth-guard.ts';
 import { networkIdsOf } from '../core/network-events.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { guestNetworkOf, guestNicOf } from './guest-settings.ts';
+import type { NameWarnings } from './name-warnings.ts';
 import { DHCP_ONLY, networkWarningsOf } from './network-warnings.ts';
 import { type GuestState, Preview } from './preview.ts';
 import { primaryIndexOf } from './primary.ts';
@@ -32,12 +33,15 @@ interface GuestWarningsOptions {
   readonly finder: VmFinder;
   readonly hosts: HostTable;
   readonly names: NameWarnings;
+  readonly growth: GrowthGuard;
 }
 
 /** The IDs of what a request has changed. */
 interface Changed {
   readonly networks: Set<string>;
   readonly vms: Set<string>;
+  /** The warnings that depend on the state before the change. */
+  readonly warnings: Set<string>;
   /** The events of a dry run, which the state does not show. */
   pending?: readonly PoolEvent[];
 }
@@ -63,6 +67,8 @@ export class GuestWarnings {
         if (this.#needsCheck(scope, event, events)) this.#changedBy(scope).vms.add(event.vm_id);
       } else if (event.type !== 'ip_released') {
         for (const id of networkIdsOf(event)) this.#changedBy(scope).networks.add(id);
+        const warning = this.#options.growth.warningOf(event);
+        if (warning !== undefined) this.#changedBy(scope).warnings.add(warning);
       }
     }
     if (isDryRun && this.#changed.has(scope)) this.#changedBy(scope).pending = events;
@@ -92,7 +98,7 @@ export class GuestWarnings {
   }
 
   #changedBy(scope: Scope): Changed {
-    const changed = this.#changed.get(scope) ?? { networks: new Set(), vms: new Set() };
+    const changed = this.#changed.get(scope) ?? { networks: new Set(), vms: new Set(), warnings: new Set() };
     this.#changed.set(scope, changed);
     return changed;
   }
@@ -112,10 +118,10 @@ export class GuestWarnings {
     return preview;
   }
 
-  *#check(scope: Scope, { networks, vms, pending }: Changed): Steps<string[]> {
+  *#check(scope: Scope, { networks, vms, warnings, pending }: Changed): Steps<string[]> {
     const { finder } = this.#options;
     const state = yield* this.#stateAfter(scope, pending);
-    const texts: string[] = [];
+    const texts = [...warnings];
     for (const id of networks) {
       const network = state.network(id);
       if (network) texts.push(...this.#ofNetwork(scope, network).map((text) => `${network.cidrText}: ${text}`));

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
+import { Client } from '../../../src/client/client.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { machineOf, nicOf, startSite } from '../hosts/site.ts';
 
@@ -9,17 +10,24 @@ const [SMALL, LARGE, LARGER] = ['10.9.0.0/29', '10.9.0.0/28', '10.9.0.0/27'];
 const [END, ADDED] = ['10.9.0.7', '10.9.0.8-10.9.0.14'];
 const RESERVED = { code: 'address_reserved' };
 const IN_USE = { code: 'network_in_use' };
+const UNRESERVED = /^10\.9\.0\.0\/28: DHCP may not serve .* restart dnsmasq$/;
 
 const serving = (cidr: string, ...needs: ('netmask' | 'restart')[]) => ({ subnets: [{ vrf: 'default', cidr, needs }] });
 
 async function setUp(...options: Parameters<typeof startSite>) {
   const site = await startSite(...options);
-  const { networks, allocations } = site.admin;
+  const { networks, allocations, tokens } = site.admin;
+  const { secret: token } = await tokens.create({ name: 'user', role: 'admin' });
   return {
     ...site,
     resize: (cidr: string, dry_run = false) => networks.resize('lan', { cidr, dry_run }),
     reserved: async (network = 'lan') => (await networks.reservations(network)).map(({ range }) => range).sort(),
     allocate: (ip: string) => allocations.create({ network: 'lan', ip }),
+    warningsOf: async (request: (admin: Client) => Promise<unknown>) => {
+      const warnings: string[] = [];
+      await request(new Client({ server: site.url, token, onWarning: (text) => warnings.push(text) }));
+      return warnings.join('\n');
+    },
   };
 }
 
@@ -105,11 +113,22 @@ describe('a served network that grows', () => {
     });
   }
 
-  it('cannot become larger than a /64, or leave the CIDR by which an agent knows it', async (t) => {
+  it('cannot leave the CIDR by which an agent knows it', async (t) => {
     const { admin, register } = await setUp(t);
     await admin.networks.add({ name: 'v6', cidr: 'fd09::/64', gateway: 'none', unique_mac: true });
     await register(1, { networks: ['fd09::/64'] });
-    for (const cidr of ['fd09::/63', 'fd08::/64']) await assert.rejects(admin.networks.resize('v6', { cidr }), IN_USE);
+    await assert.rejects(admin.networks.resize('v6', { cidr: 'fd08::/64' }), IN_USE);
+  });
+
+  it('beyond a /64 warns that DHCP ends, and waits for no host', async (t) => {
+    const { admin, register, reserved, warningsOf } = await setUp(t);
+    await admin.networks.add({ name: 'v6', cidr: 'fd09::/64', gateway: 'none', unique_mac: true });
+    await register(1, { networks: ['v6'] });
+    for (const dry_run of [true, false]) {
+      const warnings = await warningsOf(({ networks }) => networks.resize('v6', { cidr: 'fd09::/63', dry_run }));
+      assert.match(warnings, /^fd09::\/63: Guests get no address by DHCP/);
+    }
+    assert.deepEqual([(await admin.networks.get('v6')).cidr, await reserved('v6')], ['fd09::/63', []]);
   });
 
   it("says that its ranges must be extended, and does not overlap a user's reservation", async (t) => {
@@ -180,27 +199,37 @@ describe('a served network that grows', () => {
     assert.doesNotMatch(JSON.stringify(growth), /hv1/);
   });
 
-  it('by a merge needs the same hosts in all parts, and excludes their former ends', async (t) => {
-    const { admin, register } = await setUp(t);
+  it('by a merge excludes the former ends, and warns unless the same hosts serve all parts', async (t) => {
+    const { admin, register, warningsOf } = await setUp(t);
     const settings = { gateway: 'none', strategy: 'lowest', sticky_seconds: 0, unique_mac: true } as const;
     await admin.networks.add({ name: 'beside', cidr: '10.9.0.8/29', ...settings });
     const hv1 = await register(1);
-    const merge = () => admin.networks.merge('lan', { prefix_length: 28 });
-    await assert.rejects(merge(), { ...IN_USE, message: /resize/ });
+    const merge = (dry_run: boolean, client = admin) => client.networks.merge('lan', { prefix_length: 28, dry_run });
+    assert.deepEqual((await merge(true)).after[0]?.excluded, ['10.9.0.7-10.9.0.8']);
+    assert.match(await warningsOf((client) => merge(true, client)), UNRESERVED);
     await hv1.report({ bindings: [{}] });
-    assert.deepEqual((await merge()).after[0]?.excluded, ['10.9.0.7-10.9.0.8']);
+    assert.equal(await warningsOf((client) => merge(true, client)), '');
+    await hv1.report();
+    assert.match(await warningsOf((client) => merge(false, client)), UNRESERVED);
     assert.deepEqual((await admin.networks.get('lan')).excluded, ['10.9.0.7-10.9.0.8']);
   });
 
-  it('keeps waiting after an export and import, which cannot enlarge a served network', async (t) => {
+  it('by an import gives a warning', async (t) => {
+    const [source, target] = [await setUp(t), await setUp(t)];
+    await source.resize(LARGE);
+    const exported = JSON.parse(await text(source.admin.export()));
+    await target.register(1);
+    assert.match(await target.warningsOf((client) => client.import(exported)), UNRESERVED);
+    assert.equal((await target.admin.networks.get('lan')).cidr, LARGE);
+    assert.equal(await target.warningsOf((client) => client.import(exported)), '');
+  });
+
+  it('keeps waiting after an export and import', async (t) => {
     const [source, target] = [await setUp(t), await setUp(t)];
     await source.register(1);
     await source.resize(LARGE);
     const exported = JSON.parse(await text(source.admin.export()));
     const hv1 = await target.register(1);
-    await assert.rejects(target.admin.import(exported), IN_USE);
-    await target.resize(LARGE);
-    await hv1.report(serving(LARGE));
     await target.admin.import(exported);
     assert.deepEqual(await target.reserved(), [END, ADDED]);
     await hv1.report(serving(LARGE));

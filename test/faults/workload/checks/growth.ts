@@ -2,7 +2,7 @@ import { contains, parseCidr } from '../../../../src/net/cidr.ts';
 import type { Failure } from '../failure.ts';
 import type { Json } from '../node.ts';
 
-/** A commit that enlarges a served network must reserve the added range. */
+/** A commit that enlarges a served network must reserve the added range, unless the network becomes too large for dnsmasq. */
 export function checkGrowth(log: readonly Json[]): Failure[] {
   const failures: Failure[] = [];
   const cidrs = new Map<string, string>();
@@ -15,7 +15,7 @@ export function checkGrowth(log: readonly Json[]): Failure[] {
     if (type === 'host_reported')
       served.set(name, new Map(event.networks.map((id: string) => [id, served.get(name)?.get(id) ?? index])));
     if (type === 'host_declared_dead' || type === 'host_removed') served.delete(name);
-    if (type === 'network_updated' && isLarger(cidr, cidrs.get(network))) {
+    if (type === 'network_updated' && isLarger(cidr, cidrs.get(network)) && isServable(cidr)) {
       const isServed = [...served.values()].some(
         (each) => (each.get(network) ?? Infinity) < (changed.get(network) ?? 0),
       );
@@ -29,6 +29,11 @@ export function checkGrowth(log: readonly Json[]): Failure[] {
     if (/^(?:network|reservation)/.test(type)) changed.set(network, index);
   }
   return failures;
+}
+
+function isServable(cidr: string): boolean {
+  const { family, prefixLength } = parseCidr(cidr)!;
+  return prefixLength >= (family === 6 ? 64 : 1);
 }
 
 function isLarger(after = '', before = ''): boolean {
