@@ -29,7 +29,7 @@ export class Store {
   live: Connection | undefined;
   /** What the service has warned of in its responses to changes, until the reader dismisses it. */
   warnings: readonly string[] = [];
-  readonly client = new Client({ server: urlOf(''), fetch: (url, init) => this.#fetch(url, init) });
+  readonly client = this.createClient();
   readonly #onChange: (store: Store) => void;
   /** Those that follow the changes. */
   readonly #loads = new Map<Follower, Concerns>();
@@ -85,6 +85,11 @@ export class Store {
       isCurrent = false;
       this.#loads.delete(load);
     };
+  }
+
+  /** @param onWarning also receives the warnings of dry runs, which {@link warnings} leaves out */
+  createClient(onWarning?: (text: string) => void): Client {
+    return new Client({ server: urlOf(''), fetch: (url, init) => this.#fetch(url, init), onWarning });
   }
 
   dismiss(warning: string): void {

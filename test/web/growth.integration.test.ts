@@ -25,4 +25,15 @@ describe('the form of a served network', () => {
     await press('Edit');
     await shows('On hv2, restart dnsmasq');
   });
+
+  it('warns of a CIDR that is too large for DHCP before it is saved', async () => {
+    const { client, open } = await consoleSite();
+    const { id } = await client.networks.add({ cidr: 'fd00:174::/64', gateway: 'none', unique_mac: true });
+    const { page } = await open(`#/networks/${id}?tab=settings`);
+    const { form, press, shows } = networkPage(page);
+    await press('Edit');
+    await form.fill({ CIDR: 'fd00:174::/63' });
+    await shows('Guests get no address by DHCP');
+    assert.equal((await client.networks.get(id)).cidr, 'fd00:174::/64');
+  });
 });

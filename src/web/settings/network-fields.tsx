@@ -72,7 +72,7 @@ export function useNetworkFields(client: Client, network?: Network) {
         )}
         {[MAIN.vlan, MAIN.vrf, MAIN.description].map(fieldOf)}
       </div>
-      {network && <GrowthSteps client={client} network={network} cidr={texts.cidr?.trim() ?? ''} />}
+      {network && <GrowthSteps network={network} cidr={texts.cidr?.trim() ?? ''} />}
       {!isContainer && (
         <Check
           label="Sticky addresses"
