@@ -54,10 +54,9 @@ export class GrowthGuard {
 
   /** Removes the reservations of the added ranges, if the network waits for no host any more. */
   decideOpening(network: Network, origin: Origin): PoolEvent[] {
-    const added = network.reservationIndex.fromGrowth.filter(isAddedRange);
-    if (added.length === 0) return [];
+    if (!network.reservationIndex.fromGrowth.some(isAddedRange)) return [];
     if (!this.#isRestored(network) && !dhcpServersOf(this.#options, network).every(isReady)) return [];
-    return added.flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
+    return decideRemovalOfAdded(network, origin);
   }
 
   /** After a restore, guests may already be running in an added range, and no reservation may keep them from registering. */
@@ -77,10 +76,10 @@ export class GrowthGuard {
         reservationOf(network, span, reason, origin),
       );
     if (!contains(cidr, network.cidr)) return reserve(ADDED_RANGE_REASON, removedRangesOf(network, events));
-    // No host would ever report that it serves a network which is too large for dnsmasq.
-    const waitsForHosts = !this.#isRestored(network) && dhcpObstacleOf({ cidr }) === undefined;
-    const added = waitsForHosts ? subtractSpans([spanOf(cidr)], [spanOf(network.cidr)]) : [];
     const ends = endsOf(network.cidr).filter(({ first }) => !isTaken(network, first - network.origin));
+    // No host would ever report that it serves such a network.
+    if (!isServable(cidr)) return [...decideRemovalOfAdded(network, origin), ...reserve(FORMER_END_REASON, ends)];
+    const added = this.#isRestored(network) ? [] : subtractSpans([spanOf(cidr)], [spanOf(network.cidr)]);
     return [...reserve(ADDED_RANGE_REASON, added), ...reserve(FORMER_END_REASON, ends)];
   }
 
@@ -120,11 +119,23 @@ export class GrowthGuard {
   }
 }
 
-function unservedWarning(cidr: string): string {
+/** A network that is too large for dnsmasq gets another warning. */
+function unservedWarning(cidrText: string): string | undefined {
+  const cidr = parseCidr(cidrText);
+  if (!cidr || !isServable(cidr)) return undefined;
   return (
-    `${cidr}: DHCP may not serve all of this network yet. Before you start new VMs, change the netmask on the router and the bridges, ` +
-    'check that ippool host show lists the network for each of its hosts, and restart dnsmasq'
+    `${cidrText}: DHCP may not serve all of this network yet. Before you start new VMs, widen the netmasks or routes on the router and the hosts, ` +
+    'check that any former broadcast address is excluded and that any agents still have the network, and restart dnsmasq'
   );
+}
+
+function isServable(cidr: Cidr): boolean {
+  return dhcpObstacleOf({ cidr }) === undefined;
+}
+
+function decideRemovalOfAdded(network: Network, origin: Origin): PoolEvent[] {
+  const added = network.reservationIndex.fromGrowth.filter(isAddedRange);
+  return added.flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
 }
 
 /** The added ranges that a shrinking network removes. Parts of them may remain in the network. */

@@ -40,7 +40,7 @@ interface GuestWarningsOptions {
 interface Changed {
   readonly networks: Set<string>;
   readonly vms: Set<string>;
-  /** The warnings that depend on the state before the change. */
+  /** The warnings that depend on the state before the change. In a cluster, only the dry run of an import sees that state. */
   readonly warnings: Set<string>;
   /** The events of a dry run, which the state does not show. */
   pending?: readonly PoolEvent[];
@@ -61,7 +61,8 @@ export class GuestWarnings {
   note(scope: Scope, { events, isDryRun }: Decision<unknown>): void {
     this.#options.names.note(scope, events);
     // Some requests check a decision with a dry run before they make the real one.
-    if (this.#changed.get(scope)?.pending) this.#changed.delete(scope);
+    const checked = this.#changed.get(scope);
+    if (checked?.pending) this.#changed.set(scope, { networks: new Set(), vms: new Set(), warnings: checked.warnings });
     for (const event of events) {
       if (event.type === 'ip_allocated' || event.type === 'ip_updated') {
         if (this.#needsCheck(scope, event, events)) this.#changedBy(scope).vms.add(event.vm_id);

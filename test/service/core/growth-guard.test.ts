@@ -122,13 +122,17 @@ describe('a served network that grows', () => {
 
   it('beyond a /64 warns that DHCP ends, and waits for no host', async (t) => {
     const { admin, register, reserved, warningsOf } = await setUp(t);
-    await admin.networks.add({ name: 'v6', cidr: 'fd09::/64', gateway: 'none', unique_mac: true });
+    await admin.networks.add({ name: 'v6', cidr: 'fd09::/65', gateway: 'none', unique_mac: true });
     await register(1, { networks: ['v6'] });
+    await admin.networks.resize('v6', { cidr: 'fd09::/64' });
     for (const dry_run of [true, false]) {
       const warnings = await warningsOf(({ networks }) => networks.resize('v6', { cidr: 'fd09::/63', dry_run }));
       assert.match(warnings, /^fd09::\/63: Guests get no address by DHCP/);
     }
     assert.deepEqual([(await admin.networks.get('v6')).cidr, await reserved('v6')], ['fd09::/63', []]);
+    await admin.networks.add({ cidr: 'fd09:0:0:2::/63', gateway: 'none', unique_mac: true });
+    const ofMerge = await warningsOf(({ networks }) => networks.merge('v6', { prefix_length: 62 }));
+    assert.match(ofMerge, /^fd09::\/62: Guests get no address by DHCP.*$/);
   });
 
   it("says that its ranges must be extended, and does not overlap a user's reservation", async (t) => {
@@ -214,15 +218,20 @@ describe('a served network that grows', () => {
     assert.deepEqual((await admin.networks.get('lan')).excluded, ['10.9.0.7-10.9.0.8']);
   });
 
-  it('by an import gives a warning', async (t) => {
-    const [source, target] = [await setUp(t), await setUp(t)];
-    await source.resize(LARGE);
-    const exported = JSON.parse(await text(source.admin.export()));
-    await target.register(1);
-    assert.match(await target.warningsOf((client) => client.import(exported)), UNRESERVED);
-    assert.equal((await target.admin.networks.get('lan')).cidr, LARGE);
-    assert.equal(await target.warningsOf((client) => client.import(exported)), '');
-  });
+  for (const [how, options] of [
+    ['at once', {}],
+    ['in parts', { atOnce: 3 }],
+  ] as const) {
+    it(`by an import ${how} gives a warning`, async (t) => {
+      const [source, target] = [await setUp(t), await setUp(t, options)];
+      await source.resize(LARGE);
+      const exported = JSON.parse(await text(source.admin.export()));
+      await target.register(1);
+      assert.match(await target.warningsOf((client) => client.import(exported)), UNRESERVED);
+      assert.equal((await target.admin.networks.get('lan')).cidr, LARGE);
+      assert.equal(await target.warningsOf((client) => client.import(exported)), '');
+    });
+  }
 
   it('keeps waiting after an export and import', async (t) => {
     const [source, target] = [await setUp(t), await setUp(t)];
