@@ -135,9 +135,14 @@ export class Store {
     if (response.status === 401) this.identify();
     if (init.method === 'GET') return response;
     for (const load of this.#loads.keys()) load.hurry();
-    if (!url.includes('dry_run=true')) this.#warn(warningsOf(response));
+    if (!isDryRun(url, init.body)) this.#warn(warningsOf(response));
     return response;
   };
+}
+
+/** Some routes take the flag in the query, and others in the body. */
+function isDryRun(url: string, body: unknown): boolean {
+  return url.includes('dry_run=true') || (typeof body === 'string' && body.includes('"dry_run":true'));
 }
 
 export const StoreContext = createContext<Store | undefined>(undefined);

@@ -30,10 +30,12 @@ describe('the form of a served network', () => {
     const { client, open } = await consoleSite();
     const { id } = await client.networks.add({ cidr: 'fd00:174::/64', gateway: 'none', unique_mac: true });
     const { page } = await open(`#/networks/${id}?tab=settings`);
-    const { form, press, shows } = networkPage(page);
+    const { form, press } = networkPage(page);
     await press('Edit');
     await form.fill({ CIDR: 'fd00:174::/63' });
-    await shows('Guests get no address by DHCP');
+    const warning = 'Guests get no address by DHCP';
+    await form.dialog.getByText(warning).waitFor();
+    assert.equal(await page.getByText(warning).count(), 1, 'the page warns of a change that was not made');
     assert.equal((await client.networks.get(id)).cidr, 'fd00:174::/64');
   });
 });
