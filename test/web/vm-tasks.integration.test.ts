@@ -145,6 +145,27 @@ describe('one dialog of the console', () => {
     );
   });
 
+  it('chooses the gateway of a NIC in two networks, and undoes the choice', async () => {
+    const { client, open } = await consoleSite();
+    const networks = ['10.182.200.0/24', '10.182.201.0/24'];
+    for (const cidr of networks) await client.networks.add({ cidr, gateway: 'first' });
+    await client.vms.set('two-ways', { nics: [{ name: 'eth0', networks, mac: 'auto' }] });
+    const { page } = await open('#/vms/two-ways');
+    const { form, press, nic } = vmPage(page);
+    const marks = async () => addressesOf(await client.vms.get('two-ways')).map(({ primary }) => primary);
+    const choice = form.dialog.getByLabel('Use the gateway of 10.182.201.0/24');
+    await press('Edit');
+    await form.dialog.getByLabel('Primary').check();
+    await choice.check();
+    await form.submit('Save');
+    await nic('eth0').getByText('Default route').waitFor();
+    assert.deepEqual(await marks(), [undefined, true]);
+    await press('Edit');
+    await choice.uncheck();
+    await form.submit('Save');
+    assert.deepEqual(await marks(), [true, true]);
+  });
+
   it('edits the VM of a hook, which still finds its address afterwards', async () => {
     const { client, open, network } = await siteWith(4);
     for (const vm_id of ['hooked', 'neighbor']) await client.allocations.create({ network, vm_id });

@@ -27,11 +27,13 @@ export interface NicDraft {
 export interface AddressDraft {
   readonly network: string;
   readonly ip: string;
+  /** Whether its gateway is chosen over the others of the primary NIC. */
+  readonly isPreferred: boolean;
   /** Absent: the address is new. */
   readonly current?: Address;
 }
 
-export const NEW_ADDRESS = { network: '', ip: '' } as const;
+export const NEW_ADDRESS = { network: '', ip: '', isPreferred: false } as const;
 
 export const addressesOf = ({ nics }: Vm): Address[] => nics.flatMap(({ addresses }) => addresses);
 
@@ -59,9 +61,12 @@ export function draftOf(vm: Vm | undefined): VmDraft {
     name: nic.name,
     mac: nic.mac ?? '',
     isPrimary: nic.primary === true,
-    addresses: nic.addresses
-      .filter(isShown)
-      .map((current) => ({ network: current.network_id, ip: current.ip, current })),
+    addresses: nic.addresses.filter(isShown).map((current) => ({
+      network: current.network_id,
+      ip: current.ip,
+      isPreferred: preferredOf(nic).includes(current),
+      current,
+    })),
     current: nic,
   }));
   return {
@@ -73,6 +78,13 @@ export function draftOf(vm: Vm | undefined): VmDraft {
     ptr: vm?.ptr ?? '',
     nics: nics?.filter(({ addresses }) => addresses.length > 0) ?? [newNic([])],
   };
+}
+
+/** The addresses whose gateways a user has chosen. If all declared addresses of a NIC are primary, none is preferred. */
+export function preferredOf(nic: Nic | undefined): Address[] {
+  const all = nic?.addresses.filter(({ declared }) => declared) ?? [];
+  const marked = all.filter(({ primary, gateway }) => primary === true && gateway !== null);
+  return all.every(({ primary }) => primary) ? [] : marked;
 }
 
 /** A NIC with the first name that no other has. */

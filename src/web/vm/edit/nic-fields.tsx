@@ -74,7 +74,7 @@ export function NicFields({ nic, position, networks, canDeclare, isOnly, onChang
           </div>
         );
       })}
-      {canDeclare && (!isOnly || current?.primary) && (
+      {canDeclare && (!isOnly || addresses.length > 1 || nic.isPrimary || current?.primary) && (
         <Check
           name={`${field}.primary`}
           label="Primary: has the default route"
@@ -82,6 +82,21 @@ export function NicFields({ nic, position, networks, canDeclare, isOnly, onChang
           onChange={(isPrimary) => onChange({ ...nic, isPrimary })}
         />
       )}
+      {canDeclare &&
+        nic.isPrimary &&
+        addresses.length > 1 &&
+        addresses.map(
+          (address, index) =>
+            address.network !== '' && (
+              <Check
+                key={index}
+                name={`${field}.primary_networks`}
+                label={`Use the gateway of ${cidrOf(address, networks)}`}
+                isChecked={address.isPreferred}
+                onChange={(isPreferred) => change(address, { ...address, isPreferred })}
+              />
+            ),
+        )}
       {canDeclare && addresses.length < MAX_NETWORKS && (
         <button
           type="button"
@@ -93,6 +108,11 @@ export function NicFields({ nic, position, networks, canDeclare, isOnly, onChang
       )}
     </fieldset>
   );
+}
+
+/** Without a list of networks, a new address has only what the user has typed. */
+function cidrOf({ network, current }: AddressDraft, networks: NicProps['networks']): string {
+  return current?.network ?? networks?.find(({ id }) => id === network)?.cidr ?? network;
 }
 
 interface NetworkProps extends Pick<NicProps, 'networks'> {

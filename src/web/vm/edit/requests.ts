@@ -2,7 +2,7 @@
 import type { DeclaredVm, VmChange, VmRequest } from '../../../api/schemas/vms.ts';
 import type { Client, Vm } from '../../../client/client.ts';
 import { vmPath } from '../path.ts';
-import { draftOf, isDeclarable, newIpsOf, type NicDraft, replacedIn, type VmDraft } from './draft.ts';
+import { draftOf, isDeclarable, newIpsOf, type NicDraft, preferredOf, replacedIn, type VmDraft } from './draft.ts';
 
 interface Request {
   readonly method: string;
@@ -65,6 +65,7 @@ function nicsOf(draft: VmDraft): VmRequest['nics'] {
       ...(!nic.current && { mac: 'auto' }),
       ...changedMac(nic),
       ...(nic.isPrimary !== (nic.current?.primary ?? false) && { primary: nic.isPrimary }),
+      ...changedGateways(nic),
       ...(ips.length > 0 && { ips }),
     };
   });
@@ -130,6 +131,12 @@ function changedNames({ vm, draft: { aliases, ptr } }: Edit): VmChange {
 
 function changedHost({ vm, draft: { host }, force }: Edit): { host: string; force?: true } | undefined {
   return host === '' || host === vm?.host ? undefined : { host, ...(force && { force }) };
+}
+
+function changedGateways({ isPrimary, addresses, current }: NicDraft): { primary_networks?: string[] } {
+  const before = preferredOf(current).map(({ network_id }) => network_id);
+  const after = addresses.filter(({ isPreferred }) => isPreferred).map(({ network }) => network);
+  return isPrimary && after.join() !== before.join() ? { primary_networks: after } : {};
 }
 
 function changedMac({ mac, current }: NicDraft): { mac?: string } {
