@@ -138,14 +138,14 @@ function settingsIn({ ranges, excluded, pools = [], meta: _, ...rest }: NetworkS
 }
 
 /**
- * The metadata of a part. A route stays in the part that has its next hop. One via the gateway gets the
- * gateway of each part.
+ * The metadata of a part. A route stays in the part that has its next hop, or in all parts with `gateway_on_link`.
+ * One via the gateway gets the gateway of each part.
  */
 function metadataIn({ cidr, gatewayText, settings: { meta } }: Network, part: Part): Pick<NetworkSettings, 'meta'> {
   const routes = meta?.routes?.flatMap((route) => {
     if (isInside(part.cidr, route.via) || !isInside(cidr, route.via)) return route;
-    const hasGateway = route.via === gatewayText && part.gateway !== undefined;
-    return hasGateway ? { ...route, via: formatAddress(cidr.family, part.gateway) } : [];
+    if (route.via !== gatewayText) return meta.gateway_on_link ? route : [];
+    return part.gateway === undefined ? [] : { ...route, via: formatAddress(cidr.family, part.gateway) };
   });
   const fixed = Object.entries(meta?.fixed_macs ?? {}).filter(([ip]) => isInside(part.cidr, ip));
   const own = changeMetadata(meta, { routes, fixed_macs: Object.fromEntries(fixed) });

@@ -37,6 +37,18 @@ describe('a gateway outside its network', () => {
     });
   }
 
+  it('keeps the other routes in all parts of a split, and through a merge', async () => {
+    const { add, post } = await startSite();
+    const routes = [{ to: '10.8.0.0/16', via: '10.5.0.5' }];
+    const { id } = await add('10.5.0.0/24', { ...routed('10.4.0.1'), routes });
+    const routesAfter = async (action: string, prefix_length: number) =>
+      (await post<{ after: Network[] }>(`/networks/${id}/${action}`, { prefix_length })).body.after.map(
+        (part) => part.routes,
+      );
+    assert.deepEqual(await routesAfter('split', 26), Array(4).fill(routes));
+    assert.deepEqual(await routesAfter('merge', 24), [routes]);
+  });
+
   it('needs gateway_on_link, and an address that a router can have', async () => {
     const { add, post, patch } = await startSite();
     const bodies = [
