@@ -1,6 +1,7 @@
 import { invalid, PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideHostRelease } from '../../pool/decide/host.ts';
+import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
 import { declaredPosition, instanceOf } from '../../pool/declaration.ts';
 import type { Origin } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
@@ -205,13 +206,19 @@ export class VmChanges {
       else draft.leave(located);
     }
     if (draft.released.length > 0) refuseReleaseInMigration(request, existing);
-    const macs = new Set<string | undefined>();
+    const macs = new Map<string, number>();
+    const claim = (mac: string | undefined, position: number) => {
+      if (mac === undefined || mac === 'auto') return;
+      if ((macs.get(mac) ?? position) !== position)
+        throw invalid(`nics[${position}].mac`, `another NIC of this VM has the MAC ${mac}`);
+      macs.set(mac, position);
+    };
     for (const [position, nic] of request.nics.entries()) {
       const own = slots.filter((slot) => slot.nic === nic);
       const mac = macOf(nic, own, existing);
-      if (macs.has(mac)) throw invalid(`nics[${position}].mac`, `another NIC of this VM has the MAC ${String(mac)}`);
-      if (mac !== undefined && mac !== 'auto') macs.add(mac);
-      draft.addNic(own, mac);
+      claim(mac, position);
+      for (const { network, allocation } of draft.addNic(own, mac))
+        claim(fixedMacAt(network, allocation.offset), position);
     }
     const { events, declared, others, released } = draft;
     const untouched = finder.visible(scope, request).filter((a) => !existing.some((b) => isSameAllocation(a, b)));

@@ -55,11 +55,12 @@ export class Draft {
   }
 
   /**
-   * Fills the slots of one NIC. All of them get the same MAC.
+   * Fills the slots of one NIC, and returns their allocations. All of them get the same MAC.
    *
    * @param mac `auto` derives it from the first address
    */
-  addNic(slots: readonly Slot[], mac: string | undefined): void {
+  addNic(slots: readonly Slot[], mac: string | undefined): AllocationResult[] {
+    const first = this.declared.length;
     for (const slot of fixedMacsFirst(slots)) {
       const result = slot.current ? this.#keep(slot, slot.current, mac) : this.#allocate(slot, mac);
       this.#options.declaration.check?.(result);
@@ -67,6 +68,7 @@ export class Draft {
       if (mac === 'auto') mac = result.allocation.attributes.mac ?? mac;
       if (result.created) mac ??= result.allocation.attributes.mac;
     }
+    return this.declared.slice(first);
   }
 
   /** Releases an allocation that is not listed, unless a container runtime has attached it and goes on using it. */

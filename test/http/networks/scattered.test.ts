@@ -26,6 +26,14 @@ async function start() {
 }
 
 describe('scattered addresses', () => {
+  it('never give a NIC the MAC of another NIC of its VM', async () => {
+    const { put, get } = await start();
+    const nics = [nic('eth0', { networks: ['public'], ips: [A] }), nic('eth1', { mac: MAC_A })];
+    for (const order of [nics, nics.toReversed()])
+      assertError(await put('web', { nics: order }), 400, 'invalid_request', 'nics[1].mac');
+    assert.equal((await get('/vms/web')).status, 404);
+  });
+
   it('form one network that can be filled, inspected, exported, and imported', async () => {
     const { allocate, get, post } = await start();
     for (const ip of PUBLIC.ranges) {
