@@ -1,10 +1,37 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { metadataIn } from '../../src/cli/metadata.ts';
+import { nicsOf } from '../../src/cli/nic-flags.ts';
 import { Input } from '../../src/cli/parse/input.ts';
 
 const [A, B] = ['00:50:56:00:00:0a', '00:50:56:00:00:0b'];
 const parse = (text: string) => metadataIn(new Input({ 'fixed-macs': text }, []));
+
+describe('the flags for guests', () => {
+  it('set the fields of a network', () => {
+    const flags = {
+      'search-domains': 'a.test,b.test',
+      'ntp-servers': '10.1.0.3',
+      'dhcp-lease-seconds': '600',
+      'boot-server': '10.1.0.4',
+      'boot-file': 'a,b.kpxe',
+      'boot-file-uefi': 'ipxe.efi',
+    };
+    assert.deepEqual(metadataIn(new Input(flags, [])), {
+      search_domains: ['a.test', 'b.test'],
+      ntp_servers: ['10.1.0.3'],
+      dhcp_lease_seconds: 600,
+      boot_server: '10.1.0.4',
+      boot_file: 'a,b.kpxe',
+      boot_file_uefi: 'ipxe.efi',
+    });
+  });
+
+  it('choose the gateway of a NIC', () => {
+    const nics = nicsOf(new Input({ nic: 'eth0,network=lan,network=wan,primary=wan' }, []));
+    assert.deepEqual(nics, [{ name: 'eth0', networks: ['lan', 'wan'], primary_networks: ['wan'] }]);
+  });
+});
 
 describe('--fixed-macs', () => {
   it('takes a list of IP=MAC', () => {
