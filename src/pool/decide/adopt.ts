@@ -3,6 +3,7 @@ import { PoolError } from '../../errors.ts';
 import { labelsDetached } from '../attachment.ts';
 import { unmarkDeclared } from '../declaration.ts';
 import type { Attributes, IpAdopted, Origin, Owner, PoolEvent } from '../events.ts';
+import type { MetadataChange } from '../metadata.ts';
 import type { Network } from '../network.ts';
 import { isSameVm } from '../normalize.ts';
 import { withFixedMac } from './fixed-macs.ts';
@@ -56,9 +57,8 @@ export function decideAdopt(
   // An operator may force a handover, but a failover is automatic.
   if (!force || attributes.floating) refuseReserved(network, allocation, owner);
   // The declaration that listed it was for its previous owner, so one for the new owner must not release it.
-  // Nor does the new owner's default route change.
   const undeclared = merge(allocation.attributes, {
-    meta: { ...unmarkDeclared(allocation.attributes), primary: false },
+    meta: { ...unmarkDeclared(allocation.attributes), ...leftBehind(allocation, owner, attributes) },
   });
   // Its attachments, its epoch, and its link describe the previous VM.
   const detached = isSameVm(vm_id, owner.vm_id)
@@ -74,6 +74,14 @@ export function decideAdopt(
     network.settings.unique_mac === true &&
     findConflictingMac(network, { ...after, vm_id: owner.vm_id }, allocation) !== undefined;
   return [adoptionOf(network, allocation, owner, losesMac ? merge(after, { mac: null }) : after, origin)];
+}
+
+/** The default route stays with its device. Aliases and the PTR name go to another VM only with the host name, or with a floating address. */
+function leftBehind({ vm_id, attributes }: Allocation, owner: Owner, change: AttributesSpec): MetadataChange {
+  const { mac, hostname } = merge(attributes, change);
+  if (isSameVm(vm_id, owner.vm_id)) return mac === attributes.mac ? {} : { primary: false };
+  const keepsNames = vm_id === '' || attributes.floating === true || hostname === attributes.hostname;
+  return { primary: false, ...(!keepsNames && { aliases: null, ptr: null }) };
 }
 
 function refuseReserved(network: Network, allocation: Allocation, { vm_id }: Owner): void {

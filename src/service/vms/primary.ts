@@ -1,8 +1,8 @@
 import type { Allocation } from '../../pool/allocation.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { DeclaredNic } from './declaration.ts';
-import type { Slot } from './slots.ts';
-import type { VmNic } from './vm.ts';
+import { isOfNic, type Slot } from './slots.ts';
+import { isSameAllocation, type VmNic } from './vm.ts';
 
 // The primary NIC of a VM has its default route. The mark `primary` is stored on those of its addresses whose networks give the gateway.
 
@@ -19,13 +19,18 @@ function isMarkedPrimary({ allocation }: LocatedAllocation): boolean {
  * Whether the address of a slot has the mark after a declaration.
  *
  * @param slots all slots of the declaration
- * @param released what it releases: a NIC that moves to another network stays primary
+ * @param released what it releases: a new address takes the mark of one that its NIC gives up in the same family
  */
 export function isPrimarySlot(slot: Slot, slots: readonly Slot[], released: readonly LocatedAllocation[]): boolean {
   const { nic } = slot;
   if (nic !== primaryNicOf(slots, released)) return false;
   if (nic.primaryNetworks) return nic.primaryNetworks.length === 0 || slot.isPreferred;
-  return hasMark(slot) || !slots.some((other) => other.nic === nic && hasMark(other));
+  const isReplaced = (old: LocatedAllocation) => slots.some(({ current }) => current && isSameAllocation(current, old));
+  const vacantFamilies = released
+    .filter((old) => isMarkedPrimary(old) && isOfNic(nic, old) && !isReplaced(old))
+    .map(({ network }) => network.cidr.family);
+  const isChosen = (each: Slot) => (each.current ? hasMark(each) : vacantFamilies.includes(each.network.cidr.family));
+  return isChosen(slot) || !slots.some((other) => other.nic === nic && isChosen(other));
 }
 
 /** Whether a declaration takes the mark from an allocation that it does not list. */
@@ -36,9 +41,8 @@ export function losesPrimary({ nic: name, attributes }: Allocation, nics: readon
 
 function primaryNicOf(slots: readonly Slot[], released: readonly LocatedAllocation[]): DeclaredNic | undefined {
   const eligible = slots.filter(({ nic }) => nic.primary !== false);
-  const lost = released.find(isMarkedPrimary)?.allocation;
-  const hadMark = ({ nic }: Slot) =>
-    nic.name === lost?.nic || (nic.mac !== undefined && nic.mac === lost?.attributes.mac);
+  const lost = released.find(isMarkedPrimary);
+  const hadMark = ({ nic }: Slot) => lost !== undefined && isOfNic(nic, lost);
   return (eligible.find(({ nic }) => nic.primary) ?? eligible.find(hasMark) ?? eligible.find(hadMark))?.nic;
 }
 

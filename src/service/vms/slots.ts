@@ -144,7 +144,7 @@ export function withPredecessors(slots: readonly Slot[], releasable: readonly Lo
   });
 }
 
-function isOfNic({ name, mac }: DeclaredNic, { allocation }: LocatedAllocation): boolean {
+export function isOfNic({ name, mac }: DeclaredNic, { allocation }: LocatedAllocation): boolean {
   return allocation.nic === name || (mac !== undefined && allocation.attributes.mac === mac);
 }
 

@@ -35,6 +35,18 @@ describe('the aliases and the PTR name of a VM', () => {
     assert.deepEqual([await resolve('www'), await resolve('lb')], [undefined, ['10.1.0.5']]);
   });
 
+  it('go to another VM with an address only if its host name does', async () => {
+    const { declare, patch } = await startVmSite();
+    const { nics } = await declare('mail', [nic('eth0')], { hostname: 'mail', ...NAMES });
+    const handOver = async (change: object) => {
+      const response = await patch(`/allocations/${nics[0]!.addresses[0]!.allocation_id}`, { ...change, force: true });
+      assert.equal(response.status, 200, response.text);
+      return namesIn(response.body);
+    };
+    assert.deepEqual(await handOver({ vm_id: 'successor' }), NAMES);
+    assert.deepEqual(await handOver({ vm_id: 'web', hostname: 'web' }), NONE);
+  });
+
   it('are refused if they are invalid', async () => {
     const { put, get } = await startVmSite();
     const aliases = [['*.web'], ['a b'], ['a\n'], [''], ['a'.repeat(64)], Array(17).fill('a'), 'www'];

@@ -52,6 +52,26 @@ describe('the primary NIC', () => {
     assert.deepEqual(await both({ primary_networks: [] }), ['eth0', '10.1.0.0/24', '10.2.0.0/24']);
   });
 
+  it('takes its gateway from the network for which the chosen one is exchanged', async () => {
+    const { add, declare } = await startVmSite();
+    await add('10.3.0.0/24', { name: 'wan2', gateway: 'first' });
+    await declare('web1', [nic('eth0', { networks: ['lan', 'wan'], primary_networks: ['wan'] })]);
+    const exchanged = await declare('web1', [nic('eth0', { networks: ['lan', 'wan2'] })]);
+    assert.deepEqual(primaryOf(exchanged), ['eth0', '10.3.0.0/24']);
+    const extended = nic('eth0', { networks: ['lan', 'wan2', 'wan'], ips: ['10.3.0.50'] });
+    assert.deepEqual(primaryOf(await declare('web1', [extended], { replace: true })), ['eth0', '10.3.0.0/24']);
+  });
+
+  it('stays when it is renamed through its allocation, unless the address goes to another MAC', async () => {
+    const { declare, patch, vm } = await startVmSite();
+    const { nics } = await declare('web1', [eth0, { ...eth1, primary: true }]);
+    const path = `/allocations/${nics[1]!.addresses[0]!.allocation_id}`;
+    await patch(path, { vm_id: 'web1', nic: 'public' });
+    assert.deepEqual(primaryOf(await vm('web1')), ['public', '10.2.0.0/24']);
+    await patch(path, { vm_id: 'web1', nic: 'eth0', mac: MAC });
+    assert.deepEqual(primaryOf(await vm('web1')), []);
+  });
+
   it('does not move to another VM with an address', async () => {
     const { declare, patch, vm } = await startVmSite();
     const { nics } = await declare('web1', [{ ...eth0, primary: true }]);
