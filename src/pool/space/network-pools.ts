@@ -1,4 +1,4 @@
-import { type Span, spanAt, subtractSpans } from '../../collections/span.ts';
+import { joinSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 import { parseRange } from '../../net/range.ts';
 import type { Allocation } from '../allocation.ts';
 import type { Amount, Contents } from '../table/amount.ts';
@@ -14,6 +14,7 @@ interface Network extends NetworkShape {
   readonly origin: bigint;
   readonly cursor: SearchCursor;
   readonly assignable: Assignable;
+  readonly reservationIndex: { readonly fromGrowth: readonly Span[] };
   /** Undefined: none until now. */
   readonly pools: NetworkPools | undefined;
   contentsOf(span: Span): Contents;
@@ -79,8 +80,9 @@ export class NetworkPools {
   /** As configured. */
   readonly all: readonly NetworkPool[];
   readonly remainder: Region;
-  /** Where an allocation without a pool gets its address: outside all pools, or in the first one if nothing is outside. */
-  readonly usual: Region;
+  readonly #network: Network;
+  /** The part of the remainder that is assignable, apart from reservations. */
+  readonly #usable: readonly Span[];
   readonly #inOrder: readonly NetworkPool[];
 
   constructor(network: Network, settings: readonly PoolSettings[]) {
@@ -96,8 +98,18 @@ export class NetworkPools {
     const outside = subtractSpans([space], this.#inOrder);
     if (cursor.last !== undefined && !spanAt(outside, cursor.last)) cursor.last = undefined;
     this.remainder = { spans: outside, cursor, strategy: undefined };
-    const hasRemainder = subtractSpans(spans, this.#inOrder).length > 0;
-    this.usual = hasRemainder ? this.remainder : (this.all[0] ?? this.remainder);
+    this.#network = network;
+    this.#usable = subtractSpans(spans, this.#inOrder);
+  }
+
+  /**
+   * Where an allocation without a pool gets its address: outside all pools, or in the first one if nothing is outside. The addresses
+   * that a resize has added do not count while they are reserved, or no new VM could start until all hosts serve them.
+   */
+  get usual(): Region {
+    const { fromGrowth } = this.#network.reservationIndex;
+    const open = fromGrowth.length > 0 ? subtractSpans(this.#usable, joinSpans(fromGrowth)) : this.#usable;
+    return open.length > 0 ? this.remainder : (this.all[0] ?? this.remainder);
   }
 
   named(name: string): NetworkPool | undefined {

@@ -58,6 +58,16 @@ describe('a served network that grows', () => {
     await allocate(END);
   });
 
+  it('goes on allocating from a pool that covered it, until the added range opens', async (t) => {
+    const { admin, register, resize } = await setUp(t);
+    await admin.networks.update('lan', { pools: [{ name: 'all', range: '10.9.0.2-10.9.0.6' }] });
+    const hv1 = await register(1);
+    await resize(LARGE);
+    assert.equal((await hv1.declare(1)).dhcp[0]?.ip, '10.9.0.2');
+    await hv1.report(serving(LARGE));
+    assert.equal((await hv1.declare(2)).dhcp[0]?.ip, '10.9.0.8');
+  });
+
   it('reserves nothing if nobody serves it', async (t) => {
     const { resize, reserved } = await setUp(t);
     assert.deepEqual([(await resize(LARGE)).growth, await reserved()], [undefined, []]);
