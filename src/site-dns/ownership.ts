@@ -27,7 +27,7 @@ export interface NameState {
   readonly name: string;
   readonly wanted: Wanted;
   readonly existing: readonly DnsRecord[];
-  /** Whether the name is that of the zone, whose NS records do not delegate it. */
+  /** Whether the name is the zone's apex, whose NS records do not delegate it. */
   readonly isApex: boolean;
   /** The name of a delegation or DNAME that hides this name. */
   readonly hiddenBy: string | undefined;
