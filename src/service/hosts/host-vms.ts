@@ -116,13 +116,13 @@ export class HostVms {
     const assurances = release.epoch === undefined ? { withdrawnOn: agent.host } : {};
     return this.#respond(scope, agent, release.vmId, () =>
       this.#change(scope, agent, release, assurances, (all, origin) =>
-        decideRemoval(agent.host, [...all, ...this.#unservedBeside(scope, all)], release, origin),
+        decideRemoval(agent.host, [...all, ...this.#hostlessBeside(scope, all)], release, origin),
       ),
     );
   }
 
   /** The addresses that are linked to the same domain as these, but that no host serves. Their link ends with that domain too. */
-  #unservedBeside(scope: Scope, local: readonly LocatedAllocation[]): LocatedAllocation[] {
+  #hostlessBeside(scope: Scope, local: readonly LocatedAllocation[]): LocatedAllocation[] {
     const uuid = local.find(isLinked)?.allocation.attributes.linked_uuid;
     if (uuid === undefined) return [];
     const { finder, realms } = this.#options;
