@@ -20,6 +20,7 @@ import { type DhcpServer, Segment } from './segment.ts';
 import type { AgentSettings, Binding } from './settings.ts';
 import { type LocalNic, type LocalVm, type Served, type StartOptions, Starts } from './starts.ts';
 import { type Folder, StateFolder } from './state-folder.ts';
+import { UnservedNics } from './unserved-nics.ts';
 import { Upkeep } from './upkeep.ts';
 import { Observer } from './wire/observer.ts';
 
@@ -46,6 +47,8 @@ export interface KnownVm {
 
 /** One comparison of all VMs with the hypervisor. */
 export interface Inspection {
+  /** Call it before {@link images}, which lets the agent confirm holds. */
+  readonly nics: UnservedNics['update'];
   /**
    * Call it with all images of a VM, after its state has been reported, unless a hook has run for it since the inspection began.
    *
@@ -123,6 +126,7 @@ export class Agent {
   readonly #upkeep: Upkeep;
   readonly #observer: Observer;
   readonly #guests: GuestReporter;
+  readonly #unserved: UnservedNics;
   #keepingUp: Promise<unknown> | undefined;
   #missing: readonly MissingVm[] = [];
 
@@ -151,6 +155,7 @@ export class Agent {
     this.#starts = new Starts({ ...shared, reporter, reconciler, follower });
     this.#upkeep = new Upkeep({ ...shared, reporter, reconciler, follower });
     this.#guests = new GuestReporter(shared);
+    this.#unserved = new UnservedNics(records, book.segments);
     this.#observer = new Observer({ ...shared, segments: book.segments.filter(({ binding }) => binding.observe) });
   }
 
@@ -253,6 +258,7 @@ export class Agent {
   inspect(): Inspection {
     const before = new Map(this.#records.all.map(({ id, unchecked }) => [id, unchecked]));
     return {
+      nics: (running, exists) => this.#unserved.update(running, exists),
       images: async (id, images, isStarting) => {
         // A running guest may have been put into a snapshot after the list was made.
         await this.#change(id, (record) =>
@@ -385,6 +391,7 @@ export class Agent {
       addresses: this.#ownAddresses(),
       subnets: this.#book.segments.flatMap(({ vrf, coverage }) => coverage.map((each) => ({ vrf, ...each }))),
       kept: all.flatMap(areChecked ? keptHolds : unchecked),
+      unserved: this.#unserved.all,
       reports_guests: this.#guests.isWorking,
       missing: this.#missing.filter(({ vm_id }) => this.#records.find(vm_id)),
     };

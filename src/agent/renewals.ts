@@ -8,8 +8,12 @@ export class Renewals {
   /** The first expiry that was seen of each lease. A record has a new list when an address retires or its guest starts. */
   readonly #first = new WeakMap<readonly Remembered[], Map<string, string>>();
 
-  /** The retired addresses that the guest no longer has. */
-  givenUp({ state, retired, dhcp }: VmRecord, expiries: Expiries): Remembered[] {
+  /**
+   * The retired addresses that the guest no longer has.
+   *
+   * @param hasUnservedNic such a NIC renews nothing here, and may have any address whose MAC is unknown
+   */
+  givenUp({ state, retired, dhcp }: VmRecord, expiries: Expiries, hasUnservedNic = false): Remembered[] {
     if (state !== 'running') return [];
     const first = this.#first.get(retired) ?? new Map<string, string>();
     this.#first.set(retired, first);
@@ -21,6 +25,7 @@ export class Renewals {
       return first.get(keyOf(entry)) !== expiry;
     });
     return retired.filter(({ vrf, ip, mac }) => {
+      if (mac === undefined && hasUnservedNic) return false;
       const successors = dhcp.filter(
         (entry) => entry.vrf === vrf && entry.ip.includes(':') === ip.includes(':') && (mac ?? entry.mac) === entry.mac,
       );

@@ -10,7 +10,7 @@ const [MAX_CONFIRMED, MAX_PROBLEMS, MAX_PROBLEM_LENGTH] = [100, 20, 1000] as con
 /** What a report says about the state of the host. */
 export type HostState = Required<
   Pick<HostReport, 'problems' | 'addresses' | 'subnets' | 'kept' | 'missing' | 'reports_guests'>
->;
+> & { readonly unserved: HostReport['unserved'] };
 
 interface ReporterOptions {
   readonly hosts: HostsClient;
@@ -84,7 +84,7 @@ export class Reporter {
 
   async #send(): Promise<RegisteredHost> {
     const { book, ownership, state, recoveredFrom, onChange } = this.#options;
-    const { problems, addresses, subnets, kept, missing, reports_guests } = state();
+    const { problems, addresses, subnets, kept, missing, unserved, reports_guests } = state();
     const confirmed = [...this.#confirmed].slice(0, MAX_CONFIRMED);
     const recovered_from = recoveredFrom();
     const report = {
@@ -102,6 +102,7 @@ export class Reporter {
       ...details,
       addresses,
       ...(subnets.length > 0 && { subnets: subnets.slice(0, MAX_SUBNETS) }),
+      ...(unserved && { unserved: unserved.slice(0, MAX_KEPT) }),
       ...(reports_guests && { reports_guests }),
     };
     const versions = [newest, { ...report, ...details, addresses }, { ...report, ...details }, report] as const;

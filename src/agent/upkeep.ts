@@ -57,13 +57,17 @@ export class Upkeep {
 
   /** Drops the unguarded addresses that have expired, and the retired ones that a guest has given up. It needs no service. */
   async #dropEnded(): Promise<void> {
-    const { book, records, now } = this.#options;
+    const { book, records, state, now } = this.#options;
     for (const record of records.all.filter(({ dhcp }) => dhcp.some((entry) => isOver(entry, now()))))
       await records.change(record.id, (current) => withEntries(current, now()));
     const retiring = records.all.filter(({ retired }) => retired.length > 0);
-    if (retiring.length === 0) return;
+    if (retiring.length === 0 || !records.areChecked) return;
+    const unserved = new Set(state().unserved?.map(({ vm_id }) => vm_id));
     const expiries = new Map(book.segments.flatMap((segment) => segment.expiries()));
-    const ended = retiring.map((record) => ({ record, givenUp: this.#renewals.givenUp(record, expiries) }));
+    const ended = retiring.map((record) => ({
+      record,
+      givenUp: this.#renewals.givenUp(record, expiries, unserved.has(record.id)),
+    }));
     for (const { record, givenUp } of ended.filter((each) => each.givenUp.length > 0)) {
       const retired = record.retired.filter((address) => !givenUp.includes(address));
       await records.change(record.id, (current) => (current.retired === record.retired ? { retired } : {}));

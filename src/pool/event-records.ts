@@ -51,6 +51,7 @@ export function reservationOf(network: Pick<Network, 'origin'>, event: Reservati
     reason,
     ...(event.owner !== undefined && { responsible: event.owner }),
     held_for: heldForOf(event),
+    ...(event.held_macs && { held_macs: event.held_macs }),
     owner: vm_id === undefined ? undefined : { vm_id, nic },
     expires_at,
     created_at,

@@ -131,6 +131,8 @@ export interface ReservationAdded extends Origin, InNetwork {
   readonly owner?: string;
   /** Makes the reservation a hold for these hosts. Read it with `heldForOf`, because older holds lack it. */
   readonly held_for?: readonly string[];
+  /** The MACs to which those hosts may have served the address. */
+  readonly held_macs?: readonly string[];
   readonly vm_id?: string;
   readonly nic?: string;
   /** Milliseconds since 1970. */

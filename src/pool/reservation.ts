@@ -9,6 +9,8 @@ export interface Reservation extends Span {
   readonly responsible?: string | undefined;
   /** The hosts whose agents may still serve the address, if this is a hold. It is undefined for a user's reservation. */
   readonly held_for: readonly string[] | undefined;
+  /** The MACs to which those hosts may have served the address. */
+  readonly held_macs?: readonly string[] | undefined;
   /** Undefined if the addresses are reserved for nobody. */
   readonly owner: Owner | undefined;
   /** Milliseconds since 1970, or undefined if the reservation never expires. */

@@ -164,7 +164,7 @@ function containerAdded(container: CapturedContainer): ContainerChanged {
 }
 
 function reserved(where: InNetwork, text: Text, reservation: Reservation): ReservationAdded {
-  const { id, first, last, reason, responsible, held_for, owner, expires_at, created_at } = reservation;
+  const { id, first, last, reason, responsible, held_for, held_macs, owner, expires_at, created_at } = reservation;
   return {
     type: 'reservation_added',
     ...where,
@@ -173,6 +173,7 @@ function reserved(where: InNetwork, text: Text, reservation: Reservation): Reser
     reason,
     ...(responsible !== undefined && { owner: responsible }),
     ...(held_for && { held_for }),
+    ...(held_macs && { held_macs }),
     ...owner,
     ...(expires_at === undefined ? {} : { expires_at }),
     ...SNAPSHOT,

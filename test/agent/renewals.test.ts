@@ -24,6 +24,13 @@ describe('a retired address', () => {
     assert.deepEqual(renewals.givenUp(record, leases('2')), [OLD]);
   });
 
+  it('stays while its MAC is unknown and the guest has an unserved NIC', () => {
+    const renewals = new Renewals();
+    const record = recordOf(OLD, { vrf: 'default', ip: '10.0.0.3' });
+    renewals.givenUp(record, leases('1', '1'), true);
+    assert.deepEqual(renewals.givenUp(record, leases('2', '2'), true), [OLD]);
+  });
+
   it('needs a renewal on every NIC if its MAC is unknown', () => {
     const renewals = new Renewals();
     const record = recordOf({ ...OLD, mac: undefined });

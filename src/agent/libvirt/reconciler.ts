@@ -92,6 +92,10 @@ export class Reconciler {
     const defined = [...observed.values()].flatMap(({ definitions }) =>
       definitions ? localVmOf(definitions.live, agent) : [],
     );
+    inspection.nics(
+      defined.filter(({ id }) => this.#active.has(id)),
+      (id) => observed.has(id),
+    );
     for (const vm of linkable(agent, defined)) if (!this.#active.has(vm.id)) await take(vm.id, [() => agent.link(vm)]);
     for (const uuid of new Set([...agent.list().map(({ id }) => id), ...observed.keys()])) {
       const domain = observed.get(uuid);

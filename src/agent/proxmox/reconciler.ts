@@ -1,7 +1,7 @@
 import { Mutex } from 'async-mutex';
 import type { MissingVm } from '../../api/schemas/hosts.ts';
 import { ApiError } from '../../client/client.ts';
-import type { Agent, Inspection, KnownVm } from '../agent.ts';
+import type { Agent, Inspection, KnownVm, LocalVm } from '../agent.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { hasNic } from '../hooks/nics.ts';
 import { hasStaticAddress } from './cloud-init.ts';
@@ -53,8 +53,10 @@ export class Reconciler {
       for (const uuid of new Set([config.options, ...config.otherSections].map(uuidOf)))
         byUuid.set(uuid, [...(byUuid.get(uuid) ?? []), config]);
 
+    const exists = (id: string) => byUuid.has(id) || running.some(({ uuid }) => uuid === id);
+    inspection.nics(this.#guestsOf(running, byUuid), exists);
     await this.#linkStopped(cluster, running);
-    await this.#noteMissing((id) => byUuid.has(id) || running.some(({ uuid }) => uuid === id));
+    await this.#noteMissing(exists);
     const problems: string[] = [];
     for (const id of new Set([
       ...this.#agent.list().map((vm) => vm.id),
@@ -83,6 +85,19 @@ export class Reconciler {
         .map(missingVmOf),
     );
     return problems;
+  }
+
+  #guestsOf(running: readonly Process[], byUuid: ReadonlyMap<string | undefined, readonly VmConfig[]>): LocalVm[] {
+    return running.flatMap(({ uuid: id, vmid }) => {
+      const config = byUuid.get(id)?.find((each) => each.vmid === vmid);
+      if (id === undefined || !config || !this.#isOurs(id, config)) return [];
+      return { id, nics: boundNics(config.options, this.#agent.settings.bindings) };
+    });
+  }
+
+  /** A VM without the hookscript is left alone, unless the agent knows it already. */
+  #isOurs(id: string, active: VmConfig | undefined): boolean {
+    return this.#agent.get(id) !== undefined || active?.options.hookscript === HOOKSCRIPT;
   }
 
   async #linkStopped({ vms, node }: Cluster, running: readonly Process[]): Promise<void> {
@@ -138,8 +153,7 @@ export class Reconciler {
     const active = relevant.find(({ vmid }) => processes.some((each) => each.vmid === vmid));
     // A migration to this node is under way, or one from this node is about to stop its process.
     if (active && active.node !== cluster.node) return;
-    const isOurs = known !== undefined || active?.options.hookscript === HOOKSCRIPT;
-    if (!isOurs) return;
+    if (!this.#isOurs(id, active)) return;
 
     if (active && known && known.state !== 'running') yield () => agent.running(id);
     if (!active && known?.state !== 'stopped') yield () => agent.stopped(id);

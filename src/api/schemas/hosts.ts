@@ -11,8 +11,9 @@ const OptionalText = Type.Union([Type.String(), Type.Null()]);
 const { name: NicName, networks: NetworkList } = NicRequest.properties;
 
 const PLACE = { vrf: Type.String(), ip: Type.String() } as const;
+const Mac = Type.String({ maxLength: 24, description: 'a unicast MAC address such as 52:54:00:12:34:56' });
 const RequestedPlace = Type.Object(
-  { vrf: Vrf, ip: Type.String({ maxLength: 64, description: 'an IP address' }) },
+  { vrf: Vrf, ip: Type.String({ maxLength: 64, description: 'an IP address' }), mac: Type.Optional(Mac) },
   { description: 'a JSON object such as {"vrf":"default","ip":"10.0.0.5"}' },
 );
 
@@ -46,6 +47,16 @@ const MissingVm = Type.Object(
   { description: 'a JSON object with vm_id and remedy' },
 );
 export type MissingVm = Static<typeof MissingVm>;
+
+const UnservedNic = Type.Object(
+  {
+    vm_id: Type.String({ maxLength: 255, description: 'the UUID of a domain' }),
+    mac: Mac,
+    binding: Type.Integer({ minimum: 0, maximum: 255, description: 'an index in bindings' }),
+  },
+  { description: 'a JSON object with vm_id, mac, and binding' },
+);
+export type UnservedNic = Static<typeof UnservedNic>;
 
 const Hold = Type.Object({
   id: Type.String(),
@@ -141,6 +152,12 @@ export const HostReport = Type.Object(
         description: `a list of at most ${MAX_KEPT} VMs that the hypervisor lacks although nobody was seen deleting them`,
       }),
     ),
+    unserved: Type.Optional(
+      Type.Array(UnservedNic, {
+        maxItems: MAX_KEPT,
+        description: `a list of at most ${MAX_KEPT} guest NICs without an address; if omitted, the previous list is kept`,
+      }),
+    ),
     reports_guests: Type.Optional(
       Type.Boolean({ description: 'true or false; true if the reports about its guests are up to date' }),
     ),
@@ -189,7 +206,7 @@ export const HostVmRequest = Type.Object(
     nics: Type.Array(
       Type.Object(
         {
-          mac: Type.String({ maxLength: 24, description: 'a unicast MAC address such as 52:54:00:12:34:56' }),
+          mac: Mac,
           networks: NetworkList,
           vrf: Type.Optional(Vrf),
           name: Type.Optional(NicName),

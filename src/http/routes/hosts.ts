@@ -43,6 +43,10 @@ export function hostHandlers(
         confirmed,
         kept,
         missing,
+        unserved: body.unserved?.map(({ mac, ...nic }, index) => ({
+          ...nic,
+          mac: macField(`unserved[${index}].mac`, mac),
+        })),
         recoveredFrom,
         reportsGuests: body.reports_guests,
         epoch: epochOf(ctx),
@@ -103,7 +107,10 @@ export function hostHandlers(
         hostname: hostname === '' ? undefined : hostname,
         migration,
         renew,
-        hold,
+        hold: hold?.map(({ mac, ...place }, index) => ({
+          ...place,
+          mac: mac === undefined ? undefined : macField(`hold[${index}].mac`, mac),
+        })),
       };
       respondJson(ctx, 200, view.vm(await hostVms.update(scopeOf(ctx), agentOf(ctx, params.host), change)));
     },

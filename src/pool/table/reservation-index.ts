@@ -8,6 +8,7 @@ export class ReservationIndex {
   readonly #holdsByOffset = new SetMap<bigint, Reservation>();
   readonly #holdsByVm = new SetMap<string, Reservation>();
   readonly #holdsByHost = new SetMap<string, Reservation>();
+  readonly #holdsByMac = new SetMap<string, Reservation>();
   readonly #addressesByHost = new SetMap<string, Reservation>();
   #fromGrowth: readonly Reservation[] = [];
 
@@ -28,6 +29,10 @@ export class ReservationIndex {
     return this.#holdsByHost.get(host);
   }
 
+  holdsWithMac(mac: string): readonly Reservation[] {
+    return this.#holdsByMac.get(mac);
+  }
+
   /** The reservations of a host's own addresses. */
   addressesOf(host: string): readonly Reservation[] {
     return this.#addressesByHost.get(host);
@@ -44,12 +49,13 @@ export class ReservationIndex {
   }
 
   #change(method: 'add' | 'delete', reservation: Reservation): void {
-    const { first, owner, held_for } = reservation;
+    const { first, owner, held_for, held_macs = [] } = reservation;
     const host = hostOf(reservation);
     if (host !== undefined) this.#addressesByHost[method](host, reservation);
     if (!held_for || !owner) return;
     this.#holdsByOffset[method](first, reservation);
     this.#holdsByVm[method](foldVm(owner.vm_id), reservation);
     for (const name of held_for) this.#holdsByHost[method](name, reservation);
+    for (const mac of held_macs) this.#holdsByMac[method](mac, reservation);
   }
 }

@@ -23,8 +23,6 @@ interface Change {
 /** An address that a commit takes from some hosts. */
 interface Loss extends LocatedAllocation {
   readonly hosts: Set<string>;
-  /** The domain to which it was linked before the commit. */
-  readonly uuid: string | undefined;
 }
 
 export interface CommitHoldsOptions {
@@ -185,18 +183,20 @@ export class CommitHolds {
     if (leaving.length === 0) return;
     const key = keyOf(network, allocation.offset);
     const earlier = this.#losses.get(key)?.hosts ?? [];
-    const uuid = network.byOffset(allocation.offset)?.attributes.linked_uuid;
-    this.#losses.set(key, { network, allocation, uuid, hosts: new Set([...earlier, ...leaving]) });
+    this.#losses.set(key, { network, allocation, hosts: new Set([...earlier, ...leaving]) });
   }
 
   /** An existing hold is replaced even if it has these hosts, so that a confirmation which is under way cannot end it. */
-  #hold({ network, allocation, uuid, hosts }: Loss, origin: Origin): PoolEvent[] {
+  #hold({ network, allocation, hosts }: Loss, origin: Origin): PoolEvent[] {
     const { offset } = allocation;
     const held = this.#heldAt(network, offset);
     const all = [...new Set([...(held?.hosts ?? []), ...hosts])];
+    // The network does not have the changes of this commit yet.
+    const { linked_uuid, mac } = network.byOffset(offset)?.attributes ?? {};
+    const macs = (held?.macs ?? []).concat(mac ?? []);
     // A hold that outlasts a link goes on naming the domain, because only that guest can have the address.
-    const owner = { vm_id: uuid ?? held?.owner.vm_id ?? guestIdOf(allocation), nic: allocation.nic };
-    const events = decideHold({ network, offset, owner, id: held?.id }, all, origin);
+    const owner = { vm_id: linked_uuid ?? held?.owner.vm_id ?? guestIdOf(allocation), nic: allocation.nic };
+    const events = decideHold({ network, offset, owner, macs, id: held?.id }, all, origin);
     for (const event of events) this.add(network, event);
     return events;
   }

@@ -14,6 +14,8 @@ export interface HeldAddress {
   readonly offset: bigint;
   readonly owner: Owner;
   readonly hosts: readonly string[];
+  /** The MACs to which the hosts may have served it, as far as they are known. */
+  readonly macs: readonly string[];
   /** The ID of the reservation. Each change of the hold gives it a new ID, so a late confirmation cannot end a newer hold. */
   readonly id: string;
 }
@@ -21,11 +23,11 @@ export interface HeldAddress {
 /** Returns undefined for a user's reservation. */
 export function holdOf(network: Network, reservation: Reservation | undefined): HeldAddress | undefined {
   if (!reservation?.held_for || !reservation.owner) return undefined;
-  const { id, first, owner, held_for } = reservation;
-  return { network, offset: first, owner, hosts: held_for, id };
+  const { id, first, owner, held_for, held_macs = [] } = reservation;
+  return { network, offset: first, owner, hosts: held_for, macs: held_macs, id };
 }
 
-/** All holds of a network. It scans the reservations, unlike the three functions below. */
+/** All holds of a network. It scans the reservations, unlike the functions below. */
 export function heldIn(network: Network): HeldAddress[] {
   return holdsAmong(network, [...network.reservations.values()]);
 }
@@ -42,6 +44,10 @@ export function heldFor(host: string, network: Network): HeldAddress[] {
 /** The held addresses of a VM in a network, on any host. */
 export function heldOfVm(vmId: string, network: Network): HeldAddress[] {
   return holdsAmong(network, network.reservationIndex.holdsOfVm(vmId));
+}
+
+export function heldWithMac(mac: string, network: Network): HeldAddress[] {
+  return holdsAmong(network, network.reservationIndex.holdsWithMac(mac));
 }
 
 function holdsAmong(network: Network, reservations: readonly Reservation[]): HeldAddress[] {
@@ -74,7 +80,7 @@ export function refuseReasonOfHold(reason: string): void {
 
 /** Holds an address for exactly these hosts, or ends the hold if there are none. Pass an `id` to replace an existing hold. */
 export function decideHold(
-  { network, offset, owner, id }: Omit<HeldAddress, 'id' | 'hosts'> & { readonly id?: string | undefined },
+  { network, offset, owner, macs, id }: Omit<HeldAddress, 'id' | 'hosts'> & { readonly id?: string | undefined },
   hosts: readonly string[],
   origin: Origin,
 ): PoolEvent[] {
@@ -92,6 +98,7 @@ export function decideHold(
     reservation: newId('res', numbersFrom(`${range} ${id ?? ''} ${origin.at} ${origin.request_id}`)),
     range,
     ...holdFields(hosts),
+    ...(macs.length > 0 && { held_macs: [...new Set(macs)] }),
     vm_id: owner.vm_id,
     nic: owner.nic,
     ...origin,

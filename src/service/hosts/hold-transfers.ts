@@ -2,10 +2,13 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Attributes, Origin, PoolEvent } from '../../pool/events.ts';
 import { isOfGuest } from '../../pool/link.ts';
 import type { Network } from '../../pool/network.ts';
+import { isSameVm, storedOwner } from '../../pool/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { decideHold, type HeldAddress, heldOfVm } from '../core/held-addresses.ts';
+import { placedOn } from '../core/serving-hosts.ts';
 import type { Realms } from '../vms/realms.ts';
 import { keptBy, possiblyRunningOn } from './holds.ts';
+import { MacUsers } from './mac-users.ts';
 
 export interface HoldTransfersOptions {
   readonly pool: AddressSpace;
@@ -17,40 +20,74 @@ export interface HoldTransfersOptions {
  * Takes one host off its holds, within one decision. A hold follows its VM: a guest that migrates takes an old address along in its
  * memory, and a guest can lease an old address from the outdated dnsmasq of its former host. So the hold passes to the hosts on which
  * the guest may be now. It ends on the host that has the guest, which is why it cannot circulate.
+ *
+ * DHCP knows only MACs, so a domain with another ID and the same MAC may have leased the address too. That domain inherits a hold that
+ * would otherwise end. The inherited hold has no MACs, so it cannot pass back.
  */
 export class HoldTransfers {
   readonly #options: HoldTransfersOptions;
   readonly #host: string;
+  readonly #macUsers: MacUsers;
   /** The networks that have reservations, collected at first use. */
   #reserving: Network[] | undefined;
 
   constructor(options: HoldTransfersOptions, host: string) {
     this.#options = options;
     this.#host = host;
+    this.#macUsers = new MacUsers(options.hosts);
   }
 
   /** For a hold that the host's agent has confirmed. */
   decideConfirmed(held: HeldAddress, origin: Origin): PoolEvent[] {
     // Until a migration has ended, its source passes holds to its target, so the target must not pass them back.
     const isTarget = this.#placesOf(held).some(({ migrating_to }) => migrating_to === this.#host);
-    return isTarget && this.#successorsOf(held).length > 0 ? [] : this.decideAbandoned(held, origin);
+    return isTarget && this.#successorsOf(held).length > 0 ? [] : this.#decide(held, origin);
   }
 
   /** For a hold of a host that is declared dead. */
   decideAbandoned(held: HeldAddress, origin: Origin): PoolEvent[] {
+    return this.#decide(held, origin, this.#host);
+  }
+
+  /** @param dying a host that the same commit declares dead */
+  #decide(held: HeldAddress, origin: Origin, dying?: string): PoolEvent[] {
     const others = held.hosts.filter((host) => host !== this.#host);
-    return decideHold(held, [...new Set([...others, ...this.#successorsOf(held)])], origin);
+    const hosts = [...new Set([...others, ...this.#successorsOf(held)])];
+    const inherited = hosts.length === 0 ? this.#inherited(held, dying) : undefined;
+    return inherited ? decideHold(inherited, inherited.hosts, origin) : decideHold(held, hosts, origin);
+  }
+
+  /** The hold as it passes to another domain that has one of its MACs. */
+  #inherited(held: HeldAddress, dying: string | undefined): HeldAddress | undefined {
+    const { network, offset, owner, macs } = held;
+    // An address has only one hold, which the VM that has the address now will need.
+    if (network.byOffset(offset)) return undefined;
+    for (const { vm_id, reporter } of macs.flatMap((mac) => this.#macUsers.of(mac, network))) {
+      if (isSameVm(vm_id, owner.vm_id)) continue;
+      const inherited = { ...held, owner: storedOwner(network, { vm_id, nic: '' }), macs: [] };
+      const known = [
+        ...this.#placesOf(inherited).flatMap(placedOn),
+        ...this.#holdsBeside(inherited).flatMap(({ hosts }) => hosts),
+      ];
+      // A hold keeps its VM from starting elsewhere, so a report alone must not give a host one for the VM of another host.
+      const all = new Set(known.length > 0 || reporter === undefined ? known : [reporter]);
+      const hosts = [...all].filter((host) => host !== dying && this.#canTake(host, network));
+      if (hosts.length > 0) return { ...inherited, hosts };
+    }
+    return undefined;
   }
 
   #successorsOf(held: HeldAddress): string[] {
-    const { hosts } = this.#options;
     const { network, offset, owner } = held;
     const allocation = network.byOffset(offset);
     if (allocation && isOfGuest(allocation, owner.vm_id)) return [];
-    // An agent that sends no version does not know what a guest has brought along, and would confirm at once.
-    return this.#guestHostsOf(held).filter(
-      (host) => host !== this.#host && hosts.serves(host, network.id) && hosts.all.get(host)?.report.version,
-    );
+    return this.#guestHostsOf(held).filter((host) => host !== this.#host && this.#canTake(host, network));
+  }
+
+  /** An agent that sends no version does not know what a guest has brought along, and would confirm at once. */
+  #canTake(host: string, network: Network): boolean {
+    const { hosts } = this.#options;
+    return hosts.serves(host, network.id) && hosts.all.get(host)?.report.version !== undefined;
   }
 
   /** Where the guest may be, other than on this host. */
@@ -71,15 +108,18 @@ export class HoldTransfers {
   }
 
   /** Where a VM may be running, to judge by its holds. A user may have declared it anew on another host. */
-  #otherHoldersOf({ network, owner }: HeldAddress): string[] {
-    const { hosts, realms } = this.#options;
-    const holds = this.#holdsOf(owner.vm_id).filter((each) => realms.keyOf(each.network) === realms.keyOf(network));
+  #otherHoldersOf(held: HeldAddress): string[] {
+    const { hosts } = this.#options;
+    const holds = this.#holdsBeside(held);
     const isHere = holds.some((each) => ['running', 'migration'].includes(keptBy(hosts, this.#host, each) ?? ''));
     return isHere ? [] : holds.flatMap((each) => possiblyRunningOn(hosts, each));
   }
 
-  #holdsOf(vmId: string): HeldAddress[] {
-    this.#reserving ??= [...this.#options.pool.networks].filter(({ reservations }) => reservations.size > 0);
-    return this.#reserving.flatMap((network) => heldOfVm(vmId, network));
+  /** All holds of the same VM in the same realm. */
+  #holdsBeside({ network, owner }: HeldAddress): HeldAddress[] {
+    const { pool, realms } = this.#options;
+    this.#reserving ??= [...pool.networks].filter(({ reservations }) => reservations.size > 0);
+    const all = this.#reserving.flatMap((each) => heldOfVm(owner.vm_id, each));
+    return all.filter((each) => realms.keyOf(each.network) === realms.keyOf(network));
   }
 }

@@ -12,19 +12,22 @@ import type { LocalVms } from './local-vm.ts';
 export interface RequestedAddress {
   readonly vrf?: string | undefined;
   readonly ip: string;
+  /** The MAC to which the host has served it. */
+  readonly mac?: string | undefined;
 }
 
 interface Place {
   readonly network: Network;
   readonly offset: bigint;
+  readonly mac: string | undefined;
 }
 
 /** Finds the addresses in the host's networks, each once. @throws PoolError `network_not_found` */
 function resolvePlaces({ name, served }: LocalVms, requested: readonly RequestedAddress[]): Place[] {
-  const places = requested.map(({ vrf = DEFAULT_VRF, ip }, index): [string, Place] => {
+  const places = requested.map(({ vrf = DEFAULT_VRF, ip, mac }, index): [string, Place] => {
     for (const network of served.all) {
       const offset = network.vrf === vrf ? network.offsetOf(ip) : undefined;
-      if (offset !== undefined) return [`${network.id} ${offset}`, { network, offset }];
+      if (offset !== undefined) return [`${network.id} ${offset}`, { network, offset, mac }];
     }
     const text = `${ip} is not in a network that ${name} serves in the VRF ${vrf}: add the network again if the backup lacks it`;
     throw new PoolError('network_not_found', text, { field: `hold[${index}].ip`, ip });
@@ -50,7 +53,7 @@ export function decideLostHolds(
   return resolvePlaces(local, addresses).flatMap((place) => decideLostHold(place, vmId, local.name, origin));
 }
 
-function decideLostHold({ network, offset }: Place, vm_id: string, host: string, origin: Origin): PoolEvent[] {
+function decideLostHold({ network, offset, mac }: Place, vm_id: string, host: string, origin: Origin): PoolEvent[] {
   const ip = network.ipAt(offset);
   const details = { field: 'hold', ip, network: network.id };
   const allocation = network.within({ first: offset, last: offset });
@@ -63,7 +66,12 @@ function decideLostHold({ network, offset }: Place, vm_id: string, host: string,
     const text = `${ip} cannot be held for ${vm_id}, because it is held for another VM: stop one of the two guests`;
     throw new PoolError('address_reserved', text, details);
   }
-  if (held?.hosts.includes(host)) return [];
+  const { hosts = [], macs = [], id } = held ?? {};
+  if (hosts.includes(host) && (mac === undefined || macs.includes(mac))) return [];
   const owner = held?.owner ?? storedOwner(network, { vm_id, nic: allocation?.nic ?? '' });
-  return decideHold({ network, offset, owner, id: held?.id }, [...(held?.hosts ?? []), host], origin);
+  return decideHold(
+    { network, offset, owner, macs: macs.concat(mac ?? []), id },
+    [...new Set([...hosts, host])],
+    origin,
+  );
 }

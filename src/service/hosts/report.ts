@@ -21,6 +21,8 @@ export interface AgentReport {
   readonly confirmed: readonly string[];
   readonly kept: readonly KeptHold[];
   readonly missing: readonly MissingVm[];
+  /** Each NIC with the index of its binding. Undefined: unchanged. */
+  readonly unserved?: readonly { readonly vm_id: string; readonly mac: string; readonly binding: number }[] | undefined;
   /** The restore after which the agent has registered all its VMs again; milliseconds since 1970. */
   readonly recoveredFrom: number | undefined;
   /** See {@link HostReported.reports_guests}. */
@@ -45,10 +47,11 @@ export function refuseLateReport(host: Host | undefined, agent: Agent, { epoch }
 export function decideReport(
   { hosts, pool }: { readonly hosts: HostTable; readonly pool: AddressSpace },
   { host: name, version, machine: marks }: Agent,
-  { problems, addresses: sent, subnets: coverage, kept, missing, recoveredFrom, reportsGuests }: AgentReport,
+  report: AgentReport,
   bindings: readonly ResolvedBinding[],
   origin: Origin,
 ): HostReported[] {
+  const { problems, addresses: sent, subnets: coverage, kept, missing, recoveredFrom, reportsGuests } = report;
   const known = hosts.all.get(name);
   const before = known?.death ? undefined : known?.report;
   const unresolved = bindings.flatMap((binding) => binding.problems);
@@ -63,6 +66,11 @@ export function decideReport(
   const isServed = (ip: string) => networks.some((id) => pool.find(id)?.offsetOf(ip) !== undefined);
   const addresses = [...new Set(sent ?? before?.addresses)].filter(isServed);
   const subnets = networks.flatMap((id) => grownSubnetOf(pool.find(id), coverage) ?? []);
+  const idsOf = (binding: number) => bindings[binding]?.networks.map(({ id }) => id) ?? [];
+  const unserved =
+    report.unserved?.map(({ vm_id, mac, binding }) => ({ vm_id, mac, networks: idsOf(binding) })) ??
+    before?.unserved ??
+    [];
   const event: HostReported = {
     type: 'host_reported',
     name,
@@ -77,6 +85,7 @@ export function decideReport(
     ...(refused && { refused }),
     ...(kept.length > 0 && { kept }),
     ...(missing.length > 0 && { missing }),
+    ...(unserved.length > 0 && { unserved }),
     ...(reportsGuests && { reports_guests: true }),
     ...origin,
   };
@@ -109,6 +118,7 @@ function contentOf(report: HostReported): string {
     machine,
     kept,
     missing,
+    report.unserved,
     report.reports_guests,
   ]);
 }

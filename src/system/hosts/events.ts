@@ -14,6 +14,14 @@ export interface MissingVm {
   readonly remedy: string;
 }
 
+/** A NIC of a guest that has no address from the pool, but may have leased that of another VM with its MAC. */
+export interface UnservedNic {
+  readonly vm_id: string;
+  readonly mac: string;
+  /** The IDs of the networks on its bridge. */
+  readonly networks: readonly string[];
+}
+
 /** What keeps a host from serving all of a network: the netmask of its bridge, or a restart of dnsmasq. */
 export type SubnetNeed = 'netmask' | 'restart';
 
@@ -56,6 +64,7 @@ export interface HostReported extends Origin {
   readonly seen_at?: number;
   readonly kept?: readonly KeptHold[];
   readonly missing?: readonly MissingVm[];
+  readonly unserved?: readonly UnservedNic[];
   /** Whether the agent keeps the state of its guests up to date; see {@link ./guests.ts}. */
   readonly reports_guests?: true;
 }

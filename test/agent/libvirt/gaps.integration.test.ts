@@ -159,3 +159,21 @@ describe('a hold that only a restored backup has', () => {
     await keptBy();
   });
 });
+
+describe('a NIC that is plugged into a bridge with the MAC of an entered VM', () => {
+  for (const host of ['hv1', 'hv2']) {
+    it(`keeps the address that ${host} has served to that MAC held until its guest stops`, async (t) => {
+      const { app, admin, hv1, keptBy } = await start(t);
+      await admin.vms.set('entered', { host, nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
+      hv1.domain(1).xml = xmlOf(1, [1, 2]);
+      hv1.event(1, 'Defined');
+      await eventually(() => assert.ok([...app.reducers.snapshot().events].some((event) => 'unserved' in event)));
+      await admin.vms.delete('entered');
+      await keptBy('running');
+      const [hold] = (await admin.hosts.get('hv1')).holds ?? [];
+      assert.deepEqual([hold?.ip, hold?.vm_id], ['10.9.0.3', uuidOf(1)]);
+      await hv1.destroy(1);
+      await keptBy();
+    });
+  }
+});

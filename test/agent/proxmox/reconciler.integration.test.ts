@@ -17,7 +17,7 @@ function configOf({ uuid = 1, mac = 1, link = 'br0', more = '' } = {}): string {
 
 /** VM 100 has {@link IP}, and is stopped on pve1. The nodes serve br0 and its VLAN 20. */
 async function start(t: TestContext) {
-  const { url, admin, tokenOf } = await startLan(t);
+  const { url, app, admin, tokenOf } = await startLan(t);
   await admin.networks.add({
     name: 'vlan',
     cidr: '10.20.0.0/29',
@@ -53,7 +53,7 @@ async function start(t: TestContext) {
     const { nics } = await admin.vms.get(uuidOf(uuid));
     return nics.flatMap(({ mac, addresses }) => addresses.map(({ ip }) => `${mac} ${ip}`));
   };
-  return { pve1, nodeOf, addresses, admin };
+  return { pve1, nodeOf, addresses, app, admin };
 }
 
 describe('a Proxmox VM with an image of its memory', () => {
@@ -91,6 +91,24 @@ describe('a Proxmox VM with an image of its memory', () => {
       assert.equal((await hooks.preStart(guest, cluster)).vm.nics[0]?.addresses[0]?.ip, '10.9.0.3');
     });
   }
+});
+
+describe('a running Proxmox VM whose MAC was entered for another node', () => {
+  it('inherits the hold on the address that the other node has served', async (t) => {
+    const { pve1, nodeOf, app, admin } = await start(t);
+    const pve2 = await nodeOf('pve2');
+    await admin.import({ allocations: [{ vm_id: 'web1', ip: '10.9.0.5', mac: macOf(2), host: 'pve2' }] });
+    for (const { root } of [pve1, pve2]) root.define(101, configOf({ uuid: 2, mac: 2 }), 'pve1');
+    pve1.root.run(101, `uuid=${uuidOf(2)}`);
+    assert.match(String(await pve1.pass()), /already used by web1/);
+    await eventually(() => assert.ok([...app.reducers.snapshot().events].some((event) => 'unserved' in event)));
+    await admin.vms.delete('web1');
+    await eventually(async () => {
+      await pve2.pass();
+      const [hold] = (await admin.hosts.get('pve1')).holds ?? [];
+      assert.deepEqual([hold?.ip, hold?.vm_id], ['10.9.0.5', uuidOf(2)]);
+    });
+  });
 });
 
 describe('a Proxmox VM that was imported by name', () => {

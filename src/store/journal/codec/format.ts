@@ -31,7 +31,8 @@ import { FastEncoder } from './fast-encode.ts';
  *           7  the same lines. Allocations may have `linked_uuid`: a program for format 6 would drop it, and their guests would lose
  *              their addresses
  *           8  the same lines; the event `guests_reported`. With `gateway_on_link`, a gateway may lie outside its network, which a
- *              program for format 7 would take for damage. It would also ignore `fixed_macs` and other new members of `meta`
+ *              program for format 7 would take for damage. It would also ignore `fixed_macs` and other new members of `meta`,
+ *              the `held_macs` of a hold, and the `unserved` NICs of a host
  *   base  number of the last record before this file; the first record here is base + 1
  *   prev  crc of that record, which chains the files together
  *   seq   number of the record, without gaps

@@ -1,0 +1,44 @@
+import { SetMap } from '../../collections/set-map.ts';
+import { guestIdOf } from '../../pool/link.ts';
+import type { Network } from '../../pool/network.ts';
+import { isUuid } from '../../pool/uuid.ts';
+import type { UnservedNic } from '../../system/hosts/events.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import { heldWithMac } from '../core/held-addresses.ts';
+
+interface MacUser {
+  readonly vm_id: string;
+  /** The host that has reported its NIC as unserved. */
+  readonly reporter?: string;
+}
+
+/** Finds the domains that have a MAC, within one decision. */
+export class MacUsers {
+  readonly #hosts: HostTable;
+  /** By MAC, collected at first use. */
+  #unserved: SetMap<string, UnservedNic & MacUser> | undefined;
+
+  constructor(hosts: HostTable) {
+    this.#hosts = hosts;
+  }
+
+  /** First those whose NIC has no address, then those that have one, and then those that have lost theirs. */
+  of(mac: string, network: Network): MacUser[] {
+    this.#unserved ??= this.#collectUnserved();
+    const allocations = network.byMac(mac).filter(({ attributes }) => !attributes.floating);
+    const all = [
+      ...this.#unserved.get(mac).filter(({ networks }) => networks.includes(network.id)),
+      ...allocations.map((allocation) => ({ vm_id: guestIdOf(allocation) })),
+      ...heldWithMac(mac, network).map(({ owner }) => owner),
+    ];
+    // Hypervisors know their domains by UUIDs, so a VM with any other ID has no guest for which an agent could answer.
+    return all.filter(({ vm_id }) => isUuid(vm_id));
+  }
+
+  #collectUnserved(): SetMap<string, UnservedNic & MacUser> {
+    const byMac = new SetMap<string, UnservedNic & MacUser>();
+    for (const [reporter, { report, death }] of this.#hosts.all)
+      if (!death) for (const nic of report.unserved ?? []) byMac.add(nic.mac, { ...nic, reporter });
+    return byMac;
+  }
+}

@@ -1,0 +1,151 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { uuidOf } from '../../agent/libvirt/xml.ts';
+import { macOf, nicOf, startSite } from './site.ts';
+
+const [IP, DOMAIN] = ['10.9.0.6', uuidOf(1)];
+const UNSERVED = { unserved: [{ vm_id: DOMAIN, mac: macOf(1), binding: 0 }] };
+
+/** `vm1` was entered for `hv1` with {@link IP} and deleted. `hv1` may still be serving that address to its MAC. */
+async function start(t: TestContext, { id = 'vm1' } = {}) {
+  const site = await startSite(t);
+  const { admin } = site;
+  const [hv1, hv2] = [await site.register(1), await site.register(2)];
+  const enter = (vmId: string, ip: string, host: string, mac = 1) =>
+    admin.vms.set(vmId, { host, nics: [{ name: 'eth0', ...nicOf(mac), ips: [ip] }] });
+  await enter(id, IP, 'hv1');
+  await admin.vms.delete(id);
+  const holdsOn = async (host: string) => (await admin.hosts.get(host)).holds ?? [];
+  return {
+    ...site,
+    hv1,
+    hv2,
+    enter,
+    boot: (host: string, mac = 1) => admin.hosts.declareVm(host, DOMAIN, { reason: 'start', nics: [nicOf(mac)] }),
+    /** The VM for which a host holds {@link IP}. */
+    ownerOn: async (host: string) => (await holdsOn(host)).find(({ ip }) => ip === IP)?.vm_id,
+    confirm: async (host: 'hv1' | 'hv2') => {
+      const confirmed = (await holdsOn(host)).filter(({ ip }) => ip === IP).map(({ id }) => id);
+      await { hv1, hv2 }[host].report({ confirmed });
+    },
+  };
+}
+
+describe('a hold whose MAC another domain has', () => {
+  for (const host of ['hv1', 'hv2'] as const) {
+    it(`passes to that domain on ${host}, and ends there`, async (t) => {
+      const { admin, boot, confirm, ownerOn } = await start(t);
+      const allocate = () => admin.allocations.create({ network: 'lan', vm_id: 'other', ip: IP });
+      await boot(host);
+      await confirm('hv1');
+      assert.equal(await ownerOn(host), DOMAIN);
+      await assert.rejects(allocate(), { code: 'address_reserved' });
+      await confirm(host);
+      await allocate();
+    });
+
+    it(`passes from a dead host only to a living one, with the domain on ${host}`, async (t) => {
+      const { admin, boot, holds } = await start(t);
+      await boot(host);
+      await admin.hosts.declareDead('hv1', { force: true });
+      assert.deepEqual(await holds(), host === 'hv1' ? [] : [`${IP} hv2`]);
+    });
+  }
+
+  it('passes to a domain that has lost its own address, and does not pass back', async (t) => {
+    const { admin, boot, enter, confirm, ownerOn, holds } = await start(t, { id: uuidOf(2) });
+    await boot('hv2');
+    await admin.vms.delete(DOMAIN);
+    await confirm('hv1');
+    assert.equal(await ownerOn('hv2'), DOMAIN);
+    await enter(uuidOf(2), '10.9.0.5', 'hv1');
+    await confirm('hv2');
+    assert.deepEqual(await holds(), ['10.9.0.2 hv2']);
+  });
+
+  for (const [later, owner] of [
+    [{}, DOMAIN],
+    [{ unserved: [] }, undefined],
+  ] as const) {
+    it(`${owner ? 'passes' : 'does not pass'} to an unserved NIC after the report ${JSON.stringify(later)}`, async (t) => {
+      const { hv2, confirm, ownerOn } = await start(t);
+      await hv2.report(UNSERVED);
+      await hv2.report(later);
+      await confirm('hv1');
+      assert.equal(await ownerOn('hv2'), owner);
+    });
+  }
+
+  it('remembers the former MAC of an address, also in a snapshot', async (t) => {
+    const { app, admin, boot, enter, confirm, ownerOn } = await start(t);
+    await enter('vm1', IP, 'hv1', 2);
+    await admin.vms.delete('vm1');
+    const stored = [...app.reducers.snapshot().events].find(({ type }) => type === 'reservation_added');
+    assert.deepEqual(stored?.held_macs, [macOf(1), macOf(2)]);
+    await boot('hv2');
+    await confirm('hv1');
+    assert.equal(await ownerOn('hv2'), DOMAIN);
+  });
+
+  it('passes on if its host has added it again after a restore', async (t) => {
+    const { hv1, boot, confirm, restore, ownerOn } = await start(t);
+    await confirm('hv1');
+    await boot('hv2');
+    restore();
+    await hv1.update(1, { hold: [{ vrf: 'default', ip: IP, mac: macOf(1) }] });
+    await confirm('hv1');
+    assert.equal(await ownerOn('hv2'), DOMAIN);
+  });
+
+  it('ends if its VM has the address again', async (t) => {
+    const { hv2, enter, confirm, holds } = await start(t);
+    await hv2.report(UNSERVED);
+    await enter('vm1', IP, 'hv1');
+    await confirm('hv1');
+    assert.deepEqual(await holds(), []);
+  });
+
+  it('lets an operator give the address to that domain', async (t) => {
+    const { admin, boot, confirm } = await start(t);
+    await boot('hv2');
+    await confirm('hv1');
+    await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'vm1', ip: IP }), {
+      code: 'address_reserved',
+    });
+    const { nics } = await admin.vms.replaceAddresses(DOMAIN, { ips: [IP] });
+    assert.equal(nics[0]?.addresses[0]?.ip, IP);
+  });
+
+  it('does not pass to a NIC on another bridge', async (t) => {
+    const { admin, hv2, confirm, holds } = await start(t);
+    await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
+    await hv2.report({ ...UNSERVED, bindings: [{ networks: ['other'] }, { networks: ['lan'] }] });
+    await confirm('hv1');
+    assert.deepEqual(await holds(), []);
+  });
+
+  it('does not let a host keep the VM of another host from starting', async (t) => {
+    const { hv1, boot, confirm, holds } = await start(t);
+    await boot('hv2', 2);
+    await hv1.report(UNSERVED);
+    await confirm('hv1');
+    assert.deepEqual(await holds(), [`${IP} hv2`]);
+    await boot('hv2', 2);
+  });
+
+  it('passes neither to a VM without a domain nor to a domain with another MAC', async (t) => {
+    const { boot, enter, confirm, holds } = await start(t);
+    await enter('web1', '10.9.0.5', 'hv2');
+    await boot('hv2', 2);
+    await confirm('hv1');
+    assert.deepEqual(await holds(), []);
+  });
+
+  it('refuses a report with an invalid MAC', async (t) => {
+    const { hv2 } = await start(t);
+    await assert.rejects(
+      hv2.report({ unserved: [{ vm_id: DOMAIN, mac: 'none', binding: 0 }] }),
+      /unserved\[0\]\.mac.*MAC/,
+    );
+  });
+});
