@@ -171,7 +171,7 @@ export class Starts {
       reason,
       ...(force && { force }),
       ...(hostname !== undefined && { hostname }),
-      nics: this.#nicsOf(vm),
+      nics: reason === 'attach' ? withSpareNames(this.#nicsOf(vm), before) : this.#nicsOf(vm),
     };
     const ask = (isLate?: () => boolean) =>
       this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request, isLate)));
@@ -267,6 +267,17 @@ export class Starts {
     if (!segment) throw new PoolError('internal', `The agent has no binding with the folder ${binding.dnsmasq}`);
     return segment;
   }
+}
+
+/** If the pool has released a NIC that the guest still has, a new NIC would otherwise get its name, and with that its held address. */
+function withSpareNames(nics: HostVmRequest['nics'], { dhcp }: VmRecord): HostVmRequest['nics'] {
+  if (!dhcp.some(({ isTaken }) => isTaken)) return nics;
+  const names = Array.from({ length: dhcp.length + nics.length }, (_, number) => `eth${number}`);
+  const spare = names.filter((name) => !dhcp.some(({ nic }) => nic === name));
+  return nics.map((nic) => {
+    const name = dhcp.some(({ mac }) => mac === nic.mac) ? undefined : spare.shift();
+    return name === undefined ? nic : { ...nic, name };
+  });
 }
 
 function isAway(error: unknown): boolean {

@@ -19,7 +19,7 @@ import { nextEpoch, staleRequestError } from './epoch.ts';
 import { formerHostsOf } from './holds.ts';
 import { allocationsToLink, type Domain, type LinkingOptions, refuseNamesake, refuseUserId } from './linking.ts';
 import { belongsTo, type LocalVms } from './local-vm.ts';
-import { type LocalNic, named, type ResolvedNic } from './nic-names.ts';
+import { type LocalNic, named, type ResolvedNic, withHeldName } from './nic-names.ts';
 
 /** What an agent reports about a VM. */
 export interface LocalRequest {
@@ -117,7 +117,8 @@ export function declarationFor(
   const situation = { local, request, nics, existing, holders, isOrphan, stored };
   if (scope.host !== undefined && own.length > 0) refuseStranger(hosts, situation);
   const terms = reason === 'recover' ? termsOfRecovery(hosts, situation) : termsOfStart(options, scope, situation);
-  return { ...subject, hostname, nics: named(nics, all, reason === 'start', entered), ...terms };
+  const wishing = nics.map((nic) => withHeldName(nic, vmId));
+  return { ...subject, hostname, nics: named(wishing, all, reason === 'start', entered), ...terms };
 }
 
 function belongsHere({ name }: LocalVms, all: readonly LocatedAllocation[]): boolean {

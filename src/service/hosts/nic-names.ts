@@ -2,6 +2,7 @@ import type { Allocation } from '../../pool/allocation.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
+import { heldOfVm } from '../core/held-addresses.ts';
 import type { DeclaredNic } from '../vms/declaration.ts';
 
 /** A NIC as a hypervisor knows it: by its MAC. */
@@ -16,6 +17,14 @@ export interface LocalNic {
 
 /** A NIC with the networks that it names. */
 export type ResolvedNic = LocalNic & { readonly resolved: readonly Network[] };
+
+/** Lets a NIC ask for the name under which an address is held for its MAC, so that it gets that address back instead of another NIC. */
+export function withHeldName(nic: ResolvedNic, vmId: string): ResolvedNic {
+  const held = nic.resolved
+    .flatMap((network) => heldOfVm(vmId, network))
+    .find(({ macs, owner }) => macs.includes(nic.mac) && owner.nic !== '' && !owner.nic.includes('#'));
+  return held ? { ...nic, name: nic.name ?? held.owner.nic } : nic;
+}
 
 /**
  * Names the NICs. One that the pool knows by its MAC keeps its name. Any other takes the place of a NIC in the same network that
@@ -52,13 +61,19 @@ export function named(
       take(({ network, allocation }) => {
         return resolved.includes(network) && (isComplete || allocation.attributes.mac === undefined);
       });
+    const isSpare = (name: string) => isFree(name) && !nics.slice(index + 1).some((later) => later.name === name);
     let number = 0;
-    while (!isFree(`eth${number}`)) number++;
+    while (!isSpare(`eth${number}`)) number++;
     const name = known?.nic ?? (wish !== undefined && isFree(wish) ? wish : `eth${number}`);
     used.add(name);
-    const position = isComplete ? index : ((known && declaredPosition(known.attributes)) ?? number);
+    const former = known ? declaredPosition(known.attributes) : numberIn(name);
+    const position = isComplete ? index : (former ?? number);
     return { ...nic, name, position };
   });
+}
+
+function numberIn(name: string): number | undefined {
+  return /^eth\d\d?$/.test(name) ? Number(name.slice('eth'.length)) : undefined;
 }
 
 /** The address that has the MAC of a NIC, unless another NIC has the same name in one of its networks. */

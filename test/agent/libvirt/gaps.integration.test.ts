@@ -160,6 +160,18 @@ describe('a hold that only a restored backup has', () => {
   });
 });
 
+describe('a NIC that is plugged into a running VM which was deleted in the pool', () => {
+  it('does not get the held address of another NIC', async (t) => {
+    const { admin, hv1, keptBy } = await start(t);
+    await admin.vms.delete(uuidOf(1));
+    await keptBy('running');
+    hv1.domain(1).xml = xmlOf(1, [1, 2]);
+    hv1.event(1, 'Defined');
+    await hv1.reconciled();
+    assert.deepEqual(hv1.hv.lines('dhcp'), [...SERVED, `${macOf(2)},id:*,10.9.0.3`]);
+  });
+});
+
 describe('a NIC that is plugged into a bridge with the MAC of an entered VM', () => {
   for (const host of ['hv1', 'hv2']) {
     it(`keeps the address that ${host} has served to that MAC held until its guest stops`, async (t) => {

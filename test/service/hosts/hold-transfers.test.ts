@@ -11,6 +11,27 @@ async function start(t: TestContext) {
   return { ...site, hv1, hv2 };
 }
 
+describe('a held address', () => {
+  it('returns to the NIC with its MAC, in whichever order the NICs are reported', async (t) => {
+    const { admin, hv2 } = await start(t);
+    await admin.vms.delete('vm1');
+    const { dhcp } = await hv2.declare(1, { reason: 'migrate', nics: [nicOf(3), nicOf(2), nicOf(1)] });
+    const ips = [1, 2, 3].map((number) => dhcp.find(({ mac }) => mac === macOf(number))?.ip);
+    assert.deepEqual(ips, ['10.9.0.2', '10.9.0.3', '10.9.0.4']);
+  });
+
+  it('returns with the position of its NIC', async (t) => {
+    const { admin, hv1 } = await start(t);
+    await hv1.declare(1, { nics: [1, 2, 3].map((number) => nicOf(number)) });
+    await admin.vms.delete('vm1');
+    for (const number of [3, 1, 2]) await hv1.declare(1, { reason: 'attach', nics: [nicOf(number)] });
+    assert.deepEqual(
+      (await admin.vms.get('vm1')).nics.map(({ mac }) => mac),
+      [1, 2, 3].map(macOf),
+    );
+  });
+});
+
 describe('a hold that its host lets go', () => {
   it('ends on the host that has the VM', async (t) => {
     const { hv1, holds } = await start(t);
