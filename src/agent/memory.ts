@@ -85,6 +85,12 @@ export function withResumedImage(record: VmRecord): VmRecord {
   return withSavedImage(images.some(isSaved) ? record : { ...record, unchecked: [...lastRun, ...unchecked] });
 }
 
+/** Adds an address that this host has served to a NIC of the VM under another VM ID. */
+export function withPossibleLease(record: VmRecord, { vrf, ip, mac }: Remembered): VmRecord {
+  const list = isLive(record) ? 'retired' : 'unchecked';
+  return { ...record, [list]: [...record[list], { vrf, ip, mac }] };
+}
+
 export function isSaved({ kind }: ImageName): boolean {
   return kind !== 'snapshot';
 }
@@ -95,9 +101,9 @@ export function isProtected({ view }: VmRecord, place: Place): boolean {
 }
 
 /** The addresses that a guest may have, although they are neither served nor protected. A restore can lose their holds. */
-export function unprotectedOf(record: VmRecord): Place[] {
+export function unprotectedOf(record: VmRecord): Remembered[] {
   const all = without(unique([...record.retired, ...record.unchecked, ...addressesOf(record.images)]), record.dhcp);
-  return all.filter((place) => !isProtected(record, place)).map(({ vrf, ip }) => ({ vrf, ip }));
+  return all.filter((place) => !isProtected(record, place));
 }
 
 /** The holds that this host still needs, each with the reason. */

@@ -6,8 +6,8 @@ import type { Log } from '../dnsmasq/keeper.ts';
 import { foldVm } from '../pool/uuid.ts';
 import type { AddressBook } from './address-book.ts';
 import { lostOf, withEntries } from './entries.ts';
-import { needlessHolds, unprotectedOf } from './memory.ts';
-import { isHome, isRenewalDue, keyOf, type Place, type ServedEntry, type VmRecord } from './record.ts';
+import { needlessHolds, unprotectedOf, withPossibleLease } from './memory.ts';
+import { includes, isHome, isRenewalDue, type Remembered, type ServedEntry, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
 
@@ -168,15 +168,15 @@ export class Reconciler {
   }
 
   /** The addresses whose holds a restore has lost. */
-  #lostHolds(record: VmRecord): Place[] {
+  #lostHolds(record: VmRecord): Remembered[] {
     if (record.view.awaited !== 'this_host') return [];
     return unprotectedOf(record).filter((place) => this.#options.book.includes(place));
   }
 
   /** @throws Error that names the address, which a refusal for the token of a host does not */
-  async #holdAgain(record: VmRecord, place: Place): Promise<HostVm> {
+  async #holdAgain(record: VmRecord, place: Remembered): Promise<HostVm> {
     try {
-      return await this.#update(record, { hold: [place] });
+      return await this.#hold(record, place);
     } catch (error) {
       if (!isRefusal(error) || error.code !== 'address_taken') throw error;
       const text = `${place.ip} cannot be held for it, because it is allocated to another owner: release that allocation if it is outdated, or else stop one of the two guests`;
@@ -184,13 +184,17 @@ export class Reconciler {
     }
   }
 
+  #hold(record: VmRecord, { vrf, ip, mac }: Remembered): Promise<HostVm> {
+    return this.#update(record, { hold: [{ vrf, ip, ...(mac !== undefined && { mac }) }] });
+  }
+
   #update({ id, view: { epoch } }: VmRecord, change: HostVmChange): Promise<HostVm> {
     return this.#options.hosts.updateVm(this.#options.host, id, change, { epoch });
   }
 
   /**
-   * Registers the addresses that the pool has lost. After a restore, the host gives up only those of a VM that does not run here
-   * and that another host has registered, or that a domain here has taken over.
+   * Registers the addresses that the pool has lost. After a restore, the host gives up only those that are held for it, and those
+   * of a VM that does not run here and that another host has registered, or that a domain here has taken over.
    */
   async #recover(told: VmRecord): Promise<{ record: VmRecord; problem: string | undefined }> {
     const { hosts, host, records, reporter } = this.#options;
@@ -212,37 +216,49 @@ export class Reconciler {
     const isGivenUp = (entry: DhcpEntry) => {
       const refusal = refusals.get(entry.ip);
       if (!refusal) return told.hasDeparted === true && told.state !== 'incoming';
+      // A host has taken the address since its release, and the hold protects any guest that still has it.
+      if (refusal.code === 'address_reserved' && includes(record.view.held, entry)) return true;
       const isElsewhere = refusal.code === 'host_mismatch' && refusal.details.host !== undefined;
-      return reporter.restoredAt === undefined || (isOff && (isElsewhere || this.#isOfDomain(told, entry)));
+      return reporter.restoredAt === undefined || (isOff && (isElsewhere || this.#domainOf(told, entry) !== undefined));
     };
-    for (const entry of record.view.awaited === 'this_host' ? lostOf(record) : [])
-      if (refusals.has(entry.ip) && isGivenUp(entry)) record = await this.#withHold(record, entry);
+    for (const entry of record.view.awaited === 'this_host' ? lostOf(record) : []) {
+      if (!refusals.has(entry.ip) || !isGivenUp(entry)) continue;
+      await this.#leaveToDomain(told, entry);
+      record = await this.#withHold(record, entry);
+    }
     record = withEntries(record, this.#options.now(), isGivenUp);
     const [lost] = lostOf(record);
     if (!lost) return { record, problem: undefined };
-    const cause = refusals.get(lost.ip)?.message ?? 'its migration has not ended';
+    const cause = causeOf(refusals.get(lost.ip), lost);
     return {
       record,
       problem: `VM ${record.id} has ${lost.ip} on this host, but the pool does not accept that: ${cause}`,
     };
   }
 
-  /** Whether an entry is left over from before a link: the same NIC has the address in the record of its domain. */
-  #isOfDomain({ state }: VmRecord, entry: DhcpEntry): boolean {
-    const hasEntry = ({ dhcp }: VmRecord) =>
-      dhcp.some((each) => each.mac === entry.mac && keyOf(each) === keyOf(entry));
-    return (
-      state === 'unknown' && this.#options.records.all.some((other) => other.state !== 'unknown' && hasEntry(other))
-    );
+  /** For the entry of a VM without a domain: the domain on this host that has its MAC in the same network. */
+  #domainOf({ state }: VmRecord, { mac, vrf, network }: DhcpEntry): VmRecord | undefined {
+    if (state !== 'unknown') return undefined;
+    const hasNic = ({ dhcp }: VmRecord) =>
+      dhcp.some((each) => each.mac === mac && each.vrf === vrf && each.network === network);
+    return this.#options.records.all.find((other) => other.state !== 'unknown' && hasNic(other));
+  }
+
+  /** That domain may have leased the address, so it needs a hold on it before the restore ends. */
+  async #leaveToDomain(record: VmRecord, entry: DhcpEntry): Promise<void> {
+    const domain = this.#domainOf(record, entry);
+    if (!domain) return;
+    await this.#options.records.change(domain.id, (current) => withPossibleLease(current, entry));
+    void this.reconcile(domain.id);
   }
 
   /**
    * Asks for a hold on an address that this host gives up after a restore. The VM's guest on another host may have leased it from this
    * dnsmasq, and the service passes the hold on to that host. It refuses if the address has another owner.
    */
-  async #withHold(record: VmRecord, { vrf, ip }: Place): Promise<VmRecord> {
+  async #withHold(record: VmRecord, entry: DhcpEntry): Promise<VmRecord> {
     try {
-      return { ...record, view: await this.#update(record, { hold: [{ vrf, ip }] }) };
+      return { ...record, view: await this.#hold(record, entry) };
     } catch (error) {
       if (!isRefusal(error) || error.code === 'stale_request') throw error;
       return record;
@@ -259,6 +275,13 @@ export class Reconciler {
 
 function isRefusal(error: unknown): error is ApiError {
   return error instanceof ApiError && error.status < 500 && !INCONCLUSIVE.has(error.code);
+}
+
+function causeOf(refusal: ApiError | undefined, { mac }: DhcpEntry): string {
+  if (!refusal) return 'its migration has not ended';
+  // The service advises another MAC, which a recovery cannot choose.
+  if (refusal.code !== 'mac_taken' || refusal.details.link_refused) return refusal.message;
+  return `another VM has its MAC. Find that VM with ippool search ${mac}, and delete it or change its MAC`;
 }
 
 function recoveryOf({ mac, network, vrf, ip, nic, name, isTaken }: ServedEntry, record: VmRecord) {

@@ -101,10 +101,10 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     await stale.start();
     await recovered('stale');
     await current.start();
-    assert.match(current.agent.status().problems.join(), /vm1.*stale.*ippool vm delete/);
+    assert.match(current.agent.status().problems.join(), /vm1.*stale.*ippool vm move vm1 --to current --force/);
     assert.deepEqual([await holder(), current.lines('dhcp')], ['stale', SERVED]);
     await assert.rejects(stale.boot(2), { code: 'agents_pending' });
-    await admin.vms.delete('vm1');
+    await admin.vms.move('vm1', { host: 'current', force: true });
     await recovered('current');
     assert.deepEqual([await holder(), current.lines('dhcp')], ['current', SERVED]);
     await eventually(() => assert.deepEqual(stale.lines('dhcp'), []));
@@ -129,18 +129,58 @@ describe('a replaced address that a restored backup gives to another VM', () => 
   });
 });
 
+describe('a released address that another host has taken for itself', () => {
+  it('stays held for its guest, and does not keep a restore from ending', async (t) => {
+    const { app, admin, url, tokenOf } = await startLan(t);
+    const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
+    await hv.boot(1);
+    await hv.stop();
+    await admin.vms.delete('vm1');
+    await admin.hosts.report('hv2', { bindings: [{ networks: ['lan'] }], addresses: ['10.9.0.2'] });
+    awaitHosts(app, 'hv1');
+    await hv.start();
+    await eventually(async () => {
+      const { restored_at, holds = [] } = await admin.hosts.get('hv1');
+      assert.deepEqual([restored_at, holds.map(({ kept_by }) => kept_by)], [null, ['running']]);
+    });
+  });
+});
+
 describe('a host that remembers a NIC under an entered ID too', () => {
-  it('registers it only for its domain after a restore', async (t) => {
+  /** The agent is off. Its guest has 10.9.0.2, and the pool lacks the entered VM. */
+  async function remembering(t: TestContext, ip: string, mac = macOf(1)) {
     const { app, admin, url, tokenOf } = await startLan(t);
     const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
     await hv.boot(1);
     await hv.stop();
     const folder = join(hv.settings.state_dir, 'vms');
-    const record = readFileSync(join(folder, 'vm1.json'), 'utf8');
+    const record = readFileSync(join(folder, 'vm1.json'), 'utf8').replaceAll('10.9.0.2', ip).replaceAll(macOf(1), mac);
     writeFileSync(join(folder, 'entered.json'), record.replaceAll('vm1', 'entered').replace('running', 'unknown'));
-    awaitHosts(app, 'hv1');
-    await hv.start();
-    await eventually(async () => assert.equal((await admin.hosts.get('hv1')).restored_at, null));
-    await eventually(() => assert.deepEqual([hv.agent.get('entered'), hv.lines('dhcp')], [undefined, SERVED]));
+    const restore = async () => {
+      awaitHosts(app, 'hv1');
+      await hv.start();
+    };
+    const recovered = () => eventually(async () => assert.equal((await admin.hosts.get('hv1')).restored_at, null));
+    return { admin, hv, restore, recovered };
+  }
+
+  for (const ip of ['10.9.0.2', '10.9.0.5']) {
+    it(`registers it only for its domain after a restore, and keeps ${ip} from other VMs`, async (t) => {
+      const { admin, hv, restore, recovered } = await remembering(t, ip);
+      await restore();
+      await recovered();
+      await eventually(() => assert.deepEqual([hv.agent.get('entered'), hv.lines('dhcp')], [undefined, SERVED]));
+      await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'other', ip }), { status: 409 });
+    });
+  }
+
+  it('says how to go on if the backup gives the MAC to a VM elsewhere', async (t) => {
+    const { admin, hv, restore, recovered } = await remembering(t, '10.9.0.5', macOf(2));
+    await admin.allocations.create({ network: 'lan', vm_id: 'outdated', mac: macOf(2) });
+    await restore();
+    await eventually(() => assert.ok(hv.agent.status().problems.length > 0));
+    assert.match(hv.agent.status().problems.join(), /ippool search 52:54:00:00:00:02, and delete it/);
+    await admin.vms.delete('outdated');
+    await recovered();
   });
 });

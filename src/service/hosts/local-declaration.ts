@@ -242,7 +242,7 @@ function refuseRegistered(hosts: HostTable, restoredAt: number, { local: { name 
     if (allocated_at < restoredAt) continue;
     const text =
       `Host ${host} has also registered ${vm_id} after the restore. If the VM runs there, stop it on ${name}; ` +
-      `otherwise run ippool vm delete ${vm_id}, and ${name} registers it again`;
+      `otherwise run ippool vm move ${vm_id} --to ${name} --force`;
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host });
   }
 }
