@@ -63,13 +63,14 @@ export class Checks {
     }
   }
 
-  /** The address of a guest is allocated to its VM or held for it, whether or not another VM happens to ask for it. */
+  /** The address of a guest is allocated to its VM or held for it under either ID, whether or not another VM happens to ask for it. */
   #checkProtected(spot: Spot & { readonly guest: Guest }): void {
     const { stage, service, exceptions } = this.#site;
     const { uuid, name } = spot.domain.vm;
+    const isOwn = (id: string | undefined) => id === uuid || id === enteredIdOf(spot.domain.vm);
     for (const ip of spot.guest.addresses) {
-      if (service.ledger.grants.get(ip)?.vmId === uuid || exceptions.mayShare(ip)) continue;
-      if (service.ledger.holds.some((hold) => hold.ip === ip && hold.vmId === uuid)) continue;
+      if (isOwn(service.ledger.grants.get(ip)?.vmId) || exceptions.mayShare(ip)) continue;
+      if (service.ledger.holds.some((hold) => hold.ip === ip && isOwn(hold.vmId))) continue;
       stage.fail(
         'unprotected address',
         `${describe(spot)} has ${ip}, which is neither its own nor held for it`,

@@ -16,7 +16,10 @@
  *   - A restore that coincides with an unreachable service: a VM that starts on the cut-off host may run twice, and a hold that has
  *     passed to that host is lost.
  *   - A restore before a hold has followed its guest to another host, for example during a migration: that hold is lost.
- *   - A user enters the MAC of a running guest under another ID and for another host: the address that the guest leases from that host.
+ *   - A restore while a guest has a lease that its own agent knows nothing about: that address.
+ *   - A NIC is plugged in without a hook, leases the address of another ID from another host, and that address is released before the
+ *     guest's host has reported the NIC.
+ *   - A guest has leased the address of another ID, which keeps it but loses its host.
  *   - An image of which the agent has not learned before its domain goes missing for longer than the grace period.
  *   - The source of a migration loses power between the switchover and the end of its hook `release`, and has not learned of the
  *     migration from the service: that VM may run twice.
@@ -25,6 +28,7 @@ import type { Guest } from './guest.ts';
 import type { Machine } from './host/machine.ts';
 import type { Domain, Image } from './libvirt/domain.ts';
 import { enteredIdOf, type Vm } from './profile.ts';
+import type { Grant, Hold } from './service/ledger.ts';
 import type { Site, Spot } from './site.ts';
 
 /** As in src/agent/libvirt/missing.ts; milliseconds. */
@@ -46,6 +50,8 @@ export class Exceptions {
   readonly #untraced = new Set<Guest>();
   /** The save files that an agent has in its cache. */
   readonly #knownFiles = new Set<Image>();
+  /** When each machine was last unable to report its NICs; milliseconds. */
+  readonly #silentAt = new Map<Machine, number>();
 
   constructor(site: Site) {
     this.#site = site;
@@ -155,7 +161,8 @@ export class Exceptions {
       const isKnown = machine.cache.recordOf(domain.vm.uuid)?.images.some(({ kind }) => kind === 'file');
       if (isKnown && !domain.qemu) this.#knownFiles.add(domain.file);
     }
-    this.#excuseMisplacedEntries();
+    this.#noteSilentMachines();
+    this.#excuseUnknownLeases();
     for (const { addresses } of this.#untraced) this.#excuse(addresses, 'restore and lost cache');
     for (const machine of this.#forgetful) {
       if (this.#site.service.ledger.awaited.includes(machine.host)) this.#excuseAllOf(machine);
@@ -163,16 +170,38 @@ export class Exceptions {
     }
   }
 
-  #excuseMisplacedEntries(): void {
-    const { service, guests } = this.#site;
-    for (const { machine, guest } of guests) {
-      for (const lease of guest.leases.values()) {
-        if (!lease || lease.server.host === machine.host) continue;
-        const { vmId, host } = service.ledger.grants.get(lease.ip) ?? {};
-        if (vmId === enteredIdOf(guest.vm) && host === lease.server.host && service.ledger.awaited.length === 0)
-          this.#excuse([lease.ip], 'MAC entered for another host');
+  #excuseUnknownLeases(): void {
+    const { ledger } = this.#site.service;
+    for (const spot of this.#site.guests) {
+      const { machine, guest } = spot;
+      const { dhcp = [], retired = [] } = machine.cache.recordOf(guest.vm.uuid) ?? {};
+      const isEntered = ({ vmId }: Grant | Hold) => vmId === enteredIdOf(guest.vm);
+      for (const [{ mac }, lease] of guest.leases) {
+        if (!lease || [...dhcp, ...retired].some(({ ip }) => ip === lease.ip)) continue;
+        const { ip, server } = lease;
+        const grant = ledger.grants.get(ip);
+        if (grant && isEntered(grant) && grant.host === undefined) this.#excuse([ip], 'entered VM without a host');
+        if (grant) continue;
+        if (ledger.awaited.includes(machine.host)) this.#excuse([ip], 'restore and unknown lease');
+        const isReported = dhcp.some((entry) => entry.mac === mac) || ledger.isReportedUnserved(machine.host, mac);
+        const isReleased = server !== machine && ledger.holds.some((hold) => hold.ip === ip && isEntered(hold));
+        if (isReleased && !isReported && this.#mayHaveUnreportedNic(spot)) this.#excuse([ip], 'unreported NIC');
       }
     }
+  }
+
+  #noteSilentMachines(): void {
+    for (const machine of this.#site.machines) {
+      const { link, libvirt, run } = machine;
+      const canReport = link.isWorking && run?.agent?.status().is_connected && libvirt.daemon?.isWatchedBy(run.process);
+      if (!canReport) this.#silentAt.set(machine, this.#site.stage.time.now);
+    }
+  }
+
+  #mayHaveUnreportedNic({ machine, domain }: Spot): boolean {
+    const pluggedAt = domain.qemu?.pluggedAt;
+    if (pluggedAt === undefined) return false;
+    return this.#site.stage.time.now < Math.max(pluggedAt, this.#silentAt.get(machine) ?? 0) + PASS_MS;
   }
 
   #isCaughtUp({ cache, host }: Machine): boolean {

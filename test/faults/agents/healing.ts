@@ -168,13 +168,7 @@ function hasLearned({ guests }: Site, { host, run }: Machine, vmId: string, ip: 
 }
 
 async function applyRemedies(site: Site): Promise<void> {
-  const { admin, service } = site;
-  const deleteVm = (id: string) =>
-    act(
-      site,
-      'remedy vm delete',
-      call(site.nameOf(id), () => admin.vms.delete(id)),
-    );
+  const { admin } = site;
   for (const machine of living(site)) {
     const { host, run } = machine;
     const shown = await admin.hosts.get(host);
@@ -187,21 +181,43 @@ async function applyRemedies(site: Site): Promise<void> {
     for (const { vm_id, remedy } of shown.missing_vms ?? []) {
       if (machine.libvirt.domains.get(vm_id)?.file) continue;
       if (remedy.includes(' forget ')) await forget(site, machine, vm_id);
-      else await deleteVm(vm_id);
+      else await deleteVm(site, vm_id);
     }
-    // After a restore, the operator releases what the backup has in the place of an address that a host reports, or ends what holds it.
-    for (const [, id = '', ip = ''] of shown.problems.join(' ').matchAll(/VM ([\w-]+)(?: has|:) (10\.\S+) /g)) {
-      const held = service.ledger.holds.find((hold) => hold.ip === ip && hold.vmId !== id);
-      const holders = site.spots.filter(({ domain }) => domain.vm.uuid === held?.vmId);
-      if (held) for (const spot of holders) await clearSpot(site, spot);
-      else await deleteVm(service.ledger.grants.get(ip)?.vmId ?? id);
-    }
-    // If the backup is older than a link, it has the former address of a NIC under the ID that a user has entered.
-    for (const [, ip = ''] of shown.problems.join(' ').matchAll(/: release (10\.\S+) once/g)) {
-      const grant = service.ledger.grants.get(ip);
-      if (grant) await deleteVm(grant.vmId);
-    }
+    for (const problem of shown.problems) await endDispute(site, machine, problem);
   }
+}
+
+/** Follows the advice about an address that the pool does not accept from a host after a restore. */
+async function endDispute(site: Site, machine: Machine, problem: string): Promise<unknown> {
+  const { admin, service, spots } = site;
+  const { grants, holds } = service.ledger;
+  const [, id, ip = ''] = /VM ([\w-]+)(?: has|:) (10\.\S+) /.exec(problem) ?? [];
+  if (id === undefined) return;
+  const [, moved, host = ''] = /ippool vm move (\S+) --to (\S+) --force/.exec(problem) ?? [];
+  if (moved !== undefined)
+    return act(
+      site,
+      'remedy vm move',
+      call(site.nameOf(moved), () => admin.vms.move(moved, { host, force: true })),
+    );
+  const guest = site.guests.find((each) => each.machine === machine && each.domain.vm.uuid === id);
+  if (guest && problem.endsWith(`stop it on ${machine.host}`))
+    return act(site, 'remedy stop', virsh(guest, lifecycle.stop));
+  const held = holds.find((hold) => hold.ip === ip && hold.vmId !== id);
+  if (held)
+    return Promise.all(spots.filter(({ domain }) => domain.vm.uuid === held.vmId).map((spot) => clearSpot(site, spot)));
+  // The backup has another owner for the address, or another address for the NIC.
+  const [, other = ''] = /(?:: release |already used by \S+ \()(10[\d.]+)/.exec(problem) ?? [];
+  const sameMac = [...grants.values()].find(({ mac }) => problem.includes(`ippool search ${mac}`));
+  return deleteVm(site, (sameMac ?? grants.get(other) ?? grants.get(ip))?.vmId ?? id);
+}
+
+function deleteVm(site: Site, id: string): Promise<string> {
+  return act(
+    site,
+    'remedy vm delete',
+    call(site.nameOf(id), () => site.admin.vms.delete(id)),
+  );
 }
 
 /** Restarts the VMs that run where the pool has them, while the service is down. */
@@ -278,12 +294,7 @@ async function startAnywhere(site: Site, vm: Vm): Promise<void> {
         call(vm.name, () => site.admin.vms.set(vm.uuid, { nics: nicsOf(vm), host: machine.host, force: true })),
       );
     // The sheet names another host, or was imported after the domain had run under its UUID.
-    if (/declare it again with the host|has had the VM ID/.test(outcome))
-      await act(
-        site,
-        'remedy vm delete',
-        call(vm.name, () => site.admin.vms.delete(enteredIdOf(vm))),
-      );
+    if (/declare it again with the host|has had the VM ID/.test(outcome)) await deleteVm(site, enteredIdOf(vm));
     return outcome === 'done';
   };
   if (!stage.failure && !(await stage.until(attempt, 70_000, 5000)))

@@ -74,6 +74,10 @@ export class Ledger {
     );
   }
 
+  isReportedUnserved(host: string, mac: string): boolean {
+    return this.#states.hosts.all.get(host)?.report.unserved?.some((nic) => nic.mac === mac) ?? false;
+  }
+
   grantsOf(vmId: string): Grant[] {
     return [...this.grants.values()].filter((grant) => grant.vmId === vmId);
   }

@@ -21,14 +21,24 @@ const THEMES: readonly Readonly<Record<string, number>>[] = [
     'partition that refuses': 4,
     'restore a backup': 8,
   },
+  // A guest leases an address that was entered for its MAC under another ID.
+  {
+    start: 15,
+    'vm delete': 15,
+    import: 30,
+    'delete an unlinked vm': 15,
+    'change a nic': 20,
+    migrate: 5,
+    'partition that refuses': 5,
+  },
 ];
 
 /**
  * The steps of one seed. Most seeds leave out some kinds of step and favor others, so that rare combinations are common in some of them.
- * One in five has a theme, beside which the other steps are rare.
+ * Three in ten have a theme, beside which the other steps are rare.
  */
 export function drawMix(stage: Stage): Step[] {
-  const theme = stage.chance(0.2) ? stage.random.pick(THEMES) : undefined;
+  const theme = stage.chance(0.3) ? stage.random.pick(THEMES) : undefined;
   return STEPS.map((each) => {
     const varied = each.weight * (each === START ? 1 : stage.random.pick([0, 1, 1, 3]));
     return { ...each, weight: theme ? (theme[each.name] ?? varied / 10) : varied };

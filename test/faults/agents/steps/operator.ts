@@ -21,6 +21,8 @@ export function call(text: string, send: () => Promise<unknown>, expected?: stri
 
 const vmsInPool = ({ profile, service }: Site) =>
   service.run ? profile.vms.filter(({ uuid }) => service.ledger.grantsOf(uuid).length > 0) : [];
+const unlinkedVms = ({ profile, service }: Site) =>
+  service.run ? profile.vms.filter((vm) => service.ledger.grantsOf(enteredIdOf(vm)).length > 0) : [];
 const networks = ({ profile, service }: Site) => (service.run ? profile.networks : []);
 
 export function nicsOf({ nics }: Vm) {
@@ -121,6 +123,9 @@ export const OPERATOR: readonly Step[] = [
       const host = site.stage.any([undefined, undefined, ...site.profile.hosts]);
       return call(`${vm.name} on ${host ?? 'no host'}`, () => site.enter(vm, host));
     },
+  ),
+  step('delete an unlinked vm', 3, unlinkedVms, (vm, { admin }) =>
+    call(vm.name, () => admin.vms.delete(enteredIdOf(vm))),
   ),
   step('move by api', 1, vmsInPool, move),
   step('evacuate', 2, ({ profile }) => profile.hosts, evacuate),
