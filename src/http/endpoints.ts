@@ -19,7 +19,7 @@ import { pathParser, queryParser } from './requests/parameters.ts';
 import { awaitRevision, type Revisions } from './revision.ts';
 import { endWhenRefused } from './revocation.ts';
 import { WAITS } from './wait.ts';
-import { warningOf } from './warning.ts';
+import { addWarnings } from './warning.ts';
 
 type Handler<Input> = (ctx: Context, input: Input) => unknown;
 
@@ -80,7 +80,7 @@ export function routerOf<Table extends Operations>(
       await handle(ctx, input);
       if (published && needsCaller && method !== 'get' && !isDryRun(input.query)) {
         const warning = await published(scopeOf(ctx));
-        if (warning !== undefined) ctx.append('Warning', warningOf(warning));
+        if (warning !== undefined) addWarnings(ctx, warning);
       }
       if (ctx.body instanceof Readable && needsCaller) recheck();
     });

@@ -1,7 +1,7 @@
 import type { Context, Middleware, Next } from 'koa';
 import type { Scope } from '../service/core/scope.ts';
 import type { GuestWarnings } from '../service/vms/guest-warnings.ts';
-import { warningOf } from './warning.ts';
+import { addWarnings } from './warning.ts';
 
 /** Warns of the settings and names in a request that will not reach the guests as given. */
 export function warnOfGuests(warnings: GuestWarnings): Middleware {
@@ -9,7 +9,7 @@ export function warnOfGuests(warnings: GuestWarnings): Middleware {
     await next();
     const scope = ctx.state.scope as Scope | undefined;
     const texts = scope && ctx.status < 400 ? warnings.of(scope) : undefined;
-    if (texts) for (const text of await texts) ctx.append('Warning', warningOf(text));
+    if (texts) addWarnings(ctx, ...(await texts));
   };
   return (ctx, next) => (ctx.method === 'GET' ? next() : warn(ctx, next));
 }

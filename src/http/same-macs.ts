@@ -3,7 +3,7 @@ import type { Outcome } from '../service/allocations/allocations.ts';
 import type { LocatedAllocation } from '../pool/located-allocation.ts';
 import { findSameMac } from '../pool/decide/mac.ts';
 import type { Log } from './error-handler.ts';
-import { warningOf } from './warning.ts';
+import { addWarnings } from './warning.ts';
 
 /** What one response lists at most. */
 const MAX_LISTED = 10;
@@ -30,7 +30,7 @@ export class SameMacs {
 
   /** Adds the header, if there is something to report. */
   report(ctx: Context): void {
-    if (this.#texts.length > 0) ctx.append('Warning', warningOf(this.#texts.join('; ')));
+    if (this.#texts.length > 0) addWarnings(ctx, this.#texts.join('; '));
   }
 
   #check({ network, allocation }: LocatedAllocation): void {

@@ -2,7 +2,7 @@ import type { Context } from 'koa';
 import type { LocatedAllocation } from '../pool/located-allocation.ts';
 import type { Outcome } from '../service/allocations/allocations.ts';
 import type { ObservedStrangers } from '../service/cloud/sightings/strangers.ts';
-import { warningOf } from './warning.ts';
+import { addWarnings } from './warning.ts';
 
 const MAX_WARNINGS = 10;
 
@@ -17,6 +17,6 @@ export function warnOfStrangers(
     const text = 'allocation' in result ? strangers.warningFor(result) : undefined;
     if (text === undefined) continue;
     if ([ctx.res.getHeader('Warning')].flat().length >= MAX_WARNINGS) return;
-    ctx.append('Warning', warningOf(text));
+    addWarnings(ctx, text);
   }
 }

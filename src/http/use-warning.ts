@@ -2,6 +2,7 @@ import type { Context } from 'koa';
 import { type Cidr, formatCidr } from '../net/cidr.ts';
 import { findSpecialUse } from '../net/special-use.ts';
 import { addedRangeAdvice, type Network } from '../service/networks/networks.ts';
+import { addWarnings } from './warning.ts';
 
 /** Headers of a response are limited to some KiB. */
 const MAX_WARNINGS = 10;
@@ -9,14 +10,14 @@ const MAX_WARNINGS = 10;
 /** Warns that a network has grown, but cannot use its added range yet. */
 export function warnOfGrowth(ctx: Context, { cidrText, reservationIndex }: Network): void {
   const advice = addedRangeAdvice(reservationIndex.fromGrowth);
-  if (advice !== undefined) ctx.append('Warning', `299 - "In ${cidrText}, ${advice}"`);
+  if (advice !== undefined) addWarnings(ctx, `In ${cidrText}, ${advice}`);
 }
 
 /** Warns if a network of scattered addresses has lost its ranges. The rest of its CIDR usually belongs to others. */
 export function warnOfClearedRanges(ctx: Context, { cidrText, settings }: Network): void {
   if (settings.ranges !== undefined) return;
   const text = 'It no longer has ranges, so ippool may allocate any address in it: set ranges unless all are yours';
-  ctx.append('Warning', `299 - "${cidrText}: ${text}"`);
+  addWarnings(ctx, `${cidrText}: ${text}`);
 }
 
 /** A fixed MAC outside the ranges is probably a typo, which lets the intended address go to any MAC. */
@@ -28,7 +29,7 @@ export function warnOfStrayMacs(ctx: Context, network: Network): void {
   if (first === undefined) return;
   const which = others.length === 0 ? first : `${first} and ${others.length} more`;
   const text = `fixed_macs lists ${which} outside the ranges: correct fixed_macs, or extend ranges`;
-  ctx.append('Warning', `299 - "${network.cidrText}: ${text}"`);
+  addWarnings(ctx, `${network.cidrText}: ${text}`);
 }
 
 /** Warns of networks with addresses that many hosts do not accept, such as multicast. */
@@ -40,5 +41,5 @@ export function warnOfUse(ctx: Context, networks: readonly Cidr[]): void {
   const rest = texts.length - MAX_WARNINGS;
   const shown =
     rest > 0 ? [...texts.slice(0, MAX_WARNINGS), `${rest} more networks overlap special-use ranges`] : texts;
-  for (const text of shown) ctx.append('Warning', `299 - "${text}"`);
+  addWarnings(ctx, ...shown);
 }

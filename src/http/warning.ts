@@ -1,4 +1,10 @@
-/** A value of the `Warning` header (RFC 7234, section 5.5). What a header cannot contain, such as a VM id from an import may, is a `?`. */
+import type { Context } from 'koa';
+
+export function addWarnings(ctx: Context, ...texts: readonly string[]): void {
+  for (const text of texts) ctx.append('Warning', warningOf(text));
+}
+
+/** Formats a `Warning` header (RFC 7234, section 5.5). Characters that a header cannot contain, as in an imported VM ID, become `?`. */
 export function warningOf(text: string): string {
   return `299 - "${text.replaceAll(/["\\]|[^ -~]/g, '?')}"`;
 }

@@ -17,7 +17,7 @@ import { realizationFor, realizedViews, refuseRealizing, takeRealizing } from '.
 import { respondJson } from '../respond.ts';
 import type { Templates } from '../requests/templates.ts';
 import { Views } from '../views/view.ts';
-import { warningOf } from '../warning.ts';
+import { addWarnings } from '../warning.ts';
 import { specOf } from '../requests/network-body.ts';
 
 interface Services {
@@ -78,7 +78,7 @@ export function containerHandlers(
       const [scope, wanted] = [scopeOf(ctx), { ...filter, prefixLength, from }];
       const isEndless =
         selection.limit === undefined && (await carving.hasMoreBlocks(scope, params.network, wanted, BLOCK_LIST_LIMIT));
-      if (isEndless) ctx.append('Warning', warningOf(TOO_MANY));
+      if (isEndless) addWarnings(ctx, TOO_MANY);
       const all = carving.blocks(scope, params.network, wanted);
       const blocks = isEndless ? breakOff(all) : all;
       await respondList(ctx, selection, blocks, viewBlock, ({ cidr }) => String(lastAddress(cidr) + 1n));

@@ -15,7 +15,7 @@ import { SameMacs } from '../same-macs.ts';
 import { warnOfStrangers } from '../stranger-warning.ts';
 import { viewObserved } from '../views/listed-vm-view.ts';
 import { VmViews } from '../views/vm-view.ts';
-import { warningOf } from '../warning.ts';
+import { addWarnings } from '../warning.ts';
 
 const FAMILIES = { '4': 4, '6': 6 } as const;
 const TAKEN_OVER =
@@ -53,7 +53,7 @@ export function vmHandlers(
     'GET /api/v1/vms/{vm_id}/config': async (ctx, { params, query: { format = 'cloud-init', nic, family, vrf } }) => {
       const vm = await vmDirectory.get(scopeOf(ctx), { vmId: params.vm_id, vrf });
       const { text, warnings } = renderConfig(view.vm(vm), format, { nic, family: family && FAMILIES[family] });
-      for (const warning of warnings) ctx.append('Warning', warningOf(warning));
+      addWarnings(ctx, ...warnings);
       ctx.type = 'text';
       ctx.body = text;
     },
@@ -65,8 +65,7 @@ export function vmHandlers(
       // The warning names the other VM, which a host's token may not see.
       if (!dry_run && scope.host === undefined) new SameMacs(log).add(declared).report(ctx);
       warnOfStrangers(ctx, strangers, declared);
-      for (const warning of keptMacWarnings(vm, released)) ctx.append('Warning', warningOf(warning));
-      for (const warning of chains.warningsOf(scope, vm)) ctx.append('Warning', warningOf(warning));
+      addWarnings(ctx, ...keptMacWarnings(vm, released), ...chains.warningsOf(scope, vm));
       const response: DeclaredVm = { ...view.vm(vm), released: released.map(view.released), dry_run };
       respondJson(ctx, created && !dry_run ? 201 : 200, response);
     },
@@ -82,8 +81,7 @@ export function vmHandlers(
       const scope = scopeOf(ctx);
       const { vm, declared, released } = await readdressing.replace(scope, request, { dryRun: dry_run });
       warnOfStrangers(ctx, strangers, declared);
-      for (const warning of keptMacWarnings(vm, released)) ctx.append('Warning', warningOf(warning));
-      for (const warning of chains.warningsOf(scope, vm)) ctx.append('Warning', warningOf(warning));
+      addWarnings(ctx, ...keptMacWarnings(vm, released), ...chains.warningsOf(scope, vm));
       respondJson(ctx, 200, { ...view.vm(vm), released: released.map(view.released), dry_run } satisfies DeclaredVm);
     },
 
@@ -97,7 +95,7 @@ export function vmHandlers(
       };
       const scope = scopeOf(ctx);
       const { vm, from } = await vmMoves.move(scope, move, { dryRun: dry_run });
-      for (const warning of chains.warningsOf(scope, vm)) ctx.append('Warning', warningOf(warning));
+      addWarnings(ctx, ...chains.warningsOf(scope, vm));
       respondJson(ctx, 200, { ...view.vm(vm), moved_from: from ?? null, dry_run } satisfies MovedVm);
     },
 
@@ -106,7 +104,7 @@ export function vmHandlers(
       const { vm, deletedAt, allocated, skipped } = await vmRestores.restore(scope, reference, { dryRun: dry_run });
       if (!dry_run) new SameMacs(log).add(allocated).report(ctx);
       warnOfStrangers(ctx, strangers, allocated);
-      for (const warning of chains.warningsOf(scope, vm)) ctx.append('Warning', warningOf(warning));
+      addWarnings(ctx, ...chains.warningsOf(scope, vm));
       respondJson(ctx, 200, {
         ...view.vm(vm),
         deleted_at: new Date(deletedAt).toISOString(),
@@ -122,7 +120,7 @@ export function vmHandlers(
     ) => {
       const removal = { vmId: params.vm_id, vrf, allVrfs: all_vrfs, host, instance };
       const vm = await vmChanges.remove(scopeOf(ctx), removal, { dryRun: dry_run });
-      if (vm.nics.length === 0) ctx.append('Warning', warningOf(TAKEN_OVER));
+      if (vm.nics.length === 0) addWarnings(ctx, TAKEN_OVER);
       respondJson(ctx, 200, { ...view.vm(vm), dry_run } satisfies DeletedVm);
     },
   };
