@@ -12,10 +12,11 @@ const KILLS = 3;
 describe('a server that is killed with SIGKILL', () => {
   // About 5 s: three starts, and a server looks for webhooks every 0.5 s.
   it('sends each event once in a stream, and at least once and in order to a webhook', async (t) => {
+    // Hooks run in this order. The check of the journal needs the files of a late compaction, so the folder must go last.
+    t.after(() => server.kill('SIGKILL'));
     const allow = ['--webhook-allow', '127.0.0.1'];
     const args = ['--data', scratch(t), '--network', '10.9.0.0/16', '--compact-bytes', '30000', ...allow];
     let server = await startServer({ args });
-    t.after(() => server.kill('SIGKILL'));
     const { url } = server;
     const client = new Client({ server: url });
     const receiver = await startReceiver(t);
