@@ -153,9 +153,9 @@ export class Agent {
     this.#reconciler = reconciler;
     this.#follower = follower;
     this.#starts = new Starts({ ...shared, reporter, reconciler, follower });
-    this.#upkeep = new Upkeep({ ...shared, reporter, reconciler, follower });
-    this.#guests = new GuestReporter(shared);
     this.#unserved = new UnservedNics(records, book.segments);
+    this.#upkeep = new Upkeep({ ...shared, reporter, reconciler, follower, unservedNics: this.#unserved });
+    this.#guests = new GuestReporter(shared);
     this.#observer = new Observer({ ...shared, segments: book.segments.filter(({ binding }) => binding.observe) });
   }
 

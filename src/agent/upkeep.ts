@@ -7,6 +7,7 @@ import { isHome, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import { Renewals } from './renewals.ts';
 import type { HostState, Reporter } from './reporter.ts';
+import type { UnservedNics } from './unserved-nics.ts';
 
 /** How often unfinished work is retried; milliseconds. */
 const UPKEEP_MS = 2000;
@@ -20,6 +21,7 @@ interface UpkeepOptions {
   readonly reporter: Reporter;
   readonly reconciler: Reconciler;
   readonly follower: Follower;
+  readonly unservedNics: UnservedNics;
   readonly state: () => HostState;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -57,12 +59,12 @@ export class Upkeep {
 
   /** Drops the unguarded addresses that have expired, and the retired ones that a guest has given up. It needs no service. */
   async #dropEnded(): Promise<void> {
-    const { book, records, state, now } = this.#options;
+    const { book, records, unservedNics, now } = this.#options;
     for (const record of records.all.filter(({ dhcp }) => dhcp.some((entry) => isOver(entry, now()))))
       await records.change(record.id, (current) => withEntries(current, now()));
     const retiring = records.all.filter(({ retired }) => retired.length > 0);
     if (retiring.length === 0 || !records.areChecked) return;
-    const unserved = new Set(state().unserved?.map(({ vm_id }) => vm_id));
+    const unserved = new Set(unservedNics.all?.map(({ vm_id }) => vm_id));
     const expiries = new Map(book.segments.flatMap((segment) => segment.expiries()));
     const ended = retiring.map((record) => ({
       record,
