@@ -237,10 +237,11 @@ export class Reconciler {
   }
 
   /** For the entry of a VM without a domain: the domain on this host that has its MAC in the same network. */
-  #domainOf({ state }: VmRecord, { mac, vrf, network }: DhcpEntry): VmRecord | undefined {
+  #domainOf({ state }: VmRecord, { mac, vrf, ip, network }: DhcpEntry): VmRecord | undefined {
     if (state !== 'unknown') return undefined;
+    // An entry that was cached before a resize has the former CIDR.
     const hasNic = ({ dhcp }: VmRecord) =>
-      dhcp.some((each) => each.mac === mac && each.vrf === vrf && each.network === network);
+      dhcp.some((each) => each.mac === mac && each.vrf === vrf && (each.ip === ip || each.network === network));
     return this.#options.records.all.find((other) => other.state !== 'unknown' && hasNic(other));
   }
 

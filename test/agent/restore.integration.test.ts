@@ -36,8 +36,8 @@ async function start(t: TestContext) {
   return { admin, stale, current, recovered, holder };
 }
 
-function editCache({ settings }: Hypervisor, edit: (text: string) => string): void {
-  const path = join(settings.state_dir, 'vms', 'vm1.json');
+function editCache({ settings }: Hypervisor, edit: (text: string) => string, id = 'vm1'): void {
+  const path = join(settings.state_dir, 'vms', `${id}.json`);
   writeFileSync(path, edit(readFileSync(path, 'utf8')));
 }
 
@@ -173,6 +173,14 @@ describe('a host that remembers a NIC under an entered ID too', () => {
       await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'other', ip }), { status: 409 });
     });
   }
+
+  it('gives up the entered ID even if it was cached before a resize', async (t) => {
+    const { hv, restore, recovered } = await remembering(t, '10.9.0.2');
+    editCache(hv, (text) => text.replaceAll('10.9.0.0/29', '10.9.0.0/30'), 'entered');
+    await restore();
+    await recovered();
+    assert.deepEqual(hv.lines('dhcp'), SERVED);
+  });
 
   it('says how to go on if the backup gives the MAC to a VM elsewhere', async (t) => {
     const { admin, hv, restore, recovered } = await remembering(t, '10.9.0.5', macOf(2));
