@@ -21,7 +21,7 @@ import { NetworkPicker } from './allocations/network-picker.ts';
 import { Containers } from './networks/containers.ts';
 import { DeletedNetworks } from './networks/deleted-networks.ts';
 import { Deletions } from './networks/deletions.ts';
-import { Destructions } from './core/destructions.ts';
+import { Destructions } from './access/destructions.ts';
 import {
   discoveryCases,
   type DiscoveryTasks,
@@ -46,12 +46,12 @@ import type { AllocationCounters } from './allocations/counters.ts';
 import { type OvnUseCases, ovnUseCases } from './ovn/use-cases.ts';
 import { Plans } from './planning/plans.ts';
 import { type ProposalTasks, type ProposalUseCases, proposalUseCases } from './cloud/proposals/use-cases.ts';
-import { RenumberingMirror } from './core/renumbering-mirror.ts';
+import { RenumberingMirror } from './planning/renumbering-mirror.ts';
 import { Transactions, type TransactionsOptions } from './core/transactions.ts';
 import { THRESHOLDS, type Thresholds } from './core/thresholds.ts';
 import { DecisionChecks, type DecisionChecksOptions } from './core/checks.ts';
-import type { LocalDhcp } from './core/dhcp-servers.ts';
-import { GrowthGuard } from './core/growth-guard.ts';
+import type { LocalDhcp } from './holds/dhcp-servers.ts';
+import { GrowthGuard } from './holds/growth-guard.ts';
 import { Gate, type GateOptions } from './core/gate.ts';
 import { NameWarnings } from './vms/name-warnings.ts';
 import { Quotas } from './core/quotas.ts';
@@ -74,7 +74,7 @@ import { type VmUseCases, vmUseCases } from './vms/use-cases.ts';
 import { GuestWarnings } from './vms/guest-warnings.ts';
 import { VmFinder } from './vms/vm.ts';
 import { Realms } from './vms/realms.ts';
-import { AgentGuard } from './core/agent-guard.ts';
+import { AgentGuard } from './holds/agent-guard.ts';
 import { type HostUseCases, hostUseCases } from './hosts/use-cases.ts';
 import { HostTable } from '../system/hosts/table.ts';
 import { Webhooks } from './history/webhooks.ts';

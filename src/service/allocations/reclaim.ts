@@ -9,7 +9,7 @@ import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { guestIdOf } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { describeRelease, type Destructions, type Permit } from '../core/destructions.ts';
+import { describeRelease, type Destructions, type Permit } from '../access/destructions.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';

@@ -9,7 +9,7 @@ import { refuseReasonOfGrowth } from '../../pool/growth.ts';
 import type { Network } from '../../pool/network.ts';
 import { reservationOf } from '../../pool/event-records.ts';
 import type { Reservation } from '../../pool/reservation.ts';
-import { refuseReasonOfHold } from '../core/held-addresses.ts';
+import { refuseReasonOfHold } from '../holds/held-addresses.ts';
 import { newId } from '../core/id.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';

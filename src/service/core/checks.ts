@@ -1,17 +1,17 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
-import type { AgentGuard } from './agent-guard.ts';
+import type { AgentGuard } from '../holds/agent-guard.ts';
 import { type Affected, type Decision, hasEvents } from './decision.ts';
-import type { GrowthGuard } from './growth-guard.ts';
+import type { GrowthGuard } from '../holds/growth-guard.ts';
 import { refuseFirstUse, refuseGrowth } from './heap-limit.ts';
 import { refuseExposedGateways } from './outside-gateways.ts';
 import type { Quotas } from './quotas.ts';
-import type { RenumberingMirror } from './renumbering-mirror.ts';
+import type { RenumberingMirror } from '../planning/renumbering-mirror.ts';
 import type { Scope } from './scope.ts';
 import { refuseForeignDomains } from './tenant-domains.ts';
 import type { Visibility } from './visibility.ts';
-import { refuseForeignVms } from './vm-ownership.ts';
+import { refuseForeignVms } from '../holds/vm-ownership.ts';
 
 /** Checks the changes of networks that have a subnet at a provider. */
 export interface NetworkGuard {

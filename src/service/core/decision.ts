@@ -5,7 +5,7 @@ import { type Affected, ownerLockKey } from './inflight.ts';
 
 export type { Affected };
 
-/** What the caller of a transaction vouches for; see {@link ./agent-guard.ts}. */
+/** What the caller of a transaction vouches for; see {@link ../holds/agent-guard.ts}. */
 export interface Assurances {
   /** A host that has already stopped serving the addresses which the transaction takes from it. */
   readonly withdrawnOn?: string;

@@ -3,7 +3,7 @@ import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import type { KeptHold } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
-import { type HeldAddress, heldOfVm } from '../core/held-addresses.ts';
+import { type HeldAddress, heldOfVm } from '../holds/held-addresses.ts';
 
 /** What keeps a hold, according to the last report of a host. A hold that has changed since then has another ID, and no reason. */
 export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): KeptHold['by'] | undefined {

@@ -6,7 +6,7 @@ import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import { foldVm, isUuid } from '../../pool/uuid.ts';
 import type { History } from '../../store/history.ts';
-import { heldAt, heldOfVm } from '../core/held-addresses.ts';
+import { heldAt, heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import { livingRivalOf } from '../vms/placement.ts';
 import { epochOf, isLinked, isSameAllocation } from '../vms/vm.ts';

@@ -4,7 +4,7 @@ import type { Origin, PoolEvent } from '../../pool/events.ts';
 import { isOfGuest } from '../../pool/link.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm, storedOwner } from '../../pool/normalize.ts';
-import { decideHold, heldAt } from '../core/held-addresses.ts';
+import { decideHold, heldAt } from '../holds/held-addresses.ts';
 import type { LocalVms } from './local-vm.ts';
 
 // A restored backup lacks the holds that were made after it. The agents know which addresses their guests may still use.

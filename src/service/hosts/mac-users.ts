@@ -4,7 +4,7 @@ import type { Network } from '../../pool/network.ts';
 import { isUuid } from '../../pool/uuid.ts';
 import type { UnservedNic } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
-import { heldWithMac } from '../core/held-addresses.ts';
+import { heldWithMac } from '../holds/held-addresses.ts';
 
 interface MacUser {
   readonly vm_id: string;

@@ -2,7 +2,7 @@ import type { Allocation } from '../../pool/allocation.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
-import { heldOfVm } from '../core/held-addresses.ts';
+import { heldOfVm } from '../holds/held-addresses.ts';
 import type { DeclaredNic } from '../vms/declaration.ts';
 
 /** A NIC as a hypervisor knows it: by its MAC. */

@@ -1,9 +1,9 @@
 import type { Network } from '../../pool/network.ts';
 import type { KeptHold, MissingVm } from '../../system/hosts/events.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
-import { growthProblems } from '../core/dhcp-servers.ts';
-import { type HeldAddress, heldFor } from '../core/held-addresses.ts';
-import { hostAddressProblems } from '../core/host-addresses.ts';
+import { growthProblems } from '../holds/dhcp-servers.ts';
+import { type HeldAddress, heldFor } from '../holds/held-addresses.ts';
+import { hostAddressProblems } from '../holds/host-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';

@@ -4,7 +4,7 @@ import type { Containers } from './containers.ts';
 import type { DeletedNetworks } from './deleted-networks.ts';
 import type { Network, Networks } from './networks.ts';
 import type { Precondition } from '../core/precondition.ts';
-import { deletionOf, type Destructions, type Permit, purgeOf } from '../core/destructions.ts';
+import { deletionOf, type Destructions, type Permit, purgeOf } from '../access/destructions.ts';
 import type { Scope } from '../core/scope.ts';
 
 export interface DeletionsOptions {

@@ -4,7 +4,7 @@ import type { PoolEvent } from '../../pool/events.ts';
 import { ADDED_RANGE_REASON, FORMER_END_REASON } from '../../pool/growth.ts';
 import type { Network } from '../../pool/network.ts';
 import type { SubnetNeed } from '../../system/hosts/events.ts';
-import { type DhcpServer, dhcpServersOf, type DhcpServersOptions, isReady, isRouted } from '../core/dhcp-servers.ts';
+import { type DhcpServer, dhcpServersOf, type DhcpServersOptions, isReady, isRouted } from '../holds/dhcp-servers.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
 /** How many hosts a step names. */

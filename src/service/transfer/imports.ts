@@ -7,7 +7,7 @@ import type { ImportSummary } from './import-report.ts';
 import { ALL } from '../core/inflight.ts';
 import { RestoreDraft, type RestoreRow } from './restore-draft.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Destructions } from '../core/destructions.ts';
+import type { Destructions } from '../access/destructions.ts';
 import type { Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';

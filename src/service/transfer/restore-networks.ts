@@ -19,7 +19,7 @@ import { importContainer } from './import-container.ts';
 import { importDeleted } from './import-deleted.ts';
 import { newId } from '../core/id.ts';
 import type { Outcome } from './import-report.ts';
-import { deletionOf, type Destructions, purgeOf } from '../core/destructions.ts';
+import { deletionOf, type Destructions, purgeOf } from '../access/destructions.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 

@@ -7,7 +7,7 @@ import type { Network } from '../../pool/network.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Decision } from '../core/decision.ts';
-import type { GrowthGuard } from '../core/growth-guard.ts';
+import type { GrowthGuard } from '../holds/growth-guard.ts';
 import { networkIdsOf } from '../core/network-events.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';

@@ -5,7 +5,7 @@ import type { Attributes } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
-import { placedOn } from '../core/serving-hosts.ts';
+import { placedOn } from '../holds/serving-hosts.ts';
 import type { Declaration } from './declaration.ts';
 import { epochOf } from './vm.ts';
 

@@ -12,7 +12,7 @@ import { isSameVm } from '../../pool/normalize.ts';
 import type { AllocationResult } from '../allocations/allocation-request.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
 import type { Affected, Decision } from '../core/decision.ts';
-import { heldOfVm } from '../core/held-addresses.ts';
+import { heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import { affectedOf } from './changes.ts';

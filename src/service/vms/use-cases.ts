@@ -5,7 +5,7 @@ import type { HostTable } from '../../system/hosts/table.ts';
 import type { AllocationsOptions } from '../allocations/allocations.ts';
 import type { AllocationCounters } from '../allocations/counters.ts';
 import type { Listing } from '../allocations/listing.ts';
-import type { AgentGuard } from '../core/agent-guard.ts';
+import type { AgentGuard } from '../holds/agent-guard.ts';
 import type { Quotas } from '../core/quotas.ts';
 import { Attachments } from './attachments.ts';
 import { VmChanges } from './changes.ts';

@@ -3,7 +3,7 @@ import { dhcpObstacleOf } from '../../guest/dhcp.ts';
 import { guestIdOf } from '../../pool/link.ts';
 import { foldVm } from '../../pool/uuid.ts';
 import type { Host } from '../../system/hosts/table.ts';
-import type { LocalDhcp } from '../core/dhcp-servers.ts';
+import type { LocalDhcp } from '../holds/dhcp-servers.ts';
 import { isLimited } from '../core/scope.ts';
 import type { HostStatus } from '../hosts/status.ts';
 import { guestNetworkOf } from '../vms/guest-settings.ts';

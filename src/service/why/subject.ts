@@ -1,7 +1,7 @@
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
-import type { LocalDhcp } from '../core/dhcp-servers.ts';
+import type { LocalDhcp } from '../holds/dhcp-servers.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { Hosts } from '../hosts/hosts.ts';

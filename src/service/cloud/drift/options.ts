@@ -2,7 +2,7 @@ import type { DriftRecords } from '../../../drift/records/records.ts';
 import type { ObservedState } from '../../../drift/resource.ts';
 import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { DecisionChecks } from '../../core/checks.ts';
-import type { Destructions } from '../../core/destructions.ts';
+import type { Destructions } from '../../access/destructions.ts';
 import type { SerialChanges } from '../../core/serial-changes.ts';
 import type { Transactions } from '../../core/transactions.ts';
 import type { Visibility } from '../../core/visibility.ts';

@@ -9,7 +9,7 @@ import { violation } from '../../../pool/rules/invariants.ts';
 import { AddressSpace } from '../../../pool/address-space.ts';
 import { nextSlice } from '../../../time-slicer.ts';
 import { type Affected, type Decision, hasEvents } from '../../core/decision.ts';
-import { describeRelease, type Permit } from '../../core/destructions.ts';
+import { describeRelease, type Permit } from '../../access/destructions.ts';
 import type { Scope } from '../../core/scope.ts';
 import { AddressRemedy } from './decide-address.ts';
 import { BlockRemedies } from './decide-block.ts';

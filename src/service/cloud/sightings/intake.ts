@@ -2,7 +2,7 @@ import { findGuest, guestId, type SightedAddress } from '../../../drift/observed
 import type { AgentSighting } from '../../../drift/observed/observed.ts';
 import { isSame, SEEN_MS } from '../../../drift/observed/reading.ts';
 import type { Network } from '../../../pool/network.ts';
-import { placedOn } from '../../core/serving-hosts.ts';
+import { placedOn } from '../../holds/serving-hosts.ts';
 import { type Edit, forget } from './edits.ts';
 import type { SightingOptions } from './options.ts';
 import { Room } from './room.ts';

@@ -6,7 +6,7 @@ import type { Owner } from '../../../pool/events.ts';
 import { guestIdOf } from '../../../pool/link.ts';
 import type { Network } from '../../../pool/network.ts';
 import { storedOwner } from '../../../pool/normalize.ts';
-import { placedOn } from '../../core/serving-hosts.ts';
+import { placedOn } from '../../holds/serving-hosts.ts';
 import { servedNamesOf } from '../served.ts';
 import type { FeedMessage } from './message.ts';
 

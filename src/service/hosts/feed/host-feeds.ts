@@ -10,7 +10,7 @@ import { isHostEvent } from '../../../system/hosts/reducer.ts';
 import { Lane, TimeSlicer } from '../../../time-slicer.ts';
 import type { Feed, Subscription } from '../../core/feed.ts';
 import type { Scope } from '../../core/scope.ts';
-import { placedOn } from '../../core/serving-hosts.ts';
+import { placedOn } from '../../holds/serving-hosts.ts';
 import type { Transactions } from '../../core/transactions.ts';
 import { requireRegistered } from '../access.ts';
 import { LocalVms, type LocalVmsOptions } from '../local-vm.ts';

@@ -2,7 +2,7 @@ import { reducersWithStates } from '../../../../src/compose/reducers.ts';
 import { AddressSpace } from '../../../../src/pool/address-space.ts';
 import type { PoolEvent } from '../../../../src/pool/events.ts';
 import { hostOf } from '../../../../src/pool/reservation.ts';
-import { heldIn } from '../../../../src/service/core/held-addresses.ts';
+import { heldIn } from '../../../../src/service/holds/held-addresses.ts';
 import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
 import type { Stage } from '../stage.ts';
 

@@ -10,7 +10,7 @@ import { ADDED_RANGE_REASON, FORMER_END_REASON, isAddedRange } from '../../pool/
 import type { Network } from '../../pool/network.ts';
 import { hostOf } from '../../pool/reservation.ts';
 import { dhcpServersOf, type DhcpServersOptions, isReady } from './dhcp-servers.ts';
-import { newId, numbersFrom } from './id.ts';
+import { newId, numbersFrom } from '../core/id.ts';
 
 interface GrowthGuardOptions extends DhcpServersOptions {
   readonly pool: AddressSpace;

@@ -8,7 +8,7 @@ import type { Network } from '../../pool/network.ts';
 import { HOST_ADDRESS_REASON, type Reservation } from '../../pool/reservation.ts';
 import { Assignable } from '../../pool/space/assignable.ts';
 import { heldAt } from './held-addresses.ts';
-import { newId, numbersFrom } from './id.ts';
+import { newId, numbersFrom } from '../core/id.ts';
 
 /** A faulty host must not exhaust a network, so it gets at most this many reservations in one, and at most a quarter of it. */
 const MAX_RESERVED = 32n;

@@ -6,10 +6,10 @@ import { isOnHost } from '../../pool/decide/host.ts';
 import type { IpAdopted, IpAllocated, PoolEvent } from '../../pool/events.ts';
 import { outlivesDomain } from '../../pool/link.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
-import type { Decision } from './decision.ts';
+import type { Decision } from '../core/decision.ts';
 import { heldOfVm } from './held-addresses.ts';
-import type { Scope } from './scope.ts';
-import type { Visibility } from './visibility.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
 
 export interface VmOwnershipOptions {
   readonly pool: AddressSpace;

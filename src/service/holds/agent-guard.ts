@@ -9,7 +9,7 @@ import { hostOf, type Reservation } from '../../pool/reservation.ts';
 import type { Store } from '../../store/store.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { CommitHolds } from './commit-holds.ts';
-import type { Assurances } from './decision.ts';
+import type { Assurances } from '../core/decision.ts';
 import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
 import { decideExposed, withoutExposed } from './host-addresses.ts';
 import { withInheritedLinks } from './inherited-links.ts';

@@ -3,7 +3,7 @@ import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import { HOLD_REASON, holdFields } from '../../pool/hold.ts';
 import type { Network } from '../../pool/network.ts';
 import { hostOf, type Reservation } from '../../pool/reservation.ts';
-import { newId, numbersFrom } from './id.ts';
+import { newId, numbersFrom } from '../core/id.ts';
 
 /**
  * An address that hosts may still serve by DHCP, although the pool has taken it from them. It is stored as a reservation for its

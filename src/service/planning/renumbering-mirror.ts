@@ -7,9 +7,9 @@ import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { storedOwner } from '../../pool/normalize.ts';
-import type { Affected } from './decision.ts';
-import type { Scope } from './scope.ts';
-import type { Visibility } from './visibility.ts';
+import type { Affected } from '../core/decision.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Visibility } from '../core/visibility.ts';
 
 /** Keeps the two addresses of a VM in step during a renumbering, whichever use case renews or migrates one of them. */
 export class RenumberingMirror {

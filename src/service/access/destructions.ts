@@ -6,10 +6,10 @@ import type { ProposalTable } from '../../drift/proposals/table.ts';
 import { PoolError } from '../../errors.ts';
 import type { Deletion } from '../../pool/deleted.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { newId, newUuid } from './id.ts';
-import { isLimited, peopleOf, type Scope } from './scope.ts';
-import type { SerialChanges } from './serial-changes.ts';
-import type { Transactions } from './transactions.ts';
+import { newId, newUuid } from '../core/id.ts';
+import { isLimited, peopleOf, type Scope } from '../core/scope.ts';
+import type { SerialChanges } from '../core/serial-changes.ts';
+import type { Transactions } from '../core/transactions.ts';
 
 /** Stops a request, before it changes anything, unless its destruction may happen. @param description in words, for approvers */
 export type Permit = (action: Destruction, description: string) => void;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
-import { AgentGuard } from '../../../src/service/core/agent-guard.ts';
-import { decideLetGo, heldIn } from '../../../src/service/core/held-addresses.ts';
+import { AgentGuard } from '../../../src/service/holds/agent-guard.ts';
+import { decideLetGo, heldIn } from '../../../src/service/holds/held-addresses.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
 import { HostTable } from '../../../src/system/hosts/table.ts';
 import { MemoryEngine, Shelf } from '../../store/replicated/memory-engine.ts';
