@@ -1,6 +1,6 @@
 // Enforces the tables of scripts/lint/layers.js. Imports of types and dynamic imports count, too.
 import { posix } from 'node:path';
-import { LAYERS, NEIGHBORS, ROOMS } from './scripts/lint/layers.js';
+import { CORE, FEATURES, LAYERS, NEIGHBORS, ROOMS, WIRING } from './scripts/lint/layers.js';
 
 const PACKAGES = 'node_modules/';
 const below = (path) => `^${posix.join('src', path).replaceAll('.', '[.]')}`;
@@ -35,6 +35,12 @@ export default {
     ...layerRules,
     ...roomRules,
     forbid(
+      'core-without-features',
+      "Put the code in the feature's room, and add its check to src/service/policies.ts.",
+      { path: CORE.map(below) },
+      { path: FEATURES.map(below) },
+    ),
+    forbid(
       'unknown-layer',
       'Add the new part of src/ to LAYERS in scripts/lint/layers.js.',
       { path: '^src/', pathNot: Object.keys(LAYERS).map(below) },
@@ -43,7 +49,7 @@ export default {
     forbid(
       'unknown-room',
       'Move the file into a room, or add its room to ROOMS in scripts/lint/layers.js.',
-      { path: below('service/'), pathNot: [...Object.keys(ROOMS).map(room), below('service/use-cases.ts')] },
+      { path: below('service/'), pathNot: [...Object.keys(ROOMS).map(room), ...WIRING.map(below)] },
       {},
     ),
     forbid(

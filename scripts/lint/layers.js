@@ -223,7 +223,14 @@ export const NEIGHBORS = {
   'webhooks/': ['http/streams/event-streams.ts', 'http/views/event-view.ts'],
 };
 
-/** Which other rooms of src/service/ each room may import, from the lowest to the highest. use-cases.ts imports them all. */
+/** The core knows no feature. Features reach it through service/policies.ts. */
+export const CORE = ['pool/', 'service/core/'];
+export const FEATURES = ['drift/', 'plan/', 'provider/', 'guest/', 'system/hosts/'];
+
+/** The files that connect the rooms of src/service/, and may import all of them. */
+export const WIRING = ['service/use-cases.ts', 'service/policies.ts'];
+
+/** Which other rooms of src/service/ each room may import, from the lowest to the highest. */
 export const ROOMS = {
   core: [],
   access: ['core'],

@@ -49,7 +49,7 @@ import { type ProposalTasks, type ProposalUseCases, proposalUseCases } from './c
 import { RenumberingMirror } from './planning/renumbering-mirror.ts';
 import { Transactions, type TransactionsOptions } from './core/transactions.ts';
 import { THRESHOLDS, type Thresholds } from './core/thresholds.ts';
-import { DecisionChecks, type DecisionChecksOptions } from './core/checks.ts';
+import { Policies, type PoliciesOptions } from './policies.ts';
 import type { LocalDhcp } from './holds/dhcp-servers.ts';
 import { GrowthGuard } from './holds/growth-guard.ts';
 import { Gate, type GateOptions } from './core/gate.ts';
@@ -173,7 +173,7 @@ export interface UseCasesOptions {
   readonly siteDns?: Sources['siteDns'];
   readonly onCommit?: TransactionsOptions['onCommit'];
   readonly localDhcp?: LocalDhcp | undefined;
-  readonly heapShare?: DecisionChecksOptions['heapShare'];
+  readonly heapShare?: PoliciesOptions['heapShare'];
   readonly clock: Clock;
   /** Uniform in [0, 1). */
   readonly random: () => number;
@@ -231,7 +231,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
       siteDns: options.siteDns,
     }),
   });
-  const checks = new DecisionChecks({
+  const checks = new Policies({
     pool,
     visibility,
     tenants: tokens.tenants,

@@ -12,7 +12,6 @@ import type { Network } from '../../../pool/network.ts';
 import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Decision } from '../../core/decision.ts';
 import { isLimited, type Scope } from '../../core/scope.ts';
-import type { NetworkGuard } from '../../core/checks.ts';
 
 interface GuardOptions {
   readonly pool: AddressSpace;
@@ -28,7 +27,7 @@ type Refusal = readonly [change: string, remedy: string];
  * Keeps realized networks in step with their subnets. It judges events instead of requests, so that no way to change a network,
  * now or in a later release, can evade it.
  */
-export class RealizationGuard implements NetworkGuard {
+export class RealizationGuard {
   readonly #options: GuardOptions;
 
   constructor(options: GuardOptions) {

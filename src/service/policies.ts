@@ -1,0 +1,74 @@
+import type { TenantTable } from '../access/tenant-table.ts';
+import type { AddressSpace } from '../pool/address-space.ts';
+import type { Origin, PoolEvent } from '../pool/events.ts';
+import type { RealizationGuard } from './cloud/realization/guard.ts';
+import type { DecisionChecks } from './core/checks.ts';
+import { type Affected, type Decision, hasEvents } from './core/decision.ts';
+import { refuseFirstUse, refuseGrowth } from './core/heap-limit.ts';
+import { refuseExposedGateways } from './core/outside-gateways.ts';
+import type { Quotas } from './core/quotas.ts';
+import type { Scope } from './core/scope.ts';
+import { refuseForeignDomains } from './core/tenant-domains.ts';
+import type { Visibility } from './core/visibility.ts';
+import type { AgentGuard } from './holds/agent-guard.ts';
+import type { GrowthGuard } from './holds/growth-guard.ts';
+import { refuseForeignVms } from './holds/vm-ownership.ts';
+import type { RenumberingMirror } from './planning/renumbering-mirror.ts';
+import type { GuestWarnings } from './vms/guest-warnings.ts';
+
+export interface PoliciesOptions {
+  readonly pool: AddressSpace;
+  readonly visibility: Visibility;
+  readonly tenants: TenantTable;
+  readonly quotas: Quotas;
+  readonly mirror: RenumberingMirror;
+  readonly guard: RealizationGuard;
+  readonly agents: AgentGuard;
+  readonly growth: GrowthGuard;
+  readonly guestWarnings: GuestWarnings;
+  /** How much of the heap's limit is in use, from 0 to 1. Without it, the heap is not watched. */
+  readonly heapShare?: (() => number) | undefined;
+}
+
+/** The checks of all features, in the order in which every decision about the pool passes them. */
+export class Policies implements DecisionChecks {
+  readonly #options: PoliciesOptions;
+
+  constructor(options: PoliciesOptions) {
+    this.#options = options;
+  }
+
+  /** Adds the locks that the policies need: the same owners in the other network of a renumbering, and each quota. */
+  widen(scope: Scope, own: Affected): Affected {
+    const affected = this.#options.mirror.withPartners(own);
+    const quotas = this.#options.quotas.lockKeysOf(scope, affected.networks);
+    return quotas.length === 0 ? affected : { networks: affected.networks, owners: [...affected.owners, ...quotas] };
+  }
+
+  /** An agent may still serve the address of an expired lease. */
+  runExpiry(releases: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
+    return this.#options.agents.protect(releases, origin);
+  }
+
+  /** The order matters: each step sees the events that earlier steps have added, so a mirrored release gets its hold too. */
+  run<T>(scope: Scope, decided: Decision<T>, origin: Origin): Decision<T> {
+    if (!hasEvents(decided)) return decided;
+    const { pool, guard, mirror, agents, growth, visibility, quotas, heapShare } = this.#options;
+    refuseForeignVms(this.#options, scope, decided);
+    refuseForeignDomains(this.#options, scope, decided.events);
+    refuseExposedGateways(this.#options, scope, decided.events);
+    const decision = guard.permit(scope, decided);
+    let events = mirror.withMirroredEvents(scope, decision.events, origin);
+    events = agents.protect(events, origin, decision.assurances);
+    events = growth.protect(events, origin);
+    events = visibility.requireAccounts(scope, events);
+    events = quotas.charge(scope, events);
+    if (heapShare) {
+      refuseGrowth(events, heapShare);
+      refuseFirstUse(pool, events, heapShare);
+    }
+    this.#options.guestWarnings.note(scope, decision);
+    if (decision.isDryRun) return { events: [], result: decision.result };
+    return events === decision.events ? decision : { ...decision, events };
+  }
+}
