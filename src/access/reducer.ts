@@ -29,11 +29,6 @@ export function limitsOf(tokens: TokenTable): (allocated: InNetwork & { readonly
   };
 }
 
-/** Whether an event belongs to this family. */
-export function isAccessEvent(event: { readonly type: string }): event is AccessEvent {
-  return Object.hasOwn(TYPES, event.type);
-}
-
 /** The event family of who may do what; see {@link ../store/reducers.ts}. */
 export class AccessReducer {
   readonly name = 'access';

@@ -8,7 +8,7 @@ import type { OnBatch } from '../store/batches.ts';
 import type { Reducers } from '../store/reducers.ts';
 import type { Engine } from '../store/replicated/engine.ts';
 import { LogStore } from '../store/replicated/store.ts';
-import { formatOfEvent } from './log-formats.ts';
+import { formatOfEvent } from './stored-fields.ts';
 
 export interface SharedLogOptions {
   readonly config: Config;

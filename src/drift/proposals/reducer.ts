@@ -25,11 +25,6 @@ const KINDS: Readonly<Record<ProposalEvent['type'], string | undefined>> = {
 };
 const ASPECT = 'proposals';
 
-/** Whether an event belongs to this family. */
-export function isProposalEvent(event: { readonly type: string }): event is ProposalEvent {
-  return Object.hasOwn(KINDS, event.type);
-}
-
 /** The event family of proposals, their approvals, and their calls; see {@link ../../store/reducers.ts}. */
 export class ProposalReducer {
   readonly name = 'proposal';

@@ -20,11 +20,6 @@ const KINDS: Readonly<Record<DriftEvent['type'], string | undefined>> = {
 /** The aspects of the state that decisions depend on. Announcements must not hold up an operator. */
 const [DECISIONS, ANNOUNCEMENTS] = ['drift', 'drift_announcements'] as const;
 
-/** Whether an event belongs to this family. */
-export function isDriftEvent(event: { readonly type: string }): event is DriftEvent {
-  return Object.hasOwn(KINDS, event.type);
-}
-
 /** The event family of links, VRF mappings, rules, and what is ignored, declined, or announced; see {@link ../../store/reducers.ts}. */
 export class DriftReducer {
   readonly name = 'drift';

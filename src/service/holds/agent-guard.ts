@@ -6,6 +6,7 @@ import type { NetworkUpdated, Origin, PoolEvent, ReservationAdded } from '../../
 import { heldForOf } from '../../pool/hold.ts';
 import type { Network } from '../../pool/network.ts';
 import { hostOf, type Reservation } from '../../pool/reservation.ts';
+import { supports } from '../../store/formats.ts';
 import type { Store } from '../../store/store.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { CommitHolds } from './commit-holds.ts';
@@ -14,13 +15,6 @@ import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addre
 import { decideExposed, withoutExposed } from './host-addresses.ts';
 import { withInheritedLinks } from './inherited-links.ts';
 import { isHostless, ServingHosts, type ServingHostsOptions } from './serving-hosts.ts';
-
-/** From this format of a cluster's log on, all nodes keep epochs and make the same holds. */
-const GUARDED_FORMAT = 7;
-/** From this format on, all nodes keep links. */
-const LINKED_FORMAT = 8;
-/** From this format on, all nodes find an agent's network by its former CIDR, and keep what the agent reports about its growth. */
-const RESIZING_FORMAT = 9;
 
 export interface AgentGuardOptions extends ServingHostsOptions {
   readonly store: Pick<Store, 'sharedFormat'>;
@@ -52,17 +46,17 @@ export class AgentGuard {
 
   /** Whether the store can keep links, which a node of an earlier release would drop. */
   get #canLink(): boolean {
-    return (this.#store.sharedFormat ?? Infinity) >= LINKED_FORMAT;
+    return supports(this.#store, 'links');
   }
 
   /** Whether all nodes let agents follow a resize. */
   get followsResizes(): boolean {
-    return (this.#store.sharedFormat ?? Infinity) >= RESIZING_FORMAT;
+    return supports(this.#store, 'guests');
   }
 
   /** Whether a cluster has a node of an earlier release. */
   get hasEarlierNode(): boolean {
-    return (this.#store.sharedFormat ?? Infinity) < GUARDED_FORMAT;
+    return !supports(this.#store, 'epochs');
   }
 
   /** Whether an address would be held if it were released or if it expired, whichever node of a cluster decided that. */

@@ -3,7 +3,8 @@ import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { hex32 } from '../../net/hex.ts';
 import type { DomainEvent, EventSink, ReducersSnapshot } from '../reducers.ts';
-import { corruptError, FAMILIES_VERSION, FORMAT_VERSION, newerVersionError } from './codec/format.ts';
+import { FORMATS } from '../formats.ts';
+import { corruptError, FORMAT_VERSION, newerVersionError } from './codec/format.ts';
 import { REPLACING } from './file.ts';
 import { ioError, publish, snapshotName } from './folder.ts';
 import { blocksOf, type Line } from './codec/lines.ts';
@@ -207,7 +208,7 @@ function readHead(bytes: Buffer, file: string): FullHead {
   const value = parse(`${bytes.toString('utf8')}]}`);
   if (typeof value?.v === 'number' && value.v > FORMAT_VERSION) throw newerVersionError(file, value.v);
   const { v, seq, chain } = value ?? {};
-  const families = Number(v) < FAMILIES_VERSION ? [] : value?.families;
+  const families = Number(v) < FORMATS.families.journal ? [] : value?.families;
   if (value?.snapshot !== 'ippool' || typeof seq !== 'number' || typeof chain !== 'string' || !areTexts(families)) {
     throw corruptError(file, 0, 'header', 'the first line of the snapshot cannot be read');
   }

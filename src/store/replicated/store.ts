@@ -137,9 +137,9 @@ export class LogStore implements ReplicatedStore {
     if (this.#state !== 'open') throw unavailable('this node is starting or has stopped');
     if (this.#options.readsOnly) throw unavailable(READS_ONLY);
     if (this.#isDisputed) throw unavailable(DISPUTED);
-    const { formatOfEvent } = this.#options;
-    const early = events.find((event) => (formatOfEvent?.(event) ?? 1) > this.#replica.format);
-    if (early)
+    const { formatOfEvent, format = FORMAT } = this.#options;
+    const shared = this.#replica.format;
+    if (shared < format && events.some((event) => (formatOfEvent?.(event) ?? 1) > shared))
       throw unavailable('some nodes run an older version that does not support this kind of change: upgrade them');
     await this.#writer.commit(unitOf(events, this.#options.reducers, this.#replica.position));
   }

@@ -85,6 +85,13 @@ const EXPECTED: Readonly<Record<string, Readonly<Record<keyof typeof TYPES | 'hi
     networks: 'e55fc607252e43dd7e88469f5718fe92ff02369fdf76cc0d86d0a1bf14017c60',
     reservations: 'cd3a343d30410aa43b1ce419996c770c2a700a7ba3123cfde7dac9ae9042133e',
   },
+  'fixture-v9': {
+    networks: '0e00b6ffbfc1c047637fe634a242098f6ff464a05a1bb1d077c88146f51c81ca',
+    reservations: 'd520cf0a03e854e87821f775795deacfc11b91b7af8144223de2cbd17243549e',
+    allocations: '0f6a10958345a65fd1f3f43c06fba22b4ba5d8184b89f69a5314f9c6455f714c',
+    cooling: NOTHING,
+    history: 'c7bee528b27e0293fdb26d9a170d5e1c60aa7198397a4aca30452a44f24dd0e7',
+  },
 };
 
 /** Whether a start converts this fixture. */

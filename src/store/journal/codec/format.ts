@@ -1,38 +1,20 @@
 import { crc32 } from 'node:zlib';
 import { hex32 } from '../../../net/hex.ts';
 import { PoolError } from '../../../errors.ts';
+import { NEWEST } from '../../formats.ts';
 import type { DomainEvent } from '../../reducers.ts';
 import { FastEncoder } from './fast-encode.ts';
 
 /*
  * A journal is a text file with one JSON object per line:
  *
- *   {"v":8,"journal":"ippool","base":0,"prev":"00000000","created":"2026-…","crc":"5f1c…"}      header
+ *   {"v":9,"journal":"ippool","base":0,"prev":"00000000","created":"2026-…","crc":"5f1c…"}      header
  *   {"seq":1,"event":{"type":"network_added",…},"g":99,"crc":"8d02…"}                           record
  *   {"seq":2,"event":{…},"more":true,"g":231,"crc":"…"}                                         first of a commit of two
  *   {"seq":3,"event":{…},"g":231,"crc":"…"}                                                     last of that commit
  *
  *   v     format version; a larger one than ours is refused. A smaller one is read and never appended to: the journal goes
- *         on in a new file of our version, with a snapshot
- *           1  networks and single addresses
- *           2  the same lines; more event types, which a program for format 1 would read wrongly
- *           3  the same lines; events of several families (see store/reducers.ts), also within one commit. A snapshot names
- *              the families that have events in it. Events of networks may have `vrf` (absent: `default`)
- *           4  the same lines; members that a program for format 3 would ignore, and so read another state. Events of
- *              allocations may have `id` (absent: derived from address and time), events of an import `created_at` and
- *              `allocated_at` (absent: `at`). Allocations may have `host` and `migrating_to`: without them, a release from
- *              another host would free the address of a running VM
- *           5  the same lines. Networks may have `unique_mac`: without it, a second VM would get the MAC of the first.
- *              They may have metadata (`meta`) and `pools`, which a change by an earlier program would remove, and a `status` beside `drain`.
- *              Allocations may have `allocated_by`, for the quotas of tokens: a program that ignores it refuses tokens too
- *           6  the same lines. Allocations may have `epoch`, and hosts the marks of their machine: a program for format 5 would
- *              drop both, and then accept late requests and clones. A hold may lie inside the reservation of a user, where that
- *              program would overlook it. A reserved network may have `expires_at`, a reservation `owner`, and an account `labels`
- *           7  the same lines. Allocations may have `linked_uuid`: a program for format 6 would drop it, and their guests would lose
- *              their addresses
- *           8  the same lines; the event `guests_reported`. With `gateway_on_link`, a gateway may lie outside its network, which a
- *              program for format 7 would take for damage. It would also ignore `fixed_macs` and other new members of `meta`,
- *              the `held_macs` of a hold, and the `unserved` NICs of a host
+ *         on in a new file of our version, with a snapshot. All versions have the same lines; store/formats.ts lists them
  *   base  number of the last record before this file; the first record here is base + 1
  *   prev  crc of that record, which chains the files together
  *   seq   number of the record, without gaps
@@ -45,9 +27,7 @@ import { FastEncoder } from './fast-encode.ts';
  */
 
 /** The newest format that this program reads, and the one that it writes. */
-export const FORMAT_VERSION = 8;
-/** The first format in which a snapshot names its families. */
-export const FAMILIES_VERSION = 3;
+export const FORMAT_VERSION: number = NEWEST.journal;
 
 const CRC_FIELD = ',"crc":"';
 /** `,"crc":"01234567"}` */

@@ -1,0 +1,44 @@
+import type { Store } from './store.ts';
+
+/**
+ * The formats of stored data, oldest first, each named after what it added. `journal` is the version of a journal, snapshot, or backup,
+ * and `log` is the version of a cluster's log. A released row never changes. compose/stored-fields.ts assigns each stored field to a row.
+ */
+export const FORMATS = {
+  addresses: { journal: 1, log: 1 },
+  /** Ranges, reservations, and leases. */
+  leases: { journal: 2, log: 1 },
+  /** VRFs, and events of several families. A snapshot names its families. */
+  families: { journal: 3, log: 1 },
+  /** The IDs and times that an import keeps, and the host of an allocation. */
+  imports: { journal: 4, log: 1 },
+  /** Unique MACs, metadata, pools, and the status of a network. */
+  metadata: { journal: 5, log: 1 },
+  /** Containers, tokens, tenants, and sessions. */
+  access: { journal: 5, log: 2 },
+  /** Webhooks, accounts, jobs, cluster members, plans, renumberings, splits, and merges. */
+  system: { journal: 5, log: 3 },
+  /** Providers, their resources, and drift. */
+  providers: { journal: 5, log: 4 },
+  /** Proposals, their policies, and their calls. */
+  proposals: { journal: 5, log: 5 },
+  hosts: { journal: 5, log: 6 },
+  /** Epochs, and the marks of a machine. A served address is also held if it expires, names no host, or is reserved. */
+  epochs: { journal: 6, log: 7 },
+  /** Links between VMs and domains. */
+  links: { journal: 7, log: 8 },
+  /** Reports about guests, routed addresses, and more settings for guests. Agents follow a resize. */
+  guests: { journal: 8, log: 9 },
+  /** The kind of a reservation. */
+  kinds: { journal: 9, log: 10 },
+} as const;
+
+export type Format = keyof typeof FORMATS;
+
+/** The format that this program writes. */
+export const NEWEST = FORMATS.kinds;
+
+/** Whether a store accepts the fields of a format. A cluster accepts them once all of its nodes know the format. */
+export function supports({ sharedFormat = NEWEST.log }: Pick<Store, 'sharedFormat'>, format: Format): boolean {
+  return sharedFormat >= FORMATS[format].log;
+}
