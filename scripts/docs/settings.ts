@@ -36,7 +36,10 @@ const STORED = `The network \`default\` is stored with its gateway, exclusions, 
 - A setting that you omit keeps its stored value.
 - A setting that is unchanged since the last start does not override a change made through the API. The log shows both values.
 - A setting that has changed since the last start replaces the stored value. A VM keeps an address that becomes excluded.
-- A different \`--network\` or \`--gateway\` than at the last start is refused.
+- A different \`--network\` or \`--gateway\` than at the last start is refused, unless it matches the stored network. To change them, run
+  \`ippool network resize default\` or \`ippool network update default\` first.
+- If the data does not tell what \`--network\` was at the last start, a part of the stored network is accepted with a warning, and has no effect.
+  That also applies to the nodes of a cluster after a resize, so you can update their flags one at a time.
 - If you delete the network through the API, it stays deleted until \`--network\` names it again.`;
 
 export function settingsPage(): string {

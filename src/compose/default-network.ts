@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { type Config, DEFAULT_STICKY, DEFAULT_STRATEGY } from '../config/config.ts';
 import { clusterBackend } from '../config/cluster-backend.ts';
 import { formatAddress } from '../net/address.ts';
-import { contains, firstHost, formatCidr } from '../net/cidr.ts';
+import { type Cidr, contains, firstHost, formatCidr, overlaps } from '../net/cidr.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { decideAddNetwork, decideUpdateNetwork } from '../pool/decide/network.ts';
 import { PoolError } from '../errors.ts';
@@ -47,28 +47,39 @@ export class DefaultNetwork {
    * @throws PoolError `data_mismatch`
    */
   accept(origin: Origin, isEmpty: boolean): void {
-    const { network: setting, gateway, data } = this.#config;
+    const { network: setting, gateway } = this.#config;
     const known = this.network;
     if (!known) {
       if (isEmpty || setting) this.#create(origin);
       return;
     }
+    const start = new StartSettings(this.#config, known);
+    if (setting && !isSameNetwork(setting, known, start)) {
+      const cidr = formatCidr(setting);
+      const resize = `ippool network resize ${known.id} --cidr ${cidr}`;
+      throw this.#mismatch(known, `--network ${cidr}`, overlaps(known.cidr, setting) ? resize : undefined);
+    }
+    if (gateway && gateway.value !== known.gateway && !start.isUnchanged('gateway')) {
+      const ip = formatAddress(gateway.family, gateway.value);
+      throw this.#mismatch(known, `--gateway ${ip}`, `ippool network update ${known.id} --gateway ${ip}`);
+    }
+  }
+
+  /** @param command changes the stored network to match the flag, if that is possible */
+  #mismatch(known: Network, flag: string, command: string | undefined): PoolError {
+    const { place, setting } = clusterBackend(this.#config) ?? {
+      place: resolve(this.#config.data),
+      setting: '--data folder',
+    };
     const stored = `${known.cidrText} with gateway ${known.gatewayText ?? 'none'}`;
-    const isOther = setting && !contains(known.cidr, setting); // an operator may have enlarged it
-    const isGatewayStored = gateway === undefined || gateway.value === known.gateway;
-    if (!isOther && (isGatewayStored || new StartSettings(this.#config, known).isUnchanged('gateway'))) return;
-    const flag = isOther
-      ? `--network ${formatCidr(setting)}`
-      : `--gateway ${gateway ? formatAddress(gateway.family, gateway.value) : ''}`;
-    const shared = clusterBackend(this.#config);
-    const [place, remedy] = shared
-      ? [shared.place, `another ${shared.setting}`]
-      : [resolve(data), 'another --data folder'];
-    throw new PoolError(
-      'data_mismatch',
-      `${place} belongs to ${stored}, which conflicts with ${flag}: omit the flag to keep the stored network, or use ${remedy}`,
-      { network: known.cidrText, gateway: known.gatewayText },
-    );
+    const remedy =
+      command === undefined
+        ? `omit the flag to keep the stored network, or use another ${setting}`
+        : `omit the flag to keep the stored network. To change the network, start without the flag and run: ${command}`;
+    return new PoolError('data_mismatch', `${place} belongs to ${stored}, which conflicts with ${flag}: ${remedy}`, {
+      network: known.cidrText,
+      gateway: known.gatewayText,
+    });
   }
 
   /**
@@ -128,7 +139,7 @@ export class DefaultNetwork {
       sticky_seconds: sticky,
       cooldown_seconds: cooldown,
       unique_mac: this.#needsUniqueMacs(DEFAULT_VRF),
-      flags: new StartSettings(this.#config).flags,
+      flags: new StartSettings({ ...this.#config, network: cidr }).flags,
     };
     return asFlags(() => decideAddNetwork(this.#pool, DEFAULT_NETWORK_ID, spec, origin));
   }
@@ -137,6 +148,13 @@ export class DefaultNetwork {
   #needsUniqueMacs(vrf: string): true | undefined {
     return this.#config.dnsmasq?.vrf === vrf || undefined;
   }
+}
+
+/** Whether `--network` names the stored network, at its present size or at the size that it had before a resize through the API. */
+function isSameNetwork(flag: Cidr, known: Network, start: StartSettings): boolean {
+  if (formatCidr(flag) === known.cidrText) return true;
+  if (start.isUnchanged('network')) return overlaps(known.cidr, flag);
+  return !start.knowsLastNetwork && contains(known.cidr, flag);
 }
 
 /** The setting behind each field of a network. */

@@ -1,22 +1,31 @@
+import { clusterBackend } from '../config/cluster-backend.ts';
 import type { Config } from '../config/config.ts';
 import { formatAddress } from '../net/address.ts';
+import { formatCidr } from '../net/cidr.ts';
 import { formatRange, normalizeRanges } from '../net/range.ts';
 import type { Network } from '../pool/network.ts';
 
-type Name = 'gateway' | 'exclude' | 'strategy' | 'sticky' | 'cooldown';
+type Name = 'network' | 'gateway' | 'exclude' | 'strategy' | 'sticky' | 'cooldown';
 type Texts = Readonly<Partial<Record<Name, string>>>;
 
 /**
- * The settings of `serve` for an existing network. The network stores those of its last start. One that has not changed
- * since then yields to what an operator has set through the API; a changed one replaces it.
+ * The settings of `serve` for an existing network. The network records the settings of the last start. A setting that has not changed
+ * since then yields to what an operator has set through the API, and a changed setting replaces it.
+ *
+ * `--network` never changes an existing network. A cluster records it only when it creates the network: after a resize, the nodes may get
+ * the new value one at a time, and must not lock each other out.
  */
 export class StartSettings {
   readonly #current: Texts;
   readonly #before: Texts;
   readonly #stored: Texts;
+  readonly #isClusterRestart: boolean;
 
-  constructor({ gateway, exclude, strategy, sticky, cooldown }: Config, network?: Network) {
+  constructor(config: Config, network?: Network) {
+    const { network: cidr, gateway, exclude, strategy, sticky, cooldown } = config;
+    this.#isClusterRestart = network !== undefined && clusterBackend(config) !== undefined;
     this.#current = {
+      ...(cidr && { network: formatCidr(cidr) }),
       ...(gateway && { gateway: formatAddress(gateway.family, gateway.value) }),
       ...(exclude && { exclude: listOf(normalizeRanges(exclude).map(formatRange)) }),
       ...(strategy && { strategy }),
@@ -26,6 +35,7 @@ export class StartSettings {
     this.#before = network?.settings.flags ?? {};
     this.#stored = network
       ? {
+          network: network.cidrText,
           gateway: network.gatewayText ?? 'none',
           exclude: listOf(network.settings.excluded),
           strategy: network.settings.strategy,
@@ -35,10 +45,17 @@ export class StartSettings {
       : {};
   }
 
-  /** What the network stores; undefined: nothing. A setting that this start does not have stays. */
+  /** The settings to record, if any. A setting that this start omits keeps its recorded value. */
   get flags(): Readonly<Record<string, string>> | undefined {
-    const flags = { ...this.#before, ...this.#current };
+    const { network: _, ...others } = this.#current;
+    const flags = { ...this.#before, ...(this.#isClusterRestart ? others : this.#current) };
     return Object.keys(flags).length === 0 ? undefined : flags;
+  }
+
+  /** Whether the data tells with which `--network` this server started last. */
+  get knowsLastNetwork(): boolean {
+    const { network } = this.#before;
+    return this.#isClusterRestart ? network === this.#stored.network : network !== undefined;
   }
 
   /** Whether a setting is the same as at the last start that had it. */
@@ -51,6 +68,8 @@ export class StartSettings {
     return (Object.keys(this.#current) as Name[]).flatMap((name) => {
       const [current, stored] = [this.#current[name], this.#stored[name]];
       if (stored === undefined || current === stored) return [];
+      if (name === 'network')
+        return `--network ${current} has no effect: ippool allocates from the stored network ${stored}. Update the flag, or omit it`;
       return this.isUnchanged(name)
         ? `--${name} ${current} has no effect: it was changed to ${stored} through the API`
         : `--${name} ${current} replaces ${stored}`;

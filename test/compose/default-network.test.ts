@@ -68,6 +68,50 @@ describe('a change through the API', () => {
   });
 });
 
+describe('--network at a later start', () => {
+  const flag = (text: string, more: Partial<Config> = {}) => ({ network: cidr(text), ...more });
+
+  it('is refused if it names a part of the network, or a larger one, and the error names the command that resizes', () => {
+    for (const first of [flag('172.16.0.0/24'), {}]) {
+      const site = restarts();
+      site.start(first);
+      for (const text of ['172.16.0.128/25', '172.16.0.0/23']) {
+        const message = new RegExp(`ippool network resize default --cidr ${text}`);
+        assert.throws(() => site.start(flag(text)), { code: 'data_mismatch', message });
+      }
+    }
+  });
+
+  for (const resized of ['10.1.0.0/23', '10.1.0.0/25']) {
+    it(`may stay or follow when the API has resized a /24 to ${resized}`, () => {
+      const site = restarts();
+      site.start(flag('10.1.0.0/24'));
+      site.change({ cidr: cidr(resized) });
+      assert.match(site.start(flag('10.1.0.0/24')).log.join(), /has no effect/);
+      assert.deepEqual(site.start(flag(resized)).log, []);
+      assert.throws(() => site.start(flag('10.1.0.0/24')), { code: 'data_mismatch' });
+    });
+  }
+
+  it('is recorded, with a warning, if the data does not say what it was', () => {
+    const site = restarts();
+    site.start(flag('10.1.0.0/24'));
+    site.change({ flags: {} });
+    assert.match(site.start(flag('10.1.0.128/25')).log.join(), /has no effect/);
+    assert.throws(() => site.start(flag('10.1.0.0/25')), { code: 'data_mismatch' });
+  });
+
+  it('may differ between the nodes of a cluster once the network has grown', () => {
+    const site = restarts();
+    const node = (text: string) => site.start(flag(text, { etcd: ['http://127.0.0.1:1'] }));
+    node('10.1.0.0/24');
+    assert.throws(() => node('10.1.0.128/25'), { code: 'data_mismatch' });
+    site.change({ cidr: cidr('10.1.0.0/22') });
+    assert.deepEqual(node('10.1.0.0/22').log, []);
+    for (const text of ['10.1.0.0/24', '10.1.0.0/23']) assert.match(node(text).log.join(), /has no effect/);
+  });
+});
+
 describe('the network of serve', () => {
   it('may have been enlarged since the first start', () => {
     start('10.0.0.0/23', '10.0.0.0/24').accept(ORIGIN, false);
@@ -90,7 +134,11 @@ describe('the network of serve', () => {
     assert.equal(start(undefined, undefined).settle(ORIGIN, true).length, 1);
     assert.equal(start(undefined, undefined).settle(ORIGIN, false).length, 0);
     assert.equal(start(undefined, '10.0.0.0/24').settle(ORIGIN, false).length, 1);
-    assert.deepEqual(start('10.0.0.0/24', '10.0.0.0/24').settle(ORIGIN, false), []);
+    const recorded = start('10.0.0.0/24', '10.0.0.0/24').settle(ORIGIN, false);
+    assert.deepEqual(
+      recorded.map(({ type }) => type),
+      ['network_updated'],
+    );
   });
 
   it('may be a loopback network only in data that exists', () => {
