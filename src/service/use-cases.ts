@@ -389,7 +389,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     ovn: ovnUseCases({ ...allocating, keepDeletedMs }),
     imports: new Imports({ ...allocating, atOnce, destructions, realized: table.realizations.all }),
     exports: new Exports({ reducers, transactions, visibility }),
-    backups: new Backups({ reducers, history: store.history, position, transactions }),
+    backups: new Backups({ reducers, store, position, transactions }),
     tokens: new Tokens({ tokens, store, transactions, changes, visibility, random }),
     addressCounts: new AddressCounts({ visibility, tenants: tokens.tenants }),
     counters,

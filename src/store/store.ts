@@ -47,6 +47,8 @@ export interface Store {
   barrier(): Promise<void>;
   /** For readiness probes; never touches the disk or the network. */
   health(): StoreHealth;
+  /** False while the files of the history are gone, and only the state in memory is left. Absent: that cannot happen. */
+  hasHistory?(): boolean;
   /** Finishes the commits that are under way, then releases all resources. Later commits reject with `store_unavailable`. */
   close(): Promise<void>;
 }

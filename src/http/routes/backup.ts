@@ -4,12 +4,18 @@ import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { LINES_TYPE } from '../ndjson.ts';
 import { respondText } from '../respond.ts';
+import { addWarnings } from '../warning.ts';
+
+const HISTORY_LOST =
+  'This backup has the whole state but no history, because the journal was deleted, moved, or replaced';
 
 /** @param version of this ippool, which the backup names */
 export function backupHandlers(backups: Backups, version: string): Handlers<typeof BACKUP_OPERATIONS> {
   return {
     'GET /api/v1/backup': async (ctx, { query: { history = true } }) => {
-      respondText(ctx, LINES_TYPE, await backups.backup(scopeOf(ctx), version, history));
+      const isLost = history && !backups.hasHistory();
+      if (isLost) addWarnings(ctx, HISTORY_LOST);
+      respondText(ctx, LINES_TYPE, await backups.backup(scopeOf(ctx), version, history && !isLost));
     },
   };
 }

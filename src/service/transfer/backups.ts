@@ -1,13 +1,13 @@
 import { PoolError } from '../../errors.ts';
 import { backupLines } from '../../store/backup/write.ts';
 import type { Reducers } from '../../store/reducers.ts';
-import type { History } from '../../store/history.ts';
+import type { Store } from '../../store/store.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 
 export interface BackupsOptions {
   readonly reducers: Pick<Reducers, 'snapshot'>;
-  readonly history: Pick<History, 'after'>;
+  readonly store: Pick<Store, 'history' | 'hasHistory'>;
   /** That of the last delivery that was applied. */
   readonly position: () => string;
   readonly transactions: Transactions;
@@ -19,6 +19,11 @@ export class Backups {
 
   constructor(options: BackupsOptions) {
     this.#options = options;
+  }
+
+  /** Whether a backup can include the history. It cannot after the data folder of a running server was deleted or replaced. */
+  hasHistory(): boolean {
+    return this.#options.store.hasHistory?.() ?? true;
   }
 
   /**
@@ -33,14 +38,14 @@ export class Backups {
       const text = `${scope.actor} cannot back up: a backup contains the networks and tokens of all tenants`;
       throw new PoolError('forbidden', text);
     }
-    const { reducers, history, position, transactions } = this.#options;
+    const { reducers, store, position, transactions } = this.#options;
     await transactions.latest();
     return backupLines({
       application,
       created: new Date(transactions.now()).toISOString(),
       position: position(), // in the same turn as the state
       snapshot: reducers.snapshot(),
-      history: withHistory ? history.after() : undefined,
+      history: withHistory ? store.history.after() : undefined,
     });
   }
 }

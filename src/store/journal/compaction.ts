@@ -142,18 +142,23 @@ export class Compaction {
     await this.#retention.archive(index);
   }
 
-  /** Retries a compaction later when there was no room: the journal is complete without it. Rethrows other errors. */
+  /**
+   * Retries a compaction later if there was no room, or if someone has removed its files. Rethrows other errors, which end the process.
+   * After a removal, the process may have the only copy of the state.
+   */
   async #postpone(error: unknown): Promise<void> {
     if (this.#abort.signal.aborted) return;
-    if (!isFull(error) && !isOutOfDescriptors(error)) throw error;
+    const { code: errno } = error as NodeJS.ErrnoException;
+    const isRemoved = errno === 'ENOENT';
+    if (!isRemoved && !isFull(error) && !isOutOfDescriptors(error)) throw error;
     const { dir, log } = this.#options;
     this.#postponed = true;
     setTimeout(() => (this.#postponed = false), RETRY_MS).unref();
-    log(
-      'warn',
-      { errno: (error as NodeJS.ErrnoException).code },
-      'no space to compact the journal: it continues to grow',
-    );
+    if (isRemoved) {
+      log('warn', { errno }, 'cannot compact the journal: files were removed from the data folder');
+      return;
+    }
+    log('warn', { errno }, 'no space to compact the journal: it continues to grow');
     try {
       await deleteUnfinished(dir, await listFolder(dir));
     } catch (left) {

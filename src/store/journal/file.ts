@@ -1,4 +1,4 @@
-import { close, constants, fdatasync, ftruncate, open, write } from 'node:fs';
+import { type BigIntStats, close, constants, fdatasync, fstatSync, ftruncate, lstatSync, open, write } from 'node:fs';
 import { ioError } from './folder.ts';
 
 const { O_APPEND, O_CREAT, O_DSYNC, O_NOFOLLOW, O_RDWR, O_TRUNC } = constants;
@@ -11,16 +11,17 @@ export const REPLACING = O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW;
 export const LOCKING = O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW;
 
 /**
- * A file that is appended to. It uses callbacks because fs/promises costs several times as much CPU per call, and never the
- * synchronous calls, which block the event loop for as long as the disk takes.
+ * A file that is appended to. It uses callbacks because fs/promises costs several times as much CPU per call, and never writes
+ * synchronously, which would block the event loop for as long as the disk takes.
  *
  * The file is opened with O_DSYNC, so each write is followed by its own fdatasync (open(2)): the same disk work with one
  * thread-pool call instead of two.
  */
 export class AppendFile {
-  /** For error messages. Changes when the file is renamed. */
+  /** Where the next start looks for this file. Update it after a rename. */
   path: string;
   readonly #fd: number;
+  #opened: BigIntStats | undefined;
   /** Where the next byte goes. */
   position: number;
 
@@ -40,6 +41,22 @@ export class AppendFile {
         else resolve(new AppendFile(path, fd, position));
       });
     });
+  }
+
+  /**
+   * Whether the path still leads to this file, and the file ends at the position. Do not call it during a write.
+   *
+   * The call is synchronous, because the kernel answers from its cache for an open file. It uses BigInt, because overlay file systems
+   * have inode numbers above 2^53.
+   */
+  isInPlace(): boolean {
+    try {
+      const opened = (this.#opened ??= fstatSync(this.#fd, { bigint: true }));
+      const { dev, ino, size } = lstatSync(this.path, { bigint: true });
+      return dev === opened.dev && ino === opened.ino && Number(size) === this.position;
+    } catch {
+      return false; // The next start could not reach the file either.
+    }
   }
 
   /** Writes all bytes at the position, durably, and advances it. After an error, some of them may have been written. */

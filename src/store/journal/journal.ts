@@ -40,11 +40,14 @@ interface Commit extends LogCommit {
   readonly reject: (error: PoolError) => void;
 }
 
-type State = 'closed' | 'open' | 'full' | 'dead';
+type State = 'closed' | 'open' | 'full' | 'displaced' | 'dead';
 
 const REASONS: Readonly<Record<State, string>> = {
   open: 'ok',
   full: 'the disk is full',
+  displaced:
+    'the journal was deleted, moved, or replaced while ippool was running. Do not restart ippool before you have saved its state ' +
+    'with: ippool backup FILE. See docs/operate/data-folder.md',
   dead: 'the disk failed',
   closed: 'not open',
 };
@@ -57,6 +60,9 @@ const FULL_BATCH = 32;
  *
  * One batch is written at a time. All commits that arrive meanwhile form the next batch and share its sync. There is no
  * timer to wait for, and a commit to an idle journal is written at once.
+ *
+ * Linux lets a process write to a file that has been deleted or replaced, so the path is checked before each batch, and every second.
+ * A journal that is no longer in its place refuses commits. The process keeps running, because it may have the only copy of the state.
  */
 export class Journal implements Store {
   readonly #options: JournalOptions;
@@ -82,6 +88,7 @@ export class Journal implements Store {
     this.#options = options;
     this.history = new JournalHistory(options.dir, async () => {
       await this.backlog.pending; // a search must find every commit that has been acknowledged
+      if (!this.hasHistory()) throw new PoolError('store_unavailable', `Cannot read the history: ${REASONS.displaced}`);
       return this.#committed;
     });
   }
@@ -96,6 +103,7 @@ export class Journal implements Store {
       await this.#load(lock);
       this.#lock = lock;
       this.#state = 'open';
+      this.#probe = setInterval(() => this.#probeIfIdle(), PROBE_MS).unref();
     } catch (error) {
       await lock.close();
       throw openError(dir, error);
@@ -127,10 +135,15 @@ export class Journal implements Store {
     return this.#loading ? { ...health, progress: this.#loading } : health;
   }
 
+  hasHistory(): boolean {
+    if (!this.#running) this.#checkPlace();
+    return this.#state !== 'displaced';
+  }
+
   async close(): Promise<void> {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
-    clearTimeout(this.#probe);
+    clearInterval(this.#probe);
     this.#run(() => this.#drain());
     while (this.#running) await this.#running;
     await this.backlog.pending;
@@ -209,6 +222,10 @@ export class Journal implements Store {
   }
 
   async #write(log: Log, batch: readonly Commit[]): Promise<void> {
+    if (!this.#checkPlace()) {
+      for (const { reject } of batch) reject(unavailable(REASONS.displaced));
+      return;
+    }
     let { seq } = log;
     try {
       const written = log.append(batch, this.backlog);
@@ -242,7 +259,7 @@ export class Journal implements Store {
 
   async #rotate(): Promise<void> {
     const [compaction, log] = [this.#compaction, this.#log];
-    if (!compaction || !log) return;
+    if (!compaction || !log || !this.#checkPlace()) return;
     try {
       this.#log = await compaction.rotate(log);
       this.#committed = endOf(this.#log, log);
@@ -256,16 +273,32 @@ export class Journal implements Store {
       this.#state = 'full';
       this.#options.log('warn', error.details, 'the disk is full: refusing changes, serving reads');
     }
-    // Readiness keeps commits away while the disk is full, so a probe has to find out.
-    clearTimeout(this.#probe);
-    this.#probe = setTimeout(() => this.#run(() => this.#probeRoom()), PROBE_MS).unref();
+  }
+
+  /** Returns whether the next start would read what is written now, and updates the state. Do not call it during a write. */
+  #checkPlace(): boolean {
+    const { dir, log } = this.#options;
+    const isInPlace = this.#log?.isInPlace() ?? false;
+    if (isInPlace && this.#state === 'displaced') {
+      this.#state = 'open';
+      log('info', { dir }, 'the journal is back in its place: accepting changes');
+    } else if (!isInPlace && (this.#state === 'open' || this.#state === 'full')) {
+      this.#state = 'displaced';
+      log('error', { dir }, `refusing changes: ${REASONS.displaced}`);
+    }
+    return isInPlace;
+  }
+
+  /** Keeps the readiness up to date while no commits arrive, as when a load balancer avoids a server that is not ready. */
+  #probeIfIdle(): void {
+    if (this.#running) return;
+    this.#checkPlace();
+    if (this.#state === 'full') this.#run(() => this.#probeRoom());
   }
 
   async #probeRoom(): Promise<void> {
-    if (this.#state !== 'full') return;
     try {
       if (await this.#log?.hasRoom()) this.#hasRoom();
-      else this.#full(new PoolError('storage_full', REASONS.full));
     } catch (error) {
       this.#die(error);
     }
@@ -274,7 +307,6 @@ export class Journal implements Store {
   #hasRoom(): void {
     if (this.#state !== 'full') return;
     this.#state = 'open';
-    clearTimeout(this.#probe);
     this.#options.log('info', {}, 'the disk has space again: accepting changes');
   }
 

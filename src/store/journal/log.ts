@@ -111,6 +111,11 @@ export class Log {
     return this.#file.position;
   }
 
+  /** Whether the next start would read what is appended now; see {@link AppendFile.isInPlace}. */
+  isInPlace(): boolean {
+    return this.#file.isInPlace();
+  }
+
   /** The index for searches of the history; undefined: it has to be made from the file. Call it after the last append is indexed. */
   index(): SegmentIndex | undefined {
     const { base, seq: last_seq, bytes, places } = this;

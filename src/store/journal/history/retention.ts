@@ -8,7 +8,7 @@ import { makeIndex, readIndex, type SegmentIndex, writeIndex } from './index-fil
 
 export interface RetentionOptions {
   readonly dir: string;
-  readonly log: (level: 'info' | 'warn', facts: Record<string, unknown>, message: string) => void;
+  readonly log: (level: 'info' | 'warn' | 'error', facts: Record<string, unknown>, message: string) => void;
   /** Milliseconds since 1970. */
   readonly now: () => number;
   /** How long the history is kept, in milliseconds. The two generations of the journal are kept in any case. */

@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { appendFileSync, cpSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { parseCidr } from '../../../src/net/cidr.ts';
+import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
+import { Place, type Session } from './place.ts';
+
+const ORIGIN = { at: 1, actor: 'a', request_id: 'r' };
+const JOURNAL = 'journal-0.jsonl';
+
+function add(session: Session, n: number): Promise<void> {
+  return session.commit(...decideAddNetwork(session.pool, `n${n}`, { cidr: parseCidr(`10.${n}.0.0/24`)! }, ORIGIN));
+}
+
+function replaceWithCopy(path: string): void {
+  renameSync(path, `${path}.old`);
+  cpSync(`${path}.old`, path, { recursive: true });
+}
+
+const ACCIDENTS: Record<string, (place: Place) => void> = {
+  'its folder is deleted': ({ dir }) => rmSync(dir, { recursive: true }),
+  'its folder is replaced with a copy': ({ dir }) => replaceWithCopy(dir),
+  'it is deleted': (place) => rmSync(place.path(JOURNAL)),
+  'it is replaced with a copy': (place) => replaceWithCopy(place.path(JOURNAL)),
+  'an older copy is written over it': (place) => truncateSync(place.path(JOURNAL), 100),
+  'another process appends to it': (place) => appendFileSync(place.path(JOURNAL), '{}\n'),
+};
+
+describe('an open journal', () => {
+  for (const [name, happen] of Object.entries(ACCIDENTS)) {
+    it(`refuses changes, and keeps its state, after ${name}`, async (t) => {
+      const place = await Place.make(t);
+      const session = await place.open();
+      await add(session, 1);
+      const state = session.state();
+      happen(place);
+      await assert.rejects(add(session, 2), { code: 'store_unavailable' });
+      await assert.rejects(add(session, 3), { code: 'store_unavailable' });
+      await assert.rejects(session.journal.history.after()[Symbol.asyncIterator]().next(), {
+        code: 'store_unavailable',
+      });
+      assert.equal(session.journal.health().writable, false);
+      assert.deepEqual([session.state(), session.fatal], [state, []]);
+      assert.equal(session.logs.filter((line) => line.includes('ippool backup')).length, 1);
+    });
+  }
+
+  it('notices without a change that its folder was moved, and that it is back', async (t) => {
+    t.mock.timers.enable({ apis: ['setInterval'] });
+    const place = await Place.make(t);
+    const session = await place.open();
+    renameSync(place.dir, `${place.dir}.moved`);
+    t.mock.timers.tick(1000);
+    assert.equal(session.journal.health().writable, false);
+    renameSync(`${place.dir}.moved`, place.dir);
+    t.mock.timers.tick(1000);
+    assert.equal(session.journal.health().writable, true);
+    await add(session, 1);
+    await session.close();
+    assert.deepEqual((await place.open()).state(), session.state());
+  });
+
+  it('does not end the process when its folder is deleted just before a compaction', async (t) => {
+    const place = await Place.make(t);
+    const onBatch = () => rmSync(place.dir, { recursive: true });
+    const session = await place.open({ compactBytes: 1, compactRatio: 0, onBatch });
+    await add(session, 1);
+    await assert.rejects(add(session, 2), { code: 'store_unavailable' });
+    assert.deepEqual(session.fatal, []);
+  });
+
+  it('does not end the process when its folder is deleted during a snapshot', { timeout: 60_000 }, async (t) => {
+    const place = await Place.make(t);
+    let ended: (how: unknown) => void;
+    const outcome = new Promise((resolve) => (ended = resolve));
+    const log = (level: string, { errno }: { errno?: unknown }) => level === 'warn' && errno && ended(errno);
+    const session = await place.open({ compactBytes: 1, compactRatio: 0, log, fatal: (error) => ended(error) }, () => {
+      rmSync(place.dir, { recursive: true });
+      return [];
+    });
+    await add(session, 1);
+    assert.equal(await outcome, 'ENOENT');
+  });
+});
