@@ -83,6 +83,11 @@ describe('the rules of dependency-cruiser', () => {
     for (const empty of ['service/core', 'service/cloud', 'http']) write(`${empty}/empty.ts`, 'export type A = 1;');
     write('service/allocations/type.ts', "import type { A } from '../cloud/empty.ts';", 'room-allocations');
     write('service/core/dynamic.ts', "await import('../../http/empty.ts');", 'layer-service');
+    for (const [index, feature] of ['drift', 'plan', 'provider', 'guest', 'system/hosts'].entries()) {
+      write(`${feature}/empty.ts`, 'export type A = 1;');
+      write(`service/core/feature-${index}.ts`, `import '../../${feature}/empty.ts';`, 'core-without-features');
+      write(`pool/feature-${index}.ts`, `import '../${feature}/empty.ts';`, 'core-without-features', 'layer-pool');
+    }
     write('service/loose.ts', "import './core/empty.ts';", 'unknown-room');
     write('other/a.ts', "import '../http/empty.ts';", 'unknown-layer');
     write('pool/node.ts', "import 'node:fs';", 'layer-pool');
