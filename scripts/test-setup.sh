@@ -76,6 +76,7 @@ install_all() {
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
   # These come last, because they fail in a shallow checkout.
+  cached release-8ca1b2e1 build_release 8ca1b2e1
   cached release-568267cc build_release 568267cc
   cached npm-568267cc install_release release-568267cc
   cached release-8af07f0 build_release 8af07f0
