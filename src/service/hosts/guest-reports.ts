@@ -6,8 +6,8 @@ import type { DhcpFault, GuestAddress, GuestsReported, RefusedStart } from '../.
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { requireRegistered } from './access.ts';
+import type { LocalRequest } from './domain.ts';
 import type { Agent, IdentityOptions } from './identity.ts';
-import type { LocalRequest } from './local-declaration.ts';
 
 /** How many stored addresses a report checks for removal: twice as many as it can add. */
 const SWEEP = 400;

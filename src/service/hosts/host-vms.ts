@@ -12,13 +12,15 @@ import type { Scope } from '../core/scope.ts';
 import { affectedOf, type VmChanges } from '../vms/changes.ts';
 import { isLinked, isSameAllocation } from '../vms/vm.ts';
 import { requireHost, requireRegistered } from './access.ts';
+import { domainOf, type LocalRequest } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import type { GuestReports } from './guest-reports.ts';
 import { type Agent, type IdentityOptions, recordingConflicts } from './identity.ts';
 import { matchesOf, refuseFormerId, refuseUnchecked } from './linking.ts';
-import { declarationFor, domainOf, type LocalDeclarationOptions, type LocalRequest } from './local-declaration.ts';
+import { declarationFor } from './local-declaration.ts';
 import { type LocalVm, LocalVms, renewalOf } from './local-vm.ts';
 import { decideLostHolds, type RequestedAddress } from './lost-holds.ts';
+import type { LocalDeclarationOptions } from './situation.ts';
 
 /** Names the VM that an agent changes. */
 interface Subject {

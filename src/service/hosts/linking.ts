@@ -10,23 +10,13 @@ import { heldAt, heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import { livingRivalOf } from '../vms/placement.ts';
 import { epochOf, isLinked, isSameAllocation } from '../vms/vm.ts';
-import type { LocalVms, LocalVmsOptions } from './local-vm.ts';
-import type { ResolvedNic } from './nic-names.ts';
+import type { Domain } from './domain.ts';
+import type { LocalVmsOptions } from './local-vm.ts';
 
 export interface LinkingOptions extends LocalVmsOptions {
   readonly history: Pick<History, 'search'>;
   /** The host on which a MAC was last seen as a local guest, if that is known. */
   readonly lastHostOf?: ((network: Network, mac: string) => string | undefined) | undefined;
-}
-
-/** A domain that an agent reports. */
-export interface Domain {
-  readonly id: string;
-  readonly local: LocalVms;
-  readonly nics: readonly ResolvedNic[];
-  readonly force: boolean;
-  /** Whether the agent registers it again after a restore. The backup may then name any host. */
-  readonly isRestored: boolean;
 }
 
 /** An address that has a MAC of a domain, and does not belong to that domain yet. */
@@ -125,41 +115,6 @@ export function refuseUnchecked(scope: Scope, domain: Domain, checked: readonly 
   throw new PoolError('conflict', 'Another request has just assigned a MAC of this domain: try again', {
     field: 'mac',
   });
-}
-
-/**
- * Hosts know a linked VM only by its UUID. An agent that served the VM before it was linked would register it again under its other ID.
- *
- * @param all the allocations that an ID finds
- * @throws PoolError `host_mismatch`
- */
-export function refuseUserId({ id, local }: Domain, all: readonly LocatedAllocation[]): void {
-  const linked = all.find((each) => isLinked(each) && !isOfGuest(each.allocation, id))?.allocation;
-  if (!linked) return;
-  const text = `${id} is linked to a domain: report the VM under the UUID of that domain`;
-  throw new PoolError('host_mismatch', text, { field: 'vm_id', vm_id: id, host: linked.attributes.host ?? local.name });
-}
-
-/**
- * Tenants choose IDs independently, so a link must not spread to another tenant's VM with the same ID.
- *
- * @param linked the allocations of the domain's VM
- * @param namesakes the allocations with that VM's ID in the realms of the reported NICs
- * @throws PoolError `host_mismatch`
- */
-export function refuseNamesake(
-  { realms }: LinkingOptions,
-  linked: readonly LocatedAllocation[],
-  namesakes: readonly LocatedAllocation[],
-): void {
-  const tenants = linked.flatMap(({ network }) => realms.tenantOf(network) ?? []);
-  const other = namesakes.find(({ network }) => {
-    const tenant = realms.tenantOf(network);
-    return tenant !== undefined && tenants.length > 0 && !tenants.includes(tenant);
-  });
-  if (!other) return;
-  const text = `Another VM has the ID ${other.allocation.vm_id} in ${other.network.cidrText}: enter one of the two under another ID`;
-  throw new PoolError('host_mismatch', text, { field: 'vm_id' });
 }
 
 /** A VM has a domain if it is linked, if an agent has started it, or if it is on a host under a UUID. */

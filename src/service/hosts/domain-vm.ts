@@ -1,0 +1,91 @@
+// Finds the VM that a domain stands for: the one with its ID, or the one to which it is or will be linked.
+import { PoolError } from '../../errors.ts';
+import { isOfGuest } from '../../pool/link.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { foldVm } from '../../pool/uuid.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Declaration } from '../vms/declaration.ts';
+import { isLinked } from '../vms/vm.ts';
+import { type Domain, networksOfNics } from './domain.ts';
+import { allocationsToLink, type LinkingOptions } from './linking.ts';
+
+export interface DomainVm {
+  /** How a declaration names the VM. */
+  readonly subject: Pick<Declaration, 'vmId' | 'link'>;
+  /** What the domain has after this request, apart from new addresses. It includes allocations on other hosts. */
+  readonly allocations: readonly LocatedAllocation[];
+  /** The allocations that this request links to the domain. */
+  readonly joining: readonly LocatedAllocation[];
+  /** For a linked VM, everything under the user's ID, including the NICs that the domain has lost. */
+  readonly entered: readonly LocatedAllocation[];
+}
+
+/** @throws PoolError `host_mismatch`, `mac_taken` */
+export function vmOf(options: LinkingOptions, scope: Scope, domain: Domain): DomainVm {
+  const own = ownAllocationsOf(options, scope, domain);
+  const joining = allocationsToLink(options, scope, domain, own);
+  const allocations = [...own, ...joining];
+  const vmId = (joining[0] ?? own.find(isLinked))?.allocation.vm_id;
+  if (vmId === undefined) return { subject: { vmId: domain.id }, allocations, joining, entered: [] };
+  const entered = inRealmsOf(options, domain, options.finder.onAnyHost(scope, { vmId }));
+  refuseNamesake(options, own.length > 0 ? own : joining, entered);
+  return { subject: { vmId, link: { uuid: foldVm(domain.id), allocations } }, allocations, joining, entered };
+}
+
+/** Keeps the allocations that are in the realm of a reported NIC. */
+export function inRealmsOf(
+  { realms }: LinkingOptions,
+  { nics }: Domain,
+  all: readonly LocatedAllocation[],
+): LocatedAllocation[] {
+  const keys = networksOfNics(nics).map((network) => realms.keyOf(network));
+  return all.filter(({ network }) => keys.includes(realms.keyOf(network)));
+}
+
+/** The same ID in another tenant's networks is another VM, unless the host already serves those addresses to this domain. */
+function ownAllocationsOf(options: LinkingOptions, scope: Scope, domain: Domain): LocatedAllocation[] {
+  const { finder, realms } = options;
+  const { id, local, nics } = domain;
+  const networks = [...networksOfNics(nics), ...local.allocationsOf(id).map(({ network }) => network)];
+  const tenants = networks.map((network) => realms.tenantOf(network));
+  const found = finder
+    .onAnyHost(scope, { vmId: id })
+    .filter(({ network }) => tenants.includes(realms.tenantOf(network)));
+  refuseUserId(domain, inRealmsOf(options, domain, found));
+  return found.filter(({ allocation }) => isOfGuest(allocation, id));
+}
+
+/**
+ * Hosts know a linked VM only by its UUID. An agent that served the VM before it was linked would register it again under its other ID.
+ *
+ * @param all the allocations that an ID finds
+ * @throws PoolError `host_mismatch`
+ */
+function refuseUserId({ id, local }: Domain, all: readonly LocatedAllocation[]): void {
+  const linked = all.find((each) => isLinked(each) && !isOfGuest(each.allocation, id))?.allocation;
+  if (!linked) return;
+  const text = `${id} is linked to a domain: report the VM under the UUID of that domain`;
+  throw new PoolError('host_mismatch', text, { field: 'vm_id', vm_id: id, host: linked.attributes.host ?? local.name });
+}
+
+/**
+ * Tenants choose IDs independently, so a link must not spread to another tenant's VM with the same ID.
+ *
+ * @param linked the allocations of the domain's VM
+ * @param namesakes the allocations with that VM's ID in the realms of the reported NICs
+ * @throws PoolError `host_mismatch`
+ */
+function refuseNamesake(
+  { realms }: LinkingOptions,
+  linked: readonly LocatedAllocation[],
+  namesakes: readonly LocatedAllocation[],
+): void {
+  const tenants = linked.flatMap(({ network }) => realms.tenantOf(network) ?? []);
+  const other = namesakes.find(({ network }) => {
+    const tenant = realms.tenantOf(network);
+    return tenant !== undefined && tenants.length > 0 && !tenants.includes(tenant);
+  });
+  if (!other) return;
+  const text = `Another VM has the ID ${other.allocation.vm_id} in ${other.network.cidrText}: enter one of the two under another ID`;
+  throw new PoolError('host_mismatch', text, { field: 'vm_id' });
+}

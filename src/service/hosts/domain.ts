@@ -1,0 +1,55 @@
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Scope } from '../core/scope.ts';
+import { findResized } from './bindings.ts';
+import type { LocalVms, LocalVmsOptions } from './local-vm.ts';
+import type { LocalNic, ResolvedNic } from './nic-names.ts';
+
+/** What an agent reports about a VM. */
+export interface LocalRequest {
+  readonly vmId: string;
+  readonly hostname?: string | undefined;
+  readonly nics: readonly LocalNic[];
+  /**
+   * `start` and `migrate` list all NICs of the host's networks, and `attach` some. `recover` lists addresses that the host serves
+   * and the pool has lost. `link` lists the NICs of a stopped domain, and only links it.
+   */
+  readonly reason: 'start' | 'migrate' | 'attach' | 'recover' | 'link';
+  readonly force: boolean;
+  /** The epoch that the agent has seen last. Older agents and other programs send none. */
+  readonly epoch: number | undefined;
+}
+
+/** A domain that an agent reports. */
+export interface Domain {
+  readonly id: string;
+  readonly local: LocalVms;
+  readonly nics: readonly ResolvedNic[];
+  readonly force: boolean;
+  /** Whether the agent registers it again after a restore. The backup may then name any host. */
+  readonly isRestored: boolean;
+}
+
+/** @throws PoolError `network_not_found` */
+export function domainOf(
+  { visibility }: LocalVmsOptions,
+  scope: Scope,
+  local: LocalVms,
+  request: LocalRequest,
+): Domain {
+  const nics = request.nics.map((nic) => {
+    const vrf = nic.vrf ?? DEFAULT_VRF;
+    const current = (text: string) =>
+      visibility.findNetwork(scope, text, vrf)
+        ? text
+        : (findResized(visibility, scope, { text, vrf }, local.served.all)?.cidrText ?? text);
+    const networks = [...new Set(nic.networks.map(current))];
+    return { ...nic, vrf, networks, resolved: networks.map((text) => visibility.resolveNetwork(scope, text, vrf)) };
+  });
+  const isRestored = request.reason === 'recover' && local.awaited === 'this_host';
+  return { id: request.vmId, local, nics, force: request.force, isRestored };
+}
+
+export function networksOfNics(nics: readonly ResolvedNic[]): Network[] {
+  return nics.flatMap(({ resolved }) => resolved);
+}

@@ -1,0 +1,71 @@
+// Decides whether a host may register addresses that it serves and the pool has lost.
+import { PoolError } from '../../errors.ts';
+import { isOnHost } from '../../pool/decide/host.ts';
+import { addedRangeAdvice } from '../../pool/growth.ts';
+import { guestIdOf } from '../../pool/link.ts';
+import { isSameVm } from '../../pool/normalize.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import type { Scope } from '../core/scope.ts';
+import { heldAt, isReservedByUser } from '../holds/held-addresses.ts';
+import { staleRequestError } from './epoch.ts';
+import type { ResolvedNic } from './nic-names.ts';
+import type { LocalDeclarationOptions, Situation, Terms } from './situation.ts';
+
+/** A recovery is not a start, so it keeps the epoch that the agent remembers. After a restore, the higher epoch gets the VM. */
+export function termsOfRecovery({ hosts }: LocalDeclarationOptions, _scope: Scope, situation: Situation): Terms {
+  const { local, request, nics, holders, isOrphan, stored } = situation;
+  const { vmId, epoch: sent } = request;
+  const lead = sent === undefined || stored === undefined ? 0 : sent - stored;
+  const restoredAt = hosts.all.get(local.name)?.report.restored_at;
+  const [holder] = holders;
+  if (restoredAt === undefined) {
+    if (lead < 0) throw staleRequestError(vmId, sent ?? 0, stored ?? 0);
+    for (const nic of nics) refuseReserved(vmId, nic);
+  } else if (lead < 0 && holder !== undefined) {
+    const text = `${vmId} has started on host ${holder} since it ran on ${local.name}: stop it on ${local.name}`;
+    throw new PoolError('host_mismatch', text, { field: 'host', vm_id: vmId, host: holder });
+  } else if (lead === 0) refuseRegistered(hosts, restoredAt, situation);
+  const force = request.force || isOrphan || (restoredAt !== undefined && holder !== undefined);
+  const epoch = stored === undefined ? 0 : Math.max(stored, sent ?? 0);
+  return { report: { host: local.name }, force, epoch: epoch === 0 ? undefined : epoch };
+}
+
+/**
+ * If epochs cannot decide after a restore, a host overrules what the backup says about a VM, but not another host that has
+ * registered the VM since. Either of the two may have an outdated cache.
+ *
+ * @param restoredAt milliseconds since 1970
+ */
+function refuseRegistered(hosts: HostTable, restoredAt: number, { local: { name }, existing }: Situation): void {
+  for (const { network, allocation } of existing) {
+    const { vm_id, allocated_at, attributes } = allocation;
+    const { host } = attributes;
+    if (host === undefined || isOnHost(attributes, name) || !hosts.serves(host, network.id)) continue;
+    if (allocated_at < restoredAt) continue;
+    const text =
+      `Host ${host} has also registered ${vm_id} after the restore. If the VM runs there, stop it on ${name}; ` +
+      `otherwise run ippool vm move ${vm_id} --to ${name} --force`;
+    throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host });
+  }
+}
+
+/**
+ * An earlier release leaves no hold when it releases a reserved address. That looks like a loss to the agent, which must not undo it.
+ */
+function refuseReserved(vmId: string, { resolved, ips = [] }: ResolvedNic): void {
+  for (const network of resolved) {
+    for (const ip of ips) {
+      const offset = network.offsetOf(ip);
+      if (offset === undefined || !isReservedByUser(network, offset)) continue;
+      const allocation = network.byOffset(offset);
+      const guestId = allocation ? guestIdOf(allocation) : heldAt(network, offset)?.owner.vm_id;
+      if (guestId !== undefined && isSameVm(guestId, vmId)) continue;
+      const advice = addedRangeAdvice(
+        network.reservationIndex.fromGrowth.filter(({ first, last }) => first <= offset && offset <= last),
+      );
+      const text =
+        advice === undefined ? `${ip} was released, and is reserved` : `${ip} is not available yet: ${advice}`;
+      throw new PoolError('address_reserved', text, { ip, network: network.id });
+    }
+  }
+}

@@ -1,0 +1,68 @@
+import { PoolError } from '../../errors.ts';
+import { isOnHost } from '../../pool/decide/host.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Declaration } from '../vms/declaration.ts';
+import { epochOf } from '../vms/vm.ts';
+import type { Domain, LocalRequest } from './domain.ts';
+import { type DomainVm, inRealmsOf, vmOf } from './domain-vm.ts';
+import type { LinkingOptions } from './linking.ts';
+import { belongsTo, type LocalVms } from './local-vm.ts';
+import type { ResolvedNic } from './nic-names.ts';
+
+export interface LocalDeclarationOptions extends LinkingOptions {
+  readonly transactions: Transactions;
+}
+
+/** A request, and what the pool knows about its VM. */
+export interface Situation {
+  readonly local: LocalVms;
+  readonly request: LocalRequest;
+  readonly nics: readonly ResolvedNic[];
+  readonly vm: DomainVm;
+  /** The allocations of the VM in the realms of these NICs, on any host. */
+  readonly existing: readonly LocatedAllocation[];
+  /** The other hosts that have some of them. */
+  readonly holders: readonly string[];
+  /** Whether all of these hosts were declared dead. */
+  readonly isOrphan: boolean;
+  /** The epoch of the VM; undefined while the store cannot keep epochs. */
+  readonly stored: number | undefined;
+}
+
+/** What the reason of a request adds to its declaration. */
+export type Terms = Pick<Declaration, 'report' | 'source' | 'force' | 'epoch'>;
+
+/** @throws PoolError as {@link vmOf} */
+export function situationOf(options: LinkingOptions, scope: Scope, domain: Domain, request: LocalRequest): Situation {
+  const { hosts, agents } = options;
+  const { id, local, nics } = domain;
+  const vm = vmOf(options, scope, domain);
+  const existing = inRealmsOf(options, domain, vm.allocations);
+  const holders = existing.flatMap(({ allocation: { attributes } }) =>
+    attributes.host === undefined || isOnHost(attributes, local.name) ? [] : [attributes.host],
+  );
+  const isOrphan = holders.length > 0 && holders.every((holder) => hosts.isDead(holder));
+  const localEpoch = local.allocationsOf(id).length > 0 ? (local.epochOf(id) ?? 0) : 0;
+  const stored = agents.hasEpochs ? Math.max(epochOf(existing), localEpoch) : undefined;
+  const situation = { local, request, nics, vm, existing, holders, isOrphan, stored };
+  const isFirstLink = vm.joining.length === vm.allocations.length;
+  if (scope.host !== undefined && !isFirstLink) refuseStranger(hosts, situation);
+  return situation;
+}
+
+/**
+ * The token of a host may take a VM that is not its own only if it knows both the ID and a MAC of that VM, and only from a host
+ * that has an agent, too. The MACs of the host's own addresses do not count, because it may have added them itself.
+ */
+function refuseStranger(hosts: HostTable, { local: { name }, nics, existing, holders }: Situation): void {
+  if (existing.length === 0 || (holders.length === 0 && belongsTo(name, existing))) return;
+  const knowsMac = existing.some(
+    ({ allocation: { attributes } }) => !isOnHost(attributes, name) && nics.some(({ mac }) => mac === attributes.mac),
+  );
+  if (knowsMac && holders.every((holder) => hosts.all.has(holder))) return;
+  const text = `This VM has addresses that the token of ${name} cannot take over: assign the VM to ${name} with a token that is not limited to a host`;
+  throw new PoolError('host_mismatch', text, { field: 'vm_id' });
+}

@@ -1,0 +1,102 @@
+// Decides whether a guest may run on a host: at a start, at an incoming migration, and when it gets a NIC.
+import { PoolError } from '../../errors.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import type { Scope } from '../core/scope.ts';
+import { placedOn } from '../holds/serving-hosts.ts';
+import { placementOf } from '../vms/placement.ts';
+import { networksOfNics } from './domain.ts';
+import { nextEpoch, staleRequestError } from './epoch.ts';
+import { formerHostsOf } from './holds.ts';
+import type { ResolvedNic } from './nic-names.ts';
+import type { LocalDeclarationOptions, Situation, Terms } from './situation.ts';
+
+export function termsOfStart(options: LocalDeclarationOptions, scope: Scope, situation: Situation): Terms {
+  if (!situation.request.force) refuseSecondStart(options.hosts, situation);
+  return inNextEpoch(options, scope, situation, termsOnHost(situation));
+}
+
+/** A hypervisor may report the NICs of a start, or of an incoming migration, one by one. */
+export function termsOfAttachment(options: LocalDeclarationOptions, scope: Scope, situation: Situation): Terms {
+  const { local, existing } = situation;
+  const isIncoming = existing.some(({ allocation }) => allocation.attributes.migrating_to === local.name);
+  return isIncoming
+    ? inNextEpoch(options, scope, situation, termsOnHost(situation))
+    : termsOfStart(options, scope, situation);
+}
+
+export function termsOfMigration(options: LocalDeclarationOptions, scope: Scope, situation: Situation): Terms {
+  const source = situation.request.force ? undefined : sourceOfMigration(options.hosts, situation);
+  const report = { host: situation.local.name, migrating: true };
+  return inNextEpoch(options, scope, situation, { ...termsOnHost(situation), report, source });
+}
+
+function termsOnHost({ local, request, isOrphan }: Situation): Terms {
+  return { report: { host: local.name }, force: request.force || isOrphan };
+}
+
+/** @throws PoolError `stale_request` if the VM has started or moved since the agent last saw it */
+function inNextEpoch(
+  { transactions }: LocalDeclarationOptions,
+  scope: Scope,
+  { request, existing, stored }: Situation,
+  terms: Terms,
+): Terms {
+  const { vmId, epoch: sent } = request;
+  if (stored === undefined) return terms;
+  if (sent !== undefined && sent < stored) {
+    // If the request would be refused in any epoch, that refusal is the more useful one.
+    placementOf({ ...scope, host: undefined }, { vmId, nics: [], ...terms }, existing);
+    throw staleRequestError(vmId, sent, stored);
+  }
+  return { ...terms, epoch: nextEpoch(stored, sent, transactions.now()) };
+}
+
+/** A host that is awaited after a restore may be running any VM, whatever the backup says. */
+export function refuseAwaited(hosts: HostTable, name: string, nics: readonly ResolvedNic[]): void {
+  if (hosts.isAwaited(name)) {
+    const text = `A backup was restored, and the agent on ${name} has not registered all its VMs again: see ippool host show ${name}`;
+    throw new PoolError('agents_pending', text, { host: name });
+  }
+  const network = networksOfNics(nics).find((each) => hosts.awaitsAnyIn([each]));
+  if (!network) return;
+  const text =
+    `A backup was restored, and this VM may be running on a host of ${network.cidrText} whose agent has not registered its VMs again. ` +
+    'See ippool host list; start the agents that are offline, or declare their hosts dead';
+  throw new PoolError('agents_pending', text, { network: network.id });
+}
+
+/**
+ * The guest may be running on a host that the pool does not name as its holder: at the other end of a migration whose outcome has
+ * not been reported, or on a host for which a released address is still held.
+ */
+function refuseSecondStart(hosts: HostTable, situation: Situation): void {
+  const { local, request, existing } = situation;
+  const migrating = existing.flatMap(({ allocation: { attributes } }) =>
+    attributes.migrating_to === undefined ? [] : placedOn(attributes).filter((host) => !hosts.isDead(host)),
+  );
+  const host = [...migrating, ...rivalsOf(hosts, situation)].find((other) => other !== local.name);
+  if (host === undefined) return;
+  const text = `${request.vmId} may be running on host ${host}: wait until its agent has reported, or set force if the VM does not run there`;
+  throw new PoolError('host_mismatch', text, { field: 'host', vm_id: request.vmId, host });
+}
+
+/**
+ * A migration that fails returns the VM to its source, so the pool must know that host. Older agents are not refused, because they
+ * would not wait.
+ *
+ * @returns the source, unless the addresses of the VM name it
+ */
+function sourceOfMigration(hosts: HostTable, situation: Situation): string | undefined {
+  const { local, request, existing, stored } = situation;
+  const targets = existing.flatMap(({ allocation }) => allocation.attributes.migrating_to ?? []);
+  const rivals = targets.length > 0 || stored !== 0 ? [] : rivalsOf(hosts, situation);
+  const awaited = rivals.length > 1 ? rivals : targets.filter((target) => target !== local.name);
+  if (awaited.length === 0 || request.epoch === undefined) return rivals[0];
+  const text = `It is not known yet on which host ${request.vmId} runs: wait until the agent on ${awaited.join(' and ')} has reported, or declare a host dead that is off`;
+  throw new PoolError('host_mismatch', text, { field: 'host', vm_id: request.vmId, awaited });
+}
+
+function rivalsOf(hosts: HostTable, { local, request, nics }: Situation): string[] {
+  const networks = networksOfNics(nics);
+  return formerHostsOf(hosts, request.vmId, networks).filter((host) => host !== local.name);
+}
