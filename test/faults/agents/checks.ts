@@ -18,6 +18,7 @@ export class Checks {
     const { grants } = service.ledger;
     // An outsider stops using an address when its lease expires or a restore loses it.
     for (const [ip, id] of outsiders) if (grants.get(ip)?.vmId !== id) outsiders.delete(ip);
+    this.#site.observe();
     exceptions.update();
     this.#checkGuests(guests);
     // While a restore waits for a host, the pool gives out no address.

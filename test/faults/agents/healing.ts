@@ -322,5 +322,6 @@ function living({ machines }: Site): Machine[] {
 }
 
 function act(site: Site, name: string, action: Action): Promise<string> {
+  if (name.startsWith('remedy ')) site.stage.count(name.replace(' ', ': '));
   return perform(site, 'step', `healing, ${name}`, action);
 }

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import { summaryOf } from './refusals/summary.ts';
 import { runRange } from './suite.ts';
 
 const USAGE = `Usage: node --import tsx test/faults/agents/main.ts [--seeds A-B] [--trace | --quiet]
@@ -14,6 +15,7 @@ const { user, system } = process.cpuUsage(began);
 const seeds = last - first + 1;
 if (seeds > 1)
   for (const what of [...counts.keys()].sort()) console.log(`${String(counts.get(what)).padStart(9)} ${what}`);
+for (const line of summaryOf(counts)) console.log(line);
 for (const [kind, failed] of failures) console.log(`${failed.length} failed with "${kind}": ${failed.join(' ')}`);
 const passed = seeds - [...failures.values()].flat().length;
 console.log(`${passed} of ${seeds} seeds passed, with ${Math.round((user + system) / 1000 / seeds)} ms of CPU each`);

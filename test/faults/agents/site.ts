@@ -1,11 +1,13 @@
 import { Client } from '../../../src/client/client.ts';
 import type { DomainEvent } from '../../../src/store/reducers.ts';
+import { Contact } from './contact.ts';
 import { Exceptions } from './exceptions.ts';
 import type { Guest } from './guest.ts';
 import { SERVER } from './host/agent-run.ts';
 import { Machine } from './host/machine.ts';
 import type { Domain } from './libvirt/domain.ts';
 import { drawProfile, enteredIdOf, type Profile, type Vm } from './profile.ts';
+import { Judge } from './refusals/judge.ts';
 import { Link } from './service/link.ts';
 import type { Routes } from './service/routes.ts';
 import { Service } from './service/service.ts';
@@ -23,6 +25,8 @@ export class Site {
   readonly profile: Profile;
   readonly service: Service;
   readonly exceptions: Exceptions;
+  readonly contact = new Contact(this);
+  readonly judge: Judge;
   readonly machines: Machine[] = [];
   /** Every VM on every machine, whether libvirt has it there or not. */
   readonly spots: Spot[] = [];
@@ -42,6 +46,7 @@ export class Site {
     this.profile = drawProfile(stage);
     this.service = new Service(stage, routes);
     this.exceptions = new Exceptions(this);
+    this.judge = new Judge(this);
     this.#link = new Link(stage, this.service, 'operator');
     this.admin = this.#clientOf(undefined);
   }
@@ -52,6 +57,12 @@ export class Site {
     for (const { machine, domain } of this.spots)
       if (domain.qemu?.guest) guests.push({ machine, domain, guest: domain.qemu.guest });
     return guests;
+  }
+
+  /** Call it after each step and each commit, and as time passes. */
+  observe(): void {
+    this.contact.update();
+    this.judge.update();
   }
 
   nameOf(vmId: string): string {

@@ -35,6 +35,8 @@ export class Domain {
   qemu: Qemu | undefined;
   /** What `virsh domstate --reason` says while it is shut off. */
   reason: 'saved' | 'migrated' | 'ended' | 'unknown' = 'unknown';
+  /** When its process last ended, other than by a power cut; virtual milliseconds. */
+  stoppedAt = -Infinity;
   managed: Image | undefined;
   snapshots: Snapshot[] = [];
   /** The file of `virsh save`, about which libvirt knows nothing. */

@@ -90,7 +90,7 @@ export class Daemon {
   async stop(domain: Domain, reason: Domain['reason'], detail?: string): Promise<void> {
     const { vm } = domain;
     const qemu = domain.qemu!;
-    [qemu.phase, qemu.guest] = ['stopping', undefined];
+    [qemu.phase, qemu.guest, domain.stoppedAt] = ['stopping', undefined, this.now];
     await this.#locked(domain, runReleaseHook(this.#machine, vm.uuid, domainXml(vm, qemu.nics, qemu.ticket)));
     [domain.qemu, domain.reason] = [undefined, reason];
     if (!domain.persistent && !domain.hidden) domain.snapshots = [];

@@ -74,6 +74,21 @@ export class Ledger {
     );
   }
 
+  /** Whether a host was declared dead. Only a dead host can be deleted from the list. */
+  isDead(host: string): boolean {
+    const known = this.#states.hosts.all.get(host);
+    return !known || known.death !== undefined;
+  }
+
+  /** The hardware that is on record for a host. */
+  marksOf(host: string): readonly string[] | undefined {
+    return this.#states.hosts.all.get(host)?.report.machine;
+  }
+
+  freeIn(name: string): number {
+    return Number([...this.#pool.networks].find(({ settings }) => settings.name === name)!.available);
+  }
+
   isReportedUnserved(host: string, mac: string): boolean {
     return this.#states.hosts.all.get(host)?.report.unserved?.some((nic) => nic.mac === mac) ?? false;
   }

@@ -29,10 +29,12 @@ export function step<T>(
 }
 
 /** Runs an action, and notes it in the trace. @returns its outcome */
-export async function perform({ stage }: Site, kind: 'step' | 'fault', name: string, action: Action): Promise<string> {
+export async function perform(site: Site, kind: 'step' | 'fault', name: string, action: Action): Promise<string> {
+  const { stage } = site;
   const text = `${name.toUpperCase()} ${action.text}`;
   stage.note(kind, text);
   const result = await action.run();
+  site.observe();
   const outcome = typeof result === 'string' ? result : 'done';
   if (typeof result === 'string') stage.note(kind, `${text}: ${outcome}`);
   stage.count(`${name}: ${outcome.split(':')[0]}`);

@@ -18,11 +18,12 @@ export function virsh(spot: Spot, work: Work, remark = ''): Action {
   return { text: describe(spot) + remark, run: () => job([domain], async () => work(machine.libvirt.daemon!, domain)) };
 }
 
-/** As {@link virsh}, for a job that starts a guest. */
-export function launch(site: Site, spot: Spot, work: Work, remark = ''): Action {
+/** As {@link virsh}, for a job that starts a guest. @param image the memory from which it resumes */
+export function launch(site: Site, spot: Spot, work: Work, remark = '', image = spot.domain.managed): Action {
   const starting: Work = async (daemon, domain) => {
     site.exceptions.starts(spot);
-    const outcome = await work(daemon, domain);
+    const nics = image?.guest.nics ?? domain.persistent ?? domain.vm.nics;
+    const outcome = await site.judge.watch({ ...spot, nics, image }, () => work(daemon, domain));
     site.exceptions.starts(spot);
     return outcome;
   };
@@ -34,8 +35,14 @@ export function resume(site: Site, spot: Spot, image: Image): Action | undefined
   const { qemu, snapshots } = spot.domain;
   const snapshot = snapshots.find((each) => each === image);
   if (!isIdle(spot) || spot.domain.hidden || (!snapshot && qemu)) return undefined;
-  if (!snapshot) return launch(site, spot, (daemon, domain) => lifecycle.restore(daemon, domain, image));
-  return launch(site, spot, (daemon, domain) => lifecycle.revert(daemon, domain, snapshot), ` to ${snapshot.name}`);
+  if (!snapshot) return launch(site, spot, (daemon, domain) => lifecycle.restore(daemon, domain, image), '', image);
+  return launch(
+    site,
+    spot,
+    (daemon, domain) => lifecycle.revert(daemon, domain, snapshot),
+    ` to ${snapshot.name}`,
+    image,
+  );
 }
 
 const where = (test: (domain: Domain, site: Site) => unknown) => (site: Site) =>
@@ -119,7 +126,7 @@ export const USERS: readonly Step[] = [
     'start with a failing qemu',
     1,
     where((domain) => isStartable(domain) && !domain.managed),
-    (spot) => virsh(spot, lifecycle.failToStart),
+    (spot, site) => launch(site, spot, lifecycle.failToStart),
   ),
   step('stop', 5, running, (spot) => virsh(spot, lifecycle.stop)),
   step('pause or resume', 1.5, running, (spot) => virsh(spot, pause)),

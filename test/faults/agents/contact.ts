@@ -1,0 +1,48 @@
+import type { Machine } from './host/machine.ts';
+import type { Site } from './site.ts';
+
+/** A request that the network has lost keeps its agent waiting for this long; milliseconds. */
+const TIMEOUT_MS = 15_000;
+/** Enough for an agent to connect to the service and to libvirt, compare all VMs, and report; milliseconds. */
+export const CATCH_UP_MS = 12_000;
+
+/** Knows from the faults, without asking an agent, which machines can talk to the service. All times are virtual milliseconds. */
+export class Contact {
+  readonly #site: Site;
+  /** When the network last failed, for each machine that may still be waiting for a lost request. */
+  readonly #cutOffAt = new Map<Machine, number>();
+  /** When each machine was last unable to report. */
+  readonly #silentAt = new Map<Machine, number>();
+  readonly #caughtUpAt = new Map<Machine, number>();
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  isCutOff(machine: Machine): boolean {
+    return this.#cutOffAt.has(machine);
+  }
+
+  /** Whether the service has other hardware on record for the machine's host. */
+  isStranger({ host, marks }: Machine): boolean {
+    return this.#site.service.ledger.marksOf(host)?.some((mark) => !marks.includes(mark)) ?? false;
+  }
+
+  /** Whether the agent and the service have had time to tell each other everything that happened up to a moment. */
+  hasCaughtUp(machine: Machine, moment: number): boolean {
+    return (this.#caughtUpAt.get(machine) ?? -Infinity) >= moment + CATCH_UP_MS;
+  }
+
+  update(): void {
+    const { now } = this.#site.stage.time;
+    for (const machine of this.#site.machines) {
+      const { link, libvirt, run } = machine;
+      if (!link.isWorking) this.#cutOffAt.set(machine, now);
+      else if (!link.isBusy || now > (this.#cutOffAt.get(machine) ?? 0) + 2 * TIMEOUT_MS)
+        this.#cutOffAt.delete(machine);
+      if (!run?.routes || !libvirt.daemon || this.isCutOff(machine) || this.isStranger(machine))
+        this.#silentAt.set(machine, now);
+      else if (now >= (this.#silentAt.get(machine) ?? 0) + CATCH_UP_MS) this.#caughtUpAt.set(machine, now);
+    }
+  }
+}

@@ -1,0 +1,80 @@
+// The closed list of causes for which ippool may refuse a start. The model confirms a cause from the faults, the guests, and the stored
+// log. It never reads the refusal or an agent's cache. Do not add a cause to make a seed pass.
+import type { Image } from '../libvirt/domain.ts';
+import { enteredIdOf, type Nic } from '../profile.ts';
+import type { Site, Spot } from '../site.ts';
+import type { Past } from './past.ts';
+
+export interface Start extends Spot {
+  readonly nics: readonly Nic[];
+  /** The memory from which the guest resumes. */
+  readonly image: Image | undefined;
+}
+
+type Cause = (start: Start, site: Site, past: Past) => boolean;
+
+/** A refusal with several causes is counted under the first. */
+export const CAUSES: Readonly<Record<string, Cause>> = {
+  'the VM runs on another host': runsElsewhere,
+  'the agent is down': ({ machine }) => !machine.run?.routes,
+  'the machine may be a clone': ({ machine }, { contact }) => contact.isStranger(machine),
+  'the VM belongs to another host': belongsElsewhere,
+  'the service is needed and unreachable': (start, { contact }, past) =>
+    contact.isCutOff(start.machine) && !past.isKnown(start, start.nics),
+  'a host has not reported since a restore': (start, site, past) =>
+    awaitsReport(site, past) && !past.isKnown(start, start.nics),
+  'saved memory has a lost address': hasOutdatedImage,
+  'two VMs have its MAC': hasSecondEntry,
+  'the network is full': isNetworkFull,
+};
+
+function runsElsewhere({ domain }: Start, { guests }: Site): boolean {
+  return guests.some((other) => other.domain.vm === domain.vm && other.domain !== domain);
+}
+
+/** The VM is assigned to another host that was not declared dead, or that host has had no chance to say that the VM has left. */
+function belongsElsewhere({ machine, domain: { vm } }: Start, site: Site, past: Past): boolean {
+  const { machines, service, contact } = site;
+  return machines.some((other) => {
+    if (other.host === machine.host || other.isClone || service.ledger.isDead(other.host)) return false;
+    const { grants, holds } = service.ledger;
+    const isOwn = ({ vmId }: { readonly vmId: string }) => vmId === vm.uuid || vmId === enteredIdOf(vm);
+    if ([...grants.values()].some((grant) => isOwn(grant) && [grant.host, grant.migratingTo].includes(other.host)))
+      return true;
+    const leftAt = past.lastOn(vm, other.host);
+    const isHeld = holds.some((hold) => isOwn(hold) && hold.hosts.includes(other.host));
+    return isHeld && leftAt !== undefined && !contact.hasCaughtUp(other, leftAt);
+  });
+}
+
+/** A host that could have reported is no cause, even if its report conflicts with the backup. */
+function awaitsReport({ machines, service, contact }: Site, { restoredAt }: Past): boolean {
+  const { awaited } = service.ledger;
+  return machines.some(
+    (each) => !each.isClone && awaited.includes(each.host) && !contact.hasCaughtUp(each, restoredAt),
+  );
+}
+
+/** Every snapshot counts, because a hook cannot tell a revert from another start. */
+function hasOutdatedImage({ machine, domain, image }: Start, { service: { ledger } }: Site): boolean {
+  const { uuid } = domain.vm;
+  const isKept = (ip: string) =>
+    ledger.grants.get(ip)?.vmId === uuid ||
+    ledger.holds.some((hold) => hold.ip === ip && hold.vmId === uuid && hold.hosts.includes(machine.host));
+  return [image ?? [], domain.snapshots].flat().some(({ guest }) => !guest.addresses.every(isKept));
+}
+
+/** An operator has imported the VM under a second ID while it has addresses under its UUID. */
+function hasSecondEntry({ domain: { vm }, nics }: Start, { service: { ledger } }: Site): boolean {
+  const isEntered = ledger.grantsOf(enteredIdOf(vm)).some(({ mac }) => nics.some((nic) => nic.mac === mac));
+  return isEntered && ledger.grantsOf(vm.uuid).length > 0;
+}
+
+function isNetworkFull({ nics }: Start, { service: { ledger }, profile }: Site): boolean {
+  const macs = [...ledger.grants.values()].map(({ mac }) => mac);
+  const lacking = nics.filter(({ mac }) => !macs.includes(mac));
+  return profile.networks.some((network) => {
+    const needed = lacking.filter((nic) => nic.network === network).length;
+    return needed > 0 && needed > ledger.freeIn(network.name);
+  });
+}

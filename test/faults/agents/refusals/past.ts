@@ -1,0 +1,80 @@
+import type { Cache } from '../host/cache.ts';
+import type { Domain } from '../libvirt/domain.ts';
+import { enteredIdOf, type Nic, type Vm } from '../profile.ts';
+import type { Ledger } from '../service/ledger.ts';
+import type { Site, Spot } from '../site.ts';
+
+/** What a host was told when the service last let a VM start there. */
+interface Admission {
+  readonly cache: Cache;
+  readonly addresses: Map<Nic, string>;
+}
+
+/** What has happened to the VMs, as far as it can justify a refusal. It never reads an agent's cache. Times are virtual milliseconds. */
+export class Past {
+  restoredAt = -Infinity;
+  readonly #site: Site;
+  /** For each VM, the hosts that have had it since it last started through the service, each with the last moment. */
+  readonly #hosts = new Map<Vm, Map<string, number>>();
+  readonly #admissions = new Map<Domain, Admission>();
+  #ledger: Ledger;
+
+  constructor(site: Site) {
+    this.#site = site;
+    this.#ledger = site.service.ledger;
+  }
+
+  /** When a host last ran a VM or was assigned it. Undefined if it never did, or the VM has started elsewhere since. */
+  lastOn(vm: Vm, host: string): number | undefined {
+    return this.#hosts.get(vm)?.get(host);
+  }
+
+  /** Whether a host knows, without the service, that a VM ran there last and which addresses these NICs have. */
+  isKnown({ domain }: Spot, nics: readonly Nic[]): boolean {
+    return nics.every((nic) => this.#admissions.get(domain)?.addresses.has(nic));
+  }
+
+  /** Call it after a start during which the service could decide. */
+  admitted({ machine, domain }: Spot, nics: readonly Nic[]): void {
+    const grants = this.#ledger.grantsOf(domain.vm.uuid);
+    const addresses = new Map(
+      nics.flatMap((nic) => grants.filter(({ mac }) => mac === nic.mac).map(({ ip }) => [nic, ip] as const)),
+    );
+    this.#admissions.set(domain, { cache: machine.cache, addresses });
+    this.#hosts.delete(domain.vm);
+    this.update();
+  }
+
+  update(): void {
+    const { service, stage, spots } = this.#site;
+    if (this.#ledger !== service.ledger) [this.#ledger, this.restoredAt] = [service.ledger, stage.time.now];
+    for (const spot of spots) {
+      this.#noteHost(spot);
+      this.#reviewAdmission(spot);
+    }
+  }
+
+  #noteHost({ machine: { host }, domain: { vm, qemu } }: Spot): void {
+    const grants = [vm.uuid, enteredIdOf(vm)].flatMap((id) => this.#ledger.grantsOf(id));
+    if (!qemu && !grants.some((grant) => grant.host === host || grant.migratingTo === host)) return;
+    this.#hosts.set(vm, (this.#hosts.get(vm) ?? new Map<string, number>()).set(host, this.#site.stage.time.now));
+  }
+
+  #reviewAdmission({ machine, domain }: Spot): void {
+    const admission = this.#admissions.get(domain);
+    if (!admission) return;
+    const { vm, qemu, persistent } = domain;
+    // An agent that has not seen why a guest stopped must assume that it has migrated.
+    const isWatched = machine.run !== undefined && machine.libvirt.daemon?.isWatchedBy(machine.run.process);
+    const isStopUnseen = !isWatched && this.#site.stage.time.now < domain.stoppedAt + 1000;
+    if (machine.cache !== admission.cache || !domain.isListed || isStopUnseen) this.#admissions.delete(domain);
+    for (const [nic, ip] of admission.addresses) {
+      const { vmId, host, migratingTo } = this.#ledger.grants.get(ip) ?? {};
+      const isOwn = vmId === vm.uuid && host === machine.host && migratingTo === undefined;
+      // A backup may lack the address, but the host still knows it.
+      const isLost = vmId === undefined && this.#ledger.awaited.includes(machine.host);
+      const isPlugged = qemu?.nics.includes(nic) || persistent?.includes(nic);
+      if (!isPlugged || !(isOwn || isLost)) admission.addresses.delete(nic);
+    }
+  }
+}
