@@ -138,7 +138,8 @@ export class Agent {
     const reporter = new Reporter({
       ...shared,
       ownAddresses: () => this.#ownAddresses(),
-      recoveredFrom: () => (this.#reconciler.isSettled ? this.#follower.checkedAfter : undefined),
+      checkedAfter: () => this.#follower.checkedAfter,
+      disputed: () => this.#reconciler.disputed,
       onChange: () => this.#follower.restart(),
     });
     const reconciler = new Reconciler({ ...shared, reporter });

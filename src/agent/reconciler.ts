@@ -1,13 +1,23 @@
 import { Semaphore } from 'async-mutex';
-import type { DhcpEntry, HostVm, HostVmChange } from '../api/schemas/hosts.ts';
+import type { DhcpEntry, DisputedAddress, HostVm, HostVmChange } from '../api/schemas/hosts.ts';
 import { ApiError } from '../client/client.ts';
 import type { HostsClient } from '../client/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
+import { DEFAULT_VRF } from '../net/vrf.ts';
 import { foldVm } from '../pool/uuid.ts';
+import { shellWord } from '../shell-quote.ts';
 import type { AddressBook } from './address-book.ts';
 import { lostOf, withEntries } from './entries.ts';
 import { needlessHolds, unprotectedOf, withPossibleLease } from './memory.ts';
-import { includes, isHome, isRenewalDue, type Remembered, type ServedEntry, type VmRecord } from './record.ts';
+import {
+  includes,
+  isHome,
+  isRenewalDue,
+  type Place,
+  type Remembered,
+  type ServedEntry,
+  type VmRecord,
+} from './record.ts';
 import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
 
@@ -22,6 +32,13 @@ const INCONCLUSIVE: ReadonlySet<string> = new Set([
   'host_conflict',
   'host_not_found',
 ]);
+
+/** Why the service and the record of a VM do not agree. */
+interface Disagreement {
+  readonly problem: string;
+  /** The addresses that the service has not accepted. Undefined: it has not answered. */
+  readonly disputed?: readonly Remembered[];
+}
 
 interface ReconcilerOptions {
   readonly hosts: HostsClient;
@@ -44,7 +61,7 @@ export class Reconciler {
   /** How many reconciliations of each VM are queued or under way. */
   readonly #queued = new Map<string, number>();
   /** The VMs whose last reconciliation has not led to an agreement, each with the reason. */
-  readonly #unsettled = new Map<string, string>();
+  readonly #unsettled = new Map<string, Disagreement>();
   #isClosed = false;
 
   constructor(options: ReconcilerOptions) {
@@ -52,7 +69,7 @@ export class Reconciler {
   }
 
   get problems(): string[] {
-    return [...this.#unsettled.values()];
+    return [...this.#unsettled.values()].map(({ problem }) => problem);
   }
 
   /** Reconciles these VMs and those that need another attempt, unless that is under way. */
@@ -61,9 +78,16 @@ export class Reconciler {
     await Promise.all(due.map((id) => this.reconcile(id)));
   }
 
-  /** Whether the service has every address that this host serves. */
-  get isSettled(): boolean {
-    return !this.#isClosed && this.#queued.size + this.#unsettled.size === 0;
+  /** The addresses that guests of this host may have, and that the service has not accepted. Undefined while that is not known. */
+  get disputed(): DisputedAddress[] | undefined {
+    if (this.#isClosed || this.#queued.size > 0) return undefined;
+    const all: DisputedAddress[] = [];
+    for (const [vm_id, { disputed }] of this.#unsettled) {
+      // The hypervisor may yet show that no guest needs the address.
+      if (!disputed || !this.#options.records.areChecked) return undefined;
+      all.push(...disputed.map((address) => ({ vm_id, ...requestedOf(address) })));
+    }
+    return all;
   }
 
   /** Whether the attempt to get a new VM from the service has failed. */
@@ -86,13 +110,16 @@ export class Reconciler {
     const attempt = async (record: VmRecord) => {
       if (this.#isClosed) return;
       const isKnown = hint !== undefined && JSON.stringify(hint) === JSON.stringify(record.view);
-      const problem =
+      const disagreement =
         isKnown && !this.hasWork(record)
           ? undefined
-          : await this.#settle(record).catch((error: unknown) => `VM ${id}: ${(error as Error).message}`);
-      if (problem !== undefined && problem !== this.#unsettled.get(id)) this.#options.log.warn(problem);
-      if (problem === undefined) this.#unsettled.delete(id);
-      else this.#unsettled.set(id, problem);
+          : await this.#settle(record).catch((error: unknown) => ({
+              problem: `VM ${id}: ${(error as Error).message}`,
+            }));
+      if (disagreement && disagreement.problem !== this.#unsettled.get(id)?.problem)
+        this.#options.log.warn(disagreement.problem);
+      if (disagreement) this.#unsettled.set(id, disagreement);
+      else this.#unsettled.delete(id);
     };
     this.#queued.set(id, (this.#queued.get(id) ?? 0) + 1);
     await this.#slots.runExclusive(() => this.#options.records.lock(id, attempt));
@@ -118,7 +145,7 @@ export class Reconciler {
   }
 
   /** @returns why the service lacks an address that a guest of this host may have */
-  async #settle(before: VmRecord): Promise<string | undefined> {
+  async #settle(before: VmRecord): Promise<Disagreement | undefined> {
     const { hosts, host, book, records, reporter } = this.#options;
     const view = await reporter.registered(() => hosts.getVm(host, before.id));
     // A guest cannot have left if the service knows of no migration after its stop.
@@ -128,8 +155,12 @@ export class Reconciler {
     const told = await this.#tell(wasForgotten ? { ...before, wasForgotten } : before, view);
     const recovery = await this.#recover(hasStayed ? { ...told, isStopUnexplained: undefined } : told);
     let record = await records.put(recovery.record);
-    for (const place of this.#lostHolds(record))
-      record = await records.put({ ...record, view: await this.#holdAgain(record, place) });
+    let { problem } = recovery;
+    for (const place of this.#lostHolds(record)) {
+      const { view, refusal } = await this.#requestHold(record, place);
+      if (refusal) problem ??= `VM ${record.id}: ${place.ip} cannot be held for it: ${causeOf(refusal, place)}`;
+      record = await records.put({ ...record, view });
+    }
     const holds = records.areChecked ? needlessHolds(record) : [];
     if (holds.length > 0) {
       await this.#withdraw();
@@ -137,7 +168,7 @@ export class Reconciler {
       const held = record.view.held.filter(({ id }) => !holds.includes(id));
       await records.put({ ...record, view: { ...record.view, held } });
     }
-    return recovery.problem;
+    return problem === undefined ? undefined : { problem, disputed: [...lostOf(record), ...this.#lostHolds(record)] };
   }
 
   /** Tells the service what has happened on this host. @returns the record with the newest view; it is not stored yet */
@@ -173,19 +204,14 @@ export class Reconciler {
     return unprotectedOf(record).filter((place) => this.#options.book.includes(place));
   }
 
-  /** @throws Error that names the address, which a refusal for the token of a host does not */
-  async #holdAgain(record: VmRecord, place: Remembered): Promise<HostVm> {
+  /** Asks for a hold that a restored backup lacks. The service refuses if the address has another owner. */
+  async #requestHold(record: VmRecord, address: Remembered): Promise<{ view: HostVm; refusal?: ApiError }> {
     try {
-      return await this.#hold(record, place);
+      return { view: await this.#update(record, { hold: [requestedOf(address)] }) };
     } catch (error) {
-      if (!isRefusal(error) || error.code !== 'address_taken') throw error;
-      const text = `${place.ip} cannot be held for it, because it is allocated to another owner: release that allocation if it is outdated, or else stop one of the two guests`;
-      throw new Error(text, { cause: error });
+      if (!isRefusal(error) || error.code === 'stale_request') throw error;
+      return { view: record.view, refusal: error };
     }
-  }
-
-  #hold(record: VmRecord, { vrf, ip, mac }: Remembered): Promise<HostVm> {
-    return this.#update(record, { hold: [{ vrf, ip, ...(mac !== undefined && { mac }) }] });
   }
 
   #update({ id, view: { epoch } }: VmRecord, change: HostVmChange): Promise<HostVm> {
@@ -224,7 +250,8 @@ export class Reconciler {
     for (const entry of record.view.awaited === 'this_host' ? lostOf(record) : []) {
       if (!refusals.has(entry.ip) || !isGivenUp(entry)) continue;
       await this.#leaveToDomain(told, entry);
-      record = await this.#withHold(record, entry);
+      // The VM's guest on another host may have leased the address from this dnsmasq. The service passes the hold on to that host.
+      record = { ...record, view: (await this.#requestHold(record, entry)).view };
     }
     record = withEntries(record, this.#options.now(), isGivenUp);
     const [lost] = lostOf(record);
@@ -253,19 +280,6 @@ export class Reconciler {
     void this.reconcile(domain.id);
   }
 
-  /**
-   * Asks for a hold on an address that this host gives up after a restore. The VM's guest on another host may have leased it from this
-   * dnsmasq, and the service passes the hold on to that host. It refuses if the address has another owner.
-   */
-  async #withHold(record: VmRecord, entry: DhcpEntry): Promise<VmRecord> {
-    try {
-      return { ...record, view: await this.#hold(record, entry) };
-    } catch (error) {
-      if (!isRefusal(error) || error.code === 'stale_request') throw error;
-      return record;
-    }
-  }
-
   /** Waits until no dnsmasq serves an entry that was removed. @throws Error if one may */
   async #withdraw(): Promise<void> {
     const { isComplete, segments } = this.#options.book;
@@ -278,10 +292,18 @@ function isRefusal(error: unknown): error is ApiError {
   return error instanceof ApiError && error.status < 500 && !INCONCLUSIVE.has(error.code);
 }
 
-function causeOf(refusal: ApiError | undefined, { mac }: DhcpEntry): string {
+function requestedOf({ vrf, ip, mac }: Remembered): Place & { mac?: string } {
+  return { vrf, ip, ...(mac !== undefined && { mac }) };
+}
+
+function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered): string {
   if (!refusal) return 'its migration has not ended';
+  if (refusal.code === 'address_taken' && refusal.details.cooling_until === undefined) {
+    const flag = vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(vrf)}`;
+    return `it is allocated to another owner. If that allocation is outdated, run ippool release ${ip}${flag}`;
+  }
   // The service advises another MAC, which a recovery cannot choose.
-  if (refusal.code !== 'mac_taken' || refusal.details.link_refused) return refusal.message;
+  if (refusal.code !== 'mac_taken' || refusal.details.link_refused || mac === undefined) return refusal.message;
   return `another VM has its MAC. Find that VM with ippool search ${mac}, and delete it or change its MAC`;
 }
 

@@ -1,4 +1,10 @@
-import { type HostReport, MAX_KEPT, MAX_SUBNETS, type RegisteredHost } from '../api/schemas/hosts.ts';
+import {
+  type DisputedAddress,
+  type HostReport,
+  MAX_KEPT,
+  MAX_SUBNETS,
+  type RegisteredHost,
+} from '../api/schemas/hosts.ts';
 import { ApiError } from '../client/client.ts';
 import type { HostsClient } from '../client/hosts.ts';
 import type { AddressBook } from './address-book.ts';
@@ -19,8 +25,10 @@ interface ReporterOptions {
   readonly ownership: Ownership;
   readonly state: () => HostState;
   readonly ownAddresses: () => string[];
-  /** The restore after which all VMs are registered again, if there is one. */
-  readonly recoveredFrom: () => string | undefined;
+  /** The restore after which all VMs were compared with the pool, if there is one. */
+  readonly checkedAfter: () => string | undefined;
+  /** The addresses that the pool has refused to register. Undefined: not known yet. */
+  readonly disputed: () => DisputedAddress[] | undefined;
   /** Called when a report has shown that the networks have changed, or that a backup was restored. */
   readonly onChange: () => void;
 }
@@ -83,10 +91,10 @@ export class Reporter {
   }
 
   async #send(): Promise<RegisteredHost> {
-    const { book, ownership, state, recoveredFrom, onChange } = this.#options;
+    const { book, ownership, state, onChange } = this.#options;
     const { problems, addresses, subnets, kept, missing, unserved, reports_guests } = state();
     const confirmed = [...this.#confirmed].slice(0, MAX_CONFIRMED);
-    const recovered_from = recoveredFrom();
+    const { recovered_from, disputed } = this.#recovery();
     const report = {
       bindings: book.segments.map(({ vrf, binding: { networks } }) => ({ vrf, ...(networks && { networks }) })),
       problems: problems.slice(0, MAX_PROBLEMS).map((text) => text.slice(0, MAX_PROBLEM_LENGTH)),
@@ -105,7 +113,13 @@ export class Reporter {
       ...(unserved && { unserved: unserved.slice(0, MAX_KEPT) }),
       ...(reports_guests && { reports_guests }),
     };
-    const versions = [newest, { ...report, ...details, addresses }, { ...report, ...details }, report] as const;
+    const versions = [
+      { ...newest, ...(disputed && { disputed }) },
+      newest,
+      { ...report, ...details, addresses },
+      { ...report, ...details },
+      report,
+    ] as const;
     const response = await this.#put(versions).catch(async (error: unknown) => {
       await this.#noteRefusal(error);
       throw error;
@@ -117,6 +131,13 @@ export class Reporter {
     this.#restoredAt = response.restored_at ?? undefined;
     if ((await book.setNetworks(response.bindings)) || isRestored) onChange();
     return response;
+  }
+
+  /** How far this host has recovered from a restore. */
+  #recovery(): Pick<HostReport, 'recovered_from' | 'disputed'> {
+    const [restored_at, addresses] = [this.#options.checkedAfter(), this.#options.disputed()];
+    if (restored_at === undefined || !addresses || addresses.length > MAX_KEPT) return {};
+    return addresses.length === 0 ? { recovered_from: restored_at } : { disputed: { restored_at, addresses } };
   }
 
   /** An older service, or an older node of a cluster, refuses newer fields as unknown or as too large, so the next version omits them. */

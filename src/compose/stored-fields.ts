@@ -100,6 +100,7 @@ const HOSTS: Table<HostEvent | GuestsReported> = {
     refused: fields('hosts', 'machine at'),
     kept: fields('hosts', 'id by name'),
     missing: fields('hosts', 'vm_id remedy'),
+    disputed: fields('kinds', 'vm_id vrf ip mac'),
     unserved: fields('hosts', 'vm_id mac networks'),
   }),
   host_declared_dead: event('hosts', 'name'),

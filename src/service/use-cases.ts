@@ -51,6 +51,7 @@ import { Transactions, type TransactionsOptions } from './core/transactions.ts';
 import { THRESHOLDS, type Thresholds } from './core/thresholds.ts';
 import { Policies, type PoliciesOptions } from './policies.ts';
 import type { LocalDhcp } from './holds/dhcp-servers.ts';
+import { avoidingDisputes } from './holds/disputed-addresses.ts';
 import { GrowthGuard } from './holds/growth-guard.ts';
 import { Gate, type GateOptions } from './core/gate.ts';
 import { NameWarnings } from './vms/name-warnings.ts';
@@ -293,7 +294,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     findWait: (proposal) => executing.executor.findWait(proposal),
   });
   const seeing = sightingUseCases({ pool, observed, records, changes, now: () => transactions.now() }, feed);
-  pool.strangers = seeing.strangers;
+  pool.strangers = avoidingDisputes(seeing.strangers, hosts);
   const comparing = { ...allocating, observed, records, changes, checks, destructions, keepDeletedMs, position };
   const {
     options: drift,

@@ -103,11 +103,38 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     await current.start();
     assert.match(current.agent.status().problems.join(), /vm1.*stale.*ippool vm move vm1 --to current --force/);
     assert.deepEqual([await holder(), current.lines('dhcp')], ['stale', SERVED]);
-    await assert.rejects(stale.boot(2), { code: 'agents_pending' });
-    await admin.vms.move('vm1', { host: 'current', force: true });
     await recovered('current');
+    assert.equal(await stale.boot(2), '10.9.0.3');
+    await stale.agent.release('vm2');
+    await admin.vms.move('vm1', { host: 'current', force: true });
+    await eventually(() => assert.deepEqual(current.agent.status().problems, []));
     assert.deepEqual([await holder(), current.lines('dhcp')], ['current', SERVED]);
     await eventually(() => assert.deepEqual(stale.lines('dhcp'), []));
+  });
+});
+
+describe('an address that a restored backup gives to a deleted VM', () => {
+  it('is the only one in dispute, and goes to its guest after the release that its host advises', async (t) => {
+    const { app, admin, url, tokenOf } = await startLan(t);
+    const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
+    const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+    await hv2.boot(3);
+    for (const hv of [hv1, hv2]) await hv.stop();
+    await admin.hosts.declareDead('hv2', { force: true });
+    await admin.vms.delete('vm3');
+    await admin.allocations.create({ network: 'lan', vm_id: 'vm1', ip: '10.9.0.2', mac: macOf(1), host: 'hv1' });
+    awaitHosts(app, 'hv1', 'hv2');
+    for (const hv of [hv1, hv2]) await hv.start();
+
+    await eventually(async () => assert.equal(await hv1.boot(4), '10.9.0.3'));
+    assert.equal(await hv2.boot(5), '10.9.0.4');
+    await assert.rejects(hv1.boot(1), { code: 'agents_pending', message: /10\.9\.0\.2.*ippool host show hv2/ });
+    assert.deepEqual(hv1.lines('dhcp'), [`${macOf(4)},id:*,10.9.0.3`]);
+    assert.match((await admin.hosts.get('hv2')).problems.join(), /vm3.*ippool release 10\.9\.0\.2/);
+
+    await admin.vms.delete('vm1');
+    await eventually(async () => assert.equal((await hv2.agent.start(hv2.vm(3))).isCached, false));
+    assert.equal(await hv2.boot(3), '10.9.0.2');
   });
 });
 
@@ -188,7 +215,8 @@ describe('a host that remembers a NIC under an entered ID too', () => {
     await restore();
     await eventually(() => assert.ok(hv.agent.status().problems.length > 0));
     assert.match(hv.agent.status().problems.join(), /ippool search 52:54:00:00:00:02, and delete it/);
-    await admin.vms.delete('outdated');
     await recovered();
+    await admin.vms.delete('outdated');
+    await eventually(() => assert.deepEqual(hv.agent.status().problems, []));
   });
 });

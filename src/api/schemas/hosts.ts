@@ -58,6 +58,12 @@ const UnservedNic = Type.Object(
 );
 export type UnservedNic = Static<typeof UnservedNic>;
 
+const DisputedAddress = Type.Object(
+  { vm_id: MissingVm.properties.vm_id, ...RequestedPlace.properties },
+  { description: 'a JSON object with vm_id, vrf, and ip' },
+);
+export type DisputedAddress = Static<typeof DisputedAddress>;
+
 const Hold = Type.Object({
   id: Type.String(),
   ...PLACE,
@@ -163,6 +169,22 @@ export const HostReport = Type.Object(
     ),
     recovered_from: Type.Optional(
       Type.String({ maxLength: 40, description: "the host's restored_at, once all its VMs are registered again" }),
+    ),
+    disputed: Type.Optional(
+      Type.Object(
+        {
+          restored_at: Type.String({ maxLength: 40, description: "the host's restored_at" }),
+          addresses: Type.Array(DisputedAddress, {
+            minItems: 1,
+            maxItems: MAX_KEPT,
+            description: `a list of 1 to ${MAX_KEPT} addresses that the pool has refused to register`,
+          }),
+        },
+        {
+          description:
+            'a JSON object with restored_at and addresses; it replaces recovered_from if some addresses were refused',
+        },
+      ),
     ),
   },
   { description: 'a JSON object such as {"bindings":[{"networks":["lan"]}]}' },

@@ -2,6 +2,7 @@ import { addressField, macField, timeField } from '../../api/fields.ts';
 import type { HOST_OPERATIONS } from '../../api/operations/hosts.ts';
 import type { RegisteredHost } from '../../api/schemas/hosts.ts';
 import { formatAddress } from '../../net/address.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Health } from '../../service/core/health.ts';
 import type { HostUseCases } from '../../service/hosts/use-cases.ts';
 import { scopeOf } from '../access.ts';
@@ -36,10 +37,7 @@ export function hostHandlers(
         bindings: body.bindings,
         subnets: body.subnets,
         problems,
-        addresses: body.addresses?.map((ip, index) => {
-          const { family, value } = addressField(`addresses[${index}]`, ip);
-          return formatAddress(family, value);
-        }),
+        addresses: body.addresses?.map((ip, index) => ipField(`addresses[${index}]`, ip)),
         confirmed,
         kept,
         missing,
@@ -48,6 +46,15 @@ export function hostHandlers(
           mac: macField(`unserved[${index}].mac`, mac),
         })),
         recoveredFrom,
+        disputed: body.disputed && {
+          restoredAt: timeField('disputed.restored_at', body.disputed.restored_at),
+          addresses: body.disputed.addresses.map(({ vm_id, vrf = DEFAULT_VRF, ip, mac }, index) => ({
+            vm_id,
+            vrf,
+            ip: ipField(`disputed.addresses[${index}].ip`, ip),
+            ...(mac !== undefined && { mac: macField(`disputed.addresses[${index}].mac`, mac) }),
+          })),
+        },
         reportsGuests: body.reports_guests,
         epoch: epochOf(ctx),
       };
@@ -121,4 +128,10 @@ export function hostHandlers(
       respondJson(ctx, 200, view.vm(await hostVms.release(scopeOf(ctx), agentOf(ctx, params.host), release)));
     },
   };
+}
+
+/** Returns an address in its canonical form. */
+function ipField(field: string, text: string): string {
+  const { family, value } = addressField(field, text);
+  return formatAddress(family, value);
 }

@@ -11,6 +11,7 @@ import type { Store } from '../../store/store.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { CommitHolds } from './commit-holds.ts';
 import type { Assurances } from '../core/decision.ts';
+import { refuseDisputed } from './disputed-addresses.ts';
 import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
 import { decideExposed, withoutExposed } from './host-addresses.ts';
 import { withInheritedLinks } from './inherited-links.ts';
@@ -54,6 +55,11 @@ export class AgentGuard {
     return supports(this.#store, 'guests');
   }
 
+  /** Whether all nodes keep the disputed addresses of a host from other VMs. */
+  get keepsDisputes(): boolean {
+    return supports(this.#store, 'kinds');
+  }
+
   /** Whether a cluster has a node of an earlier release. */
   get hasEarlierNode(): boolean {
     return !supports(this.#store, 'epochs');
@@ -89,6 +95,8 @@ export class AgentGuard {
       const network = 'network' in event ? this.#pool.find(event.network) : undefined;
       if (!network) continue;
       if (event.type === 'ip_allocated' && !isRecovery) this.#refuseAwaited(network);
+      if ((event.type === 'ip_allocated' || event.type === 'ip_adopted') && !isRecovery)
+        refuseDisputed(this.#hosts, network, event);
       if (event.type === 'reservation_removed' && withdrawnOn === undefined) {
         const reservation = network.reservations.get(event.reservation);
         this.#refuseRemoval(holdOf(network, reservation));

@@ -46,7 +46,7 @@ export function domainOf(
     const networks = [...new Set(nic.networks.map(current))];
     return { ...nic, vrf, networks, resolved: networks.map((text) => visibility.resolveNetwork(scope, text, vrf)) };
   });
-  const isRestored = request.reason === 'recover' && local.awaited === 'this_host';
+  const isRestored = request.reason === 'recover' && local.awaitedFor(request.vmId) === 'this_host';
   return { id: request.vmId, local, nics, force: request.force, isRestored };
 }
 

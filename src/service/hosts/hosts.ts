@@ -6,6 +6,7 @@ import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts
 import type { HostEvent } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
+import { withoutDisputed } from '../holds/disputed-addresses.ts';
 import type { GrowthGuard } from '../holds/growth-guard.ts';
 import { heldFor } from '../holds/held-addresses.ts';
 import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '../holds/host-addresses.ts';
@@ -62,6 +63,7 @@ export class Hosts {
     // A node of an earlier release makes no hold for an address that lies in a reservation, and expects none to overlap.
     const addresses = agents.hasEarlierNode ? [] : report.addresses;
     const subnets = agents.followsResizes ? report.subnets : undefined;
+    const disputed = agents.keepsDisputes ? report.disputed : undefined;
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
       let bindings: ResolvedBinding[] = [];
@@ -74,13 +76,15 @@ export class Hosts {
         const remembered = report.subnets?.flatMap(({ cidr, vrf }) => visibility.named(scope, cidr, vrf)) ?? [];
         const served = [...former.flatMap((id) => visibility.find(scope, id) ?? []), ...remembered];
         bindings = report.bindings.map((binding) => resolveBinding(this.#options, scope, binding, served));
-        return decideReport(this.#options, agent, { ...report, addresses, subnets }, bindings, origin);
+        return decideReport(this.#options, agent, { ...report, addresses, subnets, disputed }, bindings, origin);
       });
       this.#seen.set(agent.host, transactions.now());
       await this.#followAddresses(scope, { name: agent.host, addresses }, former);
       await this.#openAddedRanges(scope, agent.host, former);
       await this.#confirm(scope, agent, report.confirmed);
-      return { host: this.statusOf(scope, requireHost(hosts, scope, agent.host)), bindings };
+      const host = requireHost(hosts, scope, agent.host);
+      // For the agent, a restore lasts until its last dispute has ended.
+      return { host: { ...this.statusOf(scope, host), restoredAt: host.report.restored_at }, bindings };
     });
   }
 
@@ -185,7 +189,7 @@ export class Hosts {
       if (!report?.networks.includes(network.id)) return decideLostAddresses(network, host, origin);
       // After a restore, no reservation may keep a VM from registering the address that it has.
       const decide = hosts.awaitsAnyIn([network]) ? decideLostAddresses : decideHostAddresses;
-      return decide(network, report, origin);
+      return decide(network, withoutDisputed(hosts, network, report), origin);
     });
   }
 

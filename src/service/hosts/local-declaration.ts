@@ -30,7 +30,7 @@ export function declarationFor(
   const { local, nics } = domain;
   const lax = networksOfNics(nics).find((network) => !hasUniqueMacs(network));
   if (lax) throw sharedMacsError(lax);
-  if (reason !== 'recover' && !request.force) refuseAwaited(options.hosts, local.name, nics);
+  if (reason !== 'recover' && !request.force) refuseAwaited(options.hosts, domain);
   if (reason === 'link') return declarationOfLink(domain, vmOf(options, scope, domain));
   const situation = situationOf(options, scope, domain, request);
   const terms = TERMS_BY_REASON[reason](options, scope, situation);

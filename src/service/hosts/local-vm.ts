@@ -2,8 +2,10 @@ import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { isSameVm } from '../../pool/normalize.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
+import { findDisputeOf } from '../holds/disputed-addresses.ts';
 import { type HeldAddress, heldFor, heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -69,6 +71,13 @@ export class LocalVms {
     return hosts.awaitsAnyIn(this.served.all) ? 'other_hosts' : undefined;
   }
 
+  /** As {@link awaited}, for one VM. A VM that takes part in a dispute goes on waiting after all hosts have reported. */
+  awaitedFor(vmId: string): Awaited | undefined {
+    const { hosts } = this.#options;
+    if (hosts.all.get(this.name)?.report.disputed?.some(({ vm_id }) => isSameVm(vm_id, vmId))) return 'this_host';
+    return this.awaited ?? (findDisputeOf(hosts, this.served.all, vmId) && 'other_hosts');
+  }
+
   /** The allocations of a VM on this host, and those that name no host, such as a floating address, in a served network beside them. */
   allocationsOf(vmId: string): LocatedAllocation[] {
     return this.#localAmong(vmId, this.#options.finder.ofGuest(this.#scope, vmId));
@@ -105,7 +114,7 @@ export class LocalVms {
       dhcp: dhcp.sort(byPrecedence),
       held: this.#heldOf(vmId),
       epoch: this.#epochAmong(vmId, all, allocations),
-      awaited: this.awaited,
+      awaited: this.awaitedFor(vmId),
     };
   }
 

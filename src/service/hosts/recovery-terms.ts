@@ -16,7 +16,7 @@ export function termsOfRecovery({ hosts }: LocalDeclarationOptions, _scope: Scop
   const { local, request, nics, holders, isOrphan, stored } = situation;
   const { vmId, epoch: sent } = request;
   const lead = sent === undefined || stored === undefined ? 0 : sent - stored;
-  const restoredAt = hosts.all.get(local.name)?.report.restored_at;
+  const restoredAt = local.awaitedFor(vmId) === 'this_host' ? hosts.all.get(local.name)?.report.restored_at : undefined;
   const [holder] = holders;
   if (restoredAt === undefined) {
     if (lead < 0) throw staleRequestError(vmId, sent ?? 0, stored ?? 0);

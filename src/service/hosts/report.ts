@@ -2,7 +2,14 @@ import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Origin } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import type { HostReported, KeptHold, MissingVm, ReportedSubnet, SubnetNeed } from '../../system/hosts/events.ts';
+import type {
+  DisputedAddress,
+  HostReported,
+  KeptHold,
+  MissingVm,
+  ReportedSubnet,
+  SubnetNeed,
+} from '../../system/hosts/events.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import type { BindingRequest, ResolvedBinding } from './bindings.ts';
 import { type Agent, refusedMachineOf } from './identity.ts';
@@ -25,6 +32,8 @@ export interface AgentReport {
   readonly unserved?: readonly { readonly vm_id: string; readonly mac: string; readonly binding: number }[] | undefined;
   /** The restore after which the agent has registered all its VMs again; milliseconds since 1970. */
   readonly recoveredFrom: number | undefined;
+  /** The only addresses that the agent could not register after a restore. Undefined: unchanged. */
+  readonly disputed?: { readonly restoredAt: number; readonly addresses: readonly DisputedAddress[] } | undefined;
   /** See {@link HostReported.reports_guests}. */
   readonly reportsGuests?: boolean | undefined;
   /** See {@link refuseLateReport}. */
@@ -60,6 +69,7 @@ export function decideReport(
   const current = bindings.flatMap(({ networks }) => networks.map(({ id }) => id));
   const named_by_cidr = [...new Set(bindings.flatMap(({ namedByCidr }) => namedByCidr))].sort();
   const restored_at = before?.restored_at === recoveredFrom ? undefined : before?.restored_at;
+  const disputed = report.disputed?.restoredAt === restored_at ? report.disputed?.addresses : before?.disputed;
   const machine = before?.machine ?? marks;
   const refused = known && refusedMachineOf(known, origin.at);
   const networks = [...new Set([...current, ...former])].sort();
@@ -79,7 +89,7 @@ export function decideReport(
     ...(subnets.length > 0 && { subnets }),
     ...(addresses.length > 0 && { addresses }),
     problems: [...new Set([...unresolved, ...problems])],
-    ...(restored_at !== undefined && { restored_at }),
+    ...(restored_at !== undefined && { restored_at, ...(disputed && { disputed }) }),
     ...(version !== undefined && { version }),
     ...(machine && { machine }),
     ...(refused && { refused }),
@@ -118,6 +128,7 @@ function contentOf(report: HostReported): string {
     machine,
     kept,
     missing,
+    report.disputed,
     report.unserved,
     report.reports_guests,
   ]);

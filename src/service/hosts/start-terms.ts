@@ -2,12 +2,13 @@
 import { PoolError } from '../../errors.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
+import { disputedStartError, findDisputeOf } from '../holds/disputed-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import { placementOf } from '../vms/placement.ts';
 import { networksOfNics } from './domain.ts';
+import type { Domain } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { formerHostsOf } from './holds.ts';
-import type { ResolvedNic } from './nic-names.ts';
 import type { LocalDeclarationOptions, Situation, Terms } from './situation.ts';
 
 export function termsOfStart(options: LocalDeclarationOptions, scope: Scope, situation: Situation): Terms {
@@ -51,8 +52,15 @@ function inNextEpoch(
   return { ...terms, epoch: nextEpoch(stored, sent, transactions.now()) };
 }
 
-/** A host that is awaited after a restore may be running any VM, whatever the backup says. */
-export function refuseAwaited(hosts: HostTable, name: string, nics: readonly ResolvedNic[]): void {
+/** A host that is awaited after a restore may be running any VM, whatever the backup says. Once it has reported, only its disputes matter. */
+export function refuseAwaited(hosts: HostTable, { id, local: { name, served }, nics }: Domain): void {
+  const dispute = findDisputeOf(
+    hosts,
+    served.all,
+    id,
+    nics.map(({ mac }) => mac),
+  );
+  if (dispute) throw disputedStartError(dispute);
   if (hosts.isAwaited(name)) {
     const text = `A backup was restored, and the agent on ${name} has not registered all its VMs again: see ippool host show ${name}`;
     throw new PoolError('agents_pending', text, { host: name });

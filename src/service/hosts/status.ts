@@ -26,7 +26,7 @@ export interface HostStatus {
   readonly problems: readonly string[];
   /** Whether its DHCP and DNS are known to match the allocations. */
   readonly isInStep: boolean;
-  /** See {@link HostReported.restored_at}. */
+  /** When a backup was restored, while the networks of this host wait for its report; milliseconds since 1970. */
   readonly restoredAt: number | undefined;
   /** The holds that wait for the agent's confirmation, each with the reason if the agent has reported one. */
   readonly holds: readonly (HeldAddress & { readonly kept: KeptHold | undefined })[];
@@ -72,7 +72,7 @@ export function statusOf(
     networks,
     problems,
     isInStep: !death && isOnline && problems.length === 0 && restored_at === undefined,
-    restoredAt: death ? undefined : restored_at,
+    restoredAt: hosts.isAwaited(name) ? restored_at : undefined,
     holds: held.map((each) => ({ ...each, kept: reasons.get(each.id) })),
     missing: death ? [] : missing,
   };

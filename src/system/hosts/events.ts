@@ -14,6 +14,14 @@ export interface MissingVm {
   readonly remedy: string;
 }
 
+/** An address that a guest of a host may have, and that a restored backup contradicts. */
+export interface DisputedAddress {
+  readonly vm_id: string;
+  readonly vrf: string;
+  readonly ip: string;
+  readonly mac?: string;
+}
+
 /** A NIC of a guest that has no address from the pool, but may have leased that of another VM with its MAC. */
 export interface UnservedNic {
   readonly vm_id: string;
@@ -55,6 +63,8 @@ export interface HostReported extends Origin {
   readonly problems: readonly string[];
   /** When a backup was restored, until the agent has registered its VMs again; milliseconds since 1970. */
   readonly restored_at?: number;
+  /** With `restored_at`: the agent has registered everything else, so only these addresses still wait for it. Never empty. */
+  readonly disputed?: readonly DisputedAddress[];
   /** The version of the agent, if it has sent one. */
   readonly version?: string;
   /** The first marks of hardware that an agent has sent. Only an operator's command changes them. */

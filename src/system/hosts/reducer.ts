@@ -62,7 +62,9 @@ export class HostReducer {
       afterMove: (event: FamilyEvent) => event,
       notAfter: (event: FamilyEvent, time: number) => (event.at <= time ? event : movedBack(event, time)),
       afterRestore: (restored_at: number) =>
-        [...hosts.all.values()].flatMap(({ report, death }) => (death ? [] : [{ ...report, restored_at }])),
+        [...hosts.all.values()].flatMap(({ report: { disputed: _, ...report }, death }) =>
+          death ? [] : [{ ...report, restored_at }],
+        ),
     };
   }
 }

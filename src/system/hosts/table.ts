@@ -15,6 +15,8 @@ export class HostTable {
   /** The names of the hosts that serve each network, and of those among them that are awaited. */
   readonly #serving = new SetMap<string, string>();
   readonly #awaited = new SetMap<string, string>();
+  /** The names of the living hosts that report disputed addresses. */
+  readonly #disputing = new Set<string>();
 
   /** By name. */
   get all(): ReadonlyMap<string, Host> {
@@ -46,10 +48,19 @@ export class HostTable {
     return this.#serving.has(network);
   }
 
-  /** Whether the agent of a host has yet to register its VMs after a restore. */
+  /** Whether the agent of a host has yet to report its VMs after a restore. A report with disputed addresses counts. */
   isAwaited(name: string): boolean {
     const host = this.#hosts.get(name);
-    return host !== undefined && !host.death && host.report.restored_at !== undefined;
+    return host !== undefined && !host.death && host.report.restored_at !== undefined && !host.report.disputed;
+  }
+
+  get hasDisputes(): boolean {
+    return this.#disputing.size > 0;
+  }
+
+  /** The hosts of a network that report disputed addresses, in any of their networks. */
+  namesDisputing(network: string): string[] {
+    return [...this.#disputing].filter((name) => this.serves(name, network)).sort();
   }
 
   /** Whether a host of one of these networks is awaited, and may be using addresses that a restored backup lacks. */
@@ -76,10 +87,11 @@ export class HostTable {
 
   #index(method: 'add' | 'delete', host: Host | undefined): void {
     if (!host || host.death) return;
-    const { name, networks, restored_at } = host.report;
+    const { name, networks, restored_at, disputed } = host.report;
+    if (disputed) this.#disputing[method](name);
     for (const network of networks) {
       this.#serving[method](network, name);
-      if (restored_at !== undefined) this.#awaited[method](network, name);
+      if (restored_at !== undefined && !disputed) this.#awaited[method](network, name);
     }
   }
 }

@@ -24,7 +24,7 @@ export class Checks {
     // While a restore waits for a host, the pool gives out no address.
     if (service.ledger.awaited.length === 0) {
       for (const each of guests) this.#checkProtected(each);
-      this.#checkHomes();
+      if (service.ledger.disputes.length === 0) this.#checkHomes();
     }
     for (const each of guests) this.#checkDhcp(each);
     if (!this.#site.mayHaveLostHolds) this.#checkImages();
@@ -71,7 +71,8 @@ export class Checks {
     const isOwn = (id: string | undefined) => id === uuid || id === enteredIdOf(spot.domain.vm);
     for (const ip of spot.guest.addresses) {
       if (isOwn(service.ledger.grants.get(ip)?.vmId) || exceptions.mayShare(ip)) continue;
-      if (service.ledger.holds.some((hold) => hold.ip === ip && isOwn(hold.vmId))) continue;
+      if ([...service.ledger.holds, ...service.ledger.disputes].some((hold) => hold.ip === ip && isOwn(hold.vmId)))
+        continue;
       stage.fail(
         'unprotected address',
         `${describe(spot)} has ${ip}, which is neither its own nor held for it`,

@@ -93,3 +93,44 @@ describe('after a restore', () => {
     assert.deepEqual(await holds(), ['10.9.0.3 hv1']);
   });
 });
+
+describe('a report with a disputed address', () => {
+  async function disputing(t: TestContext) {
+    const site = await start(t);
+    const addresses = [{ vm_id: 'vm3', vrf: 'default', ip: '10.9.0.2' }];
+    const disputed = { restored_at: site.done.recovered_from, addresses };
+    await site.hv1.report(site.done);
+    await site.hv2.report({ disputed });
+    return { ...site, disputed };
+  }
+
+  it('leaves only the two VMs waiting, and lets them start by force', async (t) => {
+    const { admin, hv1, hv2 } = await disputing(t);
+    await hv2.report();
+    assert.equal((await admin.hosts.get('hv2')).restored_at, null);
+    assert.equal((await hv2.declare(4)).awaited, undefined);
+    await assert.rejects(hv1.declare(1), { code: 'agents_pending' });
+    await assert.rejects(hv2.declare(3), { code: 'agents_pending' });
+    assert.equal((await hv1.declare(1, { force: true })).awaited, 'other_hosts');
+    assert.equal((await hv2.declare(3, { force: true })).awaited, 'this_host');
+  });
+
+  it('keeps the address from other VMs after its release, until the host is declared dead', async (t) => {
+    const { admin, hv1 } = await disputing(t);
+    await admin.vms.delete('vm1');
+    await hv1.confirm(1);
+    const ask = () => admin.allocations.create({ network: 'lan', vm_id: 'other', ip: '10.9.0.2' });
+    await assert.rejects(ask(), { code: 'address_reserved' });
+    for (const vm of [1, 4, 5, 6]) assert.notEqual((await hv1.declare(vm)).dhcp[0]?.ip, '10.9.0.2');
+    await assert.rejects(hv1.declare(7), { code: 'pool_exhausted' });
+    await admin.hosts.declareDead('hv2', { force: true });
+    await ask();
+  });
+
+  it('does not count for a later restore', async (t) => {
+    const { app, hv2, disputed } = await disputing(t);
+    for (const event of app.reducers.afterRestore(app.clock.now + 1)) app.reducers.apply(event);
+    await hv2.report({ disputed });
+    assert.equal((await hv2.get(4)).awaited, 'this_host');
+  });
+});

@@ -1,6 +1,7 @@
 import type { HostEvent } from '../../../system/hosts/events.ts';
 import type { Host } from '../../../system/hosts/table.ts';
 import type { Scope } from '../../core/scope.ts';
+import { disputesIn } from '../../holds/disputed-addresses.ts';
 import { hasUniqueMacs } from '../bindings.ts';
 import type { LocalVms, LocalVmsOptions } from '../local-vm.ts';
 
@@ -11,6 +12,7 @@ export class Premises {
   readonly #local: LocalVms;
   readonly #networks: readonly string[];
   readonly #awaited: LocalVms['awaited'];
+  readonly #disputes: string;
   readonly #hasEpochs: boolean;
 
   constructor(options: LocalVmsOptions, scope: Scope, host: Host, local: LocalVms) {
@@ -19,6 +21,7 @@ export class Premises {
     this.#local = local;
     this.#networks = host.report.networks;
     this.#awaited = local.awaited;
+    this.#disputes = this.#currentDisputes();
     this.#hasEpochs = options.agents.hasEpochs;
   }
 
@@ -29,6 +32,7 @@ export class Premises {
 
   areInvalidatedByHost(event: HostEvent): boolean {
     if (this.#local.awaited !== this.#awaited || this.#options.agents.hasEpochs !== this.#hasEpochs) return true;
+    if (this.#currentDisputes() !== this.#disputes) return true;
     if (event.name !== this.#local.name) return false;
     return event.type !== 'host_reported' || String(event.networks) !== String(this.#networks);
   }
@@ -39,5 +43,12 @@ export class Premises {
       const network = this.#options.visibility.find(this.#scope, id);
       return this.#networks.includes(id) || (network !== undefined && hasUniqueMacs(network));
     });
+  }
+
+  #currentDisputes(): string {
+    const { hosts } = this.#options;
+    if (!hosts.hasDisputes) return '';
+    const disputes = this.#local.served.all.flatMap((network) => disputesIn(hosts, network));
+    return disputes.map(({ host, vm_id, ip }) => `${host} ${vm_id} ${ip}`).join();
   }
 }

@@ -61,8 +61,15 @@ export class Ledger {
 
   /** The hosts that have not registered their VMs since a restore. */
   get awaited(): string[] {
-    const hosts = [...this.#states.hosts.all.values()];
-    return hosts.flatMap(({ report, death }) => (report.restored_at === undefined || death ? [] : [report.name]));
+    const { hosts } = this.#states;
+    return [...hosts.all.keys()].filter((name) => hosts.isAwaited(name));
+  }
+
+  /** The addresses that living hosts could not register after a restore. The pool gives them to no other VM. */
+  get disputes(): { host: string; vmId: string; ip: string; mac: string | undefined }[] {
+    return [...this.#states.hosts.all].flatMap(([host, { report, death }]) =>
+      death ? [] : (report.disputed ?? []).map(({ vm_id, ip, mac }) => ({ host, vmId: vm_id, ip, mac })),
+    );
   }
 
   /** The hosts for which an address is reserved as their own. */

@@ -1,0 +1,96 @@
+/*
+ * After a restore, an agent may serve addresses that the pool does not accept, because the backup contradicts them. The agent reports
+ * them as disputed, and keeps trying to register them. Meanwhile no other VM gets them, and the rest of the network works as usual.
+ * A dispute is part of the host's report instead of a hold, because the backup may already hold the address for another VM.
+ */
+import type { Span } from '../../collections/span.ts';
+import { PoolError } from '../../errors.ts';
+import { allocationAt, allocationOf } from '../../pool/event-records.ts';
+import type { IpAdopted, IpAllocated } from '../../pool/events.ts';
+import { isOfGuest } from '../../pool/link.ts';
+import type { Network } from '../../pool/network.ts';
+import { isSameVm } from '../../pool/normalize.ts';
+import type { Strangers } from '../../pool/strangers.ts';
+import { shellWord } from '../../shell-quote.ts';
+import type { DisputedAddress } from '../../system/hosts/events.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import type { HostAddresses } from './host-addresses.ts';
+
+export interface Dispute extends DisputedAddress {
+  /** The host that has reported it. */
+  readonly host: string;
+  readonly network: Network;
+  readonly offset: bigint;
+}
+
+export function disputesIn(hosts: HostTable, network: Network): Dispute[] {
+  return hosts.namesDisputing(network.id).flatMap((host) =>
+    (hosts.all.get(host)?.report.disputed ?? []).flatMap((address) => {
+      const offset = address.vrf === network.vrf ? network.offsetOf(address.ip) : undefined;
+      return offset === undefined ? [] : [{ ...address, host, network, offset }];
+    }),
+  );
+}
+
+/**
+ * Finds a dispute in which a VM takes part: a host claims the address for it, or the pool gives it the disputed address or MAC.
+ *
+ * @param macs the MACs of its domain, by which it may be linked to such a VM
+ */
+export function findDisputeOf(
+  hosts: HostTable,
+  networks: readonly Network[],
+  vmId: string,
+  macs: readonly string[] = [],
+): Dispute | undefined {
+  if (!hosts.hasDisputes) return undefined;
+  const takesPart = ({ vm_id, mac, network, offset }: Dispute) =>
+    isSameVm(vm_id, vmId) ||
+    [network.byOffset(offset), ...(mac === undefined ? [] : network.byMac(mac))].some(
+      (allocation) => allocation && (isOfGuest(allocation, vmId) || macs.includes(allocation.attributes.mac ?? '')),
+    );
+  return networks.flatMap((network) => disputesIn(hosts, network)).find(takesPart);
+}
+
+/** Refuses a start. With this code, an agent still starts the VM from its cache if it has undisputed addresses there. */
+export function disputedStartError(dispute: Dispute): PoolError {
+  return new PoolError('agents_pending', textOf(dispute), { ip: dispute.ip, network: dispute.network.id });
+}
+
+/** @throws PoolError `address_reserved` if an event gives a disputed address to a VM other than the one that its host has named */
+export function refuseDisputed(hosts: HostTable, network: Network, event: IpAllocated | IpAdopted): void {
+  if (!hosts.hasDisputes) return;
+  const place = event.type === 'ip_allocated' ? allocationOf(network, event) : allocationAt(network, event);
+  const disputes = place ? disputesWithin(hosts, network, { first: place.offset, last: place.last }) : [];
+  const dispute = disputes.find(({ vm_id }) => !isSameVm(vm_id, event.linked_uuid ?? event.vm_id));
+  if (dispute) throw new PoolError('address_reserved', textOf(dispute), { ip: dispute.ip, network: network.id });
+}
+
+/** Makes the choice of an address skip the disputed ones, as it skips those of unknown devices. */
+export function avoidingDisputes(strangers: Strangers, hosts: HostTable): Strangers {
+  const findDisputed = (network: Network, span: Span) => disputesWithin(hosts, network, span)[0]?.offset;
+  return {
+    get isEmpty() {
+      return strangers.isEmpty && !hosts.hasDisputes;
+    },
+    findSuspected: (network, span) => findDisputed(network, span) ?? strangers.findSuspected(network, span),
+    findWithheld: (network, span, mac) => findDisputed(network, span) ?? strangers.findWithheld(network, span, mac),
+    hasOtherMac: (network, offset, mac) =>
+      disputesIn(hosts, network).some((each) => each.offset === offset && each.mac !== mac) ||
+      strangers.hasOtherMac(network, offset, mac),
+  };
+}
+
+/** Leaves out the disputed addresses of a host, because a reservation would keep the VM that has one from registering it. */
+export function withoutDisputed(hosts: HostTable, network: Network, host: HostAddresses): HostAddresses {
+  const disputed = disputesIn(hosts, network).map(({ ip }) => ip);
+  return { name: host.name, addresses: host.addresses?.filter((ip) => !disputed.includes(ip)) };
+}
+
+function disputesWithin(hosts: HostTable, network: Network, { first, last }: Span): Dispute[] {
+  return disputesIn(hosts, network).filter(({ offset }) => first <= offset && offset <= last);
+}
+
+function textOf({ ip, host }: Dispute): string {
+  return `A restored backup and the host ${host} disagree about ${ip}, so two guests could get one address. For the remedy, run ippool host show ${shellWord(host)}`;
+}
