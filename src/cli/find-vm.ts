@@ -44,15 +44,21 @@ export async function anyVmIdOf(client: Client, text: string, vrf?: string): Pro
   return id === text ? formerVmIdOf(client, text, vrf) : id;
 }
 
-/** The VM that `--vm` limits a list to. An ambiguous name is only a warning, because a list without matches succeeds. */
+/**
+ * The VM that `--vm` limits a list to. An ambiguous name is only a warning, because a list without matches succeeds. With `-o name`,
+ * only an ID matches: that output feeds commands such as `release`, which must not reach another VM.
+ */
 export async function vmFilterOf({ input, out, client }: Context, find = vmIdOf): Promise<string | undefined> {
   const text = input.text('vm');
   if (text === undefined) return undefined;
-  return find(await client(), text, input.text('vrf')).catch((error: unknown) => {
+  const id = await find(await client(), text, input.text('vrf')).catch((error: unknown) => {
     if (!(error instanceof PoolError) || error.code !== 'allocation_not_found') throw error;
     out.warn(error.message);
     return text;
   });
+  if (id === text || !out.isNames) return id;
+  out.warn(`With -o name, --vm matches only IDs. ${hintOf(text, [id])}`);
+  return text;
 }
 
 /** Warns a person who is declaring a VM under the host name of another. Scripts are spared the search. */

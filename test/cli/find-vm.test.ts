@@ -21,6 +21,15 @@ describe('a host name in place of the ID of a VM', () => {
     }
   });
 
+  it('lists nothing with -o name, whose output other commands act on', async () => {
+    for (const command of ['list', 'history']) {
+      const { code, stdout, stderr } = await run(command, '--vm', 'mail', '-o', 'name');
+      assert.deepEqual([code, stdout], [0, ''], command);
+      assert.match(stderr, /mail is the host name of VM id-1: use that ID/);
+      assert.notEqual(await output(command, '--vm', 'id-1', '-o', 'name'), '');
+    }
+  });
+
   it('changes nothing, and the error names the ID', async () => {
     for (const command of ['vm delete', 'release --vm']) {
       const { code, stderr } = await run(...command.split(' '), 'mail');

@@ -44,7 +44,7 @@ export const history: Command = {
   help: 'Show the past owners of an address, or the past addresses of a VM',
   flags: [
     VRF_FLAG,
-    { name: 'vm', kind: 'text', help: 'Show the addresses of this VM, by ID or host name' },
+    { name: 'vm', kind: 'text', help: 'Show the addresses of this VM, by ID or host name (with -o name, only by ID)' },
     { name: 'at', kind: 'text', help: 'Only at this time (RFC 3339, or 12h for 12 hours ago), or on this date in UTC' },
     ...viewFlags(TENURES.columns),
   ],

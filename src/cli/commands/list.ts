@@ -14,7 +14,7 @@ export const list: Command = {
     NETWORK_FLAG,
     VRF_FLAG,
     { name: 'all', short: 'a', kind: 'switch', help: 'Include released and expired allocations' },
-    { name: 'vm', kind: 'text', help: 'Only for this VM, by ID or host name' },
+    { name: 'vm', kind: 'text', help: 'Only for this VM, by ID or host name (with -o name, only by ID)' },
     { name: 'vm-prefix', kind: 'text', help: 'Only for VMs whose ID starts with this text' },
     { name: 'ip', kind: 'text', help: 'Only the allocation that contains this address' },
     { name: 'cidr', short: 'c', kind: 'text', help: 'Only addresses within this CIDR' },

@@ -39,6 +39,11 @@ export class Output {
     return this.#view.format === 'table' || this.#view.format === 'wide';
   }
 
+  /** Whether a list has only names, as input for another command. */
+  get isNames(): boolean {
+    return this.#view.format === 'name';
+  }
+
   /** The width of the terminal; `Infinity` for a pipe, or if the terminal does not report it. */
   get columns(): number {
     const { columns = 0 } = this.stdout;
