@@ -29,7 +29,7 @@
 # IPPOOL_NETWORK_2, IPPOOL_NETWORK_3 …  the same for the second and third interface of a libvirt domain; default:
 #                 IPPOOL_NETWORK. If it is empty, that interface gets no address.
 # IPPOOL_NIC      name of the NIC, if the VM has several
-# IPPOOL_MAC      MAC address of the NIC; auto derives one from the address
+# IPPOOL_MAC      MAC address of the NIC; auto derives one from the address, which `start` prints as MAC
 # IPPOOL_HOST     name of this hypervisor, default its host name. It must be unique.
 #
 # Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, 2 invalid usage.
@@ -46,6 +46,10 @@ body=''
 fail() {
   printf 'ippool: %s\n' "$1" >&2
   exit "${2:-1}"
+}
+
+warn() {
+  printf 'ippool: warning: %s\n' "$1" >&2
 }
 
 usage() {
@@ -84,7 +88,15 @@ refused() {
 
 # printable NAME TEXT: fails if a text contains anything that JSON or a URL would need to escape in another way than below.
 printable() {
-  case $2 in *[!!-~]*) fail "$1 is invalid: it must consist of printable ASCII characters without blanks" ;; esac
+  case $2 in *[!!-~]*) ;; *) return 0 ;; esac
+  case $2 in
+    *' '*) fault='a space' ;;
+    *"$(printf '\r')"*) fault='a carriage return' ;;
+    *) fault='a control character or non-ASCII character' ;;
+  esac
+  # sed's l command escapes unprintable characters, ends each line with $, and folds long lines with a backslash.
+  shown=$(printf '%s\n' "$2" | sed -n l | sed -e '$s/\$$//' -e t -e 's/\\$//' -e t -e 's/\$$/\\n/' | tr -d '\n')
+  fail "$1 is invalid: \"$shown\" contains $fault; it must consist of printable ASCII characters without spaces"
 }
 
 json() {
@@ -150,6 +162,10 @@ GATEWAY$suffix='$gateway'
 PREFIX_LENGTH$suffix=$length
 NETWORK$suffix='$network'
 "
+    if [ "$mac" = auto ]; then
+      output="${output}MAC$suffix='$(after mac "$one" | tr -cd '0-9a-f:')'
+"
+    fi
     count=$((count + 1)) suffix=_$((count))
   done
   [ -n "$output" ] || fail "the response from $url is not from ippool"
@@ -164,7 +180,17 @@ release() {
     200) return ;;
     404) [ "$(after code "$body")" != allocation_not_found ] || return 0 ;; # already released, or never allocated
     409) # the VM has a newer address, or runs on another host: this call must not release it
-      case $(after code "$body") in address_mismatch | host_mismatch) return 0 ;; esac ;;
+      case $(after code "$body") in
+        address_mismatch)
+          warn "$(after error "$body"). To release the VM's current address, repeat this call without the IP."
+          return
+          ;;
+        host_mismatch)
+          warn "$(after error "$body"). That is normal after a migration. If both names mean this host, set IPPOOL_HOST to $(after host "$body") and repeat this call."
+          return
+          ;;
+      esac
+      ;;
   esac
   refused
 }

@@ -107,6 +107,50 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal((await call('GET', 'vm-m')).status, 404);
   });
 
+  it('warns if the address stays because the host has another name, or the VM another address', async () => {
+    const ip = ipIn((await hookWith({ IPPOOL_HOST: 'hv1' }, 'start', 'vm-h')).stdout);
+    for (const verb of ['stop', 'destroy']) {
+      const { code, stdout, stderr } = await hookWith(
+        { IPPOOL_HOST: 'hv1.example.test', IPPOOL_RELEASE: 'stop' },
+        verb,
+        'vm-h',
+      );
+      assert.deepEqual([code, stdout], [0, '']);
+      assert.match(
+        stderr,
+        /^ippool: warning: Nothing was released: .* not on hv1\.example\.test\. .*IPPOOL_HOST to hv1 /,
+      );
+    }
+    const late = await hookWith({ IPPOOL_HOST: 'hv1' }, 'destroy', 'vm-h', '10.9.8.1');
+    assert.equal(late.code, 0);
+    assert.match(late.stderr, /^ippool: warning: .*10\.9\.8\.1/);
+    assert.equal((await hookWith({ IPPOOL_HOST: 'hv1' }, 'destroy', 'vm-h', ip)).stderr, '');
+    assert.deepEqual(await allocations(), []);
+  });
+
+  it('prints the MAC that ippool has chosen', async () => {
+    const env = { IPPOOL_MAC: 'auto', IPPOOL_NETWORK: 'default,six' };
+    for (const verb of ['start', 'start', 'migrate-begin', 'migrate-end']) {
+      const { stdout } = await hookWith(env, verb, 'vm-auto');
+      const stored = (await (await fetch(`${server.url}/api/v1/allocations?vm_id=vm-auto`)).json()) as {
+        mac: string;
+      }[];
+      assert.deepEqual(stdout.match(/^MAC.*/gm), [`MAC='${stored[0]?.mac}'`, `MAC_2='${stored[1]?.mac}'`]);
+    }
+    await hook('destroy', 'vm-auto');
+  });
+
+  it('shows an invalid ID, and what is wrong with it', async () => {
+    for (const [id, fault] of [
+      ['Windows 11', '"Windows 11" contains a space'],
+      ['web\r', '"web\\r" contains a carriage return'],
+      ['a\nb', '"a\\nb" contains a control character or non-ASCII character'],
+    ] as const) {
+      const { stderr } = await hook('start', id);
+      assert.ok(stderr.includes(fault), stderr);
+    }
+  });
+
   it('does not release a newer address when a call arrives late', async () => {
     const old = ipIn((await hook('start', 'vm-2')).stdout);
     await hook('destroy', 'vm-2', old);
