@@ -29,6 +29,7 @@ import { devicesIn, readOwnAddresses, spansSubnet } from './interfaces.ts';
 import { type Lease, parseExpiries, parseLeases } from './leases.ts';
 import { LocalNames } from './local-names.ts';
 import type { MacConflict } from './mac-claims.ts';
+import { bootsByHttp } from './options.ts';
 import { findDnsmasq, reload } from './process.ts';
 
 /** An address on which dnsmasq has just answered a query, and its subnet. */
@@ -246,7 +247,11 @@ export class Dnsmasq {
   #sourceOf({ files }: Configuration): Source {
     const { configPath } = this.#files;
     if (this.#own.pidFile !== undefined && !files.includes(configPath)) return 'foreign';
-    return statSync(configPath).mtimeMs > statSync(this.#pidFile).mtimeMs ? 'outdated' : 'current';
+    return this.#hasChangedSinceStart(configPath) ? 'outdated' : 'current';
+  }
+
+  #hasChangedSinceStart(path: string): boolean {
+    return statSync(path).mtimeMs > statSync(this.#pidFile).mtimeMs;
   }
 
   #reload(pid: number): void {
@@ -267,6 +272,9 @@ export class Dnsmasq {
     }
     if (source === 'foreign' && !files.includes(tagsPath) && this.#files.needsTags)
       return `dnsmasq ignores primary NICs and boot_file_uefi. Add conf-file=${tagsPath} to its configuration, and restart it`;
+    // An upgrade may add tags. The running dnsmasq needs them only for HTTP boot.
+    if (subnets.some(bootsByHttp) && this.#hasChangedSinceStart(tagsPath))
+      return `Guests cannot boot by HTTP, because ${tagsPath} has changed since dnsmasq started. Restart dnsmasq`;
     return source === 'outdated' ? `${configPath} has changed since dnsmasq started. Restart dnsmasq` : undefined;
   }
 

@@ -11,7 +11,7 @@ import { createFolder, FILES_PER_TURN, Folder, readIfExists, writeNoticed, write
 import { configText, dhcpLine, hostsLine, includeLine, macIn, namesIn, serversFileLine } from './format.ts';
 import { MacClaims, type MacConflict, type Surroundings } from './mac-claims.ts';
 import { NameClaims, type NameFault } from './name-claims.ts';
-import { nicOptionLines, optionLines } from './options.ts';
+import { bootsByHttp, nicOptionLines, optionLines } from './options.ts';
 import { staticHostConflicts } from './static-hosts.ts';
 import { tagsText } from './tags.ts';
 
@@ -93,7 +93,10 @@ export class Files {
   /** Whether some options depend on the file at {@link tagsPath}. */
   get needsTags(): boolean {
     const isWithheld = (ip: string) => this.#entries.get(ip)?.defaultRoute === 'withheld';
-    return this.#subnets.some(({ boot_file_uefi }) => boot_file_uefi) || [...this.#options.keys].some(isWithheld);
+    return (
+      this.#subnets.some((subnet) => subnet.boot_file_uefi !== undefined || bootsByHttp(subnet)) ||
+      [...this.#options.keys].some(isWithheld)
+    );
   }
 
   /** As of the last {@link write}. */

@@ -7,13 +7,20 @@ import { dnsName } from '../net/host-name.ts';
 import { parseMac } from '../net/mac.ts';
 import type { Entry, Subnet } from './entry.ts';
 import { quoted } from './format.ts';
-import { hexOf, tagOf, tagsOfMac, UEFI_TAG } from './tags.ts';
+import { hexOf, HTTP_BOOT_TAG, tagOf, tagsOfMac, UEFI_TAG } from './tags.ts';
 
 // The lines for `dhcp-optsdir`; see dnsmasq(8). Every value is checked or quoted, so none can add a field or a line.
 
 /** dnsmasq reads lines of 1024 characters, including the tags and the name of the option. */
 const MAX_VALUE_LENGTH = 860;
 const ALL_ONES = '255.255.255.255';
+/** UEFI firmware that boots by HTTP asks for the vendor class, and ignores a boot file that comes without this one. */
+const HTTP_CLASS = 'HTTPClient';
+
+/** Whether the boot file for UEFI is an HTTP or HTTPS URL. Only for IPv4: dnsmasq encodes a DHCPv6 vendor class incorrectly. */
+export function bootsByHttp({ cidr, boot_file, boot_file_uefi }: Subnet): boolean {
+  return cidr.family === 4 && /^https?:\/\//i.test(boot_file_uefi ?? boot_file ?? '');
+}
 
 /** The options of all guests in a subnet. */
 export function optionLines(subnet: Subnet): string {
@@ -60,6 +67,7 @@ function ipv4Options(subnet: Subnet): string[] {
     ...option('option:server-ip-address', addresses([bootServer])),
     ...option('option:tftp-server', addresses([bootServer])),
     ...bootFileOptions(subnet),
+    ...(bootsByHttp(subnet) ? [`tag:${HTTP_BOOT_TAG},60,${quoted(HTTP_CLASS)}`] : []),
     ...option('option:ntp-server', addresses(ntpServers)),
     // Without a value, this keeps dnsmasq from announcing itself as the router.
     ['option:router', ...addresses([router])].join(','),

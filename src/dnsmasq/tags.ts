@@ -6,9 +6,12 @@ import { type Cidr, formatCidr } from '../net/cidr.ts';
 // can, but is read only at the start. So a file that never changes sets a tag for each byte of any MAC, and six tags select one NIC.
 
 export const UEFI_TAG = 'ippool-uefi';
+export const HTTP_BOOT_TAG = 'ippool-http-boot';
 
 /** The values of option 93 for UEFI on x86, x64 (two values), ARM, ARM64, and RISC-V 64. */
 const UEFI_ARCHITECTURES = [6, 7, 9, 10, 11, 27] as const;
+/** The values that the same firmware sends when it boots by HTTP. */
+const HTTP_ARCHITECTURES = [15, 16, 18, 19, 28] as const;
 
 /** The range of a subnet sets it. */
 export function tagOf(cidr: Cidr): string {
@@ -26,7 +29,10 @@ export function tagsText(): string {
   const bytes = Array.from({ length: 256 }, (_, byte) => hexOf(byte));
   const lines = [
     '# Written by ippool. With these tags, options can depend on the firmware or the MAC of a guest.',
-    ...UEFI_ARCHITECTURES.map((number) => `dhcp-match=set:${UEFI_TAG},option:client-arch,${number}`),
+    ...[...UEFI_ARCHITECTURES, ...HTTP_ARCHITECTURES].map(
+      (number) => `dhcp-match=set:${UEFI_TAG},option:client-arch,${number}`,
+    ),
+    ...HTTP_ARCHITECTURES.map((number) => `dhcp-match=set:${HTTP_BOOT_TAG},option:client-arch,${number}`),
     ...anyMac.flatMap((_, index) =>
       bytes.map((byte) => `dhcp-mac=set:${tagOfByte(byte, index)},${anyMac.with(index, byte).join(':')}`),
     ),

@@ -129,6 +129,30 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       }
     });
 
+    it('gets a URL with the vendor class HTTPClient if it boots by HTTP', async () => {
+      const url = 'http://10.9.0.69/boot.efi';
+      const offerTo = async (architecture: string) => {
+        // The firmware asks for option 60 too.
+        const { bootfile, vendor, opt60 = '' } = await site.lease(macOf(26), `-x 93:${architecture} -O bootfile -O 60`);
+        return [bootfile, vendor ?? Buffer.from(opt60, 'hex').toString()];
+      };
+      await declare(26, [{ networks: ['default'] }]);
+      await site.api('PATCH', 'networks/default', { boot_file: 'bios.0', boot_file_uefi: url });
+      await served(`grep -r ${macOf(26)} dhcp && grep -r HTTPClient options`);
+      assert.deepEqual(await offerTo('0010'), [url, 'HTTPClient']);
+      assert.deepEqual(await offerTo('0013'), [url, 'HTTPClient']);
+      assert.deepEqual(await offerTo('0007'), [url, '']);
+      assert.deepEqual(await offerTo('0000'), ['bios.0', '']);
+
+      // An upgrade rewrites the tags, which dnsmasq reads only when it starts.
+      await site.host.run(`touch ${DIR}/tags.conf`);
+      await site.host.machine.until("grep 'cannot boot by HTTP.*Restart dnsmasq' *.log");
+
+      await site.api('PATCH', 'networks/default', { boot_file_uefi: 'ipxe.efi' });
+      await served('grep -r ipxe.efi options');
+      assert.deepEqual(await offerTo('0010'), ['ipxe.efi', '']);
+    });
+
     it('gets routes that are too long for a line of dnsmasq as text', async () => {
       const routes = Array.from({ length: 33 }, (_, index) => ({
         to: `100.${100 + index}.0.0/16`,
