@@ -25,7 +25,7 @@ export const LAYERS = {
     packages: ['csv-parse', 'read-excel-file', 'fflate', '@rgrove/parse-xml'],
   },
   // the machine and its settings
-  'host/': { imports: ['../package.json'], packages: ['pino', 'pino-pretty'], node: true },
+  'host/': { imports: ['../package.json', 'shell-quote.ts'], packages: ['pino', 'pino-pretty'], node: true },
   'config/': {
     imports: ['errors.ts', 'net/', 'pool/', 'access/', 'input/', 'host/version.ts'],
     packages: ['croner'],

@@ -1,5 +1,7 @@
-import { closeSync, constants, openSync } from 'node:fs';
+import { closeSync, constants, lstatSync, openSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import { shellWord } from '../shell-quote.ts';
 import { flock } from './flock.ts';
 
 /** Makes renames and new names in a folder durable. */
@@ -37,6 +39,26 @@ export async function lockFolder(dir: string, { create, unusable, locked }: Lock
 
 /** The message for an error of the file system. @param what the content of the folder */
 export function unwritableText(what: string, dir: string, cause: unknown): string {
-  const remedy = 'Make sure that the user who runs ippool can write to this folder, and that its disk is not full';
+  const remedy =
+    foreignFileAdvice(cause) ??
+    'Make sure that the user who runs ippool can write to this folder, and that its disk is not full';
   return `Cannot write ${what} in ${dir} (${(cause as Error).message}). ${remedy}`;
+}
+
+/**
+ * Explains a denied access to another user's file in our own folder, as a single run with sudo leaves behind. Undefined for any other
+ * error: a folder that belongs to another user may be the folder of a service, and must keep its owner.
+ */
+export function foreignFileAdvice(cause: unknown): string | undefined {
+  const { code, path } = cause as NodeJS.ErrnoException;
+  if (path === undefined || (code !== 'EACCES' && code !== 'EPERM')) return undefined;
+  const dir = dirname(resolve(path));
+  try {
+    const [file, { uid, gid }] = [lstatSync(path), statSync(dir)];
+    if (!file.isFile() || file.uid === uid || uid !== process.geteuid?.()) return undefined;
+    const owner = file.uid === 0 ? 'root' : `user ${file.uid}`;
+    return `${path} belongs to ${owner}, but ippool runs as user ${uid}. As root, run: chown -R ${uid}:${gid} ${shellWord(dir)}`;
+  } catch {
+    return undefined;
+  }
 }

@@ -1,6 +1,7 @@
 import { type BigIntStats, readFileSync } from 'node:fs';
 import { lstat, readdir, readFile, realpath, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { shellWord } from '../../shell-quote.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'Data folder';
@@ -75,7 +76,11 @@ async function checkFiles(path: string, own: BigIntStats): Promise<Diagnosis[]> 
       );
     } else if (found.uid !== own.uid) {
       findings.push(
-        warning(ABOUT, `${file} belongs to another user than its folder`, `chown --reference=${path} ${file}`),
+        warning(
+          ABOUT,
+          `${file} belongs to another user than its folder`,
+          `chown -R ${own.uid}:${own.gid} ${shellWord(path)}`,
+        ),
       );
     } else if (found.isFile() && (found.mode & (OTHERS_READ | OTHERS_WRITE)) > 0n) {
       findings.push(warning(ABOUT, `other users may read or change ${file}`, `chmod 600 ${file}`));

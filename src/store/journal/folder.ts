@@ -2,7 +2,7 @@ import { constants, type PathLike } from 'node:fs';
 import { mkdir, open, readdir, rename, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { PoolError } from '../../errors.ts';
-import { syncFolder as sync } from '../../host/folder.ts';
+import { foreignFileAdvice, syncFolder as sync } from '../../host/folder.ts';
 
 /*
  *   ippool-data/
@@ -117,13 +117,14 @@ export function isOutOfDescriptors(error: unknown): boolean {
   return OUT_OF_DESCRIPTORS.has((error as NodeJS.ErrnoException | undefined)?.code ?? '');
 }
 
-const NO_RIGHTS = 'permission denied. Change the owner of the folder (chown), or select another folder with --data';
-const NO_FOLDER = 'a file exists at this path. Select another folder with --data';
+const NO_RIGHTS =
+  'permission denied. Run ippool as the owner of the folder, change the owner of the folder and its files (chown -R), or select another folder';
+const NO_FOLDER = 'a file exists at this path. Select another folder';
 /** What an operator can fix. Other errors keep the text of the operating system. */
 const REMEDIES: Readonly<Record<string, string>> = {
   EACCES: NO_RIGHTS,
   EPERM: NO_RIGHTS,
-  EROFS: 'the file system is mounted read-only. Mount it for writing, or select another folder with --data',
+  EROFS: 'the file system is mounted read-only. Mount it for writing, or select another folder',
   EEXIST: NO_FOLDER,
   ENOTDIR: NO_FOLDER,
 };
@@ -132,7 +133,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
 export function ioError(what: string, cause: unknown): PoolError {
   const { code = '', message } = cause as NodeJS.ErrnoException;
   const remedy = REMEDIES[code];
-  const why = remedy === undefined ? message : `${remedy} (${code})`;
+  const why = foreignFileAdvice(cause) ?? (remedy === undefined ? message : `${remedy} (${code})`);
   return new PoolError('data_io', `Cannot ${what}: ${why}`, { errno: code }, cause);
 }
 
