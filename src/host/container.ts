@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 /** Of a socket in /proc/net/tcp: it listens. */
 const LISTENS = '0A';
@@ -17,38 +17,45 @@ export function serverOfContainer(pid = 1): string | undefined {
   try {
     if (!/(?:^|[/\0])ippool\0/.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8'))) return undefined;
     const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
-    const open = new Set([String(pid), ...children].flatMap(socketsOf));
-    return listening(open);
+    const urls = listeningUrls();
+    const own = [String(pid), ...children].flatMap(socketsOf).flatMap((inode) => urls.get(inode) ?? []);
+    // Only the API can have a Unix socket, and the server opens the API's port before the port of the metrics.
+    return own.find((url) => url.startsWith('unix:')) ?? own[0];
   } catch {
     return undefined; // no Linux, or the process of another user
   }
 }
 
-/** The inodes of the sockets of a process. */
+/** The inodes of the sockets of a process, in the order of their file descriptors. */
 function socketsOf(pid: string): string[] {
   const folder = `/proc/${pid}/fd`;
-  return readdirSync(folder).flatMap((fd) => {
-    try {
-      return /^socket:\[(\d+)\]$/.exec(readlinkSync(`${folder}/${fd}`))?.[1] ?? [];
-    } catch {
-      return []; // closed meanwhile
-    }
-  });
+  return readdirSync(folder)
+    .sort((a, b) => Number(a) - Number(b))
+    .flatMap((fd) => {
+      try {
+        return /^socket:\[(\d+)\]$/.exec(readlinkSync(`${folder}/${fd}`))?.[1] ?? [];
+      } catch {
+        return []; // closed meanwhile
+      }
+    });
 }
 
-function listening(inodes: ReadonlySet<string>): string | undefined {
-  for (const family of ['tcp', 'tcp6', 'unix']) {
+/** The URL of each listening socket, by its inode. */
+function listeningUrls(): Map<string, string> {
+  const urls = new Map<string, string>();
+  // A kernel without IPv6 has no tcp6.
+  for (const family of ['tcp', 'tcp6', 'unix'].filter((name) => existsSync(`/proc/net/${name}`))) {
     for (const line of readFileSync(`/proc/net/${family}`, 'utf8').split('\n')) {
       const cells = line.trim().split(/\s+/);
       if (family === 'unix') {
-        if (cells[3] === ACCEPTS && inodes.has(cells[6] ?? '')) return `unix:${cells[7] ?? ''}`;
-      } else if (cells[3] === LISTENS && inodes.has(cells[9] ?? '')) {
+        if (cells[3] === ACCEPTS) urls.set(cells[6] ?? '', `unix:${cells[7] ?? ''}`);
+      } else if (cells[3] === LISTENS) {
         const [address = '', port = ''] = cells[1]?.split(':') ?? [];
-        return `http://${hostOf(address)}:${Number.parseInt(port, 16)}`;
+        urls.set(cells[9] ?? '', `http://${hostOf(address)}:${Number.parseInt(port, 16)}`);
       }
     }
   }
-  return undefined;
+  return urls;
 }
 
 /** @param hex words of 32 bits, in the byte order of the processor */

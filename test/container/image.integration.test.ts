@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { chmod, chown, lstat, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { Spec, Validation } from '@cyclonedx/cyclonedx-library';
+import { freePort } from '../config-files/hook-run.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { readCompose } from '../support/compose-file.ts';
 import { type Exit, type Server, startServer } from '../support/server.ts';
@@ -172,6 +173,38 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.equal((await exec(server, ['healthcheck'])).code, 0);
     process.kill(await hostPid(server), 'SIGSTOP');
     assert.equal((await exec(server, ['healthcheck'])).code, 1);
+  });
+
+  it('is checked without the proxy of the environment, and not on the port of the metrics', async (t) => {
+    const volume = await newVolume('metrics');
+    const proxy = `http://127.0.0.1:${await freePort()}`;
+    const withProxy = ['env', `http_proxy=${proxy}`, `HTTPS_PROXY=${proxy}`, 'NODE_USE_ENV_PROXY=1'];
+    for (const args of [[], ['--host', '::'], ['--host', '::1'], ['--socket', '/var/lib/ippool/ippool.sock']]) {
+      const server = await start(t, volume, ['--metrics-port', `127.0.0.1:${await freePort()}`, ...args]);
+      assert.equal((await exec(server, [...withProxy, 'healthcheck'])).code, 0, args.join(' '));
+      await terminate(server);
+    }
+  });
+
+  it('names a file that root has left in the volume, and the command that repairs it', async (t) => {
+    const volume = await newVolume('root');
+    await terminate(await start(t, volume));
+    const [program, ...args] = boxed(image, root, volume, limits, ['ippool', '--port', '0']);
+    for (const name of [
+      'LOCK',
+      ...(await readdir(volume))
+        .filter((file) => file.startsWith('journal-'))
+        .sort()
+        .slice(-1),
+    ]) {
+      await chown(join(volume, name), 0, 0);
+      const { code, stderr } = await collect(program, args, environmentOf(image));
+      assert.equal(code, 74, stderr);
+      assert.ok(stderr.includes(`/var/lib/ippool/${name} belongs to root`), stderr);
+      assert.ok(stderr.includes(`chown -R ${image.User} /var/lib/ippool`), stderr);
+      execFileSync('chown', ['-R', image.User ?? '', volume]);
+    }
+    assert.equal((await allocate(await start(t, volume), 'vm-1')).status, 201);
   });
 
   it('has the command line, time zones, and the certificates of public authorities', async (t) => {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { serverOfContainer } from '../../src/host/container.ts';
+import { freePort } from '../config-files/hook-run.ts';
 import { MAIN, startServer } from '../support/server.ts';
 
 describe('serverOfContainer', () => {
@@ -30,6 +31,21 @@ describe('serverOfContainer', () => {
       const found = serverOfContainer(server.pid) ?? '';
       assert.match(found, url);
       if (!args.includes(socket)) assert.equal(new URL(found).port, new URL(server.url).port);
+    });
+  }
+
+  for (const args of [
+    ['--host', '127.0.0.1'],
+    ['--host', '::1'],
+    ['--socket', join(folder, 'api')],
+  ] as const) {
+    it(`skips the port of the metrics with ${args.join(' ').replace(folder, '')}`, async (t) => {
+      const server = await startServer({
+        command: [process.execPath, program],
+        args: ['--memory', '--metrics-port', `127.0.0.1:${await freePort()}`, ...args],
+      });
+      t.after(() => server.kill('SIGKILL'));
+      assert.equal(new URL(serverOfContainer(server.pid) ?? '').href, new URL(server.url).href);
     });
   }
 
