@@ -10,6 +10,7 @@ it(`keeps the rule in ${SEEDS} seeds of the simulation of agents, in which every
   const counts = await assertSeedsPass(1, SEEDS);
   assert.ok(counts.has('link: made') && counts.has('link: ended'));
   assert.ok(counts.has('evacuate: moved'));
+  assert.ok(counts.has('exception: ended'));
   const hasSucceeded = (name: string) => counts.has(`${name}: done`) || counts.has(`${name}: paused`);
   const names = STEPS.map(({ name }) => name);
   assert.deepEqual(

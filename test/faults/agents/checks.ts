@@ -27,7 +27,7 @@ export class Checks {
       if (service.ledger.disputes.length === 0) this.#checkHomes();
     }
     for (const each of guests) this.#checkDhcp(each);
-    if (!this.#site.mayHaveLostHolds) this.#checkImages();
+    if (!exceptions.mayHaveLostHolds) this.#checkImages();
   }
 
   /** The images with an address that the pool has given to another owner. Their resume must be refused. */

@@ -1,6 +1,6 @@
 /*
  * The closed list of cases in which the rule does not hold. The simulation either never generates a case, or excuses only the VM or
- * the addresses that it affects.
+ * the addresses that it affects. An excuse ends when its cause does.
  *
  * Never generated:
  *   - Floating addresses, the hook's `force`, a wrong `declare-dead`, and Proxmox.
@@ -24,6 +24,7 @@
  *   - The source of a migration loses power between the switchover and the end of its hook `release`, and has not learned of the
  *     migration from the service: that VM may run twice.
  */
+import { hasExposedImage, isAstray, isExposed, isTraced } from './exposure.ts';
 import type { Guest } from './guest.ts';
 import type { Machine } from './host/machine.ts';
 import type { Domain, Image } from './libvirt/domain.ts';
@@ -40,7 +41,10 @@ const PASS_MS = 5000;
 export class Exceptions {
   readonly #site: Site;
   readonly #twins = new Set<Vm>();
-  readonly #forced = new Set<Vm>();
+  /** When each VM was last moved by force; milliseconds. */
+  readonly #forced = new Map<Vm, number>();
+  /** The domains whose hosts have missed that their guests migrated away, each with the time; milliseconds. */
+  readonly #departed = new Map<Domain, number>();
   /** The VMs that have not started through the service since they were moved by force. */
   readonly #reassigned = new Set<Vm>();
   readonly #addresses = new Set<string>();
@@ -52,9 +56,15 @@ export class Exceptions {
   readonly #knownFiles = new Set<Image>();
   /** When each machine was last unable to report its NICs; milliseconds. */
   readonly #silentAt = new Map<Machine, number>();
+  #mayHaveLostHolds = false;
 
   constructor(site: Site) {
     this.#site = site;
+  }
+
+  /** Whether the pool may have forgotten a hold, so that only a refusal can keep an image from resuming with a lost address. */
+  get mayHaveLostHolds(): boolean {
+    return this.#mayHaveLostHolds;
   }
 
   mayRunTwice(vm: Vm): boolean {
@@ -78,7 +88,7 @@ export class Exceptions {
 
   /** Call it before and after the request. */
   movedByForce(vm: Vm): void {
-    this.#forced.add(vm);
+    this.#forced.set(vm, this.#site.stage.time.now);
     this.#reassigned.add(vm);
     const isBusy = ({ domain }: Spot) => domain.vm === vm && (domain.qemu !== undefined || domain.jobs > 0);
     if (this.#site.spots.some(isBusy)) this.#excuseTwins(vm, 'force');
@@ -87,6 +97,7 @@ export class Exceptions {
   /** Call it before the log is replaced. */
   restores(): void {
     const { service, machines, spots } = this.#site;
+    this.#mayHaveLostHolds = true;
     for (const { ip, vmId, hosts } of service.ledger.holds) {
       const knows = ({ cache }: Machine) => JSON.stringify(cache.recordOf(vmId) ?? {}).includes(`"${ip}"`);
       const holders = machines.filter(({ name }) => hosts.includes(name));
@@ -126,17 +137,21 @@ export class Exceptions {
   /** Call it before and after the hooks of a start. */
   starts({ machine, domain }: Spot): void {
     if (machine.link.isWorking && domain.qemu?.guest) this.#reassigned.delete(domain.vm);
+    const { contact } = this.#site;
+    const hasMissed = (moment: number | undefined) => moment !== undefined && !contact.hasCaughtUp(machine, moment);
+    if (hasMissed(this.#departed.get(domain))) this.#excuseTwins(domain.vm, 'power loss after a switchover');
     if (machine.link.isWorking) return;
-    if (this.#forced.has(domain.vm)) this.#excuseTwins(domain.vm, 'force');
+    if (hasMissed(this.#forced.get(domain.vm))) this.#excuseTwins(domain.vm, 'force');
     if (this.#site.service.ledger.awaited.includes(machine.host))
       this.#excuseTwins(domain.vm, 'restore and unreachable service');
   }
 
   losesPower({ libvirt, cache }: Machine): void {
-    for (const { vm, qemu } of libvirt.domains.values()) {
+    for (const domain of libvirt.domains.values()) {
+      const { vm, qemu } = domain;
       const record = cache.recordOf(vm.uuid);
       if (qemu?.hasMigrated && record?.state === 'running' && record.view.vm.migrating_to === null)
-        this.#excuseTwins(vm, 'power loss after a switchover');
+        this.#departed.set(domain, this.#site.stage.time.now);
     }
   }
 
@@ -161,13 +176,34 @@ export class Exceptions {
       const isKnown = machine.cache.recordOf(domain.vm.uuid)?.images.some(({ kind }) => kind === 'file');
       if (isKnown && !domain.qemu) this.#knownFiles.add(domain.file);
     }
+    this.#endExcuses();
     this.#noteSilentMachines();
     this.#excuseUnknownLeases();
-    for (const { addresses } of this.#untraced) this.#excuse(addresses, 'restore and lost cache');
+    for (const { guest } of this.#site.guests)
+      if (this.#untraced.has(guest)) this.#excuse(guest.addresses, 'restore and lost cache');
     for (const machine of this.#forgetful) {
       if (this.#site.service.ledger.awaited.includes(machine.host)) this.#excuseAllOf(machine);
       else if (machine.run?.agent?.status().is_connected && this.#isCaughtUp(machine)) this.#forgetful.delete(machine);
     }
+  }
+
+  #endExcuses(): void {
+    const site = this.#site;
+    // Until all hosts have reported, nobody knows what a restore has lost.
+    if (site.service.ledger.awaited.length > 0) return;
+    for (const spot of this.#untraced.size > 0 ? site.guests : [])
+      if (isTraced(site, spot)) this.#untraced.delete(spot.guest);
+    const untraced = site.guests.flatMap(({ guest }) => (this.#untraced.has(guest) ? guest.addresses : []));
+    for (const vm of this.#twins) if (!isAstray(site, vm)) this.#end(this.#twins, vm, vm.name);
+    for (const ip of this.#addresses)
+      if (!isExposed(site, ip) && !untraced.includes(ip)) this.#end(this.#addresses, ip, ip);
+    this.#mayHaveLostHolds &&= hasExposedImage(site);
+  }
+
+  #end<T>(excused: Set<T>, subject: T, name: string): void {
+    excused.delete(subject);
+    this.#site.stage.note('step', `the exception for ${name} ends`);
+    this.#site.stage.count('exception: ended');
   }
 
   #excuseUnknownLeases(): void {

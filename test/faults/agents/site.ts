@@ -35,8 +35,6 @@ export class Site {
   /** The operator's client. */
   admin: Client;
   backup: readonly DomainEvent[] | undefined;
-  /** Whether the pool may have forgotten a hold, so that only a refusal can keep an image from resuming with a lost address. */
-  mayHaveLostHolds = false;
   /** The guests that ran on their VM's host when the last backup was restored, until an operator assigns the VM to another host. */
   readonly homes = new Map<Vm, Spot & { readonly guest: Guest }>();
   readonly #link: Link;

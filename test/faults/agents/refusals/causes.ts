@@ -1,5 +1,6 @@
 // The closed list of causes for which ippool may refuse a start. The model confirms a cause from the faults, the guests, and the stored
 // log. It never reads the refusal or an agent's cache. Do not add a cause to make a seed pass.
+import { isKeptFor } from '../exposure.ts';
 import type { Image } from '../libvirt/domain.ts';
 import { enteredIdOf, type Nic } from '../profile.ts';
 import type { Site, Spot } from '../site.ts';
@@ -56,12 +57,9 @@ function awaitsReport({ machines, service, contact }: Site, { restoredAt }: Past
 }
 
 /** Every snapshot counts, because a hook cannot tell a revert from another start. */
-function hasOutdatedImage({ machine, domain, image }: Start, { service: { ledger } }: Site): boolean {
-  const { uuid } = domain.vm;
-  const isKept = (ip: string) =>
-    ledger.grants.get(ip)?.vmId === uuid ||
-    ledger.holds.some((hold) => hold.ip === ip && hold.vmId === uuid && hold.hosts.includes(machine.host));
-  return [image ?? [], domain.snapshots].flat().some(({ guest }) => !guest.addresses.every(isKept));
+function hasOutdatedImage(start: Start, site: Site): boolean {
+  const images = [start.image ?? [], start.domain.snapshots].flat();
+  return images.some(({ guest }) => guest.addresses.some((ip) => !isKeptFor(site, start, ip)));
 }
 
 /** An operator has imported the VM under a second ID while it has addresses under its UUID. */

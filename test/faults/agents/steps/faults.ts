@@ -118,7 +118,6 @@ function restore(site: Site): Action {
   const begin = async () => {
     await site.service.crash();
     if (site.service.run) return; // another step has started it again
-    site.mayHaveLostHolds = true;
     site.exceptions.restores();
     site.noteHomes();
     site.service.restore(site.backup!);
