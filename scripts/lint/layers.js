@@ -10,16 +10,17 @@ export const LAYERS = {
   'net/': { imports: [] },
   'errors.ts': { imports: [] },
   'claim.ts': { imports: [] },
+  'marks.ts': { imports: ['errors.ts'] },
   'retry.ts': { imports: [] },
   'shell-quote.ts': { imports: [] },
   'collections/': { imports: [], packages: ['flatqueue'] },
   // layer 1
   'time-slicer.ts': { imports: ['collections/', 'errors.ts'] },
-  'pool/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'], packages: ['flatqueue'] },
+  'pool/': { imports: ['net/', 'collections/', 'errors.ts', 'marks.ts', 'claim.ts'], packages: ['flatqueue'] },
   'access/': { imports: ['errors.ts', 'claim.ts'] },
   'system/': { imports: ['collections/set-map.ts', 'errors.ts', 'claim.ts'] },
   'guest/': { imports: ['net/', 'errors.ts', 'shell-quote.ts'] },
-  'drift/': { imports: ['net/', 'collections/', 'errors.ts', 'claim.ts'] },
+  'drift/': { imports: ['net/', 'collections/', 'errors.ts', 'marks.ts', 'claim.ts'] },
   'input/': {
     imports: ['net/', 'errors.ts'],
     packages: ['csv-parse', 'read-excel-file', 'fflate', '@rgrove/parse-xml'],
@@ -33,7 +34,14 @@ export const LAYERS = {
   },
   // layer 2
   'api/': {
-    imports: ['net/', 'collections/steps.ts', 'collections/keyed-hash.ts', 'access/permissions.ts', 'errors.ts'],
+    imports: [
+      'net/',
+      'collections/steps.ts',
+      'collections/keyed-hash.ts',
+      'access/permissions.ts',
+      'errors.ts',
+      'marks.ts',
+    ],
     packages: ['typebox'],
   },
   'store/': {
@@ -52,7 +60,7 @@ export const LAYERS = {
     packages: ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'pg'],
     node: true,
   },
-  'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'claim.ts'] },
+  'plan/': { imports: ['net/', 'collections/', 'pool/', 'errors.ts', 'marks.ts', 'claim.ts'] },
   'provider/': {
     imports: [
       'net/',
@@ -84,6 +92,7 @@ export const LAYERS = {
       ...['api/limits.ts', 'api/machine.ts', 'api/name-blocks.ts', 'api/edit-distance.ts', 'guest/'],
       'store/formats.ts',
       'shell-quote.ts',
+      'marks.ts',
     ],
     packages: ['async-mutex'],
   },
@@ -94,6 +103,7 @@ export const LAYERS = {
       ...['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'retry.ts', 'host/flock.ts'],
       ...['pool/allocation-id.ts', 'pool/located-allocation.ts', 'pool/decide/mac.ts', 'pool/uuid.ts', 'guest/'],
       'time-slicer.ts',
+      'marks.ts',
     ],
     packages: [
       'koa',
@@ -143,6 +153,7 @@ export const LAYERS = {
       'api/',
       'service/',
       'errors.ts',
+      'marks.ts',
       'time-slicer.ts',
       'collections/steps.ts',
       'pool/allocation-id.ts',
@@ -169,7 +180,7 @@ export const LAYERS = {
   'etcd-member/': { imports: ['errors.ts', 'retry.ts', 'config/', 'store/'], node: true },
   'migration/': { imports: ['errors.ts', 'retry.ts', 'pool/', 'store/'], node: true },
   // layer 5, and the wiring
-  'importer/': { imports: ['net/', 'errors.ts', 'input/', 'api/', 'client/'] },
+  'importer/': { imports: ['net/', 'errors.ts', 'marks.ts', 'input/', 'api/', 'client/'] },
   'web/': {
     imports: ['net/', 'access/', 'input/', 'api/', 'client/', 'importer/', 'shell-quote.ts'],
     packages: ['preact', 'uplot'],
@@ -200,6 +211,7 @@ export const LAYERS = {
       // `ippool setup` and `ippool doctor` work with the libvirt and dnsmasq of their own host.
       ...['provider/libvirt/', 'provider/program.ts', 'provider/error.ts', 'dnsmasq/process.ts', 'dnsmasq/discover.ts'],
       ...['dnsmasq/configuration.ts', 'dnsmasq/format.ts', 'dnsmasq/tags.ts'],
+      'marks.ts',
     ],
     packages: [
       '@rgrove/parse-xml',

@@ -54,7 +54,7 @@ export const METADATA_FIELDS = {
   },
   labels: {
     kind: 'labels',
-    rule: 'at most 32 labels such as {"team":"web"}: keys of 1 to 63 letters, digits, and . _ / -, values of at most 255 characters',
+    rule: 'at most 32 labels such as {"team":"web"} (64 with the marks that ippool sets): keys of 1 to 63 letters, digits, and . _ / -, values of at most 255 characters',
     help: 'Labels such as team=web, separated by commas; none clears them',
   },
   dns_servers: { kind: 'addresses', rule: 'a list of at most 16 addresses', help: 'DNS servers for its VMs' },

@@ -4,13 +4,13 @@ import type { NetworkAllocation } from '../api/schemas/allocations.ts';
 import type { Network as NetworkBody, NetworkStats } from '../api/schemas/networks.ts';
 import type { Reservation } from '../api/schemas/reservations.ts';
 import type { AddressReport } from '../api/schemas/search.ts';
+import { markOf } from '../marks.ts';
 import { countOf } from '../net/count.ts';
 import { firstHost, lastHost, parseCidr, sizeOf } from '../net/cidr.ts';
 import type { Listing } from '../service/allocations/listing.ts';
 import type { Network } from '../service/networks/networks.ts';
 import type { Scope } from '../service/core/scope.ts';
 import { scopeOf } from './access.ts';
-import { SPACED_NAME } from './requests/own-names.ts';
 
 // The names of DotMac's IPAM in responses, next to ours: for requests that have one of its names, and for `?names=dotmac`.
 
@@ -141,7 +141,7 @@ export async function usageOf(listing: Listing, scope: Scope, { id, settings }: 
 
 /** The name with its spaces, unless the network has been renamed since. */
 function dotmacNameOf(name: string, labels: NetworkBody['labels']): string {
-  const spaced = labels?.[SPACED_NAME];
+  const spaced = markOf({ labels }, 'dotmacName');
   return spaced?.replaceAll(' ', '-') === name ? spaced : name;
 }
 

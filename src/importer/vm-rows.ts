@@ -1,5 +1,6 @@
 import type { NetworkAllocation } from '../client/client.ts';
 import { isObject } from '../input/json.ts';
+import { markOf, userLabelsOf } from '../marks.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import type { FileRows } from './file-rows.ts';
 import type { ImportClient } from './import-run.ts';
@@ -28,7 +29,7 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
       change.host = hypervisorOf(row, name, known, note);
     }
     if (known && row.ip !== undefined) {
-      if (hasLabelColumns && isObject(row.labels)) change.labels = { ...known.labels, ...row.labels };
+      if (hasLabelColumns && isObject(row.labels)) change.labels = { ...userLabelsOf(known), ...row.labels };
       // The NIC gets a name when the VM first starts.
       if (row.nic === undefined && known.vm_id === name && known.nic !== '') change.nic = known.nic;
     }
@@ -40,7 +41,7 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
 function hypervisorOf({ host }: Row, name: string, known: Known | undefined, note: (reason: string) => void): unknown {
   // Under the heading "Host", some sheets repeat the name of the VM.
   if (name === '' || `${String(host)}.`.toLowerCase().startsWith(`${name.toLowerCase()}.`)) return undefined;
-  if (known?.host === undefined || known.labels?.['ippool/nic'] === undefined) return host;
+  if (known?.host === undefined || markOf(known, 'position') === undefined) return host;
   if (known.host !== host) note(`without its hypervisor: ${name} is on ${known.host}`);
   return undefined;
 }

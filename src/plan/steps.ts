@@ -1,4 +1,5 @@
 import { PoolError } from '../errors.ts';
+import { userLabelsOf } from '../marks.ts';
 import { formatCidr, parseCidr } from '../net/cidr.ts';
 import { decideMerge } from '../pool/decide/merge.ts';
 import { decideUpdateNetwork } from '../pool/decide/network.ts';
@@ -84,7 +85,8 @@ function decideSteps(
 
 /** Adds a network that selectors and guests treat like another one. */
 function carve(container: string, cidr: string, like: Network): PlanStep {
-  const { site, role, environment, region, account, labels, vlan } = like.settings.meta ?? {};
+  const { site, role, environment, region, account, vlan } = like.settings.meta ?? {};
+  const labels = like.settings.meta?.labels && userLabelsOf(like.settings.meta);
   const { routes: _, ...forGuests } = guestMetadataOf(like.settings.meta);
   const meta = { site, role, environment, region, account, labels, vlan, ...forGuests };
   const gateway = innerGateway(like) === undefined ? (like.gatewayText ?? 'none') : 'first';

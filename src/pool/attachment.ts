@@ -1,8 +1,9 @@
 import { PoolError } from '../errors.ts';
+import { markOf, type MarksChange } from '../marks.ts';
 import { isOnHost } from './decide/host.ts';
 import type { Attributes } from './events.ts';
 
-// An allocation has one label for each attachment that uses it, so that both change in one commit.
+// An allocation is marked with each attachment that uses it, so that both change in one commit.
 
 /** One interface of a container, on a host, through one network configuration of CNI. */
 export interface Attachment extends AttachmentReference {
@@ -21,59 +22,39 @@ export interface AttachmentReference {
   readonly description: string;
 }
 
-type Labels = Readonly<Record<string, string>>;
+/** For an allocation that goes to another VM, which the attachments of the previous VM must not release. */
+export const DETACHED: MarksChange = { addedByCni: null, attachments: null, attachedGuest: null } as const;
 
-/** Marks an allocation that an attachment has made. Any other outlives its attachments. */
-const ALLOCATED = 'ippool/cni';
-/** The guest whose attachments share the address. */
-const GUEST = `${ALLOCATED}-guest`;
-const PREFIX = `${ALLOCATED}.`;
-
-/** The name of the label that an attachment puts on its allocations. */
-export function attachmentLabelOf(key: string): string {
-  return PREFIX + key;
+function attachmentsOf({ meta }: Attributes = {}): [key: string, description: string][] {
+  return [...(markOf(meta, 'attachments') ?? [])];
 }
 
-export function attachmentKeysOf({ meta }: Attributes): string[] {
-  return Object.keys(meta?.labels ?? {}).flatMap((name) => (name.startsWith(PREFIX) ? name.slice(PREFIX.length) : []));
+export function attachmentKeysOf(attributes: Attributes): string[] {
+  return attachmentsOf(attributes).map(([key]) => key);
 }
 
 /** @param current undefined for a new allocation @throws PoolError `host_mismatch` or `mac_taken` if the address is in use elsewhere */
-export function labelsWith(attachment: Attachment, current: Attributes | undefined): Labels {
+export function markAttached(attachment: Attachment, current: Attributes | undefined): MarksChange {
   if (current) refuseSecondUser(attachment, current);
   const { key, description, guest } = attachment;
-  const labels = current ? current.meta?.labels : { [ALLOCATED]: 'allocated' };
-  return { ...labels, [PREFIX + key]: description, ...(guest !== undefined && { [GUEST]: guest }) };
+  return {
+    addedByCni: current ? undefined : true,
+    attachments: new Map(attachmentsOf(current)).set(key, description),
+    attachedGuest: guest,
+  };
 }
 
-/** Undefined: nothing needs the allocation without these attachments. One with a host is for that hypervisor to release. */
-export function labelsWithout(keys: readonly string[], current: Attributes): Labels | undefined {
-  const isLast = attachmentKeysOf(current).every((key) => keys.includes(key));
-  if (!isLast) return omit(current, (name) => keys.some((key) => name === PREFIX + key));
-  const isOurs = current.meta?.labels?.[ALLOCATED] !== undefined && current.host === undefined;
-  return isOurs ? undefined : labelsDetached(current);
-}
-
-/** For an allocation that goes to another VM, which the attachments of the previous one must not release. */
-export function labelsDetached(current: Attributes): Labels {
-  return omit(current, (name) => name === ALLOCATED || name === GUEST || name.startsWith(PREFIX));
-}
-
-/** For an allocation that a declaration lists: it outlives its attachments, even if one of them has made it. */
-export function labelsDeclared(current: Attributes = {}): Labels {
-  return omit(current, (name) => name === ALLOCATED);
-}
-
-function omit({ meta }: Attributes, isOmitted: (name: string) => boolean): Labels {
-  return Object.fromEntries(Object.entries(meta?.labels ?? {}).filter(([name]) => !isOmitted(name)));
+/** Undefined if nothing needs the allocation without these attachments. If it has a host, that hypervisor releases it. */
+export function markDetached(keys: readonly string[], current: Attributes): MarksChange | undefined {
+  const others = attachmentsOf(current).filter(([key]) => !keys.includes(key));
+  if (others.length > 0) return { attachments: new Map(others) };
+  return markOf(current.meta, 'addedByCni') && current.host === undefined ? undefined : DETACHED;
 }
 
 function refuseSecondUser({ vmId, host, key, guest }: Attachment, current: Attributes): void {
-  const labels = current.meta?.labels ?? {};
-  const other = attachmentKeysOf(current).find((each) => each !== key);
-  const user = other === undefined ? undefined : labels[PREFIX + other];
+  const [, user] = attachmentsOf(current).find(([other]) => other !== key) ?? [];
   if (guest !== undefined) {
-    if (user === undefined || labels[GUEST] === guest) return;
+    if (user === undefined || markOf(current.meta, 'attachedGuest') === guest) return;
     const text = `Another guest with the MAC of ${vmId} runs on ${user}: give each guest its own MAC`;
     throw new PoolError('mac_taken', text, { vm_id: vmId });
   }

@@ -1,3 +1,4 @@
+import { markOf } from '../marks.ts';
 import type { Allocation } from './allocation.ts';
 import { declaredPosition } from './declaration.ts';
 import type { Attributes } from './events.ts';
@@ -12,11 +13,6 @@ import { isSameVm } from './normalize.ts';
  * To a host, the start of a link looks like an allocation, and its end like a release. service/hosts/linking.ts decides when to link.
  */
 
-const ADDED_BY = 'ippool/added-by';
-
-/** The labels of an address that an agent adds to a linked VM. */
-export const AGENT_LABELS = { [ADDED_BY]: 'agent' } as const;
-
 /** The ID by which hosts know the VM of an allocation. */
 export function guestIdOf({ vm_id, attributes }: Allocation): string {
   return attributes.linked_uuid ?? vm_id;
@@ -29,5 +25,5 @@ export function isOfGuest(allocation: Allocation, guestId: string): boolean {
 /** Whether an address stays allocated when its domain or NIC is deleted, because a user has entered it. */
 export function outlivesDomain(attributes: Attributes): boolean {
   if (attributes.linked_uuid === undefined) return false;
-  return attributes.meta?.labels?.[ADDED_BY] === undefined || declaredPosition(attributes) !== undefined;
+  return !markOf(attributes.meta, 'addedByAgent') || declaredPosition(attributes) !== undefined;
 }

@@ -1,3 +1,5 @@
+import { changeLabels, type LabelsChange } from '../marks.ts';
+
 /** What describes a network or container, and what its guests get. Absent: not set. The rules are in api/metadata-fields.ts. */
 export interface Metadata extends GuestMetadata {
   readonly role?: string;
@@ -10,6 +12,7 @@ export interface Metadata extends GuestMetadata {
   readonly owner?: string;
   readonly account?: string;
   readonly vlan?: number;
+  /** Includes ippool's marks, which only marks.ts reads and writes. */
   readonly labels?: Readonly<Record<string, string>>;
   /** By address, the only MAC that may use it; see decide/fixed-macs.ts. */
   readonly fixed_macs?: Readonly<Record<string, string>>;
@@ -85,16 +88,22 @@ export function announcedBy({
 }
 
 /** Metadata as requested. Undefined: unchanged; null or false: removed. */
-export type MetadataChange = { readonly [Field in keyof AnyMetadata]?: AnyMetadata[Field] | null | undefined };
+export type MetadataChange = {
+  readonly [Field in keyof AnyMetadata]?: AnyMetadata[Field] | null | undefined;
+} & LabelsChange;
 
 /**
  * The metadata after a change, with its fields in one order, so that equal metadata has equal text.
+ * It keeps the marks that the change does not name.
  *
  * @returns undefined when nothing is set
  */
-export function changeMetadata(before: AnyMetadata | undefined, change: MetadataChange = {}): AnyMetadata | undefined {
+export function changeMetadata(before: AnyMetadata | undefined, change?: MetadataChange): AnyMetadata | undefined {
+  if (!before && !change) return undefined;
+  const { labels, marks, ...others } = change ?? {};
   const after: Record<string, unknown> = { ...before };
-  for (const [field, value] of Object.entries(change)) if (value !== undefined) after[field] = sorted(value);
+  for (const [field, value] of Object.entries(others)) if (value !== undefined) after[field] = sorted(value);
+  if (labels !== undefined || marks) after.labels = sorted(changeLabels(before, { labels, marks }));
   const fields = Object.entries(after).filter(([, value]) => !isNothing(value));
   return fields.length === 0 ? undefined : Object.fromEntries(fields.sort(byName));
 }

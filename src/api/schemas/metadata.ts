@@ -1,4 +1,5 @@
 import * as Type from 'typebox';
+import { isMarkLabel, MAX_LABELS, MAX_MARK_LABELS } from '../../marks.ts';
 import { MAX_ALIASES } from '../../net/host-name.ts';
 import { METADATA_FIELDS, type MetadataField, type MetadataName } from '../metadata-fields.ts';
 
@@ -56,7 +57,7 @@ const KINDS: Readonly<Record<MetadataField['kind'], (field: MetadataField) => ob
   }),
   labels: () => ({
     type: 'object',
-    maxProperties: 32,
+    maxProperties: MAX_LABELS + MAX_MARK_LABELS,
     patternProperties: {
       '^[A-Za-z0-9](?:[A-Za-z0-9._/-]{0,61}[A-Za-z0-9])?$': {
         type: 'string',
@@ -68,7 +69,13 @@ const KINDS: Readonly<Record<MetadataField['kind'], (field: MetadataField) => ob
 };
 
 function schemaOf(field: MetadataField): Type.TSchema {
-  return Type.Unsafe({ ...KINDS[field.kind](field), description: field.rule });
+  const schema = Type.Unsafe<object>({ ...KINDS[field.kind](field), description: field.rule });
+  return field.kind === 'labels' ? Type.Refine(schema, isWithinLabelLimit) : schema;
+}
+
+function isWithinLabelLimit(labels: object): boolean {
+  const names = Object.keys(labels);
+  return names.length <= MAX_LABELS || names.filter((name) => !isMarkLabel(name)).length <= MAX_LABELS;
 }
 
 function requested(field: MetadataField, description: string): Type.TSchema {

@@ -2,14 +2,12 @@ import { NetworkRequest } from '../../api/schemas/networks.ts';
 import { checker } from '../../api/validate.ts';
 import type { Client, Network } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
+import { changeLabels, markOf } from '../../marks.ts';
 import { overlaps, parseCidr } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Segment } from './record.ts';
 import { refusal, type Step } from './steps.ts';
-
-/** The label of a network that exists on one host only. Its value names that host. */
-const LOCAL_TO = 'local-to';
 
 /** A segment that has no place in ippool yet. */
 export type NewSegment = Omit<Segment, 'vrf' | 'created'>;
@@ -46,7 +44,7 @@ export function placeSegment(segment: NewSegment, site: Site): Segment {
       ...network,
       // `default` is the network of requests that name none.
       ...(wanted !== '' && wanted !== 'default' && !names.has(wanted) && { name: wanted }),
-      ...(segment.is_local && { labels: { [LOCAL_TO]: site.host } }),
+      ...(segment.is_local && { labels: changeLabels(undefined, { marks: { localTo: site.host } }) }),
       vrf,
       unique_mac: true,
     };
@@ -87,12 +85,15 @@ export function networkSteps(segment: Segment, existing: readonly Network[], cli
     const update = (text: string, change: Parameters<Client['networks']['update']>[1]) => {
       return { text, run: () => client.networks.update(network.id, change) };
     };
-    const labels = { ...network.labels, ...(request.labels as Network['labels']) };
+    const localTo = markOf({ labels: request.labels ?? undefined }, 'localTo');
+    const labels = changeLabels(network, { marks: { localTo } });
     const own = (request.excluded ?? []).filter((ip) => ip !== network.gateway && !network.excluded.includes(ip));
     const excluded = [...network.excluded, ...own.filter((ip) => mayAllocate(network, ip))];
     return [
       network.unique_mac ? [] : update(`Make ${title} enforce unique MACs`, { unique_mac: true }),
-      labels[LOCAL_TO] === network.labels?.[LOCAL_TO] ? [] : update(`Mark ${title} as local to this host`, { labels }),
+      localTo === undefined || localTo === markOf(network, 'localTo')
+        ? []
+        : update(`Mark ${title} as local to this host`, { labels }),
       excluded.length === network.excluded.length
         ? []
         : update(`Exclude this host's own address from ${title}`, { excluded }),
@@ -115,7 +116,7 @@ function obstacle({ cidr }: NetworkRequest, vrf: string, { networks, host }: Sit
   const other = networks.find((each) => each.kind === 'network' && each.vrf === vrf && isOverlap(each.cidr, cidr));
   if (!other) return undefined;
   if (other.cidr !== cidr) return `${cidr} overlaps the network ${other.cidr} in the VRF ${vrf}`;
-  const owner = other.labels?.[LOCAL_TO] ?? host;
+  const owner = markOf(other, 'localTo') ?? host;
   return owner === host ? undefined : `${cidr} in the VRF ${vrf} is local to the host ${owner}`;
 }
 

@@ -1,3 +1,4 @@
+import { userLabelsOf } from '../../marks.ts';
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { firstHost, overlaps, parseCidr } from '../../net/cidr.ts';
 import { isAwaited } from '../realizations/realization.ts';
@@ -120,7 +121,7 @@ function hasOtherName({ settings: { name }, cidrText }: DesiredBlock, observatio
 
 function hasOtherLabels({ block, link }: Linked, { resource }: Observation): boolean {
   const { tags = {} } = resource;
-  const labels = block.settings.meta?.labels ?? {};
+  const labels = userLabelsOf(block.settings.meta);
   if (link.tag_names?.some((name) => Object.hasOwn(labels, name) && !Object.hasOwn(tags, name))) return true;
   const isAlike = Object.keys(tags).every((name) => labels[name] === tags[name]);
   return !isAlike && labelsOf(resource).some(([name, value]) => labels[name] !== value);

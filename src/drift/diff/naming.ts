@@ -1,3 +1,4 @@
+import { isMarkLabel, MAX_LABELS } from '../../marks.ts';
 import { MARK_TAG } from '../action.ts';
 import { digestOf } from '../digest.ts';
 import type { Observation, Resource } from '../resource.ts';
@@ -9,8 +10,6 @@ const SUFFIX_LENGTH = 6;
 const VALID_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$/;
 const LABEL_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9._/-]{0,61}[A-Za-z0-9])?$/;
 const LABEL_VALUE = /^[^\p{C}\u2028\u2029\ufffd]{0,255}$/u;
-/** Of one network or container. */
-export const MAX_LABELS = 32;
 
 /** A name of a network or VRF that is as close to a text as the rules permit; undefined: it has no letter or digit of ASCII. */
 export function toName(text: string): string | undefined {
@@ -29,11 +28,11 @@ function withSuffix(name: string, source: string): string {
   return `${name.slice(0, NAME_LENGTH - SUFFIX_LENGTH - 1)}-${digestOf(source).slice(-SUFFIX_LENGTH)}`;
 }
 
-/** The tags that can be labels, up to {@link MAX_LABELS} by name. That leaves out those of AWS itself, such as `aws:createdBy`, and our mark. */
+/** The tags that can be labels, up to {@link MAX_LABELS} by name. That leaves out those of AWS itself, such as `aws:createdBy`, and our marks. */
 export function labelsOf({ name, tags = {} }: Resource): [name: string, value: string][] {
   return Object.entries(tags)
     .filter(([tag, value]) => LABEL_NAME.test(tag) && LABEL_VALUE.test(value) && !(tag === 'Name' && value === name))
-    .filter(([tag]) => tag !== MARK_TAG)
+    .filter(([tag]) => tag !== MARK_TAG && !isMarkLabel(tag))
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .slice(0, MAX_LABELS);
 }

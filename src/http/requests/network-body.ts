@@ -27,14 +27,14 @@ function poolSpecOf({ range, share, ...rest }: PoolRequests[number], index: numb
 
 /** Parses the addresses and ranges in the settings of a network, which may have the names of other products. */
 export function specOf(settings: NetworkNames) {
-  const { vrf, gateway, ranges, excluded, pools, tags, name, description, expires_at, ...more } =
+  const { vrf, gateway, ranges, excluded, pools, tags, name, description, expires_at, marks, ...more } =
     withOwnNames(settings);
   const { meta, rest } = takeMetadata(more);
   if (gateway === '')
     throw new PoolError('invalid_request', 'gateway is invalid: use none for no gateway', { field: 'gateway' });
   return {
     ...rest,
-    meta,
+    meta: marks ? { ...meta, marks } : meta,
     vrf: vrf ?? undefined,
     // Responses have "" for none.
     name: name === '' ? null : name,

@@ -6,9 +6,6 @@ export type NetworkNames = Partial<Omit<NetworkRequest, 'cidr'>>;
 /** CloudPAM's types of pools that hold other pools. */
 const CONTAINERS: readonly (string | null | undefined)[] = ['supernet', 'region', 'environment', 'vpc'];
 
-/** The label that keeps a `network_name` with spaces. Our names have none, because they also name subnets and appear in commands. */
-export const SPACED_NAME = 'dotmac/name';
-
 /** Converts the names of DotMac and CloudPAM to ours, which take precedence. */
 export function withOwnNames(body: NetworkNames) {
   const { network_name, network_type, tenant_id, type, source, is_active, dhcp_enabled, ...own } = body;
@@ -18,14 +15,15 @@ export function withOwnNames(body: NetworkNames) {
   );
   if (dhcp_enabled) added.push('dhcp');
   const { tags, pairs } = tagsAndLabels(requested);
-  const ownLabels = labels === undefined ? pairs : labels;
   const hasSpaces = !name && network_name?.includes(' ') === true;
   return {
     ...rest,
     name: name || (network_name?.replaceAll(' ', '-') ?? name),
     kind: kind ?? (CONTAINERS.includes(type) ? 'container' : undefined),
     drain: drain ?? (typeof is_active === 'boolean' ? !is_active : undefined),
-    labels: hasSpaces ? { ...ownLabels, [SPACED_NAME]: network_name } : ownLabels,
+    labels: labels === undefined ? pairs : labels,
+    // Our names have no spaces, because they also name subnets and appear in commands.
+    marks: hasSpaces ? { dotmacName: network_name } : undefined,
     tags: added.length === 0 ? tags : [...new Set([...(tags ?? []), ...added])],
   };
 }
@@ -34,10 +32,4 @@ export function withOwnNames(body: NetworkNames) {
 export function tagsAndLabels(requested: NetworkNames['tags']) {
   const isList = requested === null || requested === undefined || Array.isArray(requested);
   return isList ? { tags: requested, pairs: undefined } : { tags: undefined, pairs: requested };
-}
-
-/** A change that keeps the current labels if it would replace them only because its `network_name` needs one. */
-export function keepingLabels<Change extends NetworkNames>(change: Change, labels: NetworkNames['labels']): Change {
-  const setsLabels = change.labels !== undefined || tagsAndLabels(change.tags).pairs !== undefined;
-  return labels && !setsLabels && change.network_name?.includes(' ') ? { ...change, labels } : change;
 }

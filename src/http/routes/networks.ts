@@ -21,7 +21,6 @@ import { respondEmpty, respondJson } from '../respond.ts';
 import { cidrField, invalid } from '../../api/fields.ts';
 import { usageOf } from '../dotmac-names.ts';
 import { newNetworkOf, specOf } from '../requests/network-body.ts';
-import { keepingLabels } from '../requests/own-names.ts';
 import { only, parseCursor, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
 import { prefixOf } from '../prefix.ts';
 import { formatTreePosition, parseTreePosition } from '../../service/networks/tree-position.ts';
@@ -160,10 +159,9 @@ export function networkHandlers(
 
     'PATCH /api/v1/networks/{network}': async (ctx, { params, query, body }) => {
       const { realizing, rest: settings } = takeRealizing(body);
-      const { cidr, kind: requestedKind, ...requested } = settings;
+      const { cidr, kind: requestedKind, ...rest } = settings;
       const block = await resolveChanged(ctx, params.network, query.vrf, body.vrf ?? undefined);
       const { kind, vrf } = block;
-      const rest = keepingLabels(requested, block.settings.meta?.labels);
       if ((requestedKind ?? kind) !== kind)
         throw invalid('kind', `a ${kind} cannot become a ${String(requestedKind)}; delete it, and add it again`);
       if (kind === 'container') {

@@ -1,10 +1,9 @@
+import { markOf } from '../../marks.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../service/networks/networks.ts';
 import { addressId } from './ids.ts';
 import { gatewaysOf } from './prefixes.ts';
 
-/** The label that holds a status other than `active`. */
-export const STATUS_LABEL = 'ippool/netbox-status';
 /** The description by which Proxmox marks a gateway. */
 export const GATEWAY = 'gateway';
 
@@ -25,7 +24,7 @@ export interface IpAddress {
 
 export function allocatedAddress({ network, allocation }: LocatedAllocation): IpAddress {
   const { description = '', hostname = '', meta } = allocation.attributes;
-  const [status, role] = [meta?.labels?.[STATUS_LABEL] ?? 'active', meta?.role ?? ''];
+  const [status, role] = [markOf(meta, 'netboxStatus') ?? 'active', meta?.role ?? ''];
   return {
     network,
     allocation,

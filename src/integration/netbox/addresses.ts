@@ -8,7 +8,7 @@ import type { Scope } from '../../service/core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { type Network, statusOf } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
-import { allocatedAddress, gatewayAddresses, idOf, type IpAddress, STATUS_LABEL } from './address.ts';
+import { allocatedAddress, gatewayAddresses, idOf, type IpAddress } from './address.ts';
 import { only } from './errors.ts';
 import type { AddressQuery } from './filters.ts';
 import { nextOffsetFor } from './ids.ts';
@@ -123,7 +123,7 @@ export class Addresses {
     const mac = macOf(body);
     const losesMac =
       mac === undefined && body.description !== undefined && allocation.vm_id === vmIdOf(allocation.attributes.mac);
-    const attributes = { ...attributesOf(body, allocation.attributes.meta?.labels), mac: losesMac ? null : mac };
+    const attributes = { ...attributesOf(body), mac: losesMac ? null : mac };
     // An allocation never loses its VM, but the old MAC must not find this address again.
     const vm_id = losesMac ? `${VM_PREFIX}${idOf(address)}` : (vmIdOf(mac) ?? (allocation.vm_id || null));
     const request = { vm_id, nic: undefined, attributes, force: true, precondition };
@@ -184,14 +184,10 @@ function requestOf({ network, pool, body, host }: Placed): AllocationRequest {
   };
 }
 
-function attributesOf(
-  { description, dns_name, status, role }: AddressBody,
-  labels: Readonly<Record<string, string>> = {},
-) {
+function attributesOf({ description, dns_name, status, role }: AddressBody) {
   const cleared = (text: string | null | undefined) => (text === '' ? null : text);
-  const { [STATUS_LABEL]: _, ...others } = labels;
-  const withStatus = status === 'active' ? others : { ...others, [STATUS_LABEL]: status ?? '' };
-  const meta = { role: cleared(role), labels: status ? withStatus : undefined };
+  const marks = status ? { netboxStatus: status === 'active' ? null : status } : undefined;
+  const meta = { role: cleared(role), marks };
   return {
     description: cleared(description),
     hostname: cleared(dns_name),
@@ -215,9 +211,8 @@ function writable({ network, offset, allocation }: IpAddress) {
       `${ip} belongs to ${owner}, and is read-only here: change it with ippool itself`,
     );
   }
-  const summary = ({ vm_id, attributes }: typeof allocation) => JSON.stringify([vm_id, attributes.meta]);
   const precondition = (current: LocatedAllocation) =>
-    summary(current.allocation) === summary(allocation)
+    current.allocation.vm_id === allocation.vm_id
       ? undefined
       : new PoolError('precondition_failed', `${ip} has just been changed by another request: try again`);
   return { id: new AllocationIds().of({ network, allocation }), allocation, precondition };

@@ -1,7 +1,7 @@
 import { type Allocation, identityOf, ownerOf, sameOwner } from '../allocation.ts';
 import { PoolError } from '../../errors.ts';
-import { labelsDetached } from '../attachment.ts';
-import { unmarkDeclared } from '../declaration.ts';
+import { DETACHED } from '../attachment.ts';
+import { UNDECLARED } from '../declaration.ts';
 import type { Attributes, IpAdopted, Origin, Owner, PoolEvent } from '../events.ts';
 import type { MetadataChange } from '../metadata.ts';
 import type { Network } from '../network.ts';
@@ -58,12 +58,10 @@ export function decideAdopt(
   if (!force || attributes.floating) refuseReserved(network, allocation, owner);
   // The declaration that listed it was for its previous owner, so one for the new owner must not release it.
   const undeclared = merge(allocation.attributes, {
-    meta: { ...unmarkDeclared(allocation.attributes), ...leftBehind(allocation, owner, attributes) },
+    meta: { marks: UNDECLARED, ...leftBehind(allocation, owner, attributes) },
   });
   // Its attachments, its epoch, and its link describe the previous VM.
-  const detached = isSameVm(vm_id, owner.vm_id)
-    ? {}
-    : { epoch: null, linked_uuid: null, meta: { labels: labelsDetached(undeclared) } };
+  const detached = isSameVm(vm_id, owner.vm_id) ? {} : { epoch: null, linked_uuid: null, meta: { marks: DETACHED } };
   // The new owner exists, even if the previous one was missing from a list of live VMs.
   const change = { ...attributes, missing_since: null, host: report?.host ?? null, migrating_to: null };
   const after = merge(merge(undeclared, detached), change);

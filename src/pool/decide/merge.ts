@@ -1,4 +1,5 @@
 import { PoolError } from '../../errors.ts';
+import { changeLabels, isMarkLabel, userLabelsOf } from '../../marks.ts';
 import { type Cidr, formatCidr, lastAddress, sizeOf } from '../../net/cidr.ts';
 import { formatAddress } from '../../net/address.ts';
 import { formatRange, normalizeRanges, parseRange } from '../../net/range.ts';
@@ -115,13 +116,18 @@ function refuseDifference(network: Network, other: Network): void {
   const { id, cidrText } = other;
   const [a, b] = [network, other].map(({ settings: { meta, ...rest } }): Readonly<Record<string, unknown>> => {
     const isShared = ({ via }: Route) => !isInside(network.cidr, via) && !isInside(other.cidr, via);
-    return { ...rest, ...meta, routes: meta?.routes?.filter(isShared) ?? [] };
+    // DotMac's name may differ, like our own.
+    const stored = Object.entries(changeLabels(meta, { marks: { dotmacName: null } }));
+    const marks = Object.fromEntries(stored.filter(([label]) => isMarkLabel(label)));
+    return { ...rest, ...meta, ...marks, labels: userLabelsOf(meta), routes: meta?.routes?.filter(isShared) ?? [] };
   });
   const differing = Object.keys({ ...a, ...b }).filter(
     (name) => !OWN.has(name) && JSON.stringify(a?.[name]) !== JSON.stringify(b?.[name]),
   );
   if (differing.length === 0) return;
-  const text = `Network ${id} (${cidrText}) differs in ${differing.join(', ')}: make the settings equal first`;
+  const mark = differing.find(isMarkLabel);
+  const hint = mark === undefined ? '' : `. To remove the label ${mark}, give it an empty value`;
+  const text = `Network ${id} (${cidrText}) differs in ${differing.join(', ')}: make the settings equal first${hint}`;
   throw new PoolError('network_in_use', text, { network: id, settings: differing });
 }
 

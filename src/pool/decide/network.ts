@@ -1,3 +1,4 @@
+import { changeTags, type TagsChange } from '../../marks.ts';
 import { type Address, BITS, formatAddress } from '../../net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost } from '../../net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../net/range.ts';
@@ -26,7 +27,7 @@ import { changedSettings } from './changed-settings.ts';
 export type Gateway = Address | 'first' | 'last';
 
 /** Settings of a network as requested. Undefined: unchanged, or the default; null: removed. */
-export interface NetworkSpec extends LifecycleSpec {
+export interface NetworkSpec extends LifecycleSpec, TagsChange {
   /** Set when the network is added, and never changed. */
   readonly vrf?: string | undefined;
   readonly cidr?: Cidr | undefined;
@@ -41,7 +42,6 @@ export interface NetworkSpec extends LifecycleSpec {
   readonly strategy?: NetworkSettings['strategy'] | undefined;
   readonly name?: string | null | undefined;
   readonly description?: string | null | undefined;
-  readonly tags?: readonly string[] | undefined;
   /** Seconds. */
   readonly cooldown_seconds?: number | undefined;
   /** Seconds. */
@@ -114,7 +114,7 @@ export function decideUpdateNetwork(
   if (cidr.family !== network.cidr.family) {
     throw invalid('cidr', `cidr ${formatCidr(cidr)} is not in the same address family as ${network.cidrText}`);
   }
-  const settings = settingsOf(spec, cidr, gateway, network.settings);
+  const settings = settingsOf({ ...spec, vrf: network.vrf }, cidr, gateway, network.settings);
   refuseInvalidEnd(spec, settings, origin, network.settings.expires_at);
   const before = { cidr: network.cidrText, gateway: network.gatewayText ?? null, ...network.settings };
   const after = {
@@ -216,7 +216,7 @@ function settingsOf(
   const ranges = rangeTexts(cidr, spec.ranges ?? stored ?? [], 'ranges');
   const name = either(spec.name, before.name);
   const description = either(spec.description, before.description);
-  const tags = spec.tags ?? before.tags;
+  const tags = changeTags(spec.vrf ?? DEFAULT_VRF, before, spec);
   const cooldown_seconds = spec.cooldown_seconds ?? before.cooldown_seconds;
   const sticky_seconds = spec.sticky_seconds ?? before.sticky_seconds;
   const cooldown_policy = spec.cooldown_policy ?? before.cooldown_policy;

@@ -1,4 +1,5 @@
 import { PoolError } from '../../errors.ts';
+import { markOf, MAX_TAGS, OVN_VRF_PREFIX, ovnClustersOf } from '../../marks.ts';
 import type { Family } from '../../net/address.ts';
 import { type Cidr, formatCidr } from '../../net/cidr.ts';
 import { formatRange, normalizeRanges, type Range } from '../../net/range.ts';
@@ -32,25 +33,15 @@ export interface RegistrationsOptions extends AllocationsOptions {
   readonly keepDeletedMs?: number | undefined;
 }
 
-/** Each has a VRF of its own, because their subnets may overlap. */
-const VRF_PREFIX = 'ovn-';
-/** Followed by the name of a cluster, it is a tag of each network that the cluster has registered. */
-const CLUSTER_TAG = 'ovn:';
-/** As many tags as the API accepts, so that an export can be imported. */
-const MAX_TAGS = 32;
-
-/** Has the full name of a network whose name is shortened. */
-const NAME_LABEL = 'ovn/network';
-
 const nameOf = (name: string, family: Family) => `${name}-ipv${family}`;
 
 /** The networks behind a name, IPv4 first; none if nobody has registered it. */
 export function networksOf(visibility: Visibility, scope: Scope, name: string): Network[] {
-  return ([4, 6] as const).flatMap((family) => visibility.named(scope, nameOf(name, family), VRF_PREFIX + name));
+  return ([4, 6] as const).flatMap((family) => visibility.named(scope, nameOf(name, family), OVN_VRF_PREFIX + name));
 }
 
 export function isRegistered({ settings }: Network, cluster: string): boolean {
-  return settings.tags?.includes(CLUSTER_TAG + cluster) ?? false;
+  return ovnClustersOf(settings).includes(cluster);
 }
 
 /** The use cases of the networks that clusters of OVN-Kubernetes share. */
@@ -66,10 +57,10 @@ export class Registrations {
     const { transactions, visibility } = this.#options;
     transactions.local();
     const vrfs = visibility.vrfs(scope).map(({ vrf }) => vrf);
-    const names = vrfs.filter((vrf) => vrf.startsWith(VRF_PREFIX)).map((vrf) => vrf.slice(VRF_PREFIX.length));
+    const names = vrfs.filter((vrf) => vrf.startsWith(OVN_VRF_PREFIX)).map((vrf) => vrf.slice(OVN_VRF_PREFIX.length));
     const all = names.map((name) => {
       const networks = networksOf(visibility, scope, name);
-      return [networks[0]?.settings.meta?.labels?.[NAME_LABEL] ?? name, networks] as const;
+      return [markOf(networks[0]?.settings.meta, 'ovnName') ?? name, networks] as const;
     });
     return new Map(all.filter(([, networks]) => networks.length > 0));
   }
@@ -84,8 +75,8 @@ export class Registrations {
     const { pool, visibility, random } = this.#options;
     return this.#commit(scope, name, (networks, origin) => {
       if (networks.length === 0) {
-        const vrf = VRF_PREFIX + name;
-        const label = fullName !== name && { meta: { labels: { [NAME_LABEL]: fullName } } };
+        const vrf = OVN_VRF_PREFIX + name;
+        const meta = { marks: { ovnName: fullName === name ? undefined : fullName } };
         visibility.requireVrf(scope, vrf);
         return subnets.flatMap(({ cidr, excluded }) => {
           const spec = {
@@ -93,8 +84,8 @@ export class Registrations {
             cidr,
             excluded,
             name: nameOf(name, cidr.family),
-            tags: [CLUSTER_TAG + cluster],
-            ...label,
+            ovnClusters: [cluster],
+            meta,
           };
           return decideAddNetwork(pool, newId('net', random), spec, origin);
         });
@@ -107,7 +98,12 @@ export class Registrations {
           const text = `The network ${name} has reached the limit of ${MAX_TAGS} clusters and tags: deregister a cluster`;
           throw new PoolError('quota_exceeded', text);
         }
-        return decideUpdateNetwork(pool, network, { tags: [...tags, CLUSTER_TAG + cluster] }, origin);
+        return decideUpdateNetwork(
+          pool,
+          network,
+          { ovnClusters: [...ovnClustersOf(network.settings), cluster] },
+          origin,
+        );
       });
     });
   }
@@ -119,9 +115,8 @@ export class Registrations {
    */
   deregister(scope: Scope, { name, cluster }: Membership): Promise<void> {
     const { pool, keepDeletedMs } = this.#options;
-    const without = ({ settings: { tags = [] } }: Network) => tags.filter((tag) => tag !== CLUSTER_TAG + cluster);
-    const isUnused = (network: Network) =>
-      network.count === 0 && !without(network).some((tag) => tag.startsWith(CLUSTER_TAG));
+    const without = ({ settings }: Network) => ovnClustersOf(settings).filter((each) => each !== cluster);
+    const isUnused = (network: Network) => network.count === 0 && without(network).length === 0;
     return this.#commit(scope, name, (networks, origin) => {
       if (!networks.some((network) => isRegistered(network, cluster))) return [];
       for (const network of networks) {
@@ -132,7 +127,7 @@ export class Registrations {
       }
       return networks.every(isUnused)
         ? networks.flatMap((network) => decideRemoveNetwork(network, false, origin, Infinity, keepDeletedMs))
-        : networks.flatMap((network) => decideUpdateNetwork(pool, network, { tags: without(network) }, origin));
+        : networks.flatMap((network) => decideUpdateNetwork(pool, network, { ovnClusters: without(network) }, origin));
     });
   }
 

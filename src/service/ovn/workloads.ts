@@ -1,4 +1,5 @@
 import { PoolError } from '../../errors.ts';
+import { MAX_OVN_REFERENCES, type OvnReference } from '../../marks.ts';
 import { type Address, formatAddress } from '../../net/address.ts';
 import { contains } from '../../net/cidr.ts';
 import { ownerOf } from '../../pool/allocation.ts';
@@ -11,17 +12,10 @@ import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { partsOf, lockKeysOf } from '../allocations/request-parts.ts';
 import type { Scope } from '../core/scope.ts';
-import {
-  isSameReference,
-  MAX_REFERENCES,
-  type Reference,
-  referencesIn,
-  referencesOf,
-  withReferences,
-} from './reference.ts';
+import { isSameReference, referencesIn, referencesOf } from './reference.ts';
 import { isRegistered, type Membership, networksOf } from './registrations.ts';
 
-export interface WorkloadRequest extends Membership, Reference {
+export interface WorkloadRequest extends Membership, OvnReference {
   /** What outlives the workload, such as a VM, and shares its addresses with the next one. */
   readonly owner: string | undefined;
   /** Stands for the owner, or else for the workload. */
@@ -58,7 +52,7 @@ export class Workloads {
   }
 
   /** Removes the reference of a workload, and releases the addresses if it was the last. An unknown workload or network is no error. */
-  async release(scope: Scope, request: Membership & Reference): Promise<void> {
+  async release(scope: Scope, request: Membership & OvnReference): Promise<void> {
     const { transactions, visibility } = this.#options;
     await transactions.latest();
     const affected = () => {
@@ -70,7 +64,7 @@ export class Workloads {
       const events = found.flatMap(({ network, allocation }) => {
         const others = referencesOf(allocation.attributes).filter((each) => !isSameReference(each, request));
         if (others.length === 0) return decideRelease(network, allocation, 'released', origin);
-        return decideUpdate(network, allocation, withReferences(allocation.attributes, others), origin);
+        return decideUpdate(network, allocation, { meta: { marks: { ovnReferences: others } } }, origin);
       });
       return { events, result: undefined };
     });
@@ -98,7 +92,7 @@ export class Workloads {
   }
 }
 
-function allocationsOf(networks: readonly Network[], { cluster, workload }: Reference): LocatedAllocation[] {
+function allocationsOf(networks: readonly Network[], { cluster, workload }: OvnReference): LocatedAllocation[] {
   return networks.flatMap((network) =>
     Array.from(referencesIn(network, cluster, workload), ({ allocation }) => ({ network, allocation })),
   );
@@ -117,15 +111,15 @@ function requestsFor(networks: readonly Network[], request: WorkloadRequest): Al
     const before = network.byOwner(owner)?.attributes ?? {};
     const references = referencesOf(before);
     if (!references.some((each) => isSameReference(each, request))) references.push(request);
-    if (references.length > MAX_REFERENCES) {
-      const text = `The address of ${request.owner ?? owner.vm_id} is already shared by ${MAX_REFERENCES} workloads, which is the limit: release one first`;
+    if (references.length > MAX_OVN_REFERENCES) {
+      const text = `The address of ${request.owner ?? owner.vm_id} is already shared by ${MAX_OVN_REFERENCES} workloads, which is the limit: release one first`;
       throw new PoolError('address_taken', text, { field: 'owner' });
     }
     return {
       network: network.id,
       owner,
       ip,
-      attributes: withReferences(before, references, known ? undefined : request.owner),
+      attributes: { meta: { marks: { ovnReferences: references, ovnOwner: known ? undefined : request.owner } } },
     };
   });
 }

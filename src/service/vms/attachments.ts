@@ -1,11 +1,11 @@
 import { invalid, PoolError } from '../../errors.ts';
+import { attachmentFilter } from '../../marks.ts';
 import {
   type Attachment,
   attachmentKeysOf,
-  attachmentLabelOf,
   type AttachmentReference,
-  labelsWith,
-  labelsWithout,
+  markAttached,
+  markDetached,
 } from '../../pool/attachment.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
@@ -45,13 +45,13 @@ export class Attachments {
     this.#options = options;
   }
 
-  /** Gives a NIC its addresses, or those that it has. @throws PoolError as {@link VmChanges.add} and {@link labelsWith} */
+  /** Gives a NIC its addresses, or those that it has. @throws PoolError as {@link VmChanges.add} and {@link markAttached} */
   async attach(scope: Scope, attachment: Attachment, nic: DeclaredNic): Promise<{ vm: Vm; addresses: VmAddress[] }> {
     const { vmId, key } = attachment;
     const declaration = (): Declaration => ({
       vmId,
       nics: [{ ...nic, position: this.#positionOf(scope, vmId, nic.name) }],
-      labelsOf: (current) => labelsWith(attachment, current),
+      marksOf: (current) => markAttached(attachment, current),
       check: refuseFleeting,
     });
     this.#attaching.add(attachment);
@@ -112,7 +112,7 @@ export class Attachments {
     await transactions.latest();
     if (this.#addressesOf(scope, vmId, key).length > 0) return [vmId];
     const vmIds = new Set<string>();
-    for await (const slice of listing.list(scope, { label: attachmentLabelOf(key) })) {
+    for await (const slice of listing.list(scope, attachmentFilter(key))) {
       for (const { allocation } of slice) vmIds.add(allocation.vm_id);
     }
     return [...vmIds];
@@ -143,9 +143,9 @@ export class Attachments {
     await transactions.commit(scope, affected, (origin, _earmark, { attached }) => {
       const events = attached.flatMap((located) => {
         const { network, allocation } = located;
-        const labels = labelsWithout(goneOf(located), allocation.attributes);
-        return labels
-          ? decideUpdate(network, allocation, { meta: { labels } }, origin)
+        const marks = markDetached(goneOf(located), allocation.attributes);
+        return marks
+          ? decideUpdate(network, allocation, { meta: { marks } }, origin)
           : decideRelease(network, allocation, 'released', origin).map(keptForRestart);
       });
       return { events, result: undefined };

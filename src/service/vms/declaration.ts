@@ -1,3 +1,4 @@
+import type { MarksChange } from '../../marks.ts';
 import type { HostReport } from '../../pool/decide/host.ts';
 import type { Attributes } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
@@ -28,8 +29,8 @@ export interface Declaration extends VmReference {
   readonly link?: Link | undefined;
   /** Starts or renews a lease for each address; seconds. Undefined: unchanged, or the default of the pool. */
   readonly ttl?: number | undefined;
-  /** The labels of a listed address, given its attributes unless it is new. It may throw to refuse. Undefined: unchanged. */
-  readonly labelsOf?: (current: Attributes | undefined) => Readonly<Record<string, string>>;
+  /** The marks of a CNI attachment for a listed address, given its attributes unless it is new. It may throw to refuse. */
+  readonly marksOf?: (current: Attributes | undefined) => MarksChange;
   /** Sees each listed address as it would be committed. It throws to refuse the declaration. */
   readonly check?: (address: LocatedAllocation) => void;
 }

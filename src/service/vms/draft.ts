@@ -1,17 +1,17 @@
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Allocation } from '../../pool/allocation.ts';
-import { attachmentKeysOf, labelsDeclared } from '../../pool/attachment.ts';
+import { attachmentKeysOf } from '../../pool/attachment.ts';
 import { decideRename } from '../../pool/decide/adopt.ts';
 import { decideAllocate, leaseOf, macFor } from '../../pool/decide/allocate.ts';
 import { fixedMacsFirst } from '../../pool/decide/fixed-macs.ts';
 import { leaseWithin } from '../../pool/decide/lease.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
-import { instanceOf, markDeclared, withInstance } from '../../pool/declaration.ts';
+import { instanceOf } from '../../pool/declaration.ts';
 import { allocationOf } from '../../pool/event-records.ts';
 import type { Attributes, Origin, PoolEvent } from '../../pool/events.ts';
-import { AGENT_LABELS, isOfGuest } from '../../pool/link.ts';
+import { isOfGuest } from '../../pool/link.ts';
 import type { MetadataChange } from '../../pool/metadata.ts';
 import { storedOwner } from '../../pool/normalize.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
@@ -90,7 +90,7 @@ export class Draft {
     const change = {
       ...this.#linkChange(allocation),
       ...(attributes.host !== undefined && this.#hostChange()),
-      ...(instanceOf(attributes) !== undefined && this.#instanceChange(attributes)),
+      ...(instanceOf(attributes) !== undefined && this.#instanceChange()),
     };
     const { declaration, before } = this.#options;
     if (declaration.names && sharesNames(attributes, before.hostname))
@@ -106,7 +106,9 @@ export class Draft {
     const { link, ttl } = declaration;
     const { hostname = before.hostname } = link && before.hostname !== undefined ? before : declaration;
     const linked_uuid = link?.uuid ?? before.linkedUuid;
-    const meta = link ? { labels: AGENT_LABELS } : this.#metaOf(undefined, nic.position ?? position);
+    const meta: MetadataChange = link
+      ? { marks: { addedByAgent: true } }
+      : this.#metaOf(undefined, nic.position ?? position);
     const { host, migrating_to, epoch } = placement;
     const spec = {
       owner: storedOwner(network, { vm_id: link ? declaration.vmId : before.id, nic: nic.name }),
@@ -141,7 +143,7 @@ export class Draft {
     const { origin } = this.#options;
     // A floating address belongs to a service, so it keeps its own name, MAC, and lease.
     const own = allocation.attributes.floating
-      ? { ...this.#hostChange(), ...this.#instanceChange(allocation.attributes) }
+      ? { ...this.#hostChange(), ...this.#instanceChange() }
       : this.#changeOf(slot, current, mac);
     const change = { ...own, ...this.#linkChange(allocation), meta: this.#withPrimary(own.meta, slot) };
     if (slot.ip !== undefined && network.offsetOf(slot.ip) !== allocation.offset)
@@ -172,7 +174,7 @@ export class Draft {
   ): AttributesSpec {
     const { pool, origin, declaration, before } = this.#options;
     const { offset, attributes } = allocation;
-    // An agent changes neither the name nor the labels that a user has given a linked VM.
+    // An agent changes neither the names nor the order of NICs that a user has given a linked VM.
     const { link, hostname } = declaration;
     const names = hostname !== undefined || sharesNames(attributes, before.hostname) ? declaration.names : undefined;
     return {
@@ -187,18 +189,18 @@ export class Draft {
   }
 
   #metaOf(current: Attributes | undefined, position: number): MetadataChange {
-    const { labelsOf = labelsDeclared, instance } = this.#options.declaration;
-    const labels = instance === undefined ? labelsOf(current) : withInstance(labelsOf(current), instance);
-    return markDeclared({ meta: { labels } }, position);
+    const { marksOf, instance } = this.#options.declaration;
+    // A declared address outlives its attachments, even if one of them has allocated it.
+    return { marks: { ...(marksOf?.(current) ?? { addedByCni: null }), instance, position } };
   }
 
   #withPrimary(meta: MetadataChange | undefined, slot: Slot): MetadataChange {
     return { ...meta, primary: isPrimarySlot(slot, this.#options.slots, this.released) };
   }
 
-  #instanceChange({ meta }: Attributes): AttributesSpec {
+  #instanceChange(): AttributesSpec {
     const { instance } = this.#options.declaration;
-    return instance === undefined ? {} : { meta: { labels: withInstance(meta?.labels, instance) } };
+    return instance === undefined ? {} : { meta: { marks: { instance } } };
   }
 
   #linkChange(allocation: Allocation): AttributesSpec {

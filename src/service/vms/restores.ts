@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { attributesOf, ownerOf } from '../../pool/allocation.ts';
-import { labelsDetached } from '../../pool/attachment.ts';
+import { DETACHED } from '../../pool/attachment.ts';
 import { merge } from '../../pool/decide/update.ts';
 import { allocationOf } from '../../pool/event-records.ts';
 import type { Attributes, IpReleased, Origin } from '../../pool/events.ts';
@@ -172,7 +172,7 @@ function restoredAttributes(release: IpReleased, networks: readonly Network[]): 
     // Without a hold, the domain may be gone. If it is not, its MAC links it again.
     linked_uuid: holders.length > 0 ? undefined : null,
     allocated_by: null,
-    meta: { labels: labelsDetached(release) },
+    meta: { marks: DETACHED },
   });
 }
 

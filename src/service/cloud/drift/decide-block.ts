@@ -1,8 +1,9 @@
 import { blockKindOf, type Drift, type Prefix } from '../../../drift/diff/drift.ts';
-import { labelsOf, MAX_LABELS, namesOf } from '../../../drift/diff/naming.ts';
+import { labelsOf, namesOf } from '../../../drift/diff/naming.ts';
 import type { Remedy } from '../../../drift/kind.ts';
 import type { DriftEvent } from '../../../drift/records/events.ts';
 import { PoolError } from '../../../errors.ts';
+import { MAX_LABELS, userLabelsOf } from '../../../marks.ts';
 import { type Cidr, contains, firstHost, lastAddress, lastHost, parseCidr } from '../../../net/cidr.ts';
 import { decideAddContainer, decideRemoveContainer, decideUpdateContainer } from '../../../pool/decide/container.ts';
 import { findNamesake } from '../../../pool/decide/network-validation.ts';
@@ -130,7 +131,7 @@ export class BlockRemedies {
         return { events: this.#update(block, { name }), result: `Rename ${nameOf(block)} to ${name ?? 'nothing'}` };
       }
       default: {
-        const own = Object.entries(block.settings.meta?.labels ?? {}).filter(
+        const own = Object.entries(userLabelsOf(block.settings.meta)).filter(
           ([name]) => !link?.tag_names?.includes(name),
         );
         const labels = Object.fromEntries([...own, ...labelsOf(observation.resource)]);

@@ -3,6 +3,7 @@ import type { DesiredBlock } from '../../../drift/diff/desired.ts';
 import type { Realization, SubnetId } from '../../../drift/realizations/events.ts';
 import { hasLeftovers, isAwaited, subnetOf } from '../../../drift/realizations/realization.ts';
 import { invalid, PoolError } from '../../../errors.ts';
+import { userLabelsOf } from '../../../marks.ts';
 import { type Address, parseAddress } from '../../../net/address.ts';
 import { firstHost, lastAddress, lastHost } from '../../../net/cidr.ts';
 import { refuseRenumbering } from '../../../plan/renumbering/decide.ts';
@@ -66,7 +67,7 @@ export function findSubnet(options: RealizationOptions, block: string): SubnetId
 
 /** The labels of a network that can be tags. */
 export function tagsOf({ settings }: DesiredBlock): [name: string, value: string][] {
-  return Object.entries(settings.meta?.labels ?? {}).filter(([name]) => name.toLowerCase() !== MARK_TAG);
+  return Object.entries(userLabelsOf(settings.meta)).filter(([name]) => name.toLowerCase() !== MARK_TAG);
 }
 
 function requestOf({ provider, parent, zone, range_of }: Realization): RealizationRequest {

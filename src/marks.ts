@@ -1,0 +1,251 @@
+import { PoolError } from './errors.ts';
+
+/*
+ * A mark is a fact that ippool records about an allocation or a network for its own decisions. Marks are stored, exported, and
+ * shown among the labels and tags of users, and only this file knows under which names.
+ *
+ * A request replaces the labels of users, but changes a mark only if it names it. So a program may send back the labels that it
+ * has read, with or without the marks. A mark that a request names with an empty value is removed.
+ */
+
+type Labels = Readonly<Record<string, string>>;
+type Label = readonly [name: string, value: string];
+/** Stored metadata, or an allocation or network as the API shows it. */
+type Labeled = { readonly labels?: Labels | undefined } | undefined;
+
+interface Marks {
+  /** The position of an allocation's NIC in the declaration of its VM, from 0. */
+  readonly position: number;
+  /** The instance that declared the VM last, such as one resource in the state of Terraform. */
+  readonly instance: string;
+  /** An agent added this address to a linked VM. */
+  readonly addedByAgent: true;
+  /** A CNI attachment made this allocation. Any other allocation outlives its attachments. */
+  readonly addedByCni: true;
+  /** The description of each CNI attachment that uses the address, by its key. */
+  readonly attachments: ReadonlyMap<string, string>;
+  /** The guest whose attachments share the address. */
+  readonly attachedGuest: string;
+  /** The workloads of OVN-Kubernetes that use the address; at most {@link MAX_OVN_REFERENCES}. */
+  readonly ovnReferences: readonly OvnReference[];
+  /** What OVN-Kubernetes calls the owner of the address, such as a VM. */
+  readonly ovnOwner: string;
+  /** The full name of an OVN network whose name is shortened. */
+  readonly ovnName: string;
+  /** The status of an address in NetBox's API, unless it is `active`. */
+  readonly netboxStatus: string;
+  /** DotMac's `network_name`, if it contains spaces, which our names cannot. */
+  readonly dotmacName: string;
+  /** The only host on which this network exists. */
+  readonly localTo: string;
+}
+
+/** Undefined: unchanged; null: removed. */
+export type MarksChange = { readonly [Name in keyof Marks]?: Marks[Name] | null | undefined };
+
+export interface LabelsChange {
+  /** Replaces the labels of users. Undefined: unchanged; null: none. */
+  readonly labels?: Labels | null | undefined;
+  readonly marks?: MarksChange | undefined;
+}
+
+/** A workload that uses an address. */
+export interface OvnReference {
+  /** Without a slash. */
+  readonly cluster: string;
+  readonly workload: string;
+}
+
+/** The limit for the labels of users. Marks have a limit of their own, so that labels never leave them without room. */
+export const MAX_LABELS = 32;
+export const MAX_MARK_LABELS = 32;
+/** The API's limit, which the tags of a network must keep so that its export can be imported. */
+export const MAX_TAGS = 32;
+
+/** How one mark is stored. */
+interface Codec<Value> {
+  readonly owns: (label: string) => boolean;
+  readonly read: (labels: Labels) => Value | undefined;
+  readonly write: (value: Value) => Label[];
+}
+
+function single<Value extends string | number>(name: string, parse: (text: string) => Value | undefined): Codec<Value> {
+  return {
+    owns: (label) => label === name,
+    read: ({ [name]: value }) => (value === undefined ? undefined : parse(value)),
+    write: (value) => [[name, String(value)]],
+  };
+}
+
+function text(name: string): Codec<string> {
+  return single(name, (value) => value);
+}
+
+function flag(name: string, value: string): Codec<true> {
+  return {
+    owns: (label) => label === name,
+    read: (labels) => labels[name] !== undefined || undefined,
+    write: () => [[name, value]],
+  };
+}
+
+/** A label holds 255 characters, so a longer text continues in the labels `NAME.2`, `NAME.3`, and so on. */
+function longText(name: string): Codec<string> {
+  return {
+    owns: (label) => firstPartOf(label) === name,
+    read: (labels) => {
+      let value = labels[name];
+      for (let part = 2; value !== undefined && labels[`${name}.${part}`] !== undefined; part++)
+        value += labels[`${name}.${part}`] ?? '';
+      return value;
+    },
+    write: (value) => partsOf(value).map((part, at) => [at === 0 ? name : `${name}.${at + 1}`, part]),
+  };
+}
+
+function partsOf(value: string): string[] {
+  return value.match(/.{1,255}/gs) ?? [];
+}
+
+/** The label that another one continues, or else that label itself. */
+function firstPartOf(label: string): string {
+  return label.startsWith('ovn/') ? label.replace(/\.\d+$/, '') : label;
+}
+
+const ATTACHMENT = 'ippool/cni.';
+/** A VM has one reference on each side of a live migration. */
+const REFERENCES: readonly Codec<string>[] = [longText('ovn/reference-1'), longText('ovn/reference-2')];
+export const MAX_OVN_REFERENCES = REFERENCES.length;
+
+/** Stored data and other programs depend on these names and values, so they never change. */
+const CODECS: Readonly<{ [Name in keyof Marks]: Codec<Marks[Name]> }> = {
+  position: single('ippool/nic', (value) => (/^\d{1,3}$/.test(value) ? Number(value) : undefined)),
+  instance: text('ippool/instance'),
+  addedByAgent: flag('ippool/added-by', 'agent'),
+  addedByCni: flag('ippool/cni', 'allocated'),
+  attachments: {
+    owns: (label) => label.startsWith(ATTACHMENT),
+    read: (labels) => {
+      const own = Object.entries(labels).filter(([label]) => label.startsWith(ATTACHMENT));
+      return own.length > 0 ? new Map(own.map(([label, value]) => [label.slice(ATTACHMENT.length), value])) : undefined;
+    },
+    write: (attachments) => [...attachments].map(([key, description]) => [ATTACHMENT + key, description]),
+  },
+  attachedGuest: text('ippool/cni-guest'),
+  ovnReferences: {
+    owns: (label) => REFERENCES.some(({ owns }) => owns(label)),
+    read: (labels) => {
+      const references = REFERENCES.flatMap(({ read }) => {
+        const [, cluster, workload] = /^([^/]+)\/(.+)$/s.exec(read(labels) ?? '') ?? [];
+        return cluster === undefined || workload === undefined ? [] : [{ cluster, workload }];
+      });
+      return references.length > 0 ? references : undefined;
+    },
+    write: (references) => references.flatMap((each, at) => REFERENCES[at]?.write(referenceText(each)) ?? []),
+  },
+  ovnOwner: longText('ovn/owner'),
+  ovnName: text('ovn/network'),
+  netboxStatus: text('ippool/netbox-status'),
+  dotmacName: text('dotmac/name'),
+  localTo: text('local-to'),
+};
+const ALL_CODECS: readonly Pick<Codec<unknown>, 'owns'>[] = Object.values(CODECS);
+
+function referenceText({ cluster, workload }: OvnReference): string {
+  return `${cluster}/${workload}`;
+}
+
+/** Undefined if the mark is not set. */
+export function markOf<Name extends keyof Marks>(labeled: Labeled, name: Name): Marks[Name] | undefined {
+  return labeled?.labels && CODECS[name].read(labeled.labels);
+}
+
+/** Whether a label with this name stores a mark. */
+export function isMarkLabel(label: string): boolean {
+  return ALL_CODECS.some(({ owns }) => owns(label));
+}
+
+/** The labels without the marks. Only these may be copied to another network, or to a provider. */
+export function userLabelsOf(labeled: Labeled): Labels {
+  return Object.fromEntries(Object.entries(labeled?.labels ?? {}).filter(([label]) => !isMarkLabel(label)));
+}
+
+/** The stored labels after a change. @throws PoolError `invalid_request` if it adds too many marks */
+export function changeLabels(before: Labeled, { labels, marks = {} }: LabelsChange): Labels {
+  const stored: Label[] = Object.entries(before?.labels ?? {});
+  let after = labels === undefined ? stored : withRequested(stored, labels ?? {});
+  for (const name of Object.keys(marks) as (keyof Marks)[]) after = withMark(after, name, marks[name]);
+  if (after.length > MAX_MARK_LABELS && countMarks(after) > Math.max(MAX_MARK_LABELS, countMarks(stored))) {
+    const message = `This change would exceed the limit of ${MAX_MARK_LABELS} marks, the labels that ippool sets itself: remove an unused mark by giving its label an empty value`;
+    throw new PoolError('invalid_request', message, { field: 'labels' });
+  }
+  return Object.fromEntries(after);
+}
+
+function withRequested(stored: readonly Label[], requested: Labels): Label[] {
+  const isNamed = (label: string) => Object.hasOwn(requested, label) || Object.hasOwn(requested, firstPartOf(label));
+  return [
+    ...stored.filter(([label]) => isMarkLabel(label) && !isNamed(label)),
+    ...Object.entries(requested).filter(([label, value]) => value !== '' || !isMarkLabel(label)),
+  ];
+}
+
+function withMark<Name extends keyof Marks>(
+  labels: Label[],
+  name: Name,
+  value: Marks[Name] | null | undefined,
+): Label[] {
+  if (value === undefined) return labels;
+  const { owns, write } = CODECS[name];
+  return [...labels.filter(([label]) => !owns(label)), ...(value === null ? [] : write(value))];
+}
+
+function countMarks(labels: readonly Label[]): number {
+  return labels.filter(([label]) => isMarkLabel(label)).length;
+}
+
+/** The filter that lists the allocations of a CNI attachment. */
+export function attachmentFilter(key: string): { readonly label: string } {
+  return { label: ATTACHMENT + key };
+}
+
+/** A text that is in one label of every allocation with this reference. An empty workload stands for all workloads of the cluster. */
+export function ovnSearchText(reference: OvnReference): string {
+  return partsOf(referenceText(reference))[0] ?? '';
+}
+
+// The clusters that have registered an OVN network are the only mark that is stored in tags.
+
+/** Each OVN network has a VRF of its own, because their subnets may overlap. In other VRFs, all tags belong to users. */
+export const OVN_VRF_PREFIX = 'ovn-';
+const CLUSTER_TAG = 'ovn:';
+
+interface Tagged {
+  readonly tags?: readonly string[] | undefined;
+}
+
+export interface TagsChange {
+  /** Replaces the tags of users. Undefined: unchanged. */
+  readonly tags?: readonly string[] | undefined;
+  /** All clusters that have registered the network. Undefined: unchanged. */
+  readonly ovnClusters?: readonly string[] | undefined;
+}
+
+export function ovnClustersOf({ tags = [] }: Tagged): string[] {
+  return tags.filter((tag) => tag.startsWith(CLUSTER_TAG)).map((tag) => tag.slice(CLUSTER_TAG.length));
+}
+
+/** The stored tags of a network after a change. @throws PoolError `invalid_request` if they leave no room for its clusters */
+export function changeTags(
+  vrf: string,
+  before: Tagged,
+  { tags = before.tags, ovnClusters }: TagsChange,
+): Tagged['tags'] {
+  if (!vrf.startsWith(OVN_VRF_PREFIX)) return tags;
+  const marks = (ovnClusters ?? ovnClustersOf(before)).map((cluster) => CLUSTER_TAG + cluster);
+  const kept = (tags ?? []).filter((tag) => !ovnClusters || !tag.startsWith(CLUSTER_TAG) || marks.includes(tag));
+  const added = marks.filter((tag) => !kept.includes(tag));
+  if (added.length === 0 || kept.length + added.length <= MAX_TAGS) return [...kept, ...added];
+  const message = `A network has at most ${MAX_TAGS} tags, including those of its OVN clusters (${marks.join(', ')}): set fewer tags`;
+  throw new PoolError('invalid_request', message, { field: 'tags' });
+}

@@ -1,0 +1,139 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { startSite } from '../cli/exchange/site.ts';
+import { MAC, nic } from '../http/vms/site.ts';
+import { assertError } from '../support/error-response.ts';
+import { EDITS, FULL, type MarkSite, startMarkSite, TEAM } from './site.ts';
+
+for (const [name, edit] of Object.entries(EDITS)) {
+  describe(`a label that is set by ${name}`, () => {
+    const label = async (site: MarkSite, ip: string) => {
+      const find = async () => (await site.all()).find((each) => each.ip === ip);
+      const { text } = await edit(site, await find(), { labels: TEAM });
+      assert.equal((await find()).labels.team, 'web', text);
+    };
+
+    it('keeps the default route, and lets a declaration release the address', async () => {
+      const site = await startMarkSite();
+      const eth1 = nic('eth1', { networks: ['wan'], mac: 'auto' });
+      await site.declare('t', [nic('eth0', { mac: 'auto' }), eth1]);
+      const config = async () => (await site.api.get('/api/v1/vms/t/config?format=netplan').expect(200)).text;
+      const before = await config();
+      await label(site, '10.1.0.2');
+      assert.equal(await config(), before);
+      await site.declare('t', [eth1]);
+      assert.deepEqual(await site.ips(''), ['10.2.0.2']);
+    });
+
+    it('keeps the address of a container from a second host, until DEL releases it', async () => {
+      const site = await startMarkSite();
+      await site.cni('ADD', 'hv1').expect(200);
+      await label(site, '10.1.0.2');
+      assert.match((await site.cni('ADD', 'hv2')).text, /in use on hv1/);
+      await site.cni('DEL', 'hv1').expect(204);
+      assert.deepEqual(await site.ips(''), []);
+    });
+
+    it('keeps an old instance from deleting the new one', async () => {
+      const site = await startMarkSite();
+      for (const instance of ['old', 'new']) await site.declare(`t?instance=${instance}`, [nic('eth0')]);
+      await label(site, '10.1.0.2');
+      await site.remove('/vms/t?instance=old');
+      assert.deepEqual(await site.ips(''), ['10.1.0.2']);
+    });
+
+    it('keeps a workload in the list of its OVN cluster', async () => {
+      const site = await startMarkSite();
+      await site.register('east');
+      const { body } = await site.ovn('post', 'east/allocations', { workload_id: 'shop/pod', owner: 'shop/vm' });
+      await label(site, '10.50.0.1');
+      const [listed] = (await site.ovn('get', 'east/allocations')).body.references;
+      assert.deepEqual([listed.ips, listed.owner], [body.ips, 'shop/vm']);
+    });
+
+    it("keeps the status in NetBox's API, which in turn keeps the label", async () => {
+      const site = await startMarkSite();
+      const address = { address: '10.1.0.9/24', status: 'dhcp', description: `mac:${MAC}` };
+      const path = `ip-addresses/${(await site.netbox('post', 'ip-addresses/', address)).body.id}/`;
+      await label(site, '10.1.0.9');
+      assert.equal((await site.netbox('get', path)).body.status.value, 'dhcp');
+      await site.netbox('patch', path, { status: 'active' }).expect(200);
+      assert.deepEqual((await site.all())[0].labels, TEAM);
+    });
+  });
+}
+
+describe('the marks of an allocation', () => {
+  const MARKS = { 'ippool/instance': 'a', 'ippool/nic': '0' };
+
+  async function start() {
+    const site = await startMarkSite();
+    await site.give({ network: 'lan', vm_id: 't', nic: 'eth0', labels: FULL });
+    await site.declare('t?instance=a', [nic('eth0')]);
+    const [{ id }] = await site.all();
+    return { ...site, edit: (change: object) => site.patch(`/allocations/${id}`, change) };
+  }
+
+  for (const [name, change, expected] of [
+    ['stay when the labels are null', { labels: null }, MARKS],
+    ['stay when the labels are empty', { labels: {} }, MARKS],
+    ['stay when labels are sent as tags', { tags: TEAM }, { ...MARKS, ...TEAM }],
+    ['can be sent back beside 32 labels', { labels: { ...MARKS, ...FULL } }, { ...MARKS, ...FULL }],
+    ['can be set as labels', { labels: { 'ippool/nic': '3' } }, { ...MARKS, 'ippool/nic': '3' }],
+    ['are removed by an empty value', { labels: { 'ippool/instance': '', a: '' } }, { 'ippool/nic': '0', a: '' }],
+  ]) {
+    it(name, async () => {
+      const site = await start();
+      assert.deepEqual((await site.edit(change)).body.labels, expected);
+    });
+  }
+
+  it('do not include labels with similar names', async () => {
+    const site = await start();
+    await site.edit({ labels: { 'ippool/team': 'a', 'ippool/nic.2': 'b', 'ovn/owners': 'c' } });
+    assert.deepEqual((await site.edit({ labels: null })).body.labels, MARKS);
+  });
+
+  it('lose the continuation of a long value that is replaced', async () => {
+    const site = await start();
+    await site.edit({ labels: { 'ovn/owner': 'a'.repeat(255), 'ovn/owner.2': 'b' } });
+    assert.equal((await site.edit({ labels: null })).body.labels['ovn/owner.2'], 'b');
+    assert.deepEqual((await site.edit({ labels: { 'ovn/owner': 'c' } })).body.labels, { ...MARKS, 'ovn/owner': 'c' });
+  });
+
+  it('are limited separately from labels', async () => {
+    const site = await start();
+    const marks = Object.fromEntries(Object.keys(FULL).map((key) => [`ippool/cni.${key}`, 'x']));
+    for (const labels of [{ ...FULL, ...TEAM }, marks])
+      assertError(await site.edit({ labels }), 400, 'invalid_request', 'labels');
+    assertError(await site.edit({ tags: { ...FULL, ...TEAM } }), 400, 'invalid_request', 'tags');
+    assert.deepEqual((await site.all())[0].labels, { ...MARKS, ...FULL });
+  });
+
+  it('survive the commands that edit, import, and export', async (t) => {
+    const site = await startSite(t);
+    const labelsIn = async ({ run }) => JSON.parse((await run('list', '--json')).stdout)[0].labels;
+    const mark = { 'ippool/nic': '0' };
+    await site.client.vms.set('web', { nics: [{ name: 'eth0', networks: ['default'] }] });
+    await site.import('vm_id,nic,ip,labels\nweb,eth0,10.6.0.2,team=web');
+    assert.deepEqual(await labelsIn(site), { ...mark, ...TEAM });
+    await site.run('allocation', 'edit', '10.6.0.2', '--labels', 'none');
+    assert.deepEqual(await labelsIn(site), mark);
+    await site.run(
+      'allocation',
+      'edit',
+      '10.6.0.2',
+      '--labels',
+      Object.keys(FULL)
+        .map((key) => `${key}=x`)
+        .join(),
+    );
+    for (const format of ['csv', 'json']) {
+      const other = await startSite(t);
+      await other.import((await site.run('export', '--format', format)).stdout);
+      assert.deepEqual(await labelsIn(other), { ...mark, ...FULL }, format);
+    }
+    await site.run('allocation', 'edit', '10.6.0.2', '--labels', 'team=web,ippool/nic=');
+    assert.deepEqual(await labelsIn(site), TEAM);
+  });
+});
