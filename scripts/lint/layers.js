@@ -160,6 +160,7 @@ export const LAYERS = {
       'guest/',
       'pool/attachment.ts',
       'pool/located-allocation.ts',
+      'pool/reservation-kind.ts',
     ],
     packages: ['koa', '@koa/router', 'typebox'],
     node: true,
@@ -210,7 +211,7 @@ export const LAYERS = {
       ],
       // `ippool setup` and `ippool doctor` work with the libvirt and dnsmasq of their own host.
       ...['provider/libvirt/', 'provider/program.ts', 'provider/error.ts', 'dnsmasq/process.ts', 'dnsmasq/discover.ts'],
-      ...['dnsmasq/configuration.ts', 'dnsmasq/format.ts', 'dnsmasq/tags.ts'],
+      ...['dnsmasq/configuration.ts', 'dnsmasq/format.ts', 'dnsmasq/tags.ts', 'pool/reservation-kind.ts'],
       'marks.ts',
     ],
     packages: [

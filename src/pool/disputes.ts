@@ -4,11 +4,10 @@ import { AllocationIds } from './allocation-id.ts';
 import type { IpAdopted, ReservationAdded } from './events.ts';
 import type { Network } from './network.ts';
 import { isSameVm } from './normalize.ts';
+import { DISPUTE_PREFIX } from './reservation-kind.ts';
 
 // An earlier release could promise one address to two VMs. One of them has the allocation. The other gets a reservation with a
 // special ID, which keeps the address from further VMs and survives snapshots, backups, exports, and migrations like any other.
-
-const PREFIX = 'dispute-';
 
 /** An address that was promised to a VM, and that another one has. */
 interface Dispute extends Span {
@@ -26,7 +25,7 @@ type Promised = Pick<IpAdopted, 'ip' | 'end_ip' | 'vm_id' | 'nic' | 'allocated_a
 /** The reservation for a VM whose address has gone to another one. */
 export function disputeFor({ ip, end_ip, vm_id, nic, allocated_at, expires_at }: Promised) {
   return {
-    reservation: PREFIX + new AllocationIds().ofDerived({ vrf: DEFAULT_VRF, ip, allocated_at }),
+    reservation: DISPUTE_PREFIX + new AllocationIds().ofDerived({ vrf: DEFAULT_VRF, ip, allocated_at }),
     range: end_ip === undefined ? ip : `${ip}-${end_ip}`,
     reason: `An earlier release promised this address to ${vm_id}, and then gave it to another VM`,
     vm_id,
@@ -37,8 +36,8 @@ export function disputeFor({ ip, end_ip, vm_id, nic, allocated_at, expires_at }:
 
 /** A dispute lasts until its reservation is deleted, or the other VM releases the address. */
 export function disputesIn(network: Network): Dispute[] {
-  return [...network.reservations.values()].flatMap(({ id, first, last, owner }) => {
-    const holder = id.startsWith(PREFIX) ? network.within({ first, last }) : undefined;
+  return [...network.reservations.values()].flatMap(({ id, kind, first, last, owner }) => {
+    const holder = kind === 'dispute' ? network.within({ first, last }) : undefined;
     if (!owner || !holder || isSameVm(owner.vm_id, holder.vm_id)) return [];
     const [ip, promised, name] = [network.ipAt(holder.offset), owner.vm_id, holder.vm_id || 'an owner without a VM'];
     const problem = `is allocated to ${name}, but an earlier release also promised it to ${promised}`;

@@ -6,6 +6,7 @@ import type { IpCooling, IpReleased, Owner, PoolEvent, ReservationAdded } from '
 import { heldForOf } from './hold.ts';
 import type { Network } from './network.ts';
 import type { Reservation } from './reservation.ts';
+import { kindOf } from './reservation-kind.ts';
 
 // What events say, as the records that a network keeps.
 
@@ -46,6 +47,7 @@ export function reservationOf(network: Pick<Network, 'origin'>, event: Reservati
   const { reservation: id, reason, vm_id, nic = '', expires_at, at, created_at = at } = event;
   return {
     id,
+    kind: kindOf(event),
     first: (range?.first ?? 0n) - network.origin,
     last: (range?.last ?? 0n) - network.origin,
     reason,

@@ -1,5 +1,6 @@
 import type { Attributes } from './attributes.ts';
 import type { ContainerSettings, NetworkSettings } from './network-settings.ts';
+import type { ReservationKind } from './reservation-kind.ts';
 
 export type { Attributes } from './attributes.ts';
 
@@ -127,6 +128,8 @@ export interface ReservationAdded extends Origin, InNetwork {
   readonly reservation: string;
   readonly range: string;
   readonly reason: string;
+  /** Present only if the wording would mislead. Read it with `kindOf`. */
+  readonly kind?: ReservationKind;
   /** The responsible person or team. */
   readonly owner?: string;
   /** Makes the reservation a hold for these hosts. Read it with `heldForOf`, because older holds lack it. */

@@ -125,12 +125,13 @@ function exportedReservationsOf(network: Network): Iterable<ReservationAdded> {
 }
 
 function reservationRecord(event: ReservationAdded): object {
-  const { reservation: id, range, reason, owner, vm_id, nic, expires_at, at } = event;
+  const { reservation: id, range, reason, kind, owner, vm_id, nic, expires_at, at } = event;
   return defined({
     id,
     ...placeOf(event),
     range,
     reason,
+    kind,
     owner,
     ...(vm_id === undefined ? {} : ownerRecord({ vm_id, nic: nic ?? '' })),
     created_at: timeText(at),

@@ -1,9 +1,12 @@
 import type { Owner } from './events.ts';
 import { type Span, subtractSpans } from '../collections/span.ts';
+import { hostsNamedIn, type ReservationKind } from './reservation-kind.ts';
 
 /** Addresses that are reserved for one owner, or for nobody. */
 export interface Reservation extends Span {
   readonly id: string;
+  readonly kind: ReservationKind;
+  /** For people only: decisions read `kind`. */
   readonly reason: string;
   /** The responsible person or team, which events and the API call `owner`. It has no effect on allocation. */
   readonly responsible?: string | undefined;
@@ -24,18 +27,9 @@ export interface ReservedSpan extends Span {
   readonly reservation: Reservation;
 }
 
-/** The name of a host follows this text. Stored reservations are recognized by it, so its wording must not change. */
-export const HOST_ADDRESS_REASON = 'In use by the host itself: ';
-
 /** The host whose own address a reservation keeps from VMs. Such a reservation may overlap any other one. */
-export function hostOf({
-  first,
-  last,
-  owner,
-  reason,
-}: Pick<Reservation, 'first' | 'last' | 'owner' | 'reason'>): string | undefined {
-  const isOfHost = owner === undefined && first === last && reason.startsWith(HOST_ADDRESS_REASON);
-  return isOfHost ? reason.slice(HOST_ADDRESS_REASON.length) : undefined;
+export function hostOf({ kind, reason }: Reservation): string | undefined {
+  return kind === 'host' ? hostsNamedIn(kind, reason)[0] : undefined;
 }
 
 /**
@@ -47,12 +41,12 @@ export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSp
   if (all.every(({ first }, at) => first > (all[at - 1]?.last ?? first - 1n)))
     return all.map((reservation) => ({ first: reservation.first, last: reservation.last, reservation }));
   // Several hosts may have one address.
-  const ofHosts = new Map(all.filter((each) => hostOf(each) !== undefined).map((each) => [each.first, each]));
-  const holds = all.filter(({ held_for, first }) => held_for !== undefined && !ofHosts.has(first));
+  const ofHosts = new Map(all.filter(({ kind }) => kind === 'host').map((each) => [each.first, each]));
+  const holds = all.filter(({ kind, first }) => kind === 'hold' && !ofHosts.has(first));
   const singles = [...ofHosts.values(), ...holds].sort(byFirst);
   const spans = singles.map((reservation) => ({ first: reservation.first, last: reservation.last, reservation }));
   for (const reservation of all) {
-    if (reservation.held_for !== undefined || hostOf(reservation) !== undefined) continue;
+    if (reservation.kind === 'hold' || reservation.kind === 'host') continue;
     for (const { first, last } of singles.length === 0 ? [reservation] : subtractSpans([reservation], singles))
       spans.push({ first, last, reservation });
   }
@@ -63,10 +57,10 @@ export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSp
 export function withoutCoveredHosts(all: readonly Reservation[]): Reservation[] {
   const endOf = ({ expires_at = Number.MAX_SAFE_INTEGER }: Reservation) => expires_at;
   const outranks = (a: Reservation, b: Reservation) =>
-    hostOf(a) === undefined || endOf(a) > endOf(b) || (endOf(a) === endOf(b) && a.id < b.id);
+    a.kind !== 'host' || endOf(a) > endOf(b) || (endOf(a) === endOf(b) && a.id < b.id);
   const isCovered = (one: Reservation) =>
     all.some((other) => other.first <= one.first && one.first <= other.last && outranks(other, one));
-  return all.filter((each) => hostOf(each) === undefined || !isCovered(each));
+  return all.filter((each) => each.kind !== 'host' || !isCovered(each));
 }
 
 function byFirst(a: Span, b: Span): number {

@@ -23,6 +23,7 @@ import {
 } from './captured-network.ts';
 import { AddressSpace } from './address-space.ts';
 import type { Reservation } from './reservation.ts';
+import { withKind } from './reservation-kind.ts';
 import type { Block } from './tree/tree.ts';
 
 const SNAPSHOT: Omit<Origin, 'at'> = { actor: SNAPSHOT_ACTOR, request_id: '' };
@@ -165,7 +166,7 @@ function containerAdded(container: CapturedContainer): ContainerChanged {
 
 function reserved(where: InNetwork, text: Text, reservation: Reservation): ReservationAdded {
   const { id, first, last, reason, responsible, held_for, held_macs, owner, expires_at, created_at } = reservation;
-  return {
+  return withKind<ReservationAdded>(reservation.kind, {
     type: 'reservation_added',
     ...where,
     reservation: id,
@@ -178,7 +179,7 @@ function reserved(where: InNetwork, text: Text, reservation: Reservation): Reser
     ...(expires_at === undefined ? {} : { expires_at }),
     ...SNAPSHOT,
     at: created_at,
-  };
+  });
 }
 
 function allocated(

@@ -22,6 +22,7 @@ describe('formatOfEvent', () => {
     [9, { type: 'networks_reshaped', parts: [{}, ROUTED] }],
     [9, { type: 'plan_set', blocks: [{ added: ROUTED }] }],
     [9, { type: 'network_removed', kept: { events: [ROUTED] } }],
+    [10, { type: 'reservation_added', kind: 'user' }],
   ] as const)
     it(`is ${format} for ${JSON.stringify(event)}`, () => assert.equal(formatOfEvent(event), format));
 });

@@ -4,6 +4,7 @@ import { ALLOCATION_METADATA, METADATA } from './metadata.ts';
 import { AccountRecord } from './accounts.ts';
 import { CooldownPolicy, Name, NetworkStatus, Strategy } from './networks.ts';
 import { Pool } from './pools.ts';
+import { ReservationKind } from './reservations.ts';
 
 // The records of an export. An import takes them as they are: a running service may hold what a new request may not ask for,
 // such as an address that was excluded later. Therefore, these schemas check types, and the pool checks the rest.
@@ -41,6 +42,7 @@ export const ReservationRecord = record(
     ...IN_NETWORK,
     range: Text,
     reason: Text,
+    kind: Type.Optional(ReservationKind),
     owner: Type.Optional(Text),
     vm_id: Type.Optional(Text),
     nic: Type.Optional(Text),

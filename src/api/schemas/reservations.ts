@@ -42,16 +42,35 @@ export const ReservationRequest = Type.Object(
     ),
     ttl: Type.Optional(Seconds),
     ttl_hours: Type.Optional(TtlHours),
+    preexisting: Type.Optional(
+      Type.Boolean({
+        description: 'true or false: whether ippool setup may give the address to a VM that is already using it',
+      }),
+    ),
     ...ALIASES,
   },
   { description: 'a JSON object such as {"range":"10.1.0.10-10.1.0.20","reason":"printers"}' },
 );
 export type ReservationRequest = Static<typeof ReservationRequest>;
 
+const KINDS = [
+  'user',
+  'hold',
+  'host',
+  'added_range',
+  'former_end',
+  'former_address',
+  'previous_gateway',
+  'preexisting',
+  'dispute',
+] as const;
+export const ReservationKind = Type.Enum(KINDS, { description: `one of ${KINDS.join(', ')}` });
+
 export const Reservation = Type.Object({
   id: Type.String(),
   network_id: Type.String(),
   range: Type.String(),
+  kind: ReservationKind,
   reason: Type.String(),
   owner: METADATA.owner,
   vm_id: Type.Union([Type.String(), Type.Null()]),

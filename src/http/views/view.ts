@@ -245,12 +245,13 @@ export class Views {
   });
 
   readonly reservation = ({ network, reservation }: LocatedReservation): ReservationResponse => {
-    const { id, first, last, reason, responsible, owner, expires_at, created_at } = reservation;
+    const { id, kind, first, last, reason, responsible, owner, expires_at, created_at } = reservation;
     const { family } = network.cidr;
     return {
       id,
       network_id: network.id,
       range: formatRange({ family, first: network.origin + first, last: network.origin + last }),
+      kind,
       reason,
       ...(responsible !== undefined && { owner: responsible }),
       vm_id: owner?.vm_id ?? null,

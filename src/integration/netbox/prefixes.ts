@@ -5,9 +5,10 @@ import { type Address, formatAddress, parseAddress } from '../../net/address.ts'
 import { contains, formatCidr } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { REASONS } from '../../pool/reservation-kind.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import type { Block } from '../../service/networks/containers.ts';
-import { hostOf, innerGateway, type Network, type Networks, statusOf } from '../../service/networks/networks.ts';
+import { innerGateway, type Network, type Networks, statusOf } from '../../service/networks/networks.ts';
 import type { UseCases } from '../../service/use-cases.ts';
 import { only } from './errors.ts';
 import { prefixId, rangeId, vrfId } from './ids.ts';
@@ -17,8 +18,6 @@ import { type Host, hostField, type PrefixBody, type PrefixChange, type RangeBod
 const POSTED = 'ippool/netbox';
 /** The label with the gateway that an adopted network had before a client posted one: an address, or `none`. */
 const OWN_GATEWAY = 'ippool/netbox-gateway';
-/** The reason of the reservation that keeps a replaced gateway from being allocated until its client deletes it. */
-const PREVIOUS_GATEWAY = 'Previous gateway (NetBox API)';
 /** The start of the names of the pools that clients have posted. */
 const POOL_PREFIX = 'netbox-';
 /** The limit of our own API. */
@@ -217,7 +216,8 @@ export class Prefixes {
     const kept = mustKeep
       ? await reservations.add(scope, id, {
           range: { family: cidr.family, first: old, last: old },
-          reason: PREVIOUS_GATEWAY,
+          kind: 'previous_gateway',
+          reason: REASONS.previous_gateway,
           owner: undefined,
           expires_at: undefined,
         })
@@ -351,7 +351,10 @@ export function gatewaysOf(network: Network): bigint[] {
 function isReservedForGood({ reservations }: Network, offset: bigint): boolean {
   return [...reservations.values()].some(
     (each) =>
-      each.first <= offset && offset <= each.last && (each.owner ?? each.expires_at ?? hostOf(each)) === undefined,
+      each.first <= offset &&
+      offset <= each.last &&
+      each.kind !== 'host' &&
+      (each.owner ?? each.expires_at) === undefined,
   );
 }
 
@@ -371,7 +374,7 @@ function refuseUnusable(network: Network, first: bigint, last: bigint): void {
 
 /** The IDs of their reservations, by offset. */
 function previousGatewaysOf({ reservations }: Network): Map<bigint, string> {
-  const kept = [...reservations.values()].filter(({ reason }) => reason === PREVIOUS_GATEWAY);
+  const kept = [...reservations.values()].filter(({ kind }) => kind === 'previous_gateway');
   return new Map(kept.map(({ first, id }) => [first, id]));
 }
 

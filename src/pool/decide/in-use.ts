@@ -4,7 +4,7 @@ import { PoolError } from '../../errors.ts';
 import { isFromGrowth } from '../growth.ts';
 import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';
-import { hostOf, type Reservation } from '../reservation.ts';
+import type { Reservation } from '../reservation.ts';
 import { orphansOf } from '../rules/orphans.ts';
 
 /** How many allocations an error names at most. */
@@ -35,9 +35,7 @@ export function refuseOrphans(
         'has an allocation at the new gateway address: release it, or choose another gateway',
       );
   }
-  const outside = reservationsOutside(network, cidr).filter(
-    (each) => hostOf(each) === undefined && !isFromGrowth(each),
-  );
+  const outside = reservationsOutside(network, cidr).filter((each) => each.kind !== 'host' && !isFromGrowth(each));
   if (outside.length > 0) {
     const reservations = outside.slice(0, NAMED).map(({ id }) => id);
     const text = `Network ${network.id} has reservations that would be outside the new CIDR: remove them first`;

@@ -5,10 +5,13 @@ import { sameOwner } from '../allocation.ts';
 import { PoolError } from '../../errors.ts';
 import type { Origin, Owner, PoolEvent, ReservationAdded } from '../events.ts';
 import type { Network } from '../network.ts';
-import { hostOf, type Reservation } from '../reservation.ts';
+import type { Reservation } from '../reservation.ts';
+import { withKind } from '../reservation-kind.ts';
 import { isSameVm, storedOwner } from '../normalize.ts';
 
 export interface ReservationSpec {
+  /** The default is `user`. */
+  readonly kind?: 'user' | 'preexisting' | 'previous_gateway';
   readonly range: Range;
   readonly reason: string;
   readonly responsible?: string | undefined;
@@ -24,7 +27,7 @@ export interface ReservationSpec {
  * @throws PoolError `invalid_address` outside the network, `reservation_overlap`, `address_taken` when another owner has one
  */
 export function decideReserve(network: Network, id: string, spec: ReservationSpec, origin: Origin): [ReservationAdded] {
-  const { range, reason, responsible, expires_at } = spec;
+  const { kind = 'user', range, reason, responsible, expires_at } = spec;
   const owner = spec.owner && storedOwner(network, spec.owner);
   const { cidr } = network;
   const text = formatRange(range);
@@ -34,8 +37,8 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
   const first = range.first - network.origin;
   const last = range.last - network.origin;
   for (const other of network.reservations.values()) {
-    if (other.first > last || other.last < first || hostOf(other) !== undefined) continue;
-    if (other.held_for && other.owner && owner && isSameVm(other.owner.vm_id, owner.vm_id)) continue;
+    if (other.first > last || other.last < first || other.kind === 'host') continue;
+    if (other.kind === 'hold' && other.owner && owner && isSameVm(other.owner.vm_id, owner.vm_id)) continue;
     throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {
       field: 'range',
       reservation: other.id,
@@ -52,7 +55,7 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
     });
   }
   return [
-    {
+    withKind<ReservationAdded>(kind, {
       type: 'reservation_added',
       network: network.id,
       ...network.vrfField,
@@ -63,7 +66,7 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
       ...(owner ? { vm_id: owner.vm_id, nic: owner.nic } : {}),
       ...(expires_at === undefined ? {} : { expires_at }),
       ...origin,
-    },
+    }),
   ];
 }
 

@@ -1,7 +1,7 @@
 import { BITS } from '../../net/address.ts';
 import { lastAddress } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
-import { PoolError } from '../../errors.ts';
+import { invalid, PoolError } from '../../errors.ts';
 import { AllocationIds, type DerivedId, isAllocationId } from '../allocation-id.ts';
 import { type Allocation, attributesOf, ownerKey, ownerOf } from '../allocation.ts';
 import type {
@@ -14,8 +14,7 @@ import type {
   Owner,
   ReservationAdded,
 } from '../events.ts';
-import { heldForOf } from '../hold.ts';
-import { hostOf } from '../reservation.ts';
+import { kindOf, type ReservationKind, withKind } from '../reservation-kind.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import type { Network } from '../network.ts';
 import { settingsOf } from '../network-settings.ts';
@@ -49,6 +48,8 @@ export interface ReservationToRestore {
   readonly id: string;
   readonly range: string;
   readonly reason: string;
+  /** Undefined if the wording tells it. */
+  readonly kind?: ReservationKind | undefined;
   readonly responsible?: string | undefined;
   readonly owner: Owner | undefined;
   readonly created_at: number;
@@ -90,10 +91,10 @@ export function restoreNetwork(spec: NetworkToRestore, vrfField: Pick<InNetwork,
   };
 }
 
-/** @throws PoolError `invalid_address`, `reservation_overlap` */
+/** @throws PoolError `invalid_address`, `invalid_request`, `reservation_overlap` */
 export function restoreReservation(
   network: Network,
-  { id, range: text, reason, responsible, owner, created_at, expires_at }: ReservationToRestore,
+  { id, kind: stated, range: text, reason, responsible, owner, created_at, expires_at }: ReservationToRestore,
   origin: Origin,
 ): ReservationAdded | undefined {
   const range = parseRange(text);
@@ -115,19 +116,20 @@ export function restoreReservation(
     created_at,
     ...origin,
   };
-  const isHold = heldForOf(event) !== undefined;
-  const isOfHost = hostOf({ first, last, owner, reason }) !== undefined;
+  const kind = stated ?? kindOf(event);
+  if (kind !== kindOf(event) && kind !== 'user' && kind !== 'preexisting')
+    throw invalid('kind', `only ippool makes reservations of the kind ${kind}. Leave the kind out, or use user`);
   for (const other of network.reservations.values()) {
     if (other.id === id && other.first === first && other.last === last) return undefined;
     // A hold may lie inside the reservation of a user, and the address of a host inside any reservation.
-    const mayOverlap = isHold !== (other.held_for !== undefined) || isOfHost || hostOf(other) !== undefined;
+    const mayOverlap = (kind === 'hold') !== (other.kind === 'hold') || kind === 'host' || other.kind === 'host';
     if (other.id !== id && (mayOverlap || other.first > last || other.last < first)) continue;
     throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {
       field: 'range',
       reservation: other.id,
     });
   }
-  return event;
+  return withKind(kind, event);
 }
 
 /** @throws PoolError `invalid_address`, `address_taken`, `address_mismatch` when the owner has another address */

@@ -5,11 +5,9 @@ import {
   type ReservationSpec,
 } from '../../pool/decide/reservation.ts';
 import { PoolError } from '../../errors.ts';
-import { refuseReasonOfGrowth } from '../../pool/growth.ts';
 import type { Network } from '../../pool/network.ts';
 import { reservationOf } from '../../pool/event-records.ts';
 import type { Reservation } from '../../pool/reservation.ts';
-import { refuseReasonOfHold } from '../holds/held-addresses.ts';
 import { newId } from '../core/id.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
@@ -62,12 +60,10 @@ export class Reservations {
     return this.#resolve(scope, text, id, vrf);
   }
 
-  /** Reserves addresses. @throws PoolError as {@link decideReserve} and {@link refuseReasonOfHold} */
+  /** Reserves addresses. @throws PoolError as {@link decideReserve} */
   add(scope: Scope, text: string, { ttl, ...spec }: ReservationRequest, vrf?: string): Promise<LocatedReservation> {
     const id = newId('res', this.#random);
     return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
-      refuseReasonOfHold(spec.reason);
-      refuseReasonOfGrowth(spec.reason);
       const expires_at = ttl === undefined ? spec.expires_at : origin.at + ttl * 1000;
       if (expires_at !== undefined && expires_at <= origin.at) {
         throw new PoolError('invalid_request', 'expires_at is invalid: it must be in the future', {

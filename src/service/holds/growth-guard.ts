@@ -6,9 +6,9 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import type { NetworkAdded, NetworksReshaped, NetworkUpdated, Origin, PoolEvent } from '../../pool/events.ts';
-import { ADDED_RANGE_REASON, FORMER_END_REASON, isAddedRange } from '../../pool/growth.ts';
+import { isAddedRange } from '../../pool/growth.ts';
 import type { Network } from '../../pool/network.ts';
-import { hostOf } from '../../pool/reservation.ts';
+import { REASONS } from '../../pool/reservation-kind.ts';
 import { dhcpServersOf, type DhcpServersOptions, isReady } from './dhcp-servers.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 
@@ -75,12 +75,12 @@ export class GrowthGuard {
       [...clipSpans(spans, firstHost(cidr), lastHost(cidr))].map((span) =>
         reservationOf(network, span, reason, origin),
       );
-    if (!contains(cidr, network.cidr)) return reserve(ADDED_RANGE_REASON, removedRangesOf(network, events));
+    if (!contains(cidr, network.cidr)) return reserve(REASONS.added_range, removedRangesOf(network, events));
     const ends = endsOf(network.cidr).filter(({ first }) => !isTaken(network, first - network.origin));
     // No host would ever report that it serves such a network.
-    if (!isServable(cidr)) return [...decideRemovalOfAdded(network, origin), ...reserve(FORMER_END_REASON, ends)];
+    if (!isServable(cidr)) return [...decideRemovalOfAdded(network, origin), ...reserve(REASONS.former_end, ends)];
     const added = this.#isRestored(network) ? [] : subtractSpans([spanOf(cidr)], [spanOf(network.cidr)]);
-    return [...reserve(ADDED_RANGE_REASON, added), ...reserve(FORMER_END_REASON, ends)];
+    return [...reserve(REASONS.added_range, added), ...reserve(REASONS.former_end, ends)];
   }
 
   /** A merge cannot add reservations, so the ends of its networks become exclusions. */
@@ -148,7 +148,7 @@ function removedRangesOf({ reservationIndex, origin }: Network, events: readonly
 /** A delegated prefix may include the network address, and a user's reservation either end. */
 function isTaken(network: Network, offset: bigint): boolean {
   const reserved = network.assignable.reservedAt(offset)?.reservation;
-  if (reserved && hostOf(reserved) === undefined) return true;
+  if (reserved && reserved.kind !== 'host') return true;
   return network.within({ first: offset, last: offset }) !== undefined;
 }
 

@@ -1,8 +1,7 @@
-import { invalid } from '../../errors.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
-import { HOLD_REASON, holdFields } from '../../pool/hold.ts';
+import { holdFields } from '../../pool/hold.ts';
 import type { Network } from '../../pool/network.ts';
-import { hostOf, type Reservation } from '../../pool/reservation.ts';
+import type { Reservation } from '../../pool/reservation.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 
 /**
@@ -64,18 +63,8 @@ export function isReservedByUser(network: Network, offset: bigint): boolean {
 /** The reservation that includes an address, other than a hold or that of a host's own address, which both end without a user. */
 export function userReservationAt(network: Network, offset: bigint): Reservation | undefined {
   for (const each of network.reservations.values())
-    if (each.first <= offset && offset <= each.last && !each.held_for && hostOf(each) === undefined) return each;
+    if (each.first <= offset && offset <= each.last && each.kind !== 'hold' && each.kind !== 'host') return each;
   return undefined;
-}
-
-/**
- * Checks the reason of a user's reservation.
- *
- * @throws PoolError `invalid_request` if the reservation would be read as a hold
- */
-export function refuseReasonOfHold(reason: string): void {
-  if (!reason.startsWith(HOLD_REASON)) return;
-  throw invalid('reason', `"${HOLD_REASON.trim()}" marks the addresses that ippool holds for agents. Use other words`);
 }
 
 /** Holds an address for exactly these hosts, or ends the hold if there are none. Pass an `id` to replace an existing hold. */

@@ -5,7 +5,8 @@ import { standsForHost } from '../../pool/decide/host.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import type { NetworkUpdated, Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
-import { HOST_ADDRESS_REASON, type Reservation } from '../../pool/reservation.ts';
+import type { Reservation } from '../../pool/reservation.ts';
+import { REASONS } from '../../pool/reservation-kind.ts';
 import { Assignable } from '../../pool/space/assignable.ts';
 import { heldAt } from './held-addresses.ts';
 import { newId, numbersFrom } from '../core/id.ts';
@@ -144,7 +145,7 @@ function reservationAt(network: Network, offset: bigint, name: string, origin: O
     ...network.vrfField,
     reservation: newId('res', numbersFrom(seed)),
     range,
-    reason: HOST_ADDRESS_REASON + name,
+    reason: REASONS.host + name,
     ...(expires_at !== undefined && { expires_at }),
     ...origin,
   };

@@ -13,7 +13,6 @@ import { guestPrefixLength, innerGateway } from '../../pool/network-shape.ts';
 import { changeMetadata, guestMetadataOf, type MetadataChange, type Route } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
 import { lifecycleOf, statusOf } from '../../pool/network-status.ts';
-import { hostOf } from '../../pool/reservation.ts';
 
 export { addedRangeAdvice } from '../../pool/growth.ts';
 export {
@@ -22,7 +21,6 @@ export {
   changeMetadata,
   guestMetadataOf,
   guestPrefixLength,
-  hostOf,
   innerGateway,
   lifecycleOf,
   statusOf,

@@ -1,7 +1,7 @@
 import { netmaskOf } from '../../net/netmask.ts';
 import { formatRange } from '../../net/range.ts';
 import type { PoolEvent } from '../../pool/events.ts';
-import { ADDED_RANGE_REASON, FORMER_END_REASON } from '../../pool/growth.ts';
+import { kindOf, type ReservationKind } from '../../pool/reservation-kind.ts';
 import type { Network } from '../../pool/network.ts';
 import type { SubnetNeed } from '../../system/hosts/events.ts';
 import { type DhcpServer, dhcpServersOf, type DhcpServersOptions, isReady, isRouted } from '../holds/dhcp-servers.ts';
@@ -30,9 +30,9 @@ interface Resize {
 
 /** Undefined if no added range is reserved after the resize. */
 export function growthOf(options: DhcpServersOptions, scope: Scope, resize: Resize): Growth | undefined {
-  const reserved = rangesWith(ADDED_RANGE_REASON, resize);
+  const reserved = rangesWith('added_range', resize);
   if (reserved.length === 0) return undefined;
-  const heldBack = rangesWith(FORMER_END_REASON, resize);
+  const heldBack = rangesWith('former_end', resize);
   const { id, cidr, gatewayText, settings } = resize.after;
   const waiting = dhcpServersOf(options, resize.after).filter((server) => !isReady(server));
   const on = (need: SubnetNeed, text: string) => {
@@ -64,12 +64,12 @@ export function growthOf(options: DhcpServersOptions, scope: Scope, resize: Resi
   return { reserved, heldBack, waitingFor, steps: steps.filter((step) => step !== false) };
 }
 
-function rangesWith(reason: string, { before: { reservationIndex, cidr, origin }, events }: Resize): string[] {
+function rangesWith(kind: ReservationKind, { before: { reservationIndex, cidr, origin }, events }: Resize): string[] {
   const removed = events.flatMap((event) => (event.type === 'reservation_removed' ? event.reservation : []));
-  const kept = reservationIndex.fromGrowth.filter((each) => each.reason === reason && !removed.includes(each.id));
+  const kept = reservationIndex.fromGrowth.filter((each) => each.kind === kind && !removed.includes(each.id));
   return [
     ...kept.map(({ first, last }) => formatRange({ family: cidr.family, first: origin + first, last: origin + last })),
-    ...events.flatMap((event) => (event.type === 'reservation_added' && event.reason === reason ? event.range : [])),
+    ...events.flatMap((event) => (event.type === 'reservation_added' && kindOf(event) === kind ? event.range : [])),
   ];
 }
 

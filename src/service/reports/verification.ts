@@ -2,11 +2,9 @@ import { DAY_MS, type FindingSubject, subjectOf } from '../../plan/check/finding
 import type { Allocation } from '../../pool/allocation.ts';
 import { disputesIn } from '../../pool/disputes.ts';
 import { checkConsistency } from '../../pool/rules/consistency.ts';
-import { isFormerEnd } from '../../pool/growth.ts';
 import type { Network } from '../../pool/network.ts';
 import { statusOf } from '../../pool/network-status.ts';
 import { isSameVm } from '../../pool/normalize.ts';
-import { hostOf } from '../../pool/reservation.ts';
 import type { History } from '../../store/history.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
@@ -135,8 +133,8 @@ export class Verification {
     for (const dispute of disputesIn(network))
       add('duplicate_allocation', spanOf(network, dispute), `${dispute.problem}. ${dispute.remedy}`);
     for (const reservation of network.reservations.values()) {
-      const { id, first, last, expires_at, created_at } = reservation;
-      const isPermanent = hostOf(reservation) !== undefined || isFormerEnd(reservation);
+      const { id, kind, first, last, expires_at, created_at } = reservation;
+      const isPermanent = kind === 'host' || kind === 'former_end';
       if (expires_at !== undefined || isPermanent || now - created_at < DAY_MS) continue;
       const object = { ...spanOf(network, { first, last }), kind: 'reservation', id } as const;
       add('long_running_reservation', object, 'has been reserved for more than a day, without an end');

@@ -9,12 +9,10 @@ import { type NetworkToRestore, restoreNetwork } from '../../pool/decide/restore
 import type { Deletion } from '../../pool/deleted.ts';
 import { findSameId } from '../../pool/allocation-id.ts';
 import type { ContainerEvent, IpAllocated, NetworkAdded, Origin, PoolEvent } from '../../pool/events.ts';
-import { isFormerEnd } from '../../pool/growth.ts';
 import { violation } from '../../pool/rules/invariants.ts';
 import type { Network } from '../../pool/network.ts';
 import { AddressSpace } from '../../pool/address-space.ts';
 import { settingsOf } from '../../pool/network-settings.ts';
-import { hostOf } from '../../pool/reservation.ts';
 import { importContainer } from './import-container.ts';
 import { importDeleted } from './import-deleted.ts';
 import { newId } from '../core/id.ts';
@@ -141,7 +139,7 @@ export class RestoreNetworks {
 
   #isUnused({ id, count, reservations, cooldown }: Network): boolean {
     // A host reserves its own addresses again in the network that takes the place of this one. No guest has an old netmask here.
-    const isReserved = [...reservations.values()].some((each) => hostOf(each) === undefined && !isFormerEnd(each));
+    const isReserved = [...reservations.values()].some(({ kind }) => kind !== 'host' && kind !== 'former_end');
     return count === 0 && !isReserved && cooldown.isEmpty && !this.#options.realized.has(id);
   }
 

@@ -12,6 +12,7 @@ import type { Origin, Owner, PoolEvent, ReservationAdded } from '../../pool/even
 import { guestIdOf } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
+import { REASONS } from '../../pool/reservation-kind.ts';
 import type { AllocationResult } from '../allocations/allocation-request.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
 import { userReservationAt } from '../holds/held-addresses.ts';
@@ -21,9 +22,6 @@ import type { Scope } from '../core/scope.ts';
 import { decideReallocation } from './reallocation.ts';
 import type { Realms } from './realms.ts';
 import { epochOf, isLinked, type Vm, type VmFinder } from './vm.ts';
-
-/** Stored reservations are recognized by this reason, so its wording must not change. */
-const FORMER_ADDRESS = 'Former address, which the guest may still be using';
 
 /** A new address for an allocation. */
 export interface Replacement {
@@ -95,7 +93,7 @@ export class Replacer {
         ...decideRelease(old.network, old.allocation, 'released', origin),
         event,
         ...(added ? [added] : []),
-        ...(returnedTo?.reason === FORMER_ADDRESS ? decideUnreserve(network, returnedTo.id, 'removed', origin) : []),
+        ...(returnedTo?.kind === 'former_address' ? decideUnreserve(network, returnedTo.id, 'removed', origin) : []),
       ],
       allocated: { network, allocation, created: true },
       released: { ...old, replacedBy: event.ip, reservation: existing?.id ?? added?.reservation },
@@ -142,7 +140,7 @@ export class Replacer {
       ...network.vrfField,
       reservation: newId('res', random),
       range,
-      reason: FORMER_ADDRESS,
+      reason: REASONS.former_address,
       ...owner,
       ...origin,
     };

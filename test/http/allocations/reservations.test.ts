@@ -29,6 +29,7 @@ describe('POST /api/v1/networks/{id}/reservations', () => {
     const expected = {
       network_id: id,
       range: '10.1.0.1-10.1.0.2',
+      kind: 'user',
       reason: 'printers',
       vm_id: null,
       nic: '',

@@ -199,8 +199,6 @@ describe('a served network that grows', () => {
     await assert.rejects(hv1.declare(1, { reason: 'recover', nics: [{ ...nicOf(1), ips: ['10.9.0.9'] }] }), {
       message,
     });
-    for (const { reason } of await admin.networks.reservations('lan'))
-      await assert.rejects(admin.networks.reserve('lan', { range: '10.9.0.1', reason }), { code: 'invalid_request' });
   });
 
   it('names no host to a limited token', async (t) => {

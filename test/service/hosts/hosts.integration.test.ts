@@ -69,12 +69,13 @@ describe('hosts', () => {
     await admin.networks.unreserve('lan', id);
   });
 
-  it('refuse a reservation that would pass for a hold', async (t) => {
+  it('let no reservation pass for a hold', async (t) => {
     const { admin } = await start(t);
     await admin.vms.delete('vm1');
     const [hold] = await admin.networks.reservations('lan');
     const forged = { range: '10.9.0.5', vm_id: 'vm5', reason: hold?.reason ?? '' };
-    await assert.rejects(admin.networks.reserve('lan', forged), { code: 'invalid_request', message: /reason/ });
+    assert.equal((await admin.networks.reserve('lan', forged)).kind, 'user');
+    assert.deepEqual((await admin.hosts.getVm('hv1', 'vm5')).held, []);
     const withField = { ...forged, reason: 'mine', held_for: ['hv1'] };
     await assert.rejects(admin.networks.reserve('lan', withField), { details: { field: 'held_for' } });
   });

@@ -6,7 +6,8 @@ import type { Step } from '../steps.ts';
 import { ownerOf } from './conflicts.ts';
 import type { Clue } from './evidence.ts';
 import type { Finding } from './findings.ts';
-import { BEFORE_IPPOOL, type Site, type Subnet } from './subnet.ts';
+import { REASONS } from '../../../pool/reservation-kind.ts';
+import type { Site, Subnet } from './subnet.ts';
 
 /** The old server may renew a lease until the site has moved, so the end in its file says little. */
 const LEASE_SECONDS = 7 * 86_400;
@@ -49,8 +50,8 @@ export function reservationSteps(subnet: Subnet, others: readonly Clue[], { clie
     .filter(({ ip }) => subnet.isOffered(ip))
     .filter(({ ip }, index, all) => all.findIndex((each) => each.ip === ip) === index)
     .map(({ ip, mac = 'an unknown client', source }) => {
-      const reason = `${source} of ${mac} ${BEFORE_IPPOOL}`;
-      const request = { range: ip, reason, ...(source !== 'static host' && { ttl: LEASE_SECONDS }) };
+      const reason = `${source} of ${mac} ${REASONS.preexisting}`;
+      const request = { range: ip, reason, preexisting: true, ...(source !== 'static host' && { ttl: LEASE_SECONDS }) };
       const run = () => client.networks.reserve(subnet.cidr, request, { vrf: subnet.vrf });
       return { text: `Reserve ${ip}: ${reason}`, run };
     });

@@ -3,7 +3,7 @@ import { firstHost, lastHost, parseCidr } from '../../../net/cidr.ts';
 import { isInRanges } from '../networks.ts';
 import type { Clue } from './evidence.ts';
 import { type Finding, isNamedAfter } from './findings.ts';
-import { BEFORE_IPPOOL } from './subnet.ts';
+import { kindOf } from '../../../pool/reservation-kind.ts';
 
 type Found = Finding & { readonly ip: string };
 
@@ -84,7 +84,8 @@ function inNetwork(found: Found, all: readonly Found[]): string | undefined {
   if (ip === subnet.gateway) return 'it is the gateway';
   if (isInRanges(subnet.excluded, ip) || !isForHosts(subnet.cidr, ip)) return 'the network excludes this address';
   const reservation = subnet.reservationAt(ip);
-  if (!reservation || reservation.reason.endsWith(BEFORE_IPPOOL)) return undefined;
+  // An older service sends no kind.
+  if (!reservation || kindOf({ ...reservation, reservation: reservation.id }) === 'preexisting') return undefined;
   return reservation.vm_id === ownerOf(found, all) ? undefined : `the reservation ${reservation.id} has this address`;
 }
 

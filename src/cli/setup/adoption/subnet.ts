@@ -4,9 +4,6 @@ import { rangesForNewVms } from '../kept-pools.ts';
 import { findNetwork, isInRanges } from '../networks.ts';
 import { ifPermitted } from '../service.ts';
 
-/** How setup ends the reason of each reservation that it makes. */
-export const BEFORE_IPPOOL = 'before ippool served the network';
-
 export interface Site {
   readonly client: Client;
   readonly host: string;

@@ -2,7 +2,6 @@ import { spanAt } from '../../../collections/span.ts';
 import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Allocation } from '../../../pool/allocation.ts';
 import type { Network } from '../../../pool/network.ts';
-import { hostOf } from '../../../pool/reservation.ts';
 
 /** The tenure of an address that nobody has. */
 export const UNOWNED = 'none';
@@ -31,7 +30,7 @@ export function spotAt(network: Network, offset: bigint): Spot {
     return { network, offset, allocation, tenure: `${allocated_at} ${user}` };
   }
   const reservation = network.assignable.reservedAt(offset)?.reservation;
-  const isKeptForHost = reservation && (reservation.held_for ?? hostOf(reservation)) !== undefined;
+  const isKeptForHost = reservation?.kind === 'hold' || reservation?.kind === 'host';
   return { network, offset, allocation, tenure: isKeptForHost ? 'host' : UNOWNED };
 }
 

@@ -1,0 +1,68 @@
+// A stored or exported reservation has a `kind` only if its wording suggests another one. That keeps all others readable for older
+// nodes and importers. This file is the only place that interprets a reason, and its texts must never change.
+import { parseRange } from '../net/range.ts';
+
+/** How the reason of each kind is worded. Host names follow `hold` and `host`, and a description precedes `preexisting`. */
+export const REASONS = {
+  /** Agents may still serve the address to its previous owner. */
+  hold: 'Held until these hosts have stopped serving it: ',
+  /** A host's own address. It may overlap any other reservation. */
+  host: 'In use by the host itself: ',
+  /** ippool removes it when every host has the new netmask. */
+  added_range: 'Added by a resize, and reserved until every host serves it',
+  /** A user removes it, because ippool cannot tell whether a guest or a router still has the old netmask. */
+  former_end: 'Former network or broadcast address, unreachable with the old netmask',
+  /** The address was replaced while no agent watched its guest. */
+  former_address: 'Former address, which the guest may still be using',
+  /** A NetBox client has added a new gateway, and has yet to delete this one. */
+  previous_gateway: 'Previous gateway (NetBox API)',
+  /** Setup found the address in use. The setup of another host may give it to the VM that has it. */
+  preexisting: 'before ippool served the network',
+} as const;
+
+/** The ID of a dispute begins with this text; see {@link ./disputes.ts}. */
+export const DISPUTE_PREFIX = 'dispute-';
+
+export type ReservationKind = keyof typeof REASONS | 'dispute' | 'user';
+
+interface StoredReservation {
+  /** Its ID. */
+  readonly reservation: string;
+  readonly kind?: ReservationKind;
+  readonly range: string;
+  readonly reason: string;
+  readonly held_for?: readonly string[];
+  readonly vm_id?: string | null;
+  readonly expires_at?: unknown;
+}
+
+export function kindOf(stored: StoredReservation): ReservationKind {
+  const { reservation, kind, range, reason, held_for, vm_id = null, expires_at = null } = stored;
+  if (kind !== undefined) return kind;
+  if (held_for !== undefined) return 'hold';
+  if (vm_id === null) {
+    if (reason.startsWith(REASONS.host) && isOneAddress(range)) return 'host';
+    if (reason === REASONS.added_range) return 'added_range';
+    if (reason === REASONS.former_end) return 'former_end';
+    if (reason === REASONS.previous_gateway) return 'previous_gateway';
+    return reason.endsWith(REASONS.preexisting) ? 'preexisting' : 'user';
+  }
+  if (reason.startsWith(REASONS.hold) && expires_at === null && isOneAddress(range)) return 'hold';
+  if (reason === REASONS.former_address) return 'former_address';
+  return reservation.startsWith(DISPUTE_PREFIX) ? 'dispute' : 'user';
+}
+
+/** Adds the kind to a reservation whose wording would mislead. */
+export function withKind<Stored extends StoredReservation>(kind: ReservationKind, stored: Stored): Stored {
+  return kindOf(stored) === kind ? stored : { ...stored, kind };
+}
+
+/** The hosts that the reason of a hold, or of a host's own address, names. Their names contain no spaces. */
+export function hostsNamedIn(kind: 'hold' | 'host', reason: string): string[] {
+  return reason.slice(REASONS[kind].length).split(' ');
+}
+
+function isOneAddress(text: string): boolean {
+  const range = parseRange(text);
+  return range !== undefined && range.first === range.last;
+}
