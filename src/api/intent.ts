@@ -1,5 +1,6 @@
 import { PoolError } from '../errors.ts';
 import { OPERATIONS_BY_ID } from './endpoints.ts';
+import { EFFECTIVE_NAMES } from './established-names.ts';
 import type { Operation } from './operations/operation.ts';
 
 // Recognizes the unknown names that ask for something, so that ignoring them would change the result of a request.
@@ -31,13 +32,20 @@ const bodyNamesOf = ({ body }: Pick<Operation, 'body'>) =>
   Object.keys((body as { properties?: object } | undefined)?.properties ?? {});
 
 const PARAMETERS: ReadonlySet<string> = new Set(Object.values(OPERATIONS_BY_ID).flatMap(queryNamesOf));
-const SETTINGS: ReadonlySet<string> = new Set(
-  [OPERATIONS_BY_ID['POST /api/v1/networks'], OPERATIONS_BY_ID['POST /api/v1/allocations']].flatMap(bodyNamesOf),
-);
+const ALLOCATION_FIELDS: ReadonlySet<string> = new Set(bodyNamesOf(OPERATIONS_BY_ID['POST /api/v1/allocations']));
+const SETTINGS: ReadonlySet<string> = new Set([
+  ...bodyNamesOf(OPERATIONS_BY_ID['POST /api/v1/networks']),
+  ...ALLOCATION_FIELDS,
+]);
 
 /** Whether a client can choose this property of a network or an allocation. */
 export function isSetting(name: string): boolean {
   return name !== 'id' && SETTINGS.has(name);
+}
+
+/** Whether POST /api/v1/allocations has this field. */
+export function isAllocationField(name: string): boolean {
+  return ALLOCATION_FIELDS.has(name);
 }
 
 /**
@@ -62,7 +70,7 @@ export function isHarmless(name: string, value: unknown, purpose: 'list' | 'chan
     .toLowerCase()
     .split(/[^a-z\d]/);
   const plain = words.join('_');
-  return !PARAMETERS.has(plain) && !SETTINGS.has(plain) && !words.some((word) => REQUEST_WORDS.has(word));
+  return !EFFECTIVE_NAMES.has(plain) && !words.some((word) => REQUEST_WORDS.has(word));
 }
 
 /** Whether a name, exactly as it is spelled, is known to ask for something. There are few such names, and the test is cheap. */

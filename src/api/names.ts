@@ -1,6 +1,8 @@
 import type { Static, TSchema } from 'typebox';
 import { PoolError } from '../errors.ts';
+import { establishedNamesOf } from './established-names.ts';
 import { isHarmless, isOverride, isSetting, refuseDryRun } from './intent.ts';
+import { canonicalValue } from './metadata-values.ts';
 import type { AddedMembers, Operation } from './operations/operation.ts';
 import type { Parameter } from './operations/parameter.ts';
 import { KnownNames } from './suggestion.ts';
@@ -10,20 +12,49 @@ import { type Checked, checker } from './validate.ts';
 // does something else than its sender wants. Frozen APIs, whose clients we cannot change, ignore them with a warning, but refuse
 // names that look like a known one. Their lists and deletions, and the other routes of our first release, ignore only names that
 // ask for nothing (see intent.ts). No endpoint ignores a request for a dry run.
+//
+// A field that is added to a lenient call never makes a request fail that passed before (see established-names.ts): a similar name
+// is still ignored, and so is the field itself if its value is invalid, unless the client asks for strict handling.
 
-/** The members of an object. */
-interface Members {
-  /** Each name, with the members of its value if that is an object, or a list of objects. */
-  readonly byName: ReadonlyMap<string, Members | undefined>;
-  readonly known: KnownNames;
+/** A field or query parameter that had no effect. */
+export interface Ignored {
+  /** Such as `requests[3].color`. */
+  readonly path: string;
+  readonly value?: unknown;
+  /** For an unknown name: the known one that was probably intended. */
+  readonly suggestion?: string | undefined;
+  /** For a known name: what is wrong with its value. */
+  readonly problem?: string;
 }
 
-const NONE: readonly string[] = [];
+/** Whether a lenient call refuses every invalid value. The terms are those of RFC 7240. */
+export type Handling = 'strict' | 'lenient';
+
+/** The names that an object or a query may have. */
+interface Names {
+  readonly known: KnownNames;
+  /** The names whose misspellings even a lenient call refuses. */
+  readonly established: KnownNames;
+}
+
+/** The members of an object. */
+interface Members extends Names {
+  readonly byName: ReadonlyMap<string, Member>;
+}
+
+interface Member {
+  /** The members of its value, if that is an object or a list of objects. */
+  readonly inner: Members | undefined;
+  /** Only if its name is not established: returns what is wrong with a value. */
+  readonly problemOf: ((value: unknown) => string | undefined) | undefined;
+}
+
+const NONE: readonly Ignored[] = [];
 
 /** Work that its caller can interrupt. Each step yields about how much it has done, in quarters of a microsecond. */
 type Steps<T> = Generator<number, T, void>;
-/** The costs of visiting an entry of a list, and of comparing an unknown name with the known ones. */
-const [VISIT, COMPARISON] = [2, 30] as const;
+/** The costs of visiting an entry of a list, of comparing an unknown name with the known ones, and of describing an invalid value. */
+const [VISIT, COMPARISON, DESCRIPTION] = [2, 30, 400] as const;
 
 type Declared = Pick<
   Operation,
@@ -32,15 +63,17 @@ type Declared = Pick<
 
 /** Characters of an unknown name that an error repeats. */
 const MAX_SHOWN = 64;
+/** How many ignored names a response lists. */
+export const MAX_LISTED = 10;
 
 /**
  * Makes a check of the members of a body. It removes those that are ignored, because no schema has checked their values, and returns
- * their paths, such as `requests[3].color`.
+ * them.
  *
  * @returns a function that throws PoolError `invalid_request`, with the known name that was probably intended
  */
-export function memberRule(operation: Declared): (value: unknown) => readonly string[] {
-  const rule = stepwiseMemberRule(operation);
+export function memberRule(id: string, operation: Declared): (value: unknown) => readonly Ignored[] {
+  const rule = stepwiseMemberRule(id, operation);
   return (value) => {
     for (const steps = rule(value); ;) {
       const step = steps.next();
@@ -50,42 +83,56 @@ export function memberRule(operation: Declared): (value: unknown) => readonly st
 }
 
 /** As {@link memberRule}, for a body that may be large. */
-export function stepwiseMemberRule({
-  body,
-  parameters = [],
-  responses,
-  isFrozen = false,
-  isTolerant = false,
-  addedMembers = [],
-  refusedMembers = [],
-}: Declared): (value: unknown) => Steps<readonly string[]> {
-  const all = body ? membersOf(body) : undefined;
+export function stepwiseMemberRule(
+  id: string,
+  operation: Declared,
+): (value: unknown, handling?: Handling) => Steps<readonly Ignored[]> {
+  const { body, parameters = [], responses, isFrozen = false, isTolerant = false } = operation;
+  const { addedMembers = [], refusedMembers = [] } = operation;
+  const all = body ? membersOf(body, establishedTest(id, operation)) : undefined;
   const membersFor = all && memberChooser(all, addedMembers);
   // What the API returns may be sent back, for example after a change of one member.
   const returned = new Set(Object.values(responses).flatMap((schema) => (schema ? [...resourceNames(schema)] : [])));
   const declared = { parameters, ...(body && { body }) };
-  return function* (value) {
+  return function* (value, handling) {
     const members = membersFor?.(Object(value) as object);
     if (!members) return NONE;
-    const unknown: UnknownMember[] = [];
-    yield* findUnknown(value, members, '', unknown);
-    if (unknown.length === 0) return NONE;
+    const found: FoundMember[] = [];
+    yield* findUnestablished(value, members, '', found);
+    if (found.length === 0) return NONE;
     // Only a response has members such as `id` and `created_at`. Without them, a setting is a request for that setting.
-    const isSentBack = isFrozen || unknown.some(({ name }) => returned.has(name) && !isSetting(name));
-    const ignored: string[] = [];
-    for (const { name, path, object, known } of unknown) {
-      const member = object[name];
-      refuseDryRun(name, member, declared, path);
-      const isDefault = isEmpty(member) || (name === 'status' && member === 'active');
-      const isReturned = returned.has(name) && (isSentBack || isDefault || !refusedMembers.includes(name));
-      if (!isReturned)
-        refuseUnless(isFrozen || (isTolerant && isHarmless(name, member, 'change')), path, name, known, object);
-      if (!isReturned || !isEmpty(member)) ignored.push(path);
-      Reflect.deleteProperty(object, name);
+    const isSentBack =
+      isFrozen || found.some(({ name, problemOf }) => !problemOf && returned.has(name) && !isSetting(name));
+    const ignored: Ignored[] = [];
+    for (const { name, path, object, names, problemOf } of found) {
       yield COMPARISON;
+      const member = object[name];
+      const isLenient = isFrozen || (isTolerant && isHarmless(name, member, 'change'));
+      if (problemOf) {
+        const problem = isLenient && handling !== 'strict' ? problemOf(member) : undefined;
+        if (problem === undefined) continue;
+        ignored.push({ path, problem });
+        yield DESCRIPTION;
+      } else {
+        refuseDryRun(name, member, declared, path);
+        const isDefault = isEmpty(member) || (name === 'status' && member === 'active');
+        const isReturned = returned.has(name) && (isSentBack || isDefault || !refusedMembers.includes(name));
+        if (!isReturned) refuseUnless(isLenient, path, name, names, object);
+        const wantsSuggestion = !isReturned && ignored.length < MAX_LISTED;
+        const suggestion = wantsSuggestion ? suggestionIn(names.known, name, object) : undefined;
+        if (!isReturned || !isEmpty(member)) ignored.push({ path, value: member, suggestion });
+      }
+      Reflect.deleteProperty(object, name);
     }
     return ignored;
   };
+}
+
+/** A call that refuses all unknown names has no clients that send them, so all of its names count as established. */
+function establishedTest(id: string, { isFrozen, isTolerant }: Omit<Declared, 'responses'>): (name: string) => boolean {
+  if (!isFrozen && !isTolerant) return () => true;
+  const names = establishedNamesOf(id);
+  return (name) => names.has(name);
 }
 
 /** Makes a function that returns the members that are known in a body: all, except the added ones whose condition it does not meet. */
@@ -103,17 +150,18 @@ function memberChooser(all: Members, added: readonly AddedMembers[]): (body: obj
  * Makes a check of a row of an import. Rows come from other products, so unknown names are ignored, unless they resemble a known one.
  *
  * @param resource the schema of what such a row becomes; its names may be in the row
- * @returns a function that adds the names that it ignores to a set, and throws PoolError `invalid_request` for a misspelled name
+ * @returns a function that adds the names that it ignores to a map by path, and throws PoolError `invalid_request` for a misspelled name
  */
 export function rowChecker<S extends TSchema>(
+  id: 'network row' | 'allocation row',
   row: S,
   resource: TSchema,
   addedMembers: readonly AddedMembers[] = [],
-): (value: unknown, ignored: Set<string>) => Steps<Checked<Static<S>>> {
+): (value: unknown, ignored: Map<string, Ignored>, handling?: Handling) => Steps<Checked<Static<S>>> {
   const check = checker(row);
-  const ignoredIn = stepwiseMemberRule({ body: row, responses: { 200: resource }, isFrozen: true, addedMembers });
-  return function* (value, ignored) {
-    for (const name of yield* ignoredIn(value)) ignored.add(name);
+  const ignoredIn = stepwiseMemberRule(id, { body: row, responses: { 200: resource }, isFrozen: true, addedMembers });
+  return function* (value, ignored, handling) {
+    for (const each of yield* ignoredIn(value, handling)) ignored.set(each.path, each);
     return check(value);
   };
 }
@@ -124,19 +172,21 @@ export function rowChecker<S extends TSchema>(
  * lost.
  */
 export function parameterRule(
+  id: string,
   method: string,
   operation: Operation,
 ): (name: string, values: object, text: string) => void {
   const { parameters = [], body, lines, isFrozen = false, isTolerant = false } = operation;
-  const known = new KnownNames(queryNames(parameters));
-  const members = body && membersOf(body)?.byName;
+  const isEstablished = establishedTest(id, operation);
+  const names = namesOf(queryNames(parameters), isEstablished);
+  const members = body && membersOf(body, isEstablished)?.byName;
   const isLenient = isFrozen && lines === undefined && method !== 'delete';
   const purpose = method === 'get' ? 'list' : 'change';
   return (name, values, text) => {
-    if (members?.has(name) && !toleratesMisplaced(operation, name))
+    if (members?.has(name) && isEstablished(name) && !toleratesMisplaced(operation, name))
       throw misplacedError(name, `write ${name} in the body, not in the URL`);
     refuseDryRun(name, text, operation);
-    refuseUnless(isLenient || ((isFrozen || isTolerant) && isHarmless(name, text, purpose)), name, name, known, values);
+    refuseUnless(isLenient || ((isFrozen || isTolerant) && isHarmless(name, text, purpose)), name, name, names, values);
   };
 }
 
@@ -147,9 +197,12 @@ export function parameterRule(
  * @returns a function that returns the names that it ignores, and throws PoolError `invalid_request` for those of a parameter
  *   and for a dry run
  */
-export function strayMemberRule(operation: Omit<Declared, 'responses'>): (object: object) => readonly string[] {
+export function strayMemberRule(
+  id: string,
+  operation: Omit<Declared, 'responses'>,
+): (object: object) => readonly Ignored[] {
   const { parameters = [] } = operation;
-  const known = queryNames(parameters);
+  const known = queryNames(parameters).filter(establishedTest(id, operation));
   return (object) => {
     const names = Object.keys(object);
     for (const name of names) {
@@ -157,7 +210,7 @@ export function strayMemberRule(operation: Omit<Declared, 'responses'>): (object
         throw misplacedError(name, `write ${name} in the URL, not in the body`);
       refuseDryRun(name, Reflect.get(object, name), { parameters });
     }
-    return names;
+    return names.map((path) => ({ path }));
   };
 }
 
@@ -176,8 +229,19 @@ function misplacedError(name: string, remedy: string): PoolError {
   return new PoolError('invalid_request', `${field} is in the wrong place: ${remedy}`, { field });
 }
 
-function refuseUnless(isLenient: boolean, field: string, name: string, known: KnownNames, present: object): void {
-  const suggestion = known.suggestionFor(name, (one) => Object.hasOwn(present, one));
+function suggestionIn(known: KnownNames, name: string, present: object): string | undefined {
+  return known.suggestionFor(name, (one) => Object.hasOwn(present, one));
+}
+
+function refuseUnless(
+  isLenient: boolean,
+  field: string,
+  name: string,
+  { known, established }: Names,
+  present: object,
+): void {
+  if (isLenient && suggestionIn(established, name, present) === undefined) return;
+  const suggestion = suggestionIn(known, name, present);
   if (isLenient && suggestion === undefined) return;
   const shown = field.slice(0, MAX_SHOWN);
   const names = known.all.length === 0 ? 'remove it' : `the known names are ${known.all.join(', ')}`;
@@ -188,31 +252,38 @@ function refuseUnless(isLenient: boolean, field: string, name: string, known: Kn
   });
 }
 
-interface UnknownMember {
+/** A member of a request whose name is unknown, or known but not established. */
+interface FoundMember extends Pick<Member, 'problemOf'> {
   readonly name: string;
   readonly path: string;
   readonly object: Record<string, unknown>;
-  readonly known: KnownNames;
+  readonly names: Names;
 }
 
 /** @param found receives them */
-function* findUnknown(value: unknown, members: Members, path: string, found: UnknownMember[]): Steps<void> {
+function* findUnestablished(value: unknown, members: Members, path: string, found: FoundMember[]): Steps<void> {
   if (typeof value !== 'object' || value === null) return;
   if (Array.isArray(value)) {
     for (const [index, item] of value.entries()) {
       // No schema has lists of lists, and a body may nest them thousands deep.
-      if (!Array.isArray(item)) yield* findUnknown(item, members, `${path}[${index}]`, found);
+      if (!Array.isArray(item)) yield* findUnestablished(item, members, `${path}[${index}]`, found);
       yield VISIT;
     }
     return;
   }
   const object = value as Record<string, unknown>;
-  const { byName, known } = members;
   for (const name in object) {
-    const inner = byName.get(name);
-    if (inner) yield* findUnknown(object[name], inner, path === '' ? name : `${path}.${name}`, found);
-    else if (!byName.has(name)) {
-      found.push({ name, path: path === '' ? name : `${path}.${name}`, object, known });
+    const member = members.byName.get(name);
+    if (member?.inner)
+      yield* findUnestablished(object[name], member.inner, path === '' ? name : `${path}.${name}`, found);
+    if (!member || member.problemOf) {
+      found.push({
+        name,
+        path: path === '' ? name : `${path}.${name}`,
+        object,
+        names: members,
+        problemOf: member?.problemOf,
+      });
       yield VISIT;
     }
   }
@@ -224,15 +295,45 @@ interface Described {
   readonly anyOf?: readonly Described[];
 }
 
-function membersOf(schema: TSchema | Described): Members | undefined {
+function membersOf(schema: TSchema | Described, isEstablished: (name: string) => boolean): Members | undefined {
   const { properties, items, anyOf = [] } = schema as Described;
-  if (properties) return membersFrom(Object.entries(properties).map(([name, inner]) => [name, membersOf(inner)]));
-  if (items) return membersOf(items);
-  return anyOf.map(membersOf).find((members) => members !== undefined);
+  if (items) return membersOf(items, isEstablished);
+  if (!properties)
+    return anyOf.map((option) => membersOf(option, isEstablished)).find((members) => members !== undefined);
+  return membersFrom(
+    Object.entries(properties).map(([name, inner]) => [
+      name,
+      {
+        inner: membersOf(inner, isEstablished),
+        problemOf: isEstablished(name) ? undefined : problemFinder(name, inner),
+      },
+    ]),
+  );
 }
 
-function membersFrom(entries: readonly (readonly [string, Members | undefined])[]): Members {
-  return { byName: new Map(entries), known: new KnownNames(entries.map(([name]) => name)) };
+function membersFrom(entries: readonly (readonly [string, Member])[]): Members {
+  const byName = new Map(entries);
+  return { byName, ...namesOf([...byName.keys()], (name) => !byName.get(name)?.problemOf) };
+}
+
+function namesOf(all: readonly string[], isEstablished: (name: string) => boolean): Names {
+  return { known: new KnownNames(all), established: new KnownNames(all.filter(isEstablished)) };
+}
+
+/** Makes a check of a single field, which returns the message that would refuse its value. */
+function problemFinder(name: string, schema: Described): Member['problemOf'] {
+  const check = checker({ type: 'object', properties: { [name]: schema } } as TSchema);
+  return (value) => {
+    const checked = check({ [name]: value });
+    if ('problem' in checked) return checked.problem.message;
+    try {
+      canonicalValue(name, value);
+      return undefined;
+    } catch (error) {
+      if (error instanceof PoolError) return error.message;
+      throw error;
+    }
+  };
 }
 
 /** The names of the resources in a response. A resource has an id; a report, such as that of an import, has none. */

@@ -115,6 +115,9 @@ export const Allocation = Type.Object({
   hostname: Type.Optional(Type.String()),
   ...GUEST_METADATA,
   allocated_at: Type.String({ format: 'date-time', description: 'RFC 3339, UTC' }),
+  warnings: Type.Optional(
+    Type.Array(Type.String(), { description: 'only when allocating: the fields of the request that were ignored' }),
+  ),
 });
 export type Allocation = Static<typeof Allocation>;
 

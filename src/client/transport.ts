@@ -25,6 +25,8 @@ export interface ClientOptions {
   readonly fetch?: Fetch | undefined;
   /** Milliseconds to wait for a response, or for the next part of a stream. */
   readonly timeout?: number;
+  /** Makes every invalid value an error. By default, some calls ignore an invalid value in a newer field, with a warning. */
+  readonly strict?: boolean;
   /** Receives the text of each warning in a response: what the service did otherwise than one may expect. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
@@ -93,7 +95,16 @@ export class Transport {
   readonly #timeout: number;
   readonly #onWarning: ((text: string) => void) | undefined;
 
-  constructor({ server, token, actor, traceparent, fetch: send, timeout = TIMEOUT_MS, onWarning }: ClientOptions) {
+  constructor({
+    server,
+    token,
+    actor,
+    traceparent,
+    fetch: send,
+    timeout = TIMEOUT_MS,
+    strict,
+    onWarning,
+  }: ClientOptions) {
     this.#onWarning = onWarning;
     const socketPath = /^unix:(?:\/\/)?(\/.+)$/.exec(server)?.[1];
     this.server = server.replace(/\/+$/, '');
@@ -102,6 +113,7 @@ export class Transport {
       ...(token === undefined ? {} : { Authorization: `Bearer ${token}` }),
       ...(actor === undefined ? {} : { 'X-Actor': actor }),
       ...(traceparent === undefined ? {} : { traceparent }),
+      ...(strict ? { Prefer: 'handling=strict' } : {}),
     };
     this.#fetch = send ?? (socketPath === undefined ? fetch : overSocket(socketPath));
     this.#timeout = timeout;

@@ -5,7 +5,7 @@ import { type EndpointId, type InputOf, listEndpoints, type OperationId } from '
 import { essentialNames } from '../api/essential-names.ts';
 import { IF_MATCH, type Operation, type Operations } from '../api/operations/operation.ts';
 import { PoolError } from '../errors.ts';
-import { stepwiseMemberRule, strayMemberRule, parameterRule } from '../api/names.ts';
+import { type Ignored, stepwiseMemberRule, strayMemberRule, parameterRule } from '../api/names.ts';
 import { checker } from '../api/validate.ts';
 import { TimeSlicer } from '../time-slicer.ts';
 import { type Identify, scopeOf, untilAbandoned } from './access.ts';
@@ -13,7 +13,7 @@ import type { Published } from './app-options.ts';
 import { bodyReader, hasBody, strayReader } from './requests/body.ts';
 import { acceptsVrfInBody, takeVrf } from './requests/body-vrf.ts';
 import type { AddNames, RequestedNames } from './dotmac-names.ts';
-import type { IgnoredNames } from './ignored-names.ts';
+import { handlingOf, type IgnoredNames } from './ignored-names.ts';
 import type { RateLimits } from './limits/rate-limits.ts';
 import { pathParser, queryParser } from './requests/parameters.ts';
 import { awaitRevision, type Revisions } from './revision.ts';
@@ -21,7 +21,7 @@ import { endWhenRefused } from './revocation.ts';
 import { WAITS } from './wait.ts';
 import { addWarnings } from './warning.ts';
 
-type Handler<Input> = (ctx: Context, input: Input) => unknown;
+type Handler<Input> = (ctx: Context, input: Input & { readonly ignored: readonly Ignored[] }) => unknown;
 
 /** One handler per endpoint of a table. The compiler reports a missing one. */
 export type Handlers<Table> = { readonly [Id in EndpointId<Table>]: Handler<InputOf<Table, Id>> };
@@ -67,10 +67,12 @@ export function routerOf<Table extends Operations>(
         ctx.state.scope = untilAbandoned(ctx, scope);
         if (revisions) await awaitRevision(ctx, scope, revisions);
       }
-      const { parsePath, parseQuery, readBody } = (parsers ??= parsersOf(method, operation));
-      const ignored: string[] = [];
+      const { parsePath, parseQuery, readBody } = (parsers ??= parsersOf(id, method, operation));
+      const unknown: string[] = [];
       const params = parsePath(texts);
-      const input = { params, ...(await readBody(ctx, parseQuery(ctx.querystring, ignored), ignored)) };
+      const query = parseQuery(ctx.querystring, unknown);
+      const ignored = unknown.map((name): Ignored => ({ path: name }));
+      const input = { params, ignored, ...(await readBody(ctx, query, ignored)) };
       // While the body was on its way, a token may have been revoked, or the first one created.
       if (hasBody(ctx) && needsCaller) ctx.state.scope = untilAbandoned(ctx, await scopeNow());
       if (ignored.length > 0) ctx.set('Warning', ignoredNames.add(id, ignored));
@@ -90,8 +92,8 @@ export function routerOf<Table extends Operations>(
 
 type Query = Readonly<Record<string, unknown>>;
 
-/** Reads a body, and adds the paths of the members that it ignores to a list. The query gets the `vrf` of the body. */
-type ReadBody = (ctx: Context, query: Query, ignored: string[]) => Promise<{ query: Query; body: unknown }>;
+/** Reads a body, and adds the members that it ignores to a list. The query gets the `vrf` of the body. */
+type ReadBody = (ctx: Context, query: Query, ignored: Ignored[]) => Promise<{ query: Query; body: unknown }>;
 
 interface Parsers {
   readonly parsePath: ReturnType<typeof pathParser>;
@@ -99,20 +101,20 @@ interface Parsers {
   readonly readBody: ReadBody;
 }
 
-function parsersOf(method: string, operation: Operation): Parsers {
+function parsersOf(id: string, method: string, operation: Operation): Parsers {
   const { parameters = [] } = operation;
   return {
     parsePath: pathParser(parameters),
-    parseQuery: queryParser(parameters, parameterRule(method, operation)),
-    readBody: bodyOf(operation),
+    parseQuery: queryParser(parameters, parameterRule(id, method, operation)),
+    readBody: bodyOf(id, operation),
   };
 }
 
 /** Makes a reader of the body that an operation declares, or of one that it does not expect. */
-function bodyOf(operation: Operation): ReadBody {
+function bodyOf(id: string, operation: Operation): ReadBody {
   const { body: schema, bodyLimit, isBodyOptional } = operation;
   if (!schema) {
-    const [readStray, ignoredIn] = [strayReader(), strayMemberRule(operation)];
+    const [readStray, ignoredIn] = [strayReader(), strayMemberRule(id, operation)];
     return async (ctx, query, ignored) => {
       if (hasBody(ctx)) ignored.push(...ignoredIn(await readStray(ctx)));
       return { query, body: undefined };
@@ -120,7 +122,7 @@ function bodyOf(operation: Operation): ReadBody {
   }
   const read = bodyReader(bodyLimit, essentialNames(schema));
   const check = checker(schema);
-  const ignoredIn = stepwiseMemberRule(operation);
+  const ignoredIn = stepwiseMemberRule(id, operation);
   const acceptsVrf = acceptsVrfInBody(operation);
   return async (ctx, query, ignored) => {
     if (isBodyOptional && !hasBody(ctx)) return { query, body: undefined };
@@ -128,7 +130,7 @@ function bodyOf(operation: Operation): ReadBody {
     const body = await read(ctx, async (value) => {
       if (acceptsVrf) vrf = takeVrf(value, vrf);
       // Before the schema: `vmid is unknown: did you mean vm_id?` says more than `vm_id is missing`.
-      for (const path of await new TimeSlicer().run(ignoredIn(value))) ignored.push(path);
+      for (const each of await new TimeSlicer().run(ignoredIn(value, handlingOf(ctx.req)))) ignored.push(each);
       return check(value);
     });
     return { query: vrf === query.vrf ? query : { ...query, vrf }, body };

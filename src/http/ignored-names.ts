@@ -1,10 +1,10 @@
+import type { IncomingMessage } from 'node:http';
+import { type Handling, type Ignored, MAX_LISTED } from '../api/names.ts';
 import type { Log } from './error-handler.ts';
 import { warningOf } from './warning.ts';
 
 /** Distinct names that are counted; further ones share one count. */
 const MAX_NAMES = 1000;
-/** Names that one header or log line lists. */
-const MAX_LISTED = 10;
 
 /**
  * The unknown names that frozen APIs ignore: reported to the client in a `Warning` header, to the operator in the log, and
@@ -28,14 +28,14 @@ export class IgnoredNames {
   }
 
   /**
-   * Counts the names of one request, and returns its `Warning` header . The log gets the first, tenth,
+   * Counts the names of one request, and returns its `Warning` headers. The log gets the first, tenth,
    * hundredth … request with a name, so that a busy client does not fill it.
    *
    * @param endpoint such as `POST /api/v1/allocations`
    */
-  add(endpoint: string, names: readonly string[]): string {
-    const shown = names.slice(0, MAX_LISTED).map(printable);
-    for (const name of shown) {
+  add(endpoint: string, ignored: readonly Ignored[]): string[] {
+    for (const { path } of ignored.slice(0, MAX_LISTED)) {
+      const name = printable(path);
       const key = `${endpoint} ${name.replaceAll(/\[\d+\]/g, '[]')}`;
       const counted = this.#counts.has(key) || this.#counts.size < MAX_NAMES ? key : 'others';
       const count = (this.#counts.get(counted) ?? 0) + 1;
@@ -44,9 +44,29 @@ export class IgnoredNames {
         this.#log.warn({ endpoint, name, count }, 'unknown name in a request ignored');
       }
     }
-    const more = names.length > shown.length ? ` and ${names.length - shown.length} more` : '';
-    return warningOf(`Unknown names are ignored: ${shown.join(', ')}${more}`);
+    return describeIgnored(ignored).map(warningOf);
   }
+}
+
+/** One sentence for all unknown names, and one for each invalid value. */
+export function describeIgnored(ignored: readonly Ignored[]): string[] {
+  const unknown = ignored.filter(({ problem }) => problem === undefined);
+  const shown = unknown
+    .slice(0, MAX_LISTED)
+    .map(({ path, suggestion }) => `${printable(path)}${suggestion ? ` (did you mean ${suggestion}?)` : ''}`);
+  const more = unknown.length > shown.length ? ` and ${unknown.length - shown.length} more` : '';
+  const invalid = ignored.flatMap(({ path, problem }) =>
+    problem === undefined ? [] : `${problem}. The field ${path} was ignored`,
+  );
+  return [
+    ...(shown.length > 0 ? [`Unknown names are ignored: ${shown.join(', ')}${more}`] : []),
+    ...invalid.slice(0, MAX_LISTED),
+  ];
+}
+
+/** What the header `Prefer` asks for; RFC 7240, section 4.4. */
+export function handlingOf({ headers }: IncomingMessage): Handling {
+  return /\bhandling\s*=\s*"?strict\b/i.test(String(headers.prefer ?? '')) ? 'strict' : 'lenient';
 }
 
 /** A header has neither quotes, nor control characters, nor anything beyond ASCII. */

@@ -1,3 +1,4 @@
+import { establishedNamesOf } from '../api/established-names.ts';
 import { suggestionFor } from '../api/suggestion.ts';
 import {
   type Column,
@@ -76,7 +77,7 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
       ...(isPlan && { end_ip: ADDRESS_FIELDS.end_ip ?? [] }),
     };
     const columns = matchColumns(header, vocabulary, choices, file);
-    if (!isForeign && !isPlan) refuseTypos(columns, Object.keys(NETWORK_FIELDS), file);
+    if (!isForeign && !isPlan) refuseTypos(columns, Object.keys(NETWORK_FIELDS), 'network row', file);
     return { list: 'networks', isForeign, isNetBox: isForeign && hasField('prefix'), columns };
   }
 
@@ -98,7 +99,8 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
   const columns = matchColumns(header, vocabulary, choices, file);
   // Without an address and a VM, each run would allocate again.
   const known = Object.keys(ADDRESS_FIELDS);
-  if (!isForeign) refuseTypos(columns, hasField('ip') ? known.filter((name) => name !== 'vm_id') : known, file);
+  if (!isForeign)
+    refuseTypos(columns, hasField('ip') ? known.filter((name) => name !== 'vm_id') : known, 'allocation row', file);
   return { list: 'allocations', isForeign, isNetBox, columns };
 }
 
@@ -145,13 +147,19 @@ function hostFields(hasField: (field: string) => boolean, choices: readonly Colu
   return hasField('vm_id') ? {} : { hostname: [...(ADDRESS_FIELDS.hostname ?? []), 'host', 'name'] };
 }
 
-function refuseTypos(columns: readonly Column[], known: readonly string[], file: string): void {
+function refuseTypos(
+  columns: readonly Column[],
+  known: readonly string[],
+  row: 'network row' | 'allocation row',
+  file: string,
+): void {
+  const established = establishedNamesOf(row);
   const isPresent = (name: string) => columns.some(({ field }) => field === name);
   for (const { heading, field, isChosen } of columns) {
     const name = plainOf(heading);
     const suggestion = field === undefined && !isChosen ? suggestionFor(name, known, isPresent) : undefined;
     // A row is complete without these, so a similar heading, such as subnet_id, is no reason to stop.
-    if (suggestion === undefined || /^(?:subnet|netmask|gateway|floating|aliases|ptr)$/.test(suggestion)) continue;
+    if (suggestion === undefined || !established.has(suggestion) || /^(?:gateway|floating)$/.test(suggestion)) continue;
     const remedy = `add --map '${heading}=${suggestion}' or --map '${heading}=${IGNORE}'`;
     throw fileError(file, `has the unknown column ${name} (did you mean ${suggestion}?): ${remedy}`);
   }

@@ -1,3 +1,5 @@
+import { establishedNamesOf } from '../api/established-names.ts';
+import { METADATA_FIELDS } from '../api/metadata-fields.ts';
 import type { ImportResult } from '../client/client.ts';
 import { isObject } from '../input/json.ts';
 import { addressIn } from '../input/spelling.ts';
@@ -11,10 +13,14 @@ import type { ImportPart } from './parts.ts';
 
 type Refusal = ImportResult['refused'][number];
 
+/** Files may have used these names for something else before ippool knew them, so an invalid value does not stop an import. */
+const NEWER_SETTINGS = Object.keys(METADATA_FIELDS).filter((name) => !establishedNamesOf('network row').has(name));
+
 /** A row without one of these is still useful. */
 const OPTIONAL: ReadonlySet<string> = new Set([
   ...['hostname', 'mac', 'description', 'tags', 'vm_id', 'nic', 'expires_at', 'role', 'purpose', 'environment'],
   ...['labels', 'aliases', 'ptr', 'host', 'name', 'vlan', 'site', 'region', 'owner', 'gateway'],
+  ...NEWER_SETTINGS,
 ]);
 
 export interface RowCheckOptions {
@@ -65,7 +71,8 @@ async function repair(
   if (!isObject(row)) return false;
   const note = { list, line: rows[list].lineOf(index) };
   const merged = options.isStrict ? [] : (rows.merged.get(note.line) ?? []);
-  const isExpendable = expendable.has(field) || merged.includes(field);
+  const isExpendable =
+    expendable.has(field) || merged.includes(field) || (!options.isStrict && NEWER_SETTINGS.includes(field));
   const leaveOut = (reason: string) => {
     if (isSecond) rows.changed.push({ ...note, reason: `without its second address ${String(row.ip)}: ${reason}` });
     else rows.leftOut.push({ ...note, reason });

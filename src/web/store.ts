@@ -89,7 +89,7 @@ export class Store {
 
   /** @param onWarning also receives the warnings of dry runs, which {@link warnings} leaves out */
   createClient(onWarning?: (text: string) => void): Client {
-    return new Client({ server: urlOf(''), fetch: (url, init) => this.#fetch(url, init), onWarning });
+    return new Client({ server: urlOf(''), fetch: (url, init) => this.#fetch(url, init), strict: true, onWarning });
   }
 
   dismiss(warning: string): void {

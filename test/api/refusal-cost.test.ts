@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { rowChecker } from '../../src/api/names.ts';
+import { type Ignored, rowChecker } from '../../src/api/names.ts';
 import { NetworkAllocation } from '../../src/api/schemas/allocations.ts';
 import { ObservationRequest } from '../../src/api/schemas/discovery.ts';
 import { AllocationRow } from '../../src/api/schemas/imports.ts';
@@ -10,13 +10,13 @@ import { parsedBody } from '../../src/http/requests/plain-body.ts';
 
 describe('the cost of odd bodies', () => {
   it('does not include the known names again for each unknown one', (t) => {
-    const check = rowChecker(AllocationRow, NetworkAllocation);
+    const check = rowChecker('allocation row', AllocationRow, NetworkAllocation);
     const row = (count: number) => ({
       vm_id: 'a',
       ...Object.fromEntries(Array.from({ length: count }, (_, n) => [`column${n}`, n])),
     });
-    finish(check(row(1), new Set()));
-    const [body, ignored] = [row(50), new Set<string>()];
+    finish(check(row(1), new Map()));
+    const [body, ignored] = [row(50), new Map<string, Ignored>()];
     const lowered = t.mock.method(String.prototype, 'toLowerCase');
     finish(check(body, ignored));
     lowered.mock.restore();

@@ -40,6 +40,7 @@ describe('an error of the service advises commands and flags:', () => {
     ['allocate --vm a=b,c', /; see --vm \(invalid_request\)/],
     ['stats 10.2.0.0/24', /several VRFs \((?:red, blue|blue, red)\): .*--vrf/],
     ['network resize default --cidr 0.0.0.0/0', /special-use range .*: choose another \(invalid_request\)/],
+    ['network add 10.3.0.0/24 --ntp-servers pool.ntp.org', /ntp_servers is invalid.*; see --ntp-servers/],
     ['network add 127.0.0.0/24', /loopback.* --special/],
     ['network carve site --cidr 10.1.32.0/24', /10\.1\.32\.0\/20.* ippool network blocks net-\w+ --status free/],
     ['network delete default', /1 allocation: .* ippool network update default --drain .* --force/],

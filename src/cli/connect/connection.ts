@@ -41,7 +41,7 @@ export async function connect(
   if (db === undefined) {
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(input.flags, env));
     return {
-      client: new Client({ server, token, actor, traceparent, fetch, onWarning }),
+      client: new Client({ server, token, actor, traceparent, fetch, strict: true, onWarning }),
       close: () => Promise.resolve(),
     };
   }
@@ -62,7 +62,10 @@ export async function connect(
   const isTemporary = isMissing && missingFolder === 'empty'; // a command that reads creates nothing
   const { handle, close } = await withNotice(stderr, db, () => openFolder(isTemporary ? undefined : db, fatal));
   const fetch = fetchOf((request, response) => void handle(request, response));
-  return { client: new Client({ server: 'http://localhost', actor, traceparent, fetch, onWarning }), close };
+  return {
+    client: new Client({ server: 'http://localhost', actor, traceparent, fetch, strict: true, onWarning }),
+    close,
+  };
 }
 
 /** Tells a person that another process uses the folder, which `open` waits for. */

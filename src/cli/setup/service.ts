@@ -109,7 +109,7 @@ export class Service {
   }
 
   clientWith(token: string | undefined): Client {
-    return new Client({ ...this.#options, token });
+    return new Client({ ...this.#options, token, strict: true });
   }
 
   /** The networks that the user can see. @returns the error if no ippool responds */

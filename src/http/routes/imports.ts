@@ -2,7 +2,7 @@ import type { SERVICE_OPERATIONS } from '../../api/operations/service.ts';
 import type { Handlers } from '../endpoints.ts';
 import { AllocationRow, type ImportBody, type ImportResponse, NetworkRow } from '../../api/schemas/imports.ts';
 import { NetworkAllocation } from '../../api/schemas/allocations.ts';
-import { rowChecker } from '../../api/names.ts';
+import { type Handling, type Ignored, rowChecker } from '../../api/names.ts';
 import { NETWORK_END } from '../../api/operations/networks.ts';
 import { Network } from '../../api/schemas/networks.ts';
 import type { Steps } from '../../collections/steps.ts';
@@ -15,7 +15,7 @@ import { TimeSlicer } from '../../time-slicer.ts';
 import { respondJson, respondText } from '../respond.ts';
 import { importRowOf } from '../requests/allocation-body.ts';
 import type { Log } from '../error-handler.ts';
-import type { IgnoredNames } from '../ignored-names.ts';
+import { handlingOf, type IgnoredNames } from '../ignored-names.ts';
 import { acceptExported, findSpellingTwins } from '../requests/earlier-export.ts';
 import { readRowStepwise } from '../requests/import-row.ts';
 import { restoreRowsOf } from '../requests/restore-rows.ts';
@@ -31,8 +31,8 @@ interface Services {
   readonly accounts: Accounts;
 }
 
-const checkNetwork = rowChecker(NetworkRow, Network, [NETWORK_END]);
-const checkAllocation = rowChecker(AllocationRow, NetworkAllocation, [
+const checkNetwork = rowChecker('network row', NetworkRow, Network, [NETWORK_END]);
+const checkAllocation = rowChecker('allocation row', AllocationRow, NetworkAllocation, [
   { names: ['primary'], onlyWith: ['primary', true] },
 ]);
 
@@ -51,20 +51,24 @@ export function importHandlers(
       const dryRun = query.dry_run ?? false;
       const scope = untilAbandoned(ctx, scopeOf(ctx), dryRun);
       ctx.state.scope = scope; // The warnings about names belong to this object.
-      const ignored = new Set<string>();
+      const ignored = new Map<string, Ignored>();
       requireList(body);
       const accountSpecs = (body.accounts ?? []).map(accountSpecOf);
       let accountCount = await accounts.restore(scope, accountSpecs, true);
       const { withMac, ...summary } = isExport(body)
         ? await imports.restore(scope, restoreRowsOf(body), dryRun)
-        : await imports.import(scope, await new TimeSlicer(scope.isAbandoned).run(importRowsOf(body, ignored)), dryRun);
+        : await imports.import(
+            scope,
+            await new TimeSlicer(scope.isAbandoned).run(importRowsOf(body, ignored, handlingOf(ctx.req))),
+            dryRun,
+          );
       const { leftOut: left_out, refused, ...counts } = viewSummary(summary);
       if (refused.length > 0 && !dryRun) {
         const rows = refused.length === 1 ? '1 row is' : `${refused.length} rows are`;
         throw new PoolError('import_refused', `Nothing was imported: ${rows} refused`, { refused });
       }
       if (!dryRun) accountCount = await accounts.restore(scope, accountSpecs, false);
-      if (ignored.size > 0) ctx.append('Warning', ignoredNames.add('POST /api/v1/import', [...ignored]));
+      if (ignored.size > 0) ctx.append('Warning', ignoredNames.add('POST /api/v1/import', [...ignored.values()]));
       warnOfUse(ctx, cidrsOf(body));
       new SameMacs(log).add(withMac).report(ctx);
       respondJson(ctx, 200, {
@@ -95,13 +99,17 @@ function requireList({ networks, reservations, allocations, released, accounts }
 }
 
 /** @param ignored receives the unknown names in the rows, such as columns of another product */
-function* importRowsOf({ networks = [], allocations = [] }: ImportBody, ignored: Set<string>): Steps<ImportRow[]> {
+function* importRowsOf(
+  { networks = [], allocations = [] }: ImportBody,
+  ignored: Map<string, Ignored>,
+  handling: Handling,
+): Steps<ImportRow[]> {
   const rows: ImportRow[] = [];
   for (const [index, network] of networks.entries()) {
-    const row = yield* readRowStepwise(checkNetwork(acceptExported(network), ignored), newNetworkOf);
+    const row = yield* readRowStepwise(checkNetwork(acceptExported(network), ignored, handling), newNetworkOf);
     rows.push({ list: 'networks', index, row });
   }
-  const read = (index: number) => readRowStepwise(checkAllocation(allocations[index], ignored), importRowOf);
+  const read = (index: number) => readRowStepwise(checkAllocation(allocations[index], ignored, handling), importRowOf);
   // Twins come first, because a cluster accepts them only in the same commit.
   const twins = yield* findSpellingTwins(allocations);
   for (const index of twins) {

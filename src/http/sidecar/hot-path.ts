@@ -3,7 +3,7 @@ import type { OperationId } from '../../api/endpoints.ts';
 import { vmIdField } from '../../api/fields.ts';
 import { BODY_LIMIT } from '../../api/limits.ts';
 import { AllocateRequest, ROUTE_WORDS } from '../../api/schema.ts';
-import { memberRule } from '../../api/names.ts';
+import { type Ignored, memberRule } from '../../api/names.ts';
 import { IP_OPERATIONS } from '../../api/operations/ip.ts';
 import { checker } from '../../api/validate.ts';
 import { DEFAULT_NETWORK_ID } from '../../service/networks/networks.ts';
@@ -14,6 +14,7 @@ import { browserHeaders } from '../browser.ts';
 import { logFailure, traced } from '../error-handler.ts';
 import { errorBody, errorHead, toPoolError } from '../errors.ts';
 import { HookCalls, type Reply } from './hook-calls.ts';
+import { withWarnings } from './ignored-fields.ts';
 import { takeVrf } from '../requests/body-vrf.ts';
 import { type Body, checkedBody } from '../requests/json.ts';
 import { foreignRefusal } from '../origin.ts';
@@ -71,7 +72,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
   const always = browserHeaders();
   const calls = new HookCalls(useCases);
   const checkAllocate = checker(AllocateRequest);
-  const ignoredIn = memberRule(IP_OPERATIONS['/api/v1/ip/allocate'].post);
+  const ignoredIn = memberRule('POST /api/v1/ip/allocate', IP_OPERATIONS['/api/v1/ip/allocate'].post);
   const refuseForeign = foreignRefusal(allowedHosts);
 
   const allocated: Call['reply'] = async (request, scopeNow, headers, response) => {
@@ -86,7 +87,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     // After the body, which is short and may take seconds: a token may have been revoked meanwhile.
     const found = scopeNow();
     const scope = found instanceof Promise ? await found : found;
-    let ignored: readonly string[] = [];
+    let ignored: readonly Ignored[] = [];
     let vrf: string | undefined;
     const body = checkedBody(read, (value) => {
       vrf = takeVrf(value);
@@ -96,7 +97,8 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     if (ignored.length > 0) headers.Warning = ignoredNames.add('POST /api/v1/ip/allocate', ignored);
     const wait = waitOf(response, body.wait);
     if (wait) response.once(WAITS, () => endWhenRefused(response, scope, scopeNow));
-    const reply = await calls.allocate(scope, DEFAULT_NETWORK_ID, body, vrf, wait);
+    let reply = await calls.allocate(scope, DEFAULT_NETWORK_ID, body, vrf, wait);
+    if (ignored.length > 0) reply = { ...reply, body: withWarnings(reply.body, ignored) };
     const ofNames = body.hostname ? useCases.guestWarnings.of(scope) : undefined;
     if (ofNames) for (const text of await ofNames) addWarning(headers, text);
     // While the request waits, its caller is identified again, which makes another scope.

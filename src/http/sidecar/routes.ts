@@ -8,6 +8,7 @@ import { formatListPosition, parseListPosition } from '../../service/allocations
 import { DEFAULT_NETWORK_ID, type Networks } from '../../service/networks/networks.ts';
 import { respondJson } from '../respond.ts';
 import { ALL_NETWORKS, HookCalls, type HookServices, viewReleased } from './hook-calls.ts';
+import { withWarnings } from './ignored-fields.ts';
 import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { scopeOf } from '../access.ts';
 import { Views } from '../views/view.ts';
@@ -27,11 +28,11 @@ export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
   const calls = new HookCalls(services);
 
   return {
-    'POST /api/v1/ip/allocate': async (ctx, { query, body }) => {
+    'POST /api/v1/ip/allocate': async (ctx, { query, body, ignored }) => {
       const { network = DEFAULT_NETWORK_ID, vrf } = query;
       const wait = waitOf(ctx.res, body.wait);
       const { status, body: allocation } = await calls.allocate(scopeOf(ctx), network, body, vrf, wait);
-      respondJson(ctx, status, allocation);
+      respondJson(ctx, status, withWarnings(allocation, ignored));
     },
 
     'DELETE /api/v1/ip/release/{vm_id}': async (ctx, { params, query }) => {

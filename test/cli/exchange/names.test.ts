@@ -46,3 +46,12 @@ describe('aliases and PTR names', () => {
     assert.deepEqual(await site.held('hostname'), ['10.6.0.5 a']);
   });
 });
+
+describe('a column with the name of a newer setting of networks, or a similar name', () => {
+  it('does not stop an import', async (t) => {
+    const site = await startSite(t);
+    const output = await site.import('kind,cidr,ntp_server,boot_server\nnetwork,10.77.0.0/24,10.0.0.1,tftp.test');
+    assert.match(output, /ntp_server/);
+    assert.match(output, /line 2: without boot_server/);
+  });
+});

@@ -87,7 +87,7 @@ describe('the metadata of a network', () => {
   });
 
   it('is 400 for a value that breaks the rule of its field', async () => {
-    const { post } = await startSite();
+    const { api } = await startSite();
     const wrong = {
       tier: ['prod', '', 1],
       vlan: [0, 4095, 1.5, '7'],
@@ -106,7 +106,8 @@ describe('the metadata of a network', () => {
     };
     for (const [field, values] of Object.entries(wrong)) {
       for (const value of values) {
-        assertError(await post('/networks', { cidr: '10.1.0.0/16', [field]: value }), 400, 'invalid_request', field);
+        const strict = api.post('/api/v1/networks').set('Prefer', 'handling=strict');
+        assertError(await strict.send({ cidr: '10.1.0.0/16', [field]: value }), 400, 'invalid_request', field);
       }
     }
   });

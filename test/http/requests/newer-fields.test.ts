@@ -1,0 +1,108 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import request from 'supertest';
+import Type from 'typebox';
+import { OPERATIONS_BY_ID } from '../../../src/api/endpoints.ts';
+import { establishedNamesOf } from '../../../src/api/established-names.ts';
+import { memberRule, parameterRule } from '../../../src/api/names.ts';
+import type { Operation } from '../../../src/api/operations/operation.ts';
+import { query, TEXT } from '../../../src/api/operations/parameter.ts';
+import { readFixture } from '../../compatibility/fixtures.ts';
+import type { Api } from '../../compatibility/surface/api.ts';
+import { createTestApp } from '../../support/app.ts';
+import { assertError } from '../../support/error-response.ts';
+
+const start = async () => request((await createTestApp()).handler);
+const LENIENT = Object.entries<Operation>(OPERATIONS_BY_ID).filter(([, each]) => each.isFrozen ?? each.isTolerant);
+const [cidr, network] = ['10.1.0.0/24', 'default'];
+
+describe('a newer field of a lenient call', () => {
+  const cases: [method: 'post' | 'patch', path: string, body: object, warning: RegExp][] = [
+    ['post', 'networks', { cidr, ntp_server: '10.0.0.1' }, /ntp_server \(did you mean ntp_servers\?\)/],
+    ['post', 'networks', { cidr, ntp_servers: ['pool.ntp.org'] }, /ntp_servers is invalid: .* an address.* ignored/],
+    ['post', 'networks', { cidr, bootfile: 'a', search_domains: 'a.test' }, /bootfile.*search_domains is invalid/],
+    ['post', 'networks?boot_file=a', { cidr }, /boot_file/],
+    ['patch', 'networks/default', { boot_server: 'tftp.test' }, /boot_server is invalid/],
+    ['post', 'networks/default/reservations', { range: '172.16.0.9', reason: 'a', ptr: true }, /ptr/],
+    ['post', 'allocations', { network, ptr: true }, /ptr is invalid/],
+    ['post', 'allocations', { network, ptr_name: 'a.test', aliases: 'www' }, /ptr_name.*aliases is invalid/],
+    ['post', 'allocations/bulk', { requests: [{ network, ptr: true }] }, /requests\[0\]\.ptr was ignored/],
+    ['post', 'import', { networks: [{ cidr, ntp_server: 'a', boot_server: 'b' }] }, /ntp_server.*boot_server/],
+    ['post', 'import', { allocations: [{ ip: '172.16.0.9', ptr: true }] }, /ptr is invalid/],
+  ];
+  for (const [method, path, body, warning] of cases) {
+    it(`does not refuse ${method} ${path} ${JSON.stringify(body)}`, async () => {
+      const response = await (await start())[method](`/api/v1/${path}`).send(body);
+      assert.ok(response.ok, response.text);
+      assert.match(response.get('Warning') ?? '', warning);
+      assert.doesNotMatch(response.text, /"(?:ntp_|boot_|search_|ptr|aliases)/);
+    });
+  }
+
+  it('must be valid for a client that prefers strict handling', async () => {
+    const strict = (await start()).post('/api/v1/allocations').set('Prefer', 'wait=5, handling=strict');
+    assertError(await strict.send({ network, ptr: true }), 400, 'invalid_request', 'ptr');
+  });
+
+  it('breaks no request, to whichever call it is added', () => {
+    for (const [id, operation] of LENIENT) {
+      const grown = {
+        ...operation,
+        body: Type.Object({ flavors: Type.Integer() }),
+        parameters: [query('colors', '', TEXT)],
+      };
+      const ignoredIn = (body: object) => memberRule(id, grown)(body).map(({ path }) => path);
+      assert.deepEqual(
+        [{ flavor: 1 }, { flavors: 'a' }, { flavors: 1 }].map(ignoredIn),
+        [['flavor'], ['flavors'], []],
+        id,
+      );
+      for (const name of ['color', 'flavors'])
+        assert.doesNotThrow(() => parameterRule(id, 'post', grown)(name, {}, 'a'), id);
+    }
+  });
+
+  it('is never entered among the established names', () => {
+    const released = readFixture('fixture-v0.1.0-568267cc', 'api') as Api;
+    for (const [id] of LENIENT) {
+      const declared = JSON.stringify([released[id]?.body, released[id]?.parameters]).replaceAll('"query ', '"');
+      assert.deepEqual(
+        [...establishedNamesOf(id)].filter((name) => !declared.includes(`"${name}":`)),
+        [],
+        id,
+      );
+    }
+  });
+});
+
+// A query takes a request off the fast path.
+for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default']) {
+  describe(`the response of POST ${path}`, () => {
+    it('names the call that takes each ignored field', async () => {
+      const fields = { ip: '172.16.0.99', mac: '52:54:00:00:00:01', nic: 'eth1', ttl: 60, tags: ['a'] };
+      const response = await (
+        await start()
+      )
+        .post(path)
+        .send({ vm_id: 'a', ...fields, color: 'red' })
+        .expect(201);
+      const { ip, warnings } = response.body as { ip: string; warnings: string[] };
+      assert.equal(ip, '172.16.0.2');
+      assert.deepEqual(warnings, [
+        ...Object.keys(fields).map((name) => `${name} was ignored: to set it, use POST /api/v1/allocations`),
+        'Unknown names are ignored: color',
+      ]);
+    });
+
+    it('has no warnings otherwise, even if it is sent back unchanged', async () => {
+      const api = await start();
+      const allocation = (await api.post(path).send({ vm_id: 'a' })).body as object;
+      assert.equal('warnings' in allocation, false);
+      await api.post(path).send(allocation).expect(200, allocation);
+      await api
+        .post(path)
+        .send({ ...allocation, ip: '172.16.0.99' })
+        .expect(200, /"warnings":\["ip was ignored[^"]*"\]/);
+    });
+  });
+}
