@@ -4,7 +4,7 @@
 #
 #   ippool OBJECT OPERATION SUBOPERATION EXTRA   as libvirt calls it, with XML on stdin; https://libvirt.org/hooks.html
 #   ippool show DOMAIN                           prints the addresses and settings of a domain as shell variables
-#   ippool force DOMAIN                          lets the next start take the domain from the host where it ran last, and resume with any address
+#   ippool force DOMAIN                          lets the next start succeed, even while the service or the agent is down
 #   ippool forget UUID                           releases the addresses of a domain that libvirt no longer has
 #
 # libvirt passes almost no environment to a hook, so the settings are in /etc/ippool/hook.conf:
@@ -22,13 +22,66 @@ LC_ALL=C
 IPPOOL_HOOK_SOCKET=/run/ippool-agent/agent.sock IPPOOL_HOOK_NETWORKS='' IPPOOL_HOOK_BRIDGES='' IPPOOL_HOOK_WAIT=5
 IPPOOL_HOOK_STATE=/var/lib/ippool-agent
 settings=${IPPOOL_HOOK_SETTINGS:-/etc/ippool/hook.conf}
+# `force` leaves a permit here, which needs neither the settings nor a writable disk. A hook with other settings has its own permits.
+permits=${IPPOOL_HOOK_SETTINGS:-/run/ippool}.force
+is_start='' forced='' is_agent_down='' status='' body=''
 newline='
 '
 IFS=$newline
 
+# Every refusal of a start ends here: a permit overrides it, and otherwise it names the command that gives one.
 fail() {
-  printf 'ippool: %s\n' "$1" >&2
+  if [ -n "$forced" ]; then
+    printf 'ippool: Starting by force, despite this problem: %s\n' "$1" >&2
+    [ -z "$is_agent_down" ] || withdraw_temporary "$input"
+    note forced
+    exit 0
+  fi
+  if [ -n "$is_start" ]; then read_uuid; else uuid=''; fi
+  override=${uuid:+". If the VM starts anyway, it may get no address, or use one that another guest has. To accept that, run: ippool force $uuid"}
+  case $1 in *'ippool force '*) override='' ;; esac
+  printf 'ippool: %s\n' "$1$override" >&2
   exit "${2:-1}"
+}
+
+# Ends the permits that are five minutes old, and the one that is given. Without any permit, no folder is left to check.
+end_permits() {
+  find "$permits" -type f \( -mmin +5 -o -name "${1:-}" \) -delete
+  rmdir "$permits"
+} 2>/dev/null
+
+# Sets $forced if the VM has a permit, which must then last until the start has ended.
+read_permit() {
+  end_permits
+  [ ! -f "$permits/$1" ] || { forced=yes && touch "$permits/$1"; }
+}
+
+# note FOLDER: leaves an empty file named $uuid for the agent.
+note() {
+  folder=$IPPOOL_HOOK_STATE/$1
+  [ -n "$uuid" ] && mkdir -p "$folder" && touch "$folder/$uuid" && sync "$folder" "$IPPOOL_HOOK_STATE"
+}
+
+# withdraw_temporary DEFINITION: takes the VM's floating and expiring addresses from dnsmasq, because they may have moved since the agent
+# stopped. Their entries have a lease of 2m. The agent lists its servers in dhcp-servers, and repairs their files when it starts.
+withdraw_temporary() {
+  entries=$(printf '%s\n' "$1" | grep -oiE '([0-9a-f]{2}:){5}[0-9a-f]{2}' | sed 's/.*/^&,.*,2m$/')
+  [ -n "$entries" ] && [ -f "$IPPOOL_HOOK_STATE/dhcp-servers" ] || return 0
+  while read -r folder && read -r pid_file; do
+    files=$(grep -rlis --include='ippool-*' -e "$entries" "$folder") || continue
+    for file in $files; do rm -f "$file"; done
+    read -r pid <"$pid_file" && grep -qsx dnsmasq "/proc/$pid/comm" && kill -HUP "$pid"
+  done <"$IPPOOL_HOOK_STATE/dhcp-servers"
+}
+
+# permit ID NAME: lets the next start succeed. The agent's answer in $status and $body says what the VM will get.
+permit() {
+  # Without a permit, the agent still remembers its answer until it restarts.
+  { [ -n "$1" ] && mkdir -p "$permits" && touch "$permits/$1"; } 2>/dev/null || [ "$status" = 200 ] ||
+    fail "Cannot write to $permits. Run this command as root"
+  [ "$status" != 200 ] || exec printf %s "$body"
+  printf '%s\n' "The next start of $2 within 5 minutes is allowed." "${body:-The agent does not answer}." \
+    'Warning: the VM gets only the permanent addresses that this host still serves for it. Without any, it starts without DHCP, and a static or saved guest may still use its old address.'
 }
 
 # Prints the settings in UTF-8 with LF. Editors also save UTF-16, Windows-1252, byte order marks, and other line ends.
@@ -66,7 +119,7 @@ load_settings() {
 post() {
   # --disable and --noproxy: ignore .curlrc and proxies. Without Expect, a large domain needs no second round trip.
   body=$(curl --disable --silent --noproxy '*' --unix-socket "$IPPOOL_HOOK_SOCKET" --max-time "$2" --header Expect: \
-    --header 'X-Hook-Version: 2' --data-binary @- --write-out '%{http_code}' "http://agent/libvirt/$1" <<END
+    --header 'X-Hook-Version: 2' --header "X-Forced: $forced" --data-binary @- --write-out '%{http_code}' "http://agent/libvirt/$1" <<END
 $input
 END
   ) || return
@@ -81,8 +134,10 @@ require() {
       28) fail 'The agent did not answer within 60 seconds. See: journalctl -u ippool-agent' ;;
       127) fail 'curl is not installed. Install it: the hook needs it to reach the agent' ;;
     esac
-    [ "$waited" -lt "$IPPOOL_HOOK_WAIT" ] ||
+    if ! [ "$waited" -lt "$IPPOOL_HOOK_WAIT" ]; then
+      is_agent_down=yes
       fail "The agent is not running: nothing answers at $IPPOOL_HOOK_SOCKET. Start it with: systemctl start ippool-agent"
+    fi
     sleep 1
     waited=$((waited + 1))
   done
@@ -91,13 +146,26 @@ require() {
   [ "$status" = 200 ] || fail "$body"
 }
 
-# Tells an agent that is down that the domain in $input has stopped. Its guest may have migrated, so it must not start from the cache.
-note_stop() {
-  uuid=${input#*<uuid>}
+# Sets $uuid to that of the domain in $input, or of the owner of the port. It is empty if there is none.
+read_uuid() {
+  uuid=$input
+  case $uuid in *'<networkport>'*'<owner>'*) uuid=${uuid#*<owner>} ;; esac
+  uuid=${uuid#*<uuid>}
   uuid=${uuid%%</uuid>*}
-  case $uuid in '' | *[!0-9a-f-]*) return ;; esac
-  folder=$IPPOOL_HOOK_STATE/stopped
-  [ ! -d "$IPPOOL_HOOK_STATE" ] || { mkdir -p "$folder" && touch "$folder/$uuid" && sync "$folder" "$IPPOOL_HOOK_STATE"; }
+  case $uuid in *[!0-9a-f-]*) uuid='' ;; esac
+}
+
+# force DOMAIN: a user runs this, so it may call libvirt. `virsh domuuid` would take a name such as 7 for the ID of another domain.
+force() {
+  input=$1
+  uuid=$(printf '%s\n' "$1" | tr A-F a-f | grep -xE '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}')
+  [ -n "$uuid" ] || for row in $(virsh --readonly --connect qemu:///system list --all --uuid --name 2>/dev/null); do
+    [ "${row#* }" != "$1" ] || uuid=${row%% *}
+  done
+  if (load_settings); then load_settings; fi
+  post force 10 || body=''
+  [ -n "$uuid" ] || [ "$status" = 200 ] || fail "${body:-libvirt lists no domain named \"$1\". Use a name from virsh list --all, or a UUID}"
+  permit "$uuid" "$1"
 }
 
 # Whether $input, the XML of a domain or of a network's port, names a bound network or bridge.
@@ -113,7 +181,11 @@ is_bound() {
 
 case $#:${1:-} in
   4:*) ;;
-  2:show | 2:force | 2:forget)
+  2:force)
+    force "$2"
+    exit
+    ;;
+  2:show | 2:forget)
     load_settings
     input=$2
     require "$1"
@@ -124,13 +196,32 @@ case $#:${1:-} in
 esac
 
 # `reconnect` must never fail, because libvirt would kill the guest.
-case $2 in prepare | restore | migrate | release | port-created) ;; *) exit 0 ;; esac
+case $2 in
+  prepare | restore | migrate | release | port-created) ;;
+  started) [ -d "$permits" ] || exit 0 ;;
+  *) exit 0 ;;
+esac
 [ -e "$settings" ] || exit 0
-load_settings
 input=$(cat) || fail 'Cannot read the XML from libvirt. Check that cat is installed'
+case $2 in
+  prepare | restore | port-created)
+    is_start=yes
+    [ ! -d "$permits" ] || { read_uuid && read_permit "$uuid"; }
+    ;;
+  started)
+    read_uuid
+    end_permits "$uuid"
+    exit 0
+    ;;
+esac
+load_settings
 
 if [ "$2" = release ]; then
-  if ! post release 5 || [ "$status" != 200 ]; then note_stop; fi
+  # An agent that has missed the stop must not start the domain from its cache, because the guest may have migrated.
+  if ! post release 5 || [ "$status" != 200 ]; then
+    read_uuid
+    [ ! -d "$IPPOOL_HOOK_STATE" ] || note stopped
+  fi
   exit 0
 elif is_bound; then
   require "$2"

@@ -5,29 +5,90 @@
 #   ippool VMID PHASE      as Proxmox calls it
 #   ippool VMID show       prints the addresses and settings of a VM as shell variables
 #   ippool VMID ipconfig   allocates the addresses of a VM, and writes them into its cloud-init options
-#   ippool VMID force      lets the next start take the VM from a host outside this cluster
+#   ippool VMID force      lets the next start succeed, even while the service or the agent is down; it also takes the VM's name
 #
-# /etc/ippool/hook.conf may set IPPOOL_HOOK_SOCKET, the agent's socket, and IPPOOL_HOOK_WAIT, the seconds to wait for the agent.
+# /etc/ippool/hook.conf may set IPPOOL_HOOK_SOCKET, the agent's socket, IPPOOL_HOOK_STATE, its state folder, and IPPOOL_HOOK_WAIT, the
+# seconds to wait for it.
 # Exit codes: 0 success, 1 the agent refused or is unreachable, 2 invalid usage.
 set -fu
 LC_ALL=C
 
-IPPOOL_HOOK_SOCKET=/run/ippool-agent/agent.sock IPPOOL_HOOK_WAIT=5
+IPPOOL_HOOK_SOCKET=/run/ippool-agent/agent.sock IPPOOL_HOOK_STATE=/var/lib/ippool-agent IPPOOL_HOOK_WAIT=5
 settings=${IPPOOL_HOOK_SETTINGS:-/etc/ippool/hook.conf}
 vmid=${1:-} action=${2:-}
+# `force` leaves a permit here, which needs neither the settings nor a writable disk. A hook with other settings has its own permits.
+permits=${IPPOOL_HOOK_SETTINGS:-/run/ippool}.force
+starting='' forced='' is_agent_down='' status='' body=''
 newline='
 '
+IFS=$newline
 
 usage() {
   echo "ippool: usage: $0 VMID show|ipconfig|force" >&2
   exit 2
 }
 
+# Every refusal of a start ends here: a permit overrides it, and otherwise it names the command that gives one.
 fail() {
-  printf 'ippool: %s\n' "$1" >&2
+  if [ -n "$forced" ]; then
+    printf 'ippool: Starting by force, despite this problem: %s\n' "$1" >&2
+    options=$(options_of "$vmid")
+    uuid=$(printf '%s\n' "$options" | sed -n 's/^smbios1:.*uuid=\([0-9a-fA-F-]*\).*/\1/p' | tr A-F a-f)
+    [ -z "$is_agent_down" ] || withdraw_temporary "$options"
+    note forced
+    exit 0
+  fi
+  override=${starting:+". If the VM starts anyway, it may get no address, or use one that another guest has. To accept that, run: ippool force $starting"}
+  case $1 in *'ippool force '*) override='' ;; esac
+  printf 'ippool: %s\n' "$1$override" >&2
   # Proxmox starts a stopped VM to back it up. A missing address is no reason to go without a backup.
   [ "$action" = pre-start ] && grep -qsx 'lock: backup' "/etc/pve/qemu-server/$vmid.conf" && exit 0
   exit 1
+}
+
+# Prints the options of a VM of this node, without its snapshots.
+options_of() {
+  sed '/^\[/,$d' "/etc/pve/qemu-server/$1.conf"
+}
+
+# Ends the permits that are five minutes old, and the one that is given. Without any permit, no folder is left to check.
+end_permits() {
+  find "$permits" -type f \( -mmin +5 -o -name "${1:-}" \) -delete
+  rmdir "$permits"
+} 2>/dev/null
+
+# Sets $forced if the VM has a permit, which must then last until the start has ended.
+read_permit() {
+  end_permits
+  [ ! -f "$permits/$1" ] || { forced=yes && touch "$permits/$1"; }
+}
+
+# note FOLDER: leaves an empty file named $uuid for the agent.
+note() {
+  folder=$IPPOOL_HOOK_STATE/$1
+  [ -n "$uuid" ] && mkdir -p "$folder" && touch "$folder/$uuid" && sync "$folder" "$IPPOOL_HOOK_STATE"
+}
+
+# withdraw_temporary DEFINITION: takes the VM's floating and expiring addresses from dnsmasq, because they may have moved since the agent
+# stopped. Their entries have a lease of 2m. The agent lists its servers in dhcp-servers, and repairs their files when it starts.
+withdraw_temporary() {
+  entries=$(printf '%s\n' "$1" | grep -oiE '([0-9a-f]{2}:){5}[0-9a-f]{2}' | sed 's/.*/^&,.*,2m$/')
+  [ -n "$entries" ] && [ -f "$IPPOOL_HOOK_STATE/dhcp-servers" ] || return 0
+  while read -r folder && read -r pid_file; do
+    files=$(grep -rlis --include='ippool-*' -e "$entries" "$folder") || continue
+    for file in $files; do rm -f "$file"; done
+    read -r pid <"$pid_file" && grep -qsx dnsmasq "/proc/$pid/comm" && kill -HUP "$pid"
+  done <"$IPPOOL_HOOK_STATE/dhcp-servers"
+}
+
+# permit ID NAME: lets the next start succeed. The agent's answer in $status and $body says what the VM will get.
+permit() {
+  # Without a permit, the agent still remembers its answer until it restarts.
+  { [ -n "$1" ] && mkdir -p "$permits" && touch "$permits/$1"; } 2>/dev/null || [ "$status" = 200 ] ||
+    fail "Cannot write to $permits. Run this command as root"
+  [ "$status" != 200 ] || exec printf %s "$body"
+  printf '%s\n' "The next start of $2 within 5 minutes is allowed." "${body:-The agent does not answer}." \
+    'Warning: the VM gets only the permanent addresses that this host still serves for it. Without any, it starts without DHCP, and a static or saved guest may still use its old address.'
 }
 
 # Prints the settings in UTF-8 with LF. Editors also save UTF-16, Windows-1252, byte order marks, and other line ends.
@@ -64,17 +125,48 @@ load_settings() {
 # post SECONDS: sets $status and $body. Returns the exit code of curl.
 post() {
   body=$(curl --disable --silent --noproxy '*' --unix-socket "$IPPOOL_HOOK_SOCKET" --max-time "$1" --data "$vmid" \
-    --header 'X-Hook-Version: 2' --write-out '%{http_code}' "http://agent/proxmox/$action") || return
+    --header 'X-Hook-Version: 2' --header "X-Forced: $forced" --write-out '%{http_code}' "http://agent/proxmox/$action") || return
   status=${body#"${body%???}"} body=${body%???}
 }
 
+# Replaces the name in $vmid with the VMID.
+find_by_name() {
+  name=$vmid vmid=''
+  files=$(grep -rlsxF --include='*.conf' "name: $name" /etc/pve/qemu-server/)
+  for file in $files; do
+    id=$(basename "$file" .conf)
+    options_of "$id" | grep -qxF "name: $name" || continue
+    [ -z "$vmid" ] || fail "VMs $vmid and $id are both named \"$name\". Use the VMID"
+    vmid=$id
+  done
+  [ -n "$vmid" ] || fail "This node has no VM named \"$name\". Use a name or VMID from qm list"
+}
+
+force() {
+  if (load_settings); then load_settings; fi
+  post 10 || body=''
+  [ -e "/etc/pve/qemu-server/$vmid.conf" ] || [ "$status" = 200 ] || fail "${body:-This node has no VM $vmid. Use a name or VMID from qm list}"
+  permit "$vmid" "VM $vmid"
+}
+
+case $action:$vmid in force:*[!0-9]*) find_by_name ;; esac
 case $vmid in '' | *[!0-9]*) usage ;; esac
 # Containers are left alone.
 case $action in pre-* | post-*) [ ! -e "/etc/pve/lxc/$vmid.conf" ] || exit 0 ;; esac
 case $action in
-  pre-start | show | ipconfig | force) ;;
+  pre-start)
+    # During an incoming migration, the source has the file.
+    [ ! -e "/etc/pve/qemu-server/$vmid.conf" ] || starting=$vmid
+    [ ! -d "$permits" ] || read_permit "$starting"
+    ;;
+  show | ipconfig) ;;
+  force) force; exit ;;
   # The agent also notices these by itself.
-  post-start | post-stop) (load_settings; post 5); exit 0 ;;
+  post-start | post-stop)
+    if [ "$action" = post-start ] && [ -d "$permits" ]; then end_permits "$vmid"; fi
+    (load_settings; post 5)
+    exit 0
+    ;;
   pre-* | post-*) exit 0 ;;
   *) usage ;;
 esac
@@ -86,15 +178,16 @@ until post 60; do
     28) fail 'The agent did not answer within 60 seconds. See: journalctl -u ippool-agent' ;;
     127) fail 'curl is not installed. Install it: the hookscript needs it to reach the agent' ;;
   esac
-  [ "$waited" -lt "$IPPOOL_HOOK_WAIT" ] ||
+  if ! [ "$waited" -lt "$IPPOOL_HOOK_WAIT" ]; then
+    is_agent_down=yes
     fail "The agent is not running: nothing answers at $IPPOOL_HOOK_SOCKET. Start it with: systemctl start ippool-agent"
+  fi
   sleep 1
   waited=$((waited + 1))
 done
 [ "$status" = 200 ] || fail "$body"
 [ "$action" = ipconfig ] || exec printf %s "$body"
 
-IFS=$newline
 set --
 for line in $body; do
   case $line in

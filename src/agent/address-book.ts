@@ -108,10 +108,11 @@ export class AddressBook {
     }
   }
 
-  /** The VM to which DHCP gives an address. A running guest comes first. */
+  /** The VM to which DHCP gives an address. A running guest comes first, and a forced start displaces no other guest. */
   userOf(place: Place): VmRecord | undefined {
     const users = [...(this.#users.get(keyOf(place))?.values() ?? [])];
-    return users.find(isLive) ?? (this.#servesStopped ? users.at(-1) : undefined);
+    const live = users.filter(isLive);
+    return live.find(({ isForced }) => !isForced) ?? live[0] ?? (this.#servesStopped ? users.at(-1) : undefined);
   }
 
   /** Writes the networks and names to the state folder if they have changed. A failure is logged, and repeated by the next call. */

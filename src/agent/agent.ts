@@ -9,6 +9,8 @@ import { sleep } from '../retry.ts';
 import { AddressBook } from './address-book.ts';
 import { withEntries } from './entries.ts';
 import { Follower } from './follower.ts';
+import { takeForcedNotes } from './forced/notes.ts';
+import { entriesOnRecord } from './forced/records.ts';
 import { GuestReporter } from './guests/guest-reporter.ts';
 import { keptHolds, withImages, withRun, withSavedImage } from './memory.ts';
 import { Ownership } from './ownership.ts';
@@ -116,6 +118,8 @@ export class Agent {
   readonly #client: Client;
   readonly #folder: Folder;
   readonly #book: AddressBook;
+  readonly #ownership: Ownership;
+  readonly #log: Log;
   readonly #records: Records;
   readonly #reconciler: Reconciler;
   readonly #follower: Follower;
@@ -150,6 +154,8 @@ export class Agent {
     this.#client = options.client;
     this.#folder = folder;
     this.#book = book;
+    this.#ownership = parts.ownership;
+    this.#log = options.log;
     this.#records = records;
     this.#reconciler = reconciler;
     this.#follower = follower;
@@ -195,6 +201,28 @@ export class Agent {
   /** Logs that a hook has refused a start, and tells the service, even after an outage. @param text what the user is shown */
   refused(vm: LocalVm, text: string): void {
     this.#guests.refused(vm, text);
+  }
+
+  /** Logs what would have refused a start that is forced. */
+  overridden({ id }: LocalVm, text: string): void {
+    this.#log.warn(`VM ${id} starts by force, despite this problem: ${text}`);
+  }
+
+  /** The addresses that a forced start gets if the service does not grant it. */
+  addressesOnRecord(id: string): string[] {
+    const record = this.#records.find(id);
+    return record ? entriesOnRecord(record, this.#book, this.#now()).map(({ ip }) => ip) : [];
+  }
+
+  /** Whether the cache or the service knows this host with other hardware. */
+  get isOtherMachine(): boolean {
+    return this.#ownership.isForeign;
+  }
+
+  /** Lets the VMs in the cache start on this machine, whichever one the service takes for this host. @throws PoolError `data_io` */
+  acceptHardware(): Promise<void> {
+    this.#log.warn(`An operator has accepted this machine as host ${this.settings.host}`);
+    return this.#ownership.vouch();
   }
 
   /** Serves a VM that begins to migrate to this host. {@link running} or {@link stopped} ends the migration. @throws as {@link start} */
@@ -347,6 +375,10 @@ export class Agent {
   }
 
   async #begin(): Promise<void> {
+    // This comes before the feed, which would take the addresses from a VM that seems to be stopped.
+    await takeForcedNotes({ folder: this.#folder, book: this.#book, records: this.#records, now: this.#now }).catch(
+      (error: unknown) => this.#log.warn((error as Error).message),
+    );
     const contacted = new AbortController();
     void this.#follower.start().then(() => contacted.abort());
     await sleep(FIRST_CONTACT_MS, contacted.signal);

@@ -1,10 +1,11 @@
 import { type HostFeedMessage, MAX_KNOWN } from '../api/schemas/hosts.ts';
-import { ApiError, type Client } from '../client/client.ts';
+import type { Client } from '../client/client.ts';
 import { KeyedHash } from '../collections/keyed-hash.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { foldVm } from '../pool/uuid.ts';
 import { backoffMs, sleep } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
+import type { Ownership } from './ownership.ts';
 import type { Reconciler } from './reconciler.ts';
 import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
@@ -25,6 +26,7 @@ interface FollowerOptions {
   readonly client: Client;
   readonly host: string;
   readonly book: AddressBook;
+  readonly ownership: Ownership;
   readonly records: Records;
   readonly reporter: Reporter;
   readonly reconciler: Reconciler;
@@ -85,8 +87,7 @@ export class Follower {
         failures = 0;
       } catch (error) {
         const { message } = error as Error;
-        const isRefused = error instanceof ApiError && error.code === 'host_conflict';
-        const effect = isRefused
+        const effect = this.#options.ownership.isForeign
           ? 'No VM can start here, but running guests keep their leases'
           : 'Known VMs can start, and guests keep their leases';
         if (message !== this.#problem) this.#options.log.warn(`${message}. ${effect}`);

@@ -13,6 +13,7 @@ export class Ownership {
   readonly #writing = new Mutex();
   #saved: Owner | undefined;
   #isForeign = false;
+  #isVouched = false;
 
   private constructor(folder: Folder, machine: readonly string[], onChange: (isForeign: boolean) => void) {
     this.#folder = folder;
@@ -31,6 +32,7 @@ export class Ownership {
     if (saved) {
       const isComparable = saved.machine.length > 0 && machine.length > 0;
       ownership.#set(saved.isRefused || (isComparable && !isSameMachine(saved.machine, machine)));
+      ownership.#isVouched = saved.isVouched === true && !ownership.#isForeign;
     } else await ownership.decide({ isRefused: false });
     return ownership;
   }
@@ -39,12 +41,29 @@ export class Ownership {
     return this.#isForeign;
   }
 
+  /** Whether the cache may be used although the service takes another machine for this host. */
+  get isVouched(): boolean {
+    return this.#isVouched;
+  }
+
+  /** Takes an operator's word that this machine is the host, and that no other one is. @throws PoolError `data_io` */
+  vouch(): Promise<void> {
+    this.#isVouched = true;
+    return this.#save({ isRefused: false, isVouched: true });
+  }
+
   /** Notes whether the service takes this machine for its host. @throws PoolError `data_io` */
-  decide({ isRefused }: Pick<Owner, 'isRefused'>): Promise<void> {
-    this.#set(isRefused);
+  async decide({ isRefused }: Pick<Owner, 'isRefused'>): Promise<void> {
+    if (isRefused && this.#isVouched) return;
+    this.#isVouched = false;
+    await this.#save({ isRefused });
+  }
+
+  #save(verdict: Omit<Owner, 'machine'>): Promise<void> {
+    this.#set(verdict.isRefused);
     return this.#writing.runExclusive(async () => {
       const machine = this.#machine.length > 0 ? this.#machine : (this.#saved?.machine ?? []);
-      const owner = { machine, isRefused };
+      const owner = { machine, ...verdict };
       if (JSON.stringify(owner) !== JSON.stringify(this.#saved)) await this.#folder.writeOwner(owner);
       this.#saved = owner;
     });

@@ -31,6 +31,14 @@ export interface ServedEntry extends DhcpEntry {
   readonly isTaken?: true;
 }
 
+export interface ForcedStart {
+  /** Milliseconds since 1970. */
+  readonly at: number;
+  readonly macs: readonly string[];
+  /** The addresses that the guest got, or may have had in its memory. */
+  readonly addresses: readonly Place[];
+}
+
 /** What the agent knows about a VM. */
 export interface VmRecord {
   readonly id: string;
@@ -61,6 +69,10 @@ export interface VmRecord {
   readonly wasForgotten?: true | undefined;
   /** Whether the VM keeps its addresses although the hypervisor lacks it. */
   readonly isMissing?: true | undefined;
+  /** Whether its last start here was forced. */
+  readonly isForced?: true | undefined;
+  /** The forced starts that are not in the audit log yet. */
+  readonly forcedStarts?: readonly ForcedStart[] | undefined;
   /** What the service has yet to learn. */
   readonly news: {
     readonly hasArrived?: boolean;

@@ -2,12 +2,14 @@ import { Semaphore } from 'async-mutex';
 import type { DhcpEntry, HostVm, HostVmRequest } from '../api/schemas/hosts.ts';
 import { ApiError, Unreachable, type Vm } from '../client/client.ts';
 import { currentEpochOf, type HostsClient } from '../client/hosts.ts';
+import type { Log } from '../dnsmasq/keeper.ts';
 import { PoolError } from '../errors.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import { backoffMs, retry, within } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
 import { onlyGuarded, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
+import { runningOnRecord, withForcedStart } from './forced/records.ts';
 import { withResumedImage } from './memory.ts';
 import type { Ownership } from './ownership.ts';
 import type { Reconciler } from './reconciler.ts';
@@ -58,7 +60,7 @@ export interface Served {
 }
 
 export interface StartOptions {
-  /** Takes the VM from another host, and lets it resume with any address. */
+  /** Takes the VM from another host, and lets it resume with any address. If the service does not agree, the VM starts all the same. */
   readonly force?: boolean | undefined;
   /** Only takes the VM from another host, which is known not to run it. */
   readonly takesOver?: boolean | undefined;
@@ -79,6 +81,7 @@ interface StartsOptions {
   readonly reporter: Reporter;
   readonly reconciler: Reconciler;
   readonly follower: Follower;
+  readonly log: Log;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
@@ -127,7 +130,8 @@ export class Starts {
     const isRestart = reason === 'start' && stored.state === 'running';
     const stopped = isRestart ? records.follow(stored, { ...stored, state: 'stopped' }) : stored;
     const before = resumes ? withResumedImage(stopped) : stopped;
-    if (resumes && !force)
+    if (force) return this.#force(stored, before, vm, intent);
+    if (resumes)
       refuseUnknownMemory(
         stopped,
         vm.nics.map(({ mac }) => mac),
@@ -136,7 +140,7 @@ export class Starts {
     if (reason === 'migrate') await records.put({ ...before, state: 'incoming' });
     try {
       const { record, isCached } = await this.#obtain(before, vm, intent);
-      if (reason === 'start' && !force) refuseLostAddress(record, resumes, book);
+      if (reason === 'start') refuseLostAddress(record, resumes, book);
       this.#refuseUsed(record);
       return { record: await records.put(record, before), isCached };
     } catch (error) {
@@ -145,11 +149,37 @@ export class Starts {
     }
   }
 
+  /** Asks the service, and otherwise starts the VM with what this host has on record. @param before without its previous guest */
+  async #force(
+    stored: VmRecord,
+    before: VmRecord,
+    vm: LocalVm,
+    intent: Intent,
+  ): Promise<{ record: VmRecord; isCached: boolean }> {
+    const { book, records, log, now } = this.#options;
+    let outcome;
+    try {
+      outcome = await this.#obtain(before, vm, intent);
+      this.#refuseUsed(outcome.record);
+    } catch (error) {
+      log.warn(`VM ${vm.id} starts by force, with only its addresses on record: ${(error as Error).message}`);
+      outcome = { record: runningOnRecord(before, book, now()), isCached: true };
+    }
+    const running = records.follow(before, { ...outcome.record, isForced: true });
+    // libvirt announces a guest that resumes twice.
+    const isRepeated = stored.isForced && stored.state === 'running';
+    const macs = vm.nics.map(({ mac }) => mac);
+    const record = await records.put(isRepeated ? running : withForcedStart(running, now(), macs), before);
+    return { ...outcome, record };
+  }
+
   /** Waits for dnsmasq. @returns why it will not answer a NIC */
   async #confirm({ dhcp }: VmRecord, nic: LocalNic): Promise<string | undefined> {
     const segment = this.#segmentOf(nic);
     const entries = dhcp.filter((entry) => entry.mac === nic.mac && segment.includes(entry));
-    if (entries.length > 0) return segment.confirm(entries);
+    // Without any entry, a forced start must still wait until dnsmasq has forgotten the former ones.
+    const failure = await segment.confirm(entries);
+    if (entries.length > 0) return failure;
     return `DHCP does not serve ${nic.mac}: check with ippool search ${nic.mac} that only one VM has this MAC`;
   }
 
@@ -162,6 +192,7 @@ export class Starts {
       ...before,
       state: isIncoming ? 'incoming' : 'running',
       hostname: hostname ?? before.hostname,
+      isForced: isLive(before) ? before.isForced : undefined,
       news: removedMacs.length > 0 ? { removedMacs } : {},
     };
     const { reason } = intent;
@@ -236,7 +267,8 @@ export class Starts {
     try {
       return await within(this.#options.follower.isConnected ? PATIENCE_MS : SHORT_PATIENCE_MS, ask, () => undefined);
     } catch (error) {
-      if (isAway(error)) return undefined;
+      const isOtherMachine = error instanceof ApiError && error.code === 'host_conflict';
+      if (isAway(error) || (isOtherMachine && this.#options.ownership.isVouched)) return undefined;
       throw error;
     }
   }

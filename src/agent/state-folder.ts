@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { closeSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { NamedAddress } from '../api/name-blocks.ts';
@@ -7,6 +7,7 @@ import type { ServedNetwork } from '../api/schemas/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { PoolError } from '../errors.ts';
 import { lockFolder, syncFolder, unwritableText } from '../host/folder.ts';
+import { isUuid } from '../pool/uuid.ts';
 import type { VmRecord } from './record.ts';
 import { formatFile, parseFile, READERS } from './state-files.ts';
 
@@ -28,6 +29,8 @@ export interface Owner {
   readonly machine: readonly string[];
   /** Whether the service has said that another machine is this host. */
   readonly isRefused: boolean;
+  /** Whether an operator has accepted this machine on the host, and the service has not yet. */
+  readonly isVouched?: true;
 }
 
 /** What the agent needs of its state folder. */
@@ -39,6 +42,7 @@ export type Folder = Pick<StateFolder, keyof StateFolder>;
  *     DIR/machine.json
  *     DIR/networks.json
  *     DIR/vms/ID.json
+ *     DIR/forced/UUID     an empty note of the hook, for a forced start that the agent has not served
  */
 export class StateFolder {
   readonly #dir: string;
@@ -87,6 +91,18 @@ export class StateFolder {
   /** Only one call may run at a time. @throws Error with the remedy */
   writeNetworks(networks: SavedNetworks): Promise<void> {
     return this.#write('networks.json', networks);
+  }
+
+  /** `at` is in milliseconds since 1970. */
+  readForced(): { readonly id: string; readonly at: number }[] {
+    const dir = join(this.#dir, 'forced');
+    const ids = existsSync(dir) ? readdirSync(dir).filter(isUuid) : [];
+    return ids.map((id) => ({ id, at: statSync(join(dir, id)).mtime.getTime() }));
+  }
+
+  /** @throws Error with the remedy */
+  removeForced(id: string): Promise<void> {
+    return this.#write(join('forced', id), undefined);
   }
 
   close(): void {

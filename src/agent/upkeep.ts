@@ -2,11 +2,13 @@ import { sleep } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
 import { isOver, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
+import { takeForcedNotes } from './forced/notes.ts';
 import type { Reconciler } from './reconciler.ts';
 import { isHome, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import { Renewals } from './renewals.ts';
 import type { HostState, Reporter } from './reporter.ts';
+import type { Folder } from './state-folder.ts';
 import type { UnservedNics } from './unserved-nics.ts';
 
 /** How often unfinished work is retried; milliseconds. */
@@ -16,6 +18,7 @@ const ROUNDS_PER_REPORT = 15;
 
 interface UpkeepOptions {
   readonly host: string;
+  readonly folder: Folder;
   readonly book: AddressBook;
   readonly records: Records;
   readonly reporter: Reporter;
@@ -41,6 +44,7 @@ export class Upkeep {
     const { host, book, records, reporter, reconciler, follower, state } = this.#options;
     const pause = () => sleep(UPKEEP_MS, signal).then(() => !signal.aborted);
     for (let rounds = 1, reported = ''; await pause(); rounds++) {
+      await takeForcedNotes(this.#options).catch(() => undefined);
       await this.#dropEnded().catch(() => undefined);
       if (!follower.isConnected) continue;
       // The service can explain a stop that the hypervisor could not.

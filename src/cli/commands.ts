@@ -11,6 +11,7 @@ import { completeLine, completion } from './commands/completion.ts';
 import { dbCheck, dbMigrate, dbStamp, dbStatus } from './commands/operate/db.ts';
 import { demo } from './commands/operate/demo.ts';
 import { doctor } from './commands/operate/doctor.ts';
+import { force } from './commands/operate/force.ts';
 import { POLICY_COMMANDS } from './commands/cloud/policy.ts';
 import { PROPOSAL_COMMANDS } from './commands/cloud/proposal.ts';
 import { DRIFT_COMMANDS } from './commands/cloud/drift.ts';
@@ -153,6 +154,7 @@ export const COMMANDS: readonly Command[] = [
   server,
   demo,
   agent,
+  force,
   sweep,
   status,
   install,

@@ -1,5 +1,6 @@
 import { Agent } from '../agent/agent.ts';
 import { clientOf } from '../agent/connect.ts';
+import { listDhcpServers } from '../agent/hooks/dhcp-servers.ts';
 import { startLibvirt } from '../agent/libvirt/libvirt.ts';
 import { readMachine } from '../agent/machine.ts';
 import { startProxmox } from '../agent/proxmox/proxmox.ts';
@@ -28,6 +29,7 @@ export async function startAgent(settings: AgentSettings, environment: AgentEnvi
     hasHypervisor: hasHook,
     machine: readMachine(),
   });
+  if (hasHook) listDhcpServers(settings, log);
   const startHooks = settings.hypervisor === 'proxmox' ? startProxmox : startLibvirt;
   const hooks = hasHook
     ? await startHooks({ agent, log, PATH: environment.PATH }).catch(async (error: unknown) => {

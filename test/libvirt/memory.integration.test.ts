@@ -94,7 +94,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       await widenRangeTo(SECOND);
 
       const message = await refusal(hv1, 'virsh start vm1');
-      assert.match(message, new RegExp(`ippool: The saved guest would resume with ${FIRST}.*${HOOK} force`));
+      assert.match(message, new RegExp(`ippool: The saved guest would resume with ${FIRST}.*ippool force`));
       await hv1.run(`${HOOK} force vm1; virsh start vm1`);
       assert.deepEqual(await addressesInGuest(), [FIRST]);
     });

@@ -88,7 +88,7 @@ describe('a Proxmox cluster', { skip: missingHypervisor() }, () => {
   it('takes a VM from a host outside the cluster only by force', async () => {
     await pve2.run(`qm stop 100; mv /etc/pve/nodes/pve2/qemu-server/100.conf /etc/pve/nodes/pve1/qemu-server; qm list`);
     await pve1.run(`echo '${members('pve1', ['pve1'])}' > /etc/pve/.members`);
-    await assertFails(pve1, 'qm start 100', /belong to host pve2.* 100 force/);
+    await assertFails(pve1, 'qm start 100', /belong to host pve2.*ippool force 100/);
     await pve1.run(`${HOOK} 100 force; qm start 100; echo '${members('pve1', ['pve1', 'pve2'])}' > /etc/pve/.members`);
     await settled('pve1');
   });

@@ -2,40 +2,56 @@ import { ApiError } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 
-/** How long the `force` command of a hook waits for the start that it allows. */
-export const FORCE_MINUTES = 5;
+const SECOND_GUEST = 'it may run twice, and both guests would use the same addresses';
+const NO_ADDRESS = 'it may get no address by DHCP';
+const SHARED_ADDRESS = 'it may use an address that another guest has';
+
+/** What can go wrong after a forced start, by the code of the refusal. */
+const RISKS: Readonly<Record<string, string>> = {
+  host_mismatch: SECOND_GUEST,
+  host_conflict: SECOND_GUEST,
+  pool_exhausted: NO_ADDRESS,
+  quota_exceeded: NO_ADDRESS,
+  address_mismatch: SHARED_ADDRESS,
+  mac_taken: SHARED_ADDRESS,
+};
+const GENERAL_RISK = 'it may get no address, or use one that another guest has';
 
 /** What the user of a hypervisor types. */
-interface Commands {
-  /** The command that lets the VM's next start take it from another host. */
-  readonly force: string;
+export interface Terms {
+  /** The VM as `ippool force` takes it. Undefined for an incoming migration, whose guest keeps running on its source. */
+  readonly vm: string | undefined;
   /** The verb that deletes a VM. */
   readonly remove: string;
 }
 
-/** Words a refusal of the service for the user of a hypervisor, who sees only the message and cannot set the fields of a request. */
-export function refusalOf(error: unknown, { force, remove }: Commands): unknown {
-  if (error instanceof PoolError && error.code === 'address_mismatch')
-    return new Error(`${error.message}. If no other guest has that address, run "${force}" and try again`, {
-      cause: error,
-    });
-  if (!(error instanceof ApiError)) return error;
+/**
+ * Words any refusal for the user of a hypervisor: its cause, what could go wrong, and the command that overrides it.
+ *
+ * @param hint a sentence that follows the cause
+ */
+export function refusalOf(error: unknown, { vm, remove }: Terms, hint?: string): Error {
+  const code = error instanceof ApiError || error instanceof PoolError ? error.code : '';
+  const sentences = [causeOf(error, remove)].concat(hint ?? []);
+  if (vm !== undefined)
+    sentences.push(
+      `If the VM starts anyway, ${RISKS[code] ?? GENERAL_RISK}`,
+      `To accept that, run: ippool force ${vm}`,
+    );
+  return new Error(sentences.join('. '), { cause: error });
+}
+
+/** The user sees only the message, and cannot set the fields of a request. */
+function causeOf(error: unknown, remove: string): string {
+  if (!(error instanceof ApiError)) return (error as Error).message;
   const { host, network, cidr, vrf, retry_after } = error.details;
-  if (error.code === 'host_mismatch' && typeof host === 'string') {
-    const text =
-      `The addresses of this VM belong to host ${host}, where it ran last. ` +
-      `If you are sure that it does not run there, run "${force}" and start it again`;
-    return new Error(text, { cause: error });
-  }
-  if (error.code === 'mac_taken' && error.details.seen_on !== undefined)
-    return new Error(`${error.message} with "${force}"`, { cause: error });
-  if (error.code === 'pool_exhausted' && typeof cidr === 'string') {
-    const remedy =
-      typeof retry_after === 'number'
-        ? `An address ends its cool-down in ${retry_after} seconds`
-        : `Stopped VMs keep their addresses: ${remove} one, or widen the range with ippool network update ${String(network)} --range FIRST-LAST`;
-    const where = typeof vrf === 'string' && vrf !== DEFAULT_VRF ? ` in the VRF ${vrf}` : '';
-    return new Error(`Network ${cidr}${where} is full (${error.message}). ${remedy}`, { cause: error });
-  }
-  return error;
+  if (error.code === 'host_mismatch' && typeof host === 'string')
+    return `The addresses of this VM belong to host ${host}, where it ran last`;
+  if (error.code !== 'pool_exhausted' || typeof cidr !== 'string') return error.message;
+  const remedy =
+    typeof retry_after === 'number'
+      ? `An address ends its cool-down in ${retry_after} seconds`
+      : `Stopped VMs keep their addresses: ${remove} one, or widen the range with ippool network update ${String(network)} --range FIRST-LAST`;
+  const where = typeof vrf === 'string' && vrf !== DEFAULT_VRF ? ` in the VRF ${vrf}` : '';
+  return `Network ${cidr}${where} is full (${error.message}). ${remedy}`;
 }

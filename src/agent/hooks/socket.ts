@@ -10,8 +10,9 @@ import { PoolError } from '../../errors.ts';
  * Gets the body of a request, and resolves with that of the response. The message of its error is shown to the user.
  *
  * @param hookVersion 1 for a hook that does not state its version
+ * @param isForced whether the hook has a permit from `ippool force` for this start. It outlives a restart of the agent
  */
-export type Handler = (body: string, hookVersion: number) => string | Promise<string>;
+export type Handler = (body: string, hookVersion: number, isForced: boolean) => string | Promise<string>;
 
 /** By method and path, such as `GET /status`. */
 export type Routes = Readonly<Record<string, Handler>>;
@@ -49,7 +50,8 @@ async function answer(request: IncomingMessage, routes: Routes): Promise<[status
   const handler = routes[route];
   if (!handler) return [404, `The agent does not know ${route}. Run ippool setup again to update the hook`];
   try {
-    return [200, await handler(await text(request), Number(request.headers['x-hook-version'] ?? 1))];
+    const { 'x-hook-version': version = 1, 'x-forced': forced } = request.headers;
+    return [200, await handler(await text(request), Number(version), forced === 'yes')];
   } catch (error) {
     return [error instanceof SyntaxError ? 400 : 409, (error as Error).message];
   }

@@ -5,7 +5,7 @@ import type { Agent, LocalVm, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { hasNic } from '../hooks/nics.ts';
-import { FORCE_MINUTES, refusalOf } from '../hooks/refusal.ts';
+import { StartGate } from '../hooks/start-gate.ts';
 import { localVmOf } from './nics.ts';
 
 /*
@@ -55,10 +55,13 @@ export class HookCalls {
   readonly #restores = new Expiring<true>(ANNOUNCEMENT_MS);
   /** By UUID and MAC, the NICs that are being plugged in. The XML of a domain shows them only afterwards. */
   readonly #plugs = new Expiring<true>(PLUG_MS);
-  readonly #forced = new Expiring<true>(FORCE_MINUTES * 60_000);
+  /** By UUID, the forced domains that have passed `prepare`. Their ports follow, and may have no address. */
+  readonly #forcedVms = new Expiring<LocalVm>(PLUG_MS);
+  readonly #gate: StartGate;
 
   constructor(agent: Agent) {
     this.#agent = agent;
+    this.#gate = new StartGate(agent);
   }
 
   /** @returns the ticket by which {@link prepare} recognizes this migration */
@@ -80,8 +83,9 @@ export class HookCalls {
   /** Refuses a saved guest whose addresses are no longer its own. A `force` also applies to the `prepare` that follows. */
   async restore(domain: DomainDefinition): Promise<void> {
     this.#migrations.delete(domain.uuid);
-    await this.#serve(domain, async (vm) => {
-      const served = await this.#start(vm, (force) => this.#agent.start(vm, { force, resumes: true }));
+    await this.#serve(domain, async (vm, force) => {
+      if (force) this.force(vm.id);
+      const served = await this.#start(vm, () => this.#agent.start(vm, { force, resumes: true }));
       this.#restores.set(vm.id, true);
       return served;
     });
@@ -94,10 +98,9 @@ export class HookCalls {
     if (start && migration?.isOffline === false && start.ticket !== migration.ticket) this.#migrations.delete(uuid);
     const resumes = start ? false : undefined; // `restore` has checked a guest that resumes
     try {
-      return await this.#serve(domain, (vm) =>
-        this.#start(vm, (force) => {
-          this.#forced.delete(uuid);
-          return this.#agent.start(vm, { force, resumes });
+      return await this.#serve(domain, (vm, force) =>
+        this.#start(vm, () => this.#agent.start(vm, { force, resumes })).finally(() => {
+          if (force) this.#forcedVms.set(uuid, vm);
         }),
       );
     } finally {
@@ -107,17 +110,15 @@ export class HookCalls {
 
   /** @param domain with only the new interface */
   portCreated(domain: DomainDefinition): Promise<Served | undefined> {
-    return this.#serve(domain, (vm) => {
+    return this.#serve(domain, (vm, force) => {
+      if (vm.nics.every((nic) => hasNic(this.#forcedVms.get(vm.id)?.nics ?? [], nic))) return undefined;
       const known = this.#agent.get(vm.id);
       const isLive = known?.state === 'running' || known?.state === 'incoming';
       if (isLive && vm.nics.every((nic) => hasNic(known.nics, nic))) return undefined; // `prepare` has served it
       for (const { mac } of vm.nics) this.#plugs.set(`${vm.id} ${mac}`, true);
       // `start` would take this NIC for the only one. `prepare` sees no NIC of a network that forwards to a bound bridge.
       if (isLive) return this.#agent.addNic(vm);
-      return this.#start(vm, (force) => {
-        this.#forced.delete(vm.id);
-        return force ? this.#agent.start(vm, { force }) : this.#agent.addNic(vm);
-      });
+      return this.#start(vm, () => (force ? this.#agent.start(vm, { force }) : this.#agent.addNic(vm)));
     });
   }
 
@@ -125,12 +126,13 @@ export class HookCalls {
   async release({ uuid }: DomainDefinition, mayHaveLeft = true): Promise<void> {
     this.#migrations.delete(uuid);
     this.#restores.delete(uuid);
+    this.#forcedVms.delete(uuid);
     await this.activity.track(uuid, () => this.#agent.stopped(uuid, { mayHaveLeft }));
   }
 
-  /** Lets the next start of a domain take it from another host, and resume with any address. */
+  /** Lets the next start of a domain succeed. */
   force(uuid: string): void {
-    this.#forced.set(uuid, true);
+    this.#gate.force(uuid);
   }
 
   /** Call it for a `Defined` event. Before a `prepare`, that is the end of an offline migration. */
@@ -156,13 +158,13 @@ export class HookCalls {
   }
 
   /** @param serve unless the start belongs to a migration */
-  async #start(vm: LocalVm, serve: (force: boolean) => Promise<Served>): Promise<Served> {
+  async #start(vm: LocalVm, serve: () => Promise<Served>): Promise<Served> {
     if (this.#migrations.get(vm.id)?.isOffline === false) return this.#agent.receive(vm);
     if (this.#migrations.get(vm.id)) await this.#waitForHandover(vm.id);
     this.#migrations.delete(vm.id);
     // The target of a pending migration may start the VM beside the source, so that migration must end first.
     if (this.#agent.get(vm.id)?.state === 'incoming') await this.#agent.stopped(vm.id);
-    return serve(this.#forced.get(vm.id) ?? false);
+    return serve();
   }
 
   /** The source of an offline migration needs a moment to notice that its domain is gone. */
@@ -174,18 +176,12 @@ export class HookCalls {
   /** @returns undefined if there is nothing to do */
   async #serve(
     domain: DomainDefinition,
-    serve: (vm: LocalVm) => Promise<Served> | undefined,
+    serve: (vm: LocalVm, force: boolean) => Promise<Served> | undefined,
   ): Promise<Served | undefined> {
     const vm = localVmOf(domain, this.#agent);
     if (vm.nics.length === 0) return undefined;
-    try {
-      const served = await this.activity.track(vm.id, () => serve(vm));
-      if (served?.failure !== undefined) this.#agent.refused(vm, served.failure);
-      return served;
-    } catch (error) {
-      const refusal = refusalOf(error, { force: `${HOOK} force ${vm.id}`, remove: 'undefine' });
-      this.#agent.refused(vm, (refusal as Error).message);
-      throw refusal;
-    }
+    const isIncoming = this.#migrations.get(vm.id)?.isOffline === false;
+    const terms = { vm: isIncoming ? undefined : vm.id, remove: 'undefine' };
+    return this.#gate.pass(vm, terms, (force) => this.activity.track(vm.id, () => serve(vm, force)));
   }
 }

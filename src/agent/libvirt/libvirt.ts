@@ -3,8 +3,8 @@ import { type DomainDefinition, parseDomain, parsePort } from '../../provider/li
 import { storedTicket, ticketIn, withTicket } from '../../provider/libvirt/ticket.ts';
 import { UUID } from '../../provider/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
-import { FORCE_MINUTES } from '../hooks/refusal.ts';
 import { type Handler, type Routes, serveSocket } from '../hooks/socket.ts';
+import { acceptHardware, forceText } from '../hooks/start-gate.ts';
 import { wouldStartLibvirt } from './activation.ts';
 import { Deletions } from './deletions.ts';
 import { type Domains, virshDomains } from './domains.ts';
@@ -91,6 +91,16 @@ export function connectLibvirt(
     const ticket = ticketIn(xml);
     return ticket !== undefined && ticket !== libvirt.storedTicket?.(name) ? ticket : undefined;
   };
+  const hook =
+    (
+      parse: (xml: string) => DomainDefinition,
+      call: (domain: DomainDefinition, xml: string, hookVersion: number) => Promise<string>,
+    ): Handler =>
+    (xml, hookVersion, isForced) => {
+      const domain = domainIn(xml, parse);
+      if (isForced) hooks.force(domain.uuid);
+      return call(domain, xml, hookVersion);
+    };
 
   const routes: Routes = {
     'POST /libvirt/prepare': hook(parseDomain, async (domain, xml, version) => {
@@ -120,9 +130,11 @@ export function connectLibvirt(
       throw new Error(`${body.trim()} has no address on this host. It gets one when it starts on a bound network`);
     },
     'POST /libvirt/force': async (body) => {
-      hooks.force(await uuidOf(body, domains));
-      return `The next start of ${body.trim()} within ${FORCE_MINUTES} minutes takes its addresses from any other host.\n`;
+      const uuid = await uuidOf(body, domains);
+      hooks.force(uuid);
+      return forceText(agent, uuid, body.trim());
     },
+    'POST /new-hardware': () => acceptHardware(agent),
     'POST /libvirt/forget': async (body) => {
       const uuid = await uuidOf(body, domains);
       if (!agent.get(uuid)) throw new Error(`This host keeps nothing for ${body.trim()}. See ippool host show`);
@@ -149,22 +161,16 @@ function answer(served: Served | undefined): string {
   }
 }
 
-function hook(
-  parse: (xml: string) => DomainDefinition,
-  call: (domain: DomainDefinition, xml: string, hookVersion: number) => Promise<string>,
-): Handler {
-  return (xml, hookVersion) => {
-    let domain: DomainDefinition | undefined;
-    try {
-      domain = parse(xml);
-    } catch {
-      // reported below
-    }
-    if (domain && UUID.test(domain.uuid)) return call(domain, xml, hookVersion);
-    throw new SyntaxError(
-      "The hook's input is not the XML of a domain or port with a UUID. Only libvirt should call it this way",
-    );
-  };
+function domainIn(xml: string, parse: (xml: string) => DomainDefinition): DomainDefinition {
+  try {
+    const domain = parse(xml);
+    if (UUID.test(domain.uuid)) return domain;
+  } catch {
+    // reported below
+  }
+  throw new SyntaxError(
+    "The hook's input is not the XML of a domain or port with a UUID. Only libvirt should call it this way",
+  );
 }
 
 /** @param line the name or UUID of a domain. No hook is waiting, so this may ask libvirt */

@@ -3,7 +3,8 @@ import type { Warn } from '../../guest/settings.ts';
 import type { Agent, LocalVm, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
-import { FORCE_MINUTES, refusalOf } from '../hooks/refusal.ts';
+import { refusalOf } from '../hooks/refusal.ts';
+import { StartGate } from '../hooks/start-gate.ts';
 import { foreignAddress, ipconfigArguments } from './cloud-init.ts';
 import type { Cluster, ProxmoxFiles } from './cluster.ts';
 import { type BoundNic, boundNics, HOOKSCRIPT, uuidOf, type VmConfig } from './config.ts';
@@ -41,11 +42,12 @@ export class HookCalls {
   readonly #files: ProxmoxFiles;
   /** By UUID, the VMID that is between `pre-start` and `post-start`. */
   readonly #starting = new Expiring<string>(START_MS);
-  readonly #forced = new Expiring<true>(FORCE_MINUTES * 60_000);
+  readonly #gate: StartGate;
 
   constructor(agent: Agent, files: ProxmoxFiles) {
     this.#agent = agent;
     this.#files = files;
+    this.#gate = new StartGate(agent);
   }
 
   /** @returns undefined for a template, and for a VM without a bound NIC @throws Error if it has no UUID */
@@ -60,18 +62,18 @@ export class HookCalls {
   }
 
   /** Resolves when dnsmasq serves the guest. @throws Error if it must not start */
-  preStart(guest: Guest, cluster: Cluster): Promise<Served> {
-    return this.#asStart(guest, async () => {
-      const isIncoming = guest.config.node !== cluster.node;
-      const served = await (isIncoming
-        ? this.#agent.receive(guest)
-        : this.start(guest, cluster, guest.config.options.vmstate !== undefined));
-      if (served.failure !== undefined) throw new Error(served.failure);
-      if (!isIncoming) this.refuseForeignAddress(guest, served.vm);
-      return served;
-    }).catch((error: unknown) => {
-      this.#agent.refused(guest, (error as Error).message);
-      throw error;
+  preStart(guest: Guest, cluster: Cluster): Promise<Served | undefined> {
+    const { vmid, node, options } = guest.config;
+    const isIncoming = node !== cluster.node;
+    const resumes = options.vmstate !== undefined;
+    return this.#gate.pass(guest, { vm: isIncoming ? undefined : vmid, remove: 'destroy' }, (force) => {
+      if (force) return this.#forceStart(guest, resumes);
+      return this.#asStart(guest, async () => {
+        const served = await (isIncoming ? this.#agent.receive(guest) : this.start(guest, cluster, resumes));
+        if (served.failure !== undefined) throw new Error(served.failure);
+        if (!isIncoming) this.refuseForeignAddress(guest, served.vm);
+        return served;
+      });
     });
   }
 
@@ -79,7 +81,7 @@ export class HookCalls {
   refuseForeignAddress(guest: Guest, vm: Vm): void {
     const foreign = foreignAddress(guest.config, this.#withDevices(vm, guest));
     if (foreign === undefined) return;
-    const remedy = commandFor(guest, 'ipconfig');
+    const remedy = `$(pvesm path ${HOOKSCRIPT}) ${guest.config.vmid} ipconfig`;
     throw new Error(`${foreign}, which ippool has not allocated to this NIC. Correct it with: ${remedy}`);
   }
 
@@ -89,7 +91,9 @@ export class HookCalls {
     const isRunning = this.#agent.get(guest.id)?.state === 'running';
     const { vm } = await this.#asStart(guest, () =>
       isRunning ? this.#agent.addNic(guest) : this.start(guest, cluster),
-    );
+    ).catch((error: unknown) => {
+      throw refusalOf(error, { vm: guest.config.vmid, remove: 'destroy' });
+    });
     await this.settle(guest);
     return ipconfigArguments(this.#withDevices(vm, guest), warn);
   }
@@ -106,7 +110,7 @@ export class HookCalls {
   }
 
   force({ id }: Guest): void {
-    this.#forced.set(id, true);
+    this.#gate.force(id);
   }
 
   /**
@@ -117,10 +121,8 @@ export class HookCalls {
   async start(guest: Guest, { node, nodes, isQuorate }: Cluster, resumes = false): Promise<Served> {
     const agent = this.#agent;
     if (agent.get(guest.id)?.state === 'incoming') await agent.stopped(guest.id);
-    const force = this.#forced.get(guest.id) ?? false;
-    this.#forced.delete(guest.id);
     try {
-      return await agent.start(guest, { force, resumes });
+      return await agent.start(guest, { takesOver: this.#gate.isForced(guest.id), resumes });
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 'host_mismatch') throw error;
       // The nodes of a cluster add the same domain, if any, to their names.
@@ -128,14 +130,17 @@ export class HookCalls {
       if (!isQuorate || !nodes.some((each) => each + domain === error.details.host)) throw error;
       // #asStart has looked for the processes of the twins on this node.
       const twin = guest.twins.find((each) => each.node !== node);
-      if (twin)
-        throw twinError(
-          guest,
-          twin,
-          `If VM ${twin.vmid} is stopped, run "${commandFor(guest, 'force')}" and start again`,
-        );
+      if (twin) throw twinError(guest, twin);
       return agent.start(guest, { takesOver: true, resumes });
     }
+  }
+
+  #forceStart(guest: Guest, resumes: boolean): Promise<Served> {
+    return this.activity.track(guest.id, async () => {
+      this.#starting.set(guest.id, guest.config.vmid);
+      if (this.#agent.get(guest.id)?.state === 'incoming') await this.#agent.stopped(guest.id);
+      return this.#agent.start(guest, { force: true, resumes });
+    });
   }
 
   /** A VM with its NICs named as in Proxmox. A NIC that has changed its bridge or VLAN may still have addresses in the former one. */
@@ -165,22 +170,17 @@ export class HookCalls {
         return await serve();
       } catch (error) {
         this.#starting.delete(id);
-        throw refusalOf(error, { force: commandFor(guest, 'force'), remove: 'destroy' });
+        throw error;
       }
     });
   }
 }
 
-/** @param workaround a sentence that is added to the remedy */
-export function twinError({ config }: Guest, { vmid, node }: VmConfig, workaround?: string): Error {
+export function twinError({ config }: Guest, { vmid, node }: VmConfig): Error {
   const text =
     `VM ${vmid} on ${node} has the same UUID as VM ${config.vmid}, and may be using its addresses. ` +
     `Destroy one of the two, or give the copy new MACs and a new UUID with: ${newUuid('VMID')}`;
-  return new Error(workaround === undefined ? text : `${text}. ${workaround}`);
-}
-
-function commandFor({ config }: Guest, action: 'force' | 'ipconfig'): string {
-  return `$(pvesm path ${HOOKSCRIPT}) ${config.vmid} ${action}`;
+  return new Error(text);
 }
 
 function newUuid(vmid: string): string {

@@ -1,8 +1,8 @@
 import { renderConfig } from '../../guest/render.ts';
 import { sleep } from '../../retry.ts';
 import type { Agent } from '../agent.ts';
-import { FORCE_MINUTES } from '../hooks/refusal.ts';
 import { type Handler, serveSocket } from '../hooks/socket.ts';
+import { acceptHardware, forceText } from '../hooks/start-gate.ts';
 import { type Cluster, ProxmoxFiles } from './cluster.ts';
 import { type Guest, HookCalls } from './hook-calls.ts';
 import { Reconciler } from './reconciler.ts';
@@ -52,13 +52,15 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
   };
 
   const socket = await serveSocket(agent.settings.socket, {
-    'POST /proxmox/pre-start': async (vmid) => {
+    'POST /proxmox/pre-start': async (vmid, _hookVersion, isForced) => {
       const { cluster, guest } = await find(vmid);
       if (!guest) return '';
       // A new VM may need the address or the MAC of one that was destroyed a moment ago.
       if (!agent.get(guest.id)) await reconcile();
-      const { vm } = await hooks.preStart(guest, cluster);
-      return `ippool: VM ${vmid} has ${vm.nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip)).join(', ')}\n`;
+      if (isForced) hooks.force(guest);
+      const nics = (await hooks.preStart(guest, cluster))?.vm.nics ?? [];
+      const ips = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+      return `ippool: VM ${vmid} has ${ips.join(', ') || 'no address'}\n`;
     },
     'POST /proxmox/post-start': settle,
     'POST /proxmox/post-stop': settle,
@@ -78,8 +80,9 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
     }),
     'POST /proxmox/force': command((guest) => {
       hooks.force(guest);
-      return `The next start of VM ${guest.config.vmid} within ${FORCE_MINUTES} minutes takes its addresses from any other host.\n`;
+      return forceText(agent, guest.id, `VM ${guest.config.vmid}`);
     }),
+    'POST /new-hardware': () => acceptHardware(agent),
     'GET /status': () => `${JSON.stringify({ agent: agent.status(), proxmox: status })}\n`,
   });
 

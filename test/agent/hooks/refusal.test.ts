@@ -7,7 +7,7 @@ function textOf(details: Record<string, unknown>): string {
   const body = { error: 'No available IPs in pool', code: 'pool_exhausted', status: 503, request_id: 'r1' } as const;
   return (
     refusalOf(new ApiError({ ...body, details: { cidr: '10.9.0.0/29', ...details } }), {
-      force: 'hook force vm1',
+      vm: 'vm1',
       remove: 'undefine',
     }) as Error
   ).message;
@@ -28,12 +28,24 @@ describe('what virsh shows of a full network', () => {
   });
 });
 
-describe('what virsh shows of a refused link', () => {
-  it('names the force command only if that would help', () => {
-    const namesForce = (details: Record<string, unknown>) => {
-      const error = new ApiError({ error: 'In use', code: 'mac_taken', status: 409, request_id: 'r1', details });
-      return String(refusalOf(error, { force: 'hook force vm1', remove: 'undefine' })).includes('hook force vm1');
-    };
-    assert.deepEqual([namesForce({ seen_on: 'hv2' }), namesForce({ host: 'hv2' })], [true, false]);
+describe('any refusal', () => {
+  const errors = [
+    new Error('dnsmasq is not running'),
+    ...(['mac_taken', 'host_mismatch', 'agents_pending', 'forbidden'] as const).map(
+      (code) => new ApiError({ error: 'No', code, status: 409, request_id: 'r1', details: { host: 'hv2' } }),
+    ),
+  ];
+
+  it('ends with one sentence about the risk, and the command', () => {
+    for (const error of errors)
+      assert.match(
+        refusalOf(error, { vm: '100', remove: 'destroy' }).message,
+        /\. If the VM starts anyway, [^.]+\. To accept that, run: ippool force 100$/,
+      );
+  });
+
+  it('of a migration names no command, because the guest keeps running', () => {
+    for (const error of errors)
+      assert.doesNotMatch(refusalOf(error, { vm: undefined, remove: 'destroy' }).message, /force/);
   });
 });

@@ -139,7 +139,7 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
   it('refuses a stale definition while another host has the domain, unless it is forced', async () => {
     const ips = await boot(20);
     await define(hv2, 20);
-    assert.match(await refused(hv2, 'virsh start vm20'), new RegExp(`ippool: .*hv1.*${HOOK} force ${uuidOf(20)}`));
+    assert.match(await refused(hv2, 'virsh start vm20'), new RegExp(`ippool: .*hv1.*ippool force ${uuidOf(20)}`));
     await hv2.run('virsh undefine vm20');
     await assertKept(20, ips);
 

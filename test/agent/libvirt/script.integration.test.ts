@@ -1,11 +1,22 @@
 // config/libvirt/hook.sh with real curl against the socket server.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { listDhcpServers } from '../../../src/agent/hooks/dhcp-servers.ts';
 import { hookSettings } from '../../../src/agent/hooks/hook-settings.ts';
 import { type Handler, serveSocket } from '../../../src/agent/hooks/socket.ts';
 import { missedStopsIn } from '../../../src/agent/libvirt/missed-stops.ts';
@@ -17,6 +28,7 @@ const on = (source: string, name = 'web') => domainXml(uuidOf(1), name, interfac
 const BOUND = on("network='lan'");
 const UNBOUND = on("network='lan2'");
 const OPERATIONS = ['prepare', 'restore', 'migrate', 'release', 'port-created', 'show', 'forget'];
+const OVERRIDE = `. If the VM starts anyway, it may get no address, or use one that another guest has. To accept that, run: ippool force ${uuidOf(1)}`;
 const SILENT = { code: 0, stdout: '', stderr: '' };
 
 describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, () => {
@@ -38,7 +50,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
   const call = (operation: string, xml: string) => run(['web', operation, 'begin', '-'], xml);
 
   async function serve(answer: Handler, names = OPERATIONS): Promise<void> {
-    const handler: Handler = (body, version) => (received.push(body), answer(body, version));
+    const handler: Handler = (body, ...rest) => (received.push(body), answer(body, ...rest));
     server = await serveSocket(socket, Object.fromEntries(names.map((name) => [`POST /libvirt/${name}`, handler])));
   }
 
@@ -90,7 +102,11 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     });
     for (const operation of ['prepare', 'restore'])
       for (const xml of [BOUND, UNBOUND])
-        assert.deepEqual(await call(operation, xml), { code: 1, stdout: '', stderr: 'ippool: lan is full: 100%s\n' });
+        assert.deepEqual(await call(operation, xml), {
+          code: 1,
+          stdout: '',
+          stderr: `ippool: lan is full: 100%s${OVERRIDE}\n`,
+        });
   });
 
   it('refuses bound domains while the agent is down', async () => {
@@ -105,7 +121,8 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     ] as const) {
       const { code, stdout, stderr } = await call(operation, xml);
       assert.deepEqual([code, stdout], [1, ''], xml);
-      assert.match(stderr, /^ippool: The agent is not running.*systemctl start ippool-agent\n$/);
+      assert.match(stderr, /^ippool: The agent is not running/);
+      assert.equal(stderr.split('systemctl start ippool-agent')[1], operation === 'migrate' ? '\n' : `${OVERRIDE}\n`);
     }
   });
 
@@ -155,6 +172,61 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     while (!statSync(join(folder, 'waiting'), { throwIfNoEntry: false })) await new Promise((go) => setTimeout(go, 20));
     await serve(() => 'ready');
     assert.equal((await result).stdout, 'ready');
+  });
+
+  describe('after force', () => {
+    const force = () => run(['force', uuidOf(1).toUpperCase()]);
+    const codeOf = async (operation: string, xml = BOUND) => (await call(operation, xml)).code;
+
+    it('lets one start of that domain pass while the agent is down, and leaves a note', async () => {
+      assert.match((await force()).stdout, /Warning: .* static or saved guest may still use its old address/);
+      assert.equal(await codeOf('prepare', BOUND.replace(uuidOf(1), uuidOf(2))), 1);
+      assert.equal(await codeOf('migrate'), 1);
+      for (const [operation, xml] of [
+        ['restore', BOUND],
+        ['prepare', BOUND],
+        ['port-created', portXml(uuidOf(1), 'web', macOf(1), 'lan', 'virbr1')],
+        ['started', BOUND],
+      ] as const) {
+        const { code, stdout } = await call(operation, xml);
+        assert.deepEqual([code, stdout], [0, ''], operation);
+      }
+      assert.deepEqual(readdirSync(join(state, 'forced')), [uuidOf(1)]);
+      assert.equal(existsSync(join(folder, 'hook.conf.force')), false);
+      assert.equal(await codeOf('prepare'), 1);
+    });
+
+    it('withdraws only the temporary addresses of that domain while the agent is down', async () => {
+      const dhcp = join(folder, 'my dnsmasq/dhcp');
+      mkdirSync(dhcp, { recursive: true });
+      for (const line of [`${macOf(1)},id:*,10.0.0.2`, `${macOf(1)},id:*,10.0.0.3,2m`, `${macOf(2)},id:*,10.0.0.4,2m`])
+        writeFileSync(join(dhcp, `ippool-${line.split(',')[2]}`), `${line}\n`);
+      listDhcpServers({ state_dir: state, bindings: [{ dnsmasq: join(dhcp, '..') }] }, { warn: assert.fail });
+      await force();
+      assert.equal(await codeOf('prepare'), 0);
+      assert.deepEqual(readdirSync(dhcp), ['ippool-10.0.0.2', 'ippool-10.0.0.4']);
+    });
+
+    it('tells an agent that has started since', async () => {
+      await force();
+      await serve((_xml, _version, isForced) => String(isForced));
+      assert.equal((await call('prepare', BOUND)).stdout, 'true');
+      await call('started', BOUND);
+      assert.equal((await call('prepare', BOUND)).stdout, 'false');
+    });
+
+    it('overrides the refusal of an older agent', async () => {
+      await serve((body) => (body === BOUND ? Promise.reject(new Error('No service')) : 'ok'), ['force', 'prepare']);
+      assert.equal((await force()).stdout, 'ok');
+      assert.equal(await codeOf('prepare'), 0);
+    });
+
+    it('refuses again after five minutes', async () => {
+      await force();
+      const past = new Date(Date.now() - 301_000);
+      utimesSync(join(folder, 'hook.conf.force', uuidOf(1)), past, past);
+      assert.equal(await codeOf('prepare'), 1);
+    });
   });
 
   it('does nothing without settings', async () => {

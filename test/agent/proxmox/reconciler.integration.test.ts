@@ -86,7 +86,7 @@ describe('a Proxmox VM with an image of its memory', () => {
       const hooks = new HookCalls((await pve1.host.start()).agent, pve1.root.files);
       const cluster = await pve1.root.files.cluster();
       const guest = hooks.guestOf(cluster.vms[0] ?? assert.fail(), cluster) ?? assert.fail();
-      await assert.rejects(hooks.preStart(guest, cluster), /10\.9\.0\.2, which no longer belongs.* 100 force/);
+      await assert.rejects(hooks.preStart(guest, cluster), /10\.9\.0\.2, which no longer belongs.*ippool force 100/);
       hooks.force(guest);
       assert.equal((await hooks.preStart(guest, cluster)).vm.nics[0]?.addresses[0]?.ip, '10.9.0.3');
     });
@@ -287,7 +287,7 @@ describe('a Proxmox VM that has moved to another node', () => {
     const { root, ipconfig } = await (await start(t)).nodeOf('pve2');
     root.define(100, configOf());
     root.define(110, configOf(), 'pve3');
-    await assert.rejects(ipconfig('100'), /VM 110 on pve3 has the same UUID.* 100 force/);
+    await assert.rejects(ipconfig('100'), /VM 110 on pve3 has the same UUID.*ippool force 100/);
   });
 
   it('is not taken from a node that has left the cluster, whose folder stays', async (t) => {

@@ -5,6 +5,8 @@ import type { Folder, Owner, SavedNetworks } from '../../../../src/agent/state-f
 export class Cache {
   /** The markers that the hook leaves for a stop which it could not report. */
   readonly stopped = new Set<string>();
+  /** The notes that it leaves for a forced start which the agent has not served, each with its time. */
+  readonly forced = new Map<string, number>();
   /** The hook leaves no marker unless the folder exists. */
   exists = false;
   readonly #files = new Map<string, string>();
@@ -14,6 +16,7 @@ export class Cache {
     copy.exists = this.exists;
     for (const [name, text] of this.#files) copy.#files.set(name, text);
     for (const uuid of this.stopped) copy.stopped.add(uuid);
+    for (const [uuid, at] of this.forced) copy.forced.set(uuid, at);
     return copy;
   }
 
@@ -35,6 +38,8 @@ export class Cache {
       writeVm: (id, record) => write(`vms/${id}`, record),
       writeNetworks: (networks) => write('networks', networks),
       writeOwner: (owner) => write('machine', owner),
+      readForced: () => [...this.forced].map(([id, at]) => ({ id, at })),
+      removeForced: (id) => durably(() => this.forced.delete(id)),
       close: () => undefined,
     };
   }

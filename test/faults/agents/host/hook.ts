@@ -8,10 +8,43 @@ export interface HookResult {
 
 /** How many seconds the hook waits for an agent that is not running. */
 const WAIT = 5;
+/** How long a permit of `ippool force` lasts; milliseconds. */
+const PERMIT_MS = 300_000;
 
 export async function runHook(machine: Machine, operation: string, input: string): Promise<HookResult> {
+  if (!['restore', 'prepare', 'port-created'].includes(operation)) return ask(machine, `libvirt/${operation}`, input);
+  const { stage, permits, cache } = machine;
+  const [, uuid = ''] = /<uuid>(.*?)<\/uuid>/.exec(input.split('<owner>').at(-1)!) ?? [];
+  const isForced = stage.time.now < (permits.get(uuid) ?? 0);
+  if (isForced) permits.set(uuid, stage.time.now + PERMIT_MS);
+  const result = await ask(machine, `libvirt/${operation}`, input, isForced);
+  if (result.isOk) return result;
+  if (isForced) {
+    cache.forced.set(uuid, machine.now());
+    return { isOk: true, text: '' };
+  }
+  const override = `If the VM starts anyway, it may get no address, or use one that another guest has. To accept that, run: ippool force ${uuid}`;
+  return result.text.includes('ippool force ') ? result : { isOk: false, text: `${result.text}. ${override}` };
+}
+
+export function runStartedHook({ permits }: Machine, uuid: string): void {
+  permits.delete(uuid);
+}
+
+/** `ippool force UUID`. It needs neither the agent nor the service. */
+export async function runForce(machine: Machine, uuid: string): Promise<void> {
+  machine.permits.set(uuid, machine.stage.time.now + PERMIT_MS);
+  await post(machine, 'libvirt/force', uuid, 5000);
+}
+
+/** `ippool force --new-hardware`. */
+export function runNewHardware(machine: Machine): Promise<HookResult> {
+  return ask(machine, 'new-hardware', '');
+}
+
+async function ask(machine: Machine, path: string, input: string, isForced = false): Promise<HookResult> {
   for (let waited = 0; ; waited++) {
-    const result = await post(machine, operation, input, 60_000);
+    const result = await post(machine, path, input, 60_000, isForced);
     if (result) return result;
     if (waited === WAIT) return { isOk: false, text: 'The agent is not running' };
     await machine.stage.wait(1000, machine.power);
@@ -19,18 +52,24 @@ export async function runHook(machine: Machine, operation: string, input: string
 }
 
 export async function runReleaseHook(machine: Machine, uuid: string, input: string): Promise<void> {
-  const result = await post(machine, 'release', input, 5000);
+  const result = await post(machine, 'libvirt/release', input, 5000);
   if (!result?.isOk && machine.cache.exists) machine.cache.stopped.add(uuid);
 }
 
 /** Undefined: nothing listens, or the agent has crashed before its answer. It never resolves if the host loses power. */
-function post(machine: Machine, operation: string, input: string, limitMs: number): Promise<HookResult | undefined> {
+function post(
+  machine: Machine,
+  path: string,
+  input: string,
+  limitMs: number,
+  isForced = false,
+): Promise<HookResult | undefined> {
   const { stage, power } = machine;
   return new Promise((resolve) => {
     // The shell and curl take a moment to start.
     stage.time.after(power, stage.between(5, 30), () => {
       const { run } = machine;
-      const handler = run?.routes?.[`POST /libvirt/${operation}`];
+      const handler = run?.routes?.[`POST /${path}`];
       if (!run || !handler) return resolve(undefined);
       const end = (result?: HookResult) => {
         if (!run.hooks.delete(end)) return;
@@ -41,7 +80,7 @@ function post(machine: Machine, operation: string, input: string, limitMs: numbe
       run.hooks.add(end);
       const answer = async () => {
         await stage.wait(1, run.process);
-        return handler(input, 2);
+        return handler(input, 2, isForced);
       };
       answer().then(
         (text) => end({ isOk: true, text }),

@@ -27,6 +27,8 @@ export class Machine {
   readonly link: Link;
   readonly libvirt: Libvirt;
   readonly dnsmasqs: ReadonlyMap<Network, Dnsmasq>;
+  /** The permits of `ippool force` in /run: by UUID, when each ends on the clock of the stage. */
+  readonly permits = new Map<string, number>();
   marks: readonly string[] = [];
   /** Its own addresses besides those of the gateways. */
   addresses: readonly string[] = [];
@@ -63,8 +65,15 @@ export class Machine {
   }
 
   replaceHardware(): void {
-    const hash = () => this.stage.between(2 ** 28, 2 ** 32 - 1).toString(16);
-    this.marks = [`dmi:${hash()}`, `mac:${hash()}`];
+    this.marks = [this.#newMark('dmi'), this.#newMark('mac')];
+  }
+
+  replaceNetworkCard(): void {
+    this.marks = this.marks.map((mark) => (mark.startsWith('mac:') ? this.#newMark('mac') : mark));
+  }
+
+  #newMark(kind: string): string {
+    return `${kind}:${this.stage.between(2 ** 28, 2 ** 32 - 1).toString(16)}`;
   }
 
   /** Starts whatever is not running. */
@@ -95,6 +104,7 @@ export class Machine {
 
   powerOff(): void {
     this.power.isKilled = true;
+    this.permits.clear();
     this.crashAgent();
     this.libvirt.losePower();
   }

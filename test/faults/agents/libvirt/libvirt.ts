@@ -1,5 +1,5 @@
 import type { EventListener } from '../../../../src/agent/libvirt/events.ts';
-import { runHook, runReleaseHook } from '../host/hook.ts';
+import { runHook, runReleaseHook, runStartedHook } from '../host/hook.ts';
 import type { Machine } from '../host/machine.ts';
 import type { Vm } from '../profile.ts';
 import { newProcess, type Process } from '../stage.ts';
@@ -84,6 +84,11 @@ export class Daemon {
     stage.note('detail', `${name}: hook ${operation} of ${domain.vm.name} ${isOk ? 'agrees' : `refuses: ${text}`}`);
     if (!isOk) throw new Refused(text);
     return text;
+  }
+
+  /** Calls the hook `started`, which never reaches the agent. */
+  started({ vm }: Domain): void {
+    runStartedHook(this.#machine, vm.uuid);
   }
 
   /** Ends the process of a domain. @param detail of the event `Stopped`; undefined: none follows @throws Interrupted */

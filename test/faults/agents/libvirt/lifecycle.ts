@@ -27,6 +27,7 @@ export function occupy(domain: Domain, guest: Guest): void {
 async function launch(daemon: Daemon, domain: Domain, image: Image): Promise<string> {
   const { guest, ticket } = image;
   await prepare(daemon, domain, { phase: 'starting', nics: guest.nics, ticket });
+  daemon.started(domain);
   occupy(domain, guest.copy());
   // A managed save outlives a revert, and the restore of another file.
   if (image === domain.managed) domain.managed = undefined;

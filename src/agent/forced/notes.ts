@@ -1,0 +1,29 @@
+import type { AddressBook } from '../address-book.ts';
+import type { Records } from '../records.ts';
+import type { Folder } from '../state-folder.ts';
+import { runningOnRecord, withForcedStart } from './records.ts';
+
+interface NotesOptions {
+  readonly folder: Folder;
+  readonly book: AddressBook;
+  readonly records: Records;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+}
+
+/**
+ * Records the forced starts that the hook has allowed without the agent. Each VM counts as running until the hypervisor says otherwise,
+ * so that no hold on its addresses is confirmed.
+ *
+ * @throws PoolError `data_io`; the note then stays
+ */
+export async function takeForcedNotes({ folder, book, records, now }: NotesOptions): Promise<void> {
+  for (const { id, at } of folder.readForced()) {
+    await records.lock(id, (record) => {
+      const running = records.follow(record, runningOnRecord(record, book, now()));
+      const macs = record.dhcp.map(({ mac }) => mac);
+      return records.put(withForcedStart(running, at, macs));
+    });
+    await folder.removeForced(id);
+  }
+}

@@ -1,0 +1,18 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Log } from '../../dnsmasq/keeper.ts';
+import type { AgentSettings } from '../settings.ts';
+
+/**
+ * Tells the hooks where each dnsmasq is: one line with the folder of its DHCP entries, and one with its pid file. They need that to
+ * withdraw the floating addresses of a VM that is forced to start while the agent is down.
+ */
+export function listDhcpServers({ state_dir, bindings }: AgentSettings, log: Log): void {
+  const path = join(state_dir, 'dhcp-servers');
+  const lines = bindings.flatMap(({ dnsmasq, pid_file }) => [join(dnsmasq, 'dhcp'), pid_file ?? join(dnsmasq, 'pid')]);
+  try {
+    writeFileSync(path, `${lines.join('\n')}\n`, { flush: true });
+  } catch (error) {
+    log.warn(`Cannot write ${path}: ${(error as Error).message}. Make room on that disk, and restart the agent`);
+  }
+}
