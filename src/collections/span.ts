@@ -59,6 +59,17 @@ export function spanAt<S extends Span>(spans: readonly S[], offset: bigint): S |
   return span && span.first <= offset ? span : undefined;
 }
 
+/** Replaces the spans that overlap a window, in place. @param spans sorted and disjoint, also afterwards */
+export function replaceSpans<S extends Span>(
+  spans: S[],
+  { first, last }: Span,
+  replace: (old: readonly S[]) => readonly S[],
+): void {
+  const start = indexFrom(spans, first);
+  const end = indexFrom(spans, last) + (spanAt(spans, last) ? 1 : 0);
+  spans.splice(start, end - start, ...replace(spans.slice(start, end)));
+}
+
 /** Index of the first of joined spans that ends at an offset or later. */
 function indexFrom(spans: readonly Span[], offset: bigint): number {
   let low = 0;

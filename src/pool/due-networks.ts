@@ -51,8 +51,8 @@ export function nextCoolingEnd({ released }: Network): number {
 }
 
 /** When a network, or its next lease or reservation, expires. */
-export function nextExpiry({ leases, reservations, settings }: Network): number {
+export function nextExpiry({ leases, reservationIndex, settings }: Network): number {
   let next = Math.min(leases.next ?? Infinity, settings.expires_at ?? Infinity);
-  for (const { expires_at = Infinity } of reservations.values()) next = Math.min(next, expires_at);
+  for (const { expires_at = Infinity } of reservationIndex.expiring) next = Math.min(next, expires_at);
   return next;
 }

@@ -318,7 +318,7 @@ export class Network {
     this.unreserve(reservation.id);
     (this.#reservations ??= new Map()).set(reservation.id, reservation);
     (this.#reservationIndex ??= new ReservationIndex()).add(reservation);
-    this.freeSpace.setAssignable(this.#makeAssignable(), [reservation]);
+    this.#follow(reservation);
   }
 
   unreserve(id: string): void {
@@ -326,7 +326,13 @@ export class Network {
     if (!reservation) return;
     this.#reservations?.delete(id);
     this.#reservationIndex?.delete(reservation);
-    this.freeSpace.setAssignable(this.#makeAssignable(), [reservation]);
+    this.#follow(reservation);
+  }
+
+  /** Updates the assignable and free offsets after a reservation was added or removed. */
+  #follow(reservation: Reservation): void {
+    const isUpdated = this.assignable.update(reservation, (span) => this.reservationIndex.overlapping(span));
+    this.freeSpace.setAssignable(isUpdated ? this.assignable : this.#makeAssignable(), [reservation]);
   }
 
   #makeAssignable(): Assignable {

@@ -1,5 +1,5 @@
 import type { Owner } from './events.ts';
-import { type Span, subtractSpans } from '../collections/span.ts';
+import { clipSpans, type Span, subtractSpans } from '../collections/span.ts';
 import { hostsNamedIn, type ReservationKind } from './reservation-kind.ts';
 
 /** Addresses that are reserved for one owner, or for nobody. */
@@ -37,7 +37,7 @@ export function hostOf({ kind, reason }: Reservation): string | undefined {
  * the address of a host takes precedence over both.
  */
 export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSpan[] {
-  const all = [...reservations].sort(byFirst);
+  const all = [...reservations].sort(byAddressAndAge);
   if (all.every(({ first }, at) => first > (all[at - 1]?.last ?? first - 1n)))
     return all.map((reservation) => ({ first: reservation.first, last: reservation.last, reservation }));
   // Several hosts may have one address.
@@ -47,8 +47,8 @@ export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSp
   const spans = singles.map((reservation) => ({ first: reservation.first, last: reservation.last, reservation }));
   for (const reservation of all) {
     if (reservation.kind === 'hold' || reservation.kind === 'host') continue;
-    for (const { first, last } of singles.length === 0 ? [reservation] : subtractSpans([reservation], singles))
-      spans.push({ first, last, reservation });
+    const inside = [...clipSpans(singles, reservation.first, reservation.last)];
+    for (const { first, last } of subtractSpans([reservation], inside)) spans.push({ first, last, reservation });
   }
   return spans.sort(byFirst);
 }
@@ -61,6 +61,10 @@ export function withoutCoveredHosts(all: readonly Reservation[]): Reservation[] 
   const isCovered = (one: Reservation) =>
     all.some((other) => other.first <= one.first && one.first <= other.last && outranks(other, one));
   return all.filter((each) => each.kind !== 'host' || !isCovered(each));
+}
+
+function byAddressAndAge(a: Reservation, b: Reservation): number {
+  return a.first === b.first ? a.created_at - b.created_at || (a.id < b.id ? -1 : 1) : byFirst(a, b);
 }
 
 function byFirst(a: Span, b: Span): number {

@@ -77,7 +77,7 @@ export function* copyContents(from: Network, parts: readonly Network[]): Steps {
     for (const reservation of from.reservations.values()) {
       if (reservation.first < first || reservation.last > last) continue;
       to.reserve({ ...reservation, first: reservation.first + shift, last: reservation.last + shift });
-      yield COPY + to.reservations.size;
+      yield COPY;
     }
     // A range that two networks have a part of can no longer be returned to its owner.
     const cool = (cooling: CoolingSpan, isSuperseded: boolean): number => {

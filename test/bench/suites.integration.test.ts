@@ -290,6 +290,12 @@ describe('bench', { concurrency: 2 }, () => {
     });
   });
 
+  it('measures the cost of holds', async () => {
+    const { code, stdout, stderr } = await bench('holds', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assertTable(stdout, { heading: "The service's CPU", rows: ['add', 'restart', 'remove'], columns: 4 });
+  });
+
   it('measures the cost of sightings', async () => {
     const { code, stdout, stderr } = await bench('sightings', '--quick', '--markdown');
     assert.equal(code, 0, stderr);

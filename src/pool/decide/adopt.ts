@@ -83,8 +83,11 @@ function leftBehind({ vm_id, attributes }: Allocation, owner: Owner, change: Att
 }
 
 function refuseReserved(network: Network, allocation: Allocation, { vm_id }: Owner): void {
-  for (const { id, owner, first, last } of network.reservations.values()) {
-    if (!owner || isSameVm(owner.vm_id, vm_id) || first > allocation.last || last < allocation.offset) continue;
+  for (const { id, owner } of network.reservationIndex.overlapping({
+    first: allocation.offset,
+    last: allocation.last,
+  })) {
+    if (!owner || isSameVm(owner.vm_id, vm_id)) continue;
     const ip = network.ipAt(allocation.offset);
     const text = `ip ${ip} is reserved for ${owner.vm_id}: delete the reservation ${id} to let ${vm_id} have it`;
     throw new PoolError('address_reserved', text, { field: 'ip', ip, network: network.id });

@@ -206,7 +206,7 @@ function heldForVm(network: Network, offset: bigint, { vm_id }: Owner): Reserved
 
 /** The reservation of a host's own address, if the owner stands for that host and no reservation for somebody else lies under it. */
 function ownOfHost(network: Network, offset: bigint, { owner, standsFor }: Need): ReservedSpan | undefined {
-  const all = [...network.reservations.values()].filter(({ first, last }) => first <= offset && offset <= last);
+  const all = network.reservationIndex.at(offset);
   const hosts = all.flatMap((each) => hostOf(each) ?? []);
   const isOpen = all.every((each) => hostOf(each) !== undefined || (each.owner && sameOwner(each.owner, owner)));
   return isOpen && hosts.some(standsFor) ? network.assignable.reservedAt(offset) : undefined;

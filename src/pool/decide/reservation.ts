@@ -36,8 +36,8 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
   }
   const first = range.first - network.origin;
   const last = range.last - network.origin;
-  for (const other of network.reservations.values()) {
-    if (other.first > last || other.last < first || other.kind === 'host') continue;
+  for (const other of network.reservationIndex.overlapping({ first, last })) {
+    if (other.kind === 'host') continue;
     if (other.kind === 'hold' && other.owner && owner && isSameVm(other.owner.vm_id, owner.vm_id)) continue;
     throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {
       field: 'range',

@@ -119,11 +119,12 @@ export function restoreReservation(
   const kind = stated ?? kindOf(event);
   if (kind !== kindOf(event) && kind !== 'user' && kind !== 'preexisting')
     throw invalid('kind', `only ippool makes reservations of the kind ${kind}. Leave the kind out, or use user`);
-  for (const other of network.reservations.values()) {
+  const sameId = network.reservations.get(id);
+  for (const other of sameId ? [sameId] : network.reservationIndex.overlapping({ first, last })) {
     if (other.id === id && other.first === first && other.last === last) return undefined;
     // A hold may lie inside the reservation of a user, and the address of a host inside any reservation.
     const mayOverlap = (kind === 'hold') !== (other.kind === 'hold') || kind === 'host' || other.kind === 'host';
-    if (other.id !== id && (mayOverlap || other.first > last || other.last < first)) continue;
+    if (other.id !== id && mayOverlap) continue;
     throw new PoolError('reservation_overlap', `range ${text} overlaps reservation ${other.id} (${other.reason})`, {
       field: 'range',
       reservation: other.id,

@@ -25,7 +25,8 @@ export class NetworkOverlay implements NetworkView {
   count: number;
   #assignable: NetworkView['assignable'] | undefined;
   // An import may add 100,000 empty networks, so the collections are created at their first use.
-  #reservations: Map<string, Reservation> | undefined;
+  /** By ID; undefined for a removed one. */
+  #reservations: Map<string, Reservation | undefined> | undefined;
   #added: SortedIntervals<Allocation> | undefined;
   #addedByOwner: Map<string, Allocation> | undefined;
   /** The offsets of the stored allocations that have been removed. */
@@ -56,13 +57,24 @@ export class NetworkOverlay implements NetworkView {
     ));
   }
 
-  get reservations(): ReadonlyMap<string, Reservation> {
-    return this.#reservations ?? this.base?.reservations ?? NO_RESERVATIONS;
+  get reservations(): NetworkView['reservations'] {
+    const [stored, changed] = [this.base?.reservations ?? NO_RESERVATIONS, this.#reservations];
+    if (!changed) return stored;
+    return {
+      has: (id) => (changed.has(id) ? changed.get(id) !== undefined : stored.has(id)),
+      *values() {
+        for (const each of stored.values()) if (!changed.has(each.id)) yield each;
+        for (const each of changed.values()) if (each) yield each;
+      },
+    };
   }
 
-  /** This overlay's own copy of the reservations, which may be changed. */
-  get ownReservations(): Map<string, Reservation> {
-    return (this.#reservations ??= new Map(this.reservations));
+  reserve(reservation: Reservation): void {
+    (this.#reservations ??= new Map()).set(reservation.id, reservation);
+  }
+
+  unreserve(id: string): void {
+    (this.#reservations ??= new Map()).set(id, undefined);
   }
 
   offsetOf(ip: string): bigint | undefined {

@@ -103,10 +103,10 @@ export class PoolOverlay implements PoolView {
         this.#networks.set(network.id, undefined);
         return;
       case 'reservation_added':
-        network.ownReservations.set(event.reservation, reservationOf(network, event));
+        network.reserve(reservationOf(network, event));
         return;
       case 'reservation_removed':
-        network.ownReservations.delete(event.reservation);
+        network.unreserve(event.reservation);
         return;
       case 'ip_allocated':
         this.#addAllocation(network, allocationOf(network, event));

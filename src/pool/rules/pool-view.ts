@@ -1,6 +1,7 @@
 import type { Cidr } from '../../net/cidr.ts';
 import type { IdLookup } from '../allocation-id.ts';
 import type { Network } from '../network.ts';
+import type { Reservation } from '../reservation.ts';
 import type { Assignable } from '../space/assignable.ts';
 import type { Tree } from '../tree/tree.ts';
 
@@ -16,7 +17,6 @@ export interface NetworkView extends Pick<
   | 'cidrText'
   | 'gatewayText'
   | 'count'
-  | 'reservations'
   | 'offsetOf'
   | 'ipAt'
   | 'within'
@@ -24,6 +24,7 @@ export interface NetworkView extends Pick<
   | 'byOwner'
   | 'allocations'
 > {
+  readonly reservations: { has(id: string): boolean; values(): Iterable<Reservation> };
   readonly assignable: Pick<Assignable, 'space' | 'isForHosts'>;
 }
 

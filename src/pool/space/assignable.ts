@@ -5,7 +5,8 @@ import type { Owner } from '../events.ts';
 import { announcedBy } from '../metadata.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import { type Reservation, type ReservedSpan, reservedSpansOf } from '../reservation.ts';
-import { clipSpans, joinSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
+import { SetMap } from '../../collections/set-map.ts';
+import { clipSpans, joinSpans, replaceSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 
 /** Why an address is not assignable to every owner, whether or not it is allocated. */
 export type Unassignable =
@@ -14,6 +15,8 @@ export type Unassignable =
 type Settings = Pick<NetworkSettings, 'ranges' | 'excluded' | 'meta'>;
 
 const NONE: readonly never[] = [];
+/** The most spans that an update replaces in place. They become the arguments of one call, which must fit on the stack. */
+const MAX_REPLACED = 10_000;
 
 /** A copy for long-term storage: a list that was built with `push` has room for 16 more entries. */
 const trimmed = <T>(list: readonly T[]): readonly T[] => (list.length === 0 ? NONE : list.slice());
@@ -28,17 +31,16 @@ export type AssignableTo = Pick<Assignable, 'space' | 'firstUnassignable' | 'nex
 export class Assignable {
   /** All offsets of the network. */
   readonly space: Span;
-  /** The offsets that are assignable to every owner; joined. */
-  readonly spans: readonly Span[];
+  readonly #spans: Span[];
   readonly #hosts: Span;
   readonly #gateway: bigint | undefined;
   readonly #ranges: readonly Span[];
   readonly #excluded: readonly Span[];
   /** Routers and DNS servers of the network. Only an owner that names such an address, or has it reserved, gets it. */
   readonly #announced: readonly Span[];
-  readonly #reservations: readonly ReservedSpan[];
-  /** By owner. It is built on demand, because each of many holds in one commit replaces this object. */
-  #owned: Map<string, ReservedSpan[]> | undefined;
+  readonly #reservations: ReservedSpan[];
+  /** The same by owner, built at first use. */
+  #owned: SetMap<string, ReservedSpan> | undefined;
   /** The reservations of users never overlap, except in a journal that was edited by hand. */
   readonly #isDisjoint: boolean;
   readonly #cidr: Cidr;
@@ -67,15 +69,64 @@ export class Assignable {
     this.#ranges = ranges && ranges.length > 0 ? spansOf(ranges) : [this.space];
     this.#excluded = spansOf(excluded);
     this.#announced = meta ? spansOf(announcedBy(meta)) : NONE;
-    this.#reservations = trimmed(reservedSpansOf(reservations));
-    this.#isDisjoint = this.#reservations.every(({ first }, at, all) => first > (all[at - 1]?.last ?? first - 1n));
+    this.#reservations = reservedSpansOf(reservations);
+    this.#isDisjoint = areDisjoint(this.#reservations);
     this.#cidr = cidr;
     this.#settings = settings;
     this.#origin = origin;
-    const allowed = [...clipSpans(this.#ranges, this.#hosts.first, this.#hosts.last)];
-    const gatewaySpan = this.#gateway === undefined ? [] : [{ first: this.#gateway, last: this.#gateway }];
-    const others = [...this.#excluded, ...this.#announced, ...gatewaySpan, ...this.#reservations];
-    this.spans = trimmed(subtractSpans(allowed, joinSpans(others)));
+    this.#spans = this.#openIn(this.space, this.#reservations).slice();
+  }
+
+  /** The offsets that are assignable to every owner; joined. The list changes with the reservations. */
+  get spans(): readonly Span[] {
+    return this.#spans;
+  }
+
+  /**
+   * Follows the addition or removal of one reservation, and reads only its neighbors.
+   *
+   * @param overlapping finds the reservations as they are after the change
+   * @returns false if it has changed nothing, because this change needs a new object
+   */
+  update({ first, last }: Span, overlapping: (span: Span) => readonly Reservation[]): boolean {
+    if (!this.#isDisjoint) return false;
+    // A hold divides the reservation around it, so the spans on both sides may change too.
+    const window = {
+      first: this.reservedAt(first - 1n)?.first ?? first,
+      last: this.reservedAt(last + 1n)?.last ?? last,
+    };
+    const unclipped = reservedSpansOf(overlapping(window));
+    const reserved = unclipped.flatMap((span) =>
+      Array.from(clipSpans([span], window.first, window.last), (part) => ({ ...span, ...part })),
+    );
+    const open = this.#openIn(window, reserved);
+    if (!areDisjoint(unclipped) || reserved.length + open.length > MAX_REPLACED) return false;
+    replaceSpans(this.#reservations, window, (old) => {
+      this.#indexOwners('delete', old);
+      return reserved;
+    });
+    this.#indexOwners('add', reserved);
+    const withNeighbors = { first: window.first - 1n, last: window.last + 1n };
+    replaceSpans(this.#spans, withNeighbors, (old) => joinSpans([...subtractSpans(old, [window]), ...open]));
+    return true;
+  }
+
+  /** The part of a span that is assignable to every owner. */
+  #openIn({ first, last }: Span, reserved: readonly Span[]): Span[] {
+    const allowed = [...clipSpans([this.#hosts], first, last)].flatMap((hosts) => [
+      ...clipSpans(this.#ranges, hosts.first, hosts.last),
+    ]);
+    const gateway = this.#gateway === undefined ? [] : [{ first: this.#gateway, last: this.#gateway }];
+    const closed = [...clipSpans(this.#excluded, first, last), ...this.#announced, ...gateway, ...reserved];
+    return subtractSpans(allowed, joinSpans(closed));
+  }
+
+  #indexOwners(method: 'add' | 'delete', spans: readonly ReservedSpan[]): void {
+    for (const span of spans) {
+      const { owner } = span.reservation;
+      const key = owner && ownerKey(owner);
+      if (key !== undefined) this.#owned?.[method](key, span);
+    }
   }
 
   #omitting(own: readonly ReservedSpan[]): Assignable {
@@ -89,7 +140,13 @@ export class Assignable {
   /** The addresses that are reserved or held for an owner, in order. */
   reservedFor(owner: Owner): readonly ReservedSpan[] {
     const key = this.#reservations.length === 0 ? undefined : ownerKey(owner);
-    return key === undefined ? NONE : ((this.#owned ??= byOwner(this.#reservations)).get(key) ?? NONE);
+    if (key === undefined) return NONE;
+    if (!this.#owned) {
+      this.#owned = new SetMap();
+      this.#indexOwners('add', this.#reservations);
+    }
+    const own = this.#owned.get(key);
+    return own.length > 1 ? own.toSorted((a, b) => (a.first < b.first ? -1 : 1)) : own;
   }
 
   /** What reserves or holds an offset. */
@@ -197,7 +254,7 @@ export class Assignable {
   get isSpareNetworkAddress(): boolean {
     const { first } = this.space;
     if (first === this.#hosts.first || first === this.#gateway) return false;
-    const isReserved = this.#reservations.some((reservation) => reservation.first <= first);
+    const isReserved = this.reservedAt(first) !== undefined;
     return !isReserved && !spanAt(this.#excluded, first) && spanAt(this.#ranges, first) !== undefined;
   }
 
@@ -208,15 +265,6 @@ export class Assignable {
   }
 }
 
-function byOwner(spans: readonly ReservedSpan[]): Map<string, ReservedSpan[]> {
-  const owned = new Map<string, ReservedSpan[]>();
-  for (const span of spans) {
-    const { owner } = span.reservation;
-    const key = owner && ownerKey(owner);
-    if (key === undefined) continue;
-    const earlier = owned.get(key);
-    if (earlier) earlier.push(span);
-    else owned.set(key, [span]);
-  }
-  return owned;
+function areDisjoint(sorted: readonly Span[]): boolean {
+  return sorted.every(({ first }, at) => first > (sorted[at - 1]?.last ?? first - 1n));
 }

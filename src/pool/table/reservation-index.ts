@@ -1,10 +1,14 @@
+import { OverlappingSpans } from '../../collections/overlapping-spans.ts';
 import { SetMap } from '../../collections/set-map.ts';
+import type { Span } from '../../collections/span.ts';
 import { isFromGrowth } from '../growth.ts';
 import { hostOf, type Reservation } from '../reservation.ts';
 import { foldVm } from '../uuid.ts';
 
-/** Finds the holds of a network, and the reserved addresses of its hosts. With many hosts, a scan would slow down every start. */
+/** Finds reservations without a scan, because a network may have thousands of holds. */
 export class ReservationIndex {
+  readonly #all = new OverlappingSpans<Reservation>();
+  readonly #expiring = new Set<Reservation>();
   readonly #holdsByOffset = new SetMap<bigint, Reservation>();
   readonly #holdsByVm = new SetMap<string, Reservation>();
   readonly #holdsByHost = new SetMap<string, Reservation>();
@@ -15,6 +19,19 @@ export class ReservationIndex {
   /** See {@link ../growth.ts}. */
   get fromGrowth(): readonly Reservation[] {
     return this.#fromGrowth;
+  }
+
+  /** The reservations that have an expiry. */
+  get expiring(): Iterable<Reservation> {
+    return this.#expiring;
+  }
+
+  overlapping(span: Span): Reservation[] {
+    return this.#all.overlapping(span);
+  }
+
+  at(offset: bigint): Reservation[] {
+    return this.overlapping({ first: offset, last: offset });
   }
 
   holdAt(offset: bigint): Reservation | undefined {
@@ -50,6 +67,8 @@ export class ReservationIndex {
 
   #change(method: 'add' | 'delete', reservation: Reservation): void {
     const { first, owner, held_for, held_macs = [] } = reservation;
+    this.#all[method](reservation);
+    if (reservation.expires_at !== undefined) this.#expiring[method](reservation);
     const host = hostOf(reservation);
     if (host !== undefined) this.#addressesByHost[method](host, reservation);
     if (!held_for || !owner) return;

@@ -55,16 +55,12 @@ function holdsAmong(network: Network, reservations: readonly Reservation[]): Hel
 
 /** Whether a reservation other than a hold includes an address, which may be held as well. */
 export function isReservedByUser(network: Network, offset: bigint): boolean {
-  for (const each of network.reservations.values())
-    if (each.first <= offset && offset <= each.last && !holdOf(network, each)) return true;
-  return false;
+  return network.reservationIndex.at(offset).some(({ kind }) => kind !== 'hold');
 }
 
 /** The reservation that includes an address, other than a hold or that of a host's own address, which both end without a user. */
 export function userReservationAt(network: Network, offset: bigint): Reservation | undefined {
-  for (const each of network.reservations.values())
-    if (each.first <= offset && offset <= each.last && each.kind !== 'hold' && each.kind !== 'host') return each;
-  return undefined;
+  return network.reservationIndex.at(offset).find(({ kind }) => kind !== 'hold' && kind !== 'host');
 }
 
 /** Holds an address for exactly these hosts, or ends the hold if there are none. Pass an `id` to replace an existing hold. */

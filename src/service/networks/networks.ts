@@ -223,7 +223,7 @@ export class Networks {
     for (const network of this.#visibility.expiring(scope, now)) {
       network.advance(now);
       if (network.leases.hasExpired(now)) await this.#transactions.sweep(network).catch(goOn);
-      for (const { id, expires_at } of network.reservations.values()) {
+      for (const { id, expires_at } of network.reservationIndex.expiring) {
         if (expires_at === undefined || expires_at > now) continue;
         const ended = this.#transactions.commitExclusive(
           scope,
