@@ -1,6 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { updateOf } from '../../pool/decide/update.ts';
+import { asReturned } from '../../pool/epoch.ts';
 import { allocationAt, allocationOf, reservationOf } from '../../pool/event-records.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, Origin, PoolEvent } from '../../pool/events.ts';
 import { guestIdOf, isOfGuest } from '../../pool/link.ts';
@@ -89,16 +90,16 @@ export class CommitHolds {
     );
     const returns = new Set([...this.#changes.values()].flatMap((change) => this.#returnOf(change) ?? []));
     if (returns.size + pins.length + holds.length === 0) return events;
-    // A cluster cannot update an allocation in the commit that creates it, so the event itself gets the epoch.
+    // A cluster cannot update an allocation in the commit that creates it, so the event itself is marked.
     const marked = events.map((event) =>
-      event.type === 'ip_allocated' && returns.has(event) ? { ...event, epoch: 0 } : event,
+      event.type === 'ip_allocated' && returns.has(event) ? asReturned(event) : event,
     );
     return [...marked, ...pins, ...holds];
   }
 
   /**
-   * A user can give a VM its held address again while the old guest still runs on the host of the hold. The epoch 0 tells that from a
-   * move, which also leaves a hold on an allocated address, so that the VM does not start on another host meanwhile.
+   * A user can give a VM its held address again while the old guest still runs on the host of the hold. Such an address is marked
+   * as returned, so that the VM does not start on another host meanwhile. A move also leaves a hold on an allocated address, but no mark.
    */
   #returnOf({ network, offset, before, last }: Change): IpAllocated | undefined {
     if (before || last.type !== 'ip_allocated' || last.epoch !== undefined || !this.#options.hasEpochs)

@@ -1,3 +1,4 @@
+import { isReturned } from '../../pool/epoch.ts';
 import { isOfGuest } from '../../pool/link.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
@@ -28,7 +29,7 @@ export function formerHostsOf(hosts: HostTable, vmId: string, networks: readonly
     .flatMap((network) => heldOfVm(vmId, network))
     .filter(({ network, offset }) => {
       const allocation = network.byOffset(offset);
-      return !allocation || !isOfGuest(allocation, vmId) || allocation.attributes.epoch === 0;
+      return !allocation || !isOfGuest(allocation, vmId) || isReturned(allocation.attributes);
     });
   return [...new Set(held.flatMap((each) => possiblyRunningOn(hosts, each)))];
 }

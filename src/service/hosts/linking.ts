@@ -1,5 +1,6 @@
 // Decides whether a domain is a VM that a user has entered under another ID. pool/link.ts describes how a link is stored.
 import { PoolError } from '../../errors.ts';
+import { hasStarted } from '../../pool/epoch.ts';
 import { guestIdOf, isOfGuest } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
@@ -9,7 +10,7 @@ import type { History } from '../../store/history.ts';
 import { heldAt, heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import { livingRivalOf } from '../vms/placement.ts';
-import { epochOf, isLinked, isSameAllocation } from '../vms/vm.ts';
+import { isLinked, isSameAllocation } from '../vms/vm.ts';
 import type { Domain } from './domain.ts';
 import type { LocalVmsOptions } from './local-vm.ts';
 
@@ -40,7 +41,7 @@ export function matchesOf(scope: Scope, { id, local, nics }: Domain): Match[] {
       return !network.byMac(mac).some((each) => isOfGuest(each, id) && !each.attributes.floating);
     })
     .map((match) => {
-      const isGuestId = !isLinked(match) && (isUuid(match.allocation.vm_id) || epochOf([match]) > 0);
+      const isGuestId = !isLinked(match) && (isUuid(match.allocation.vm_id) || hasStarted([match]));
       return { ...match, isIdSecret: scope.host !== undefined && isGuestId };
     });
 }
@@ -122,7 +123,7 @@ function refuseOtherDomain(match: Match, all: readonly LocatedAllocation[]): voi
   const hasDomain = all.some((each) => {
     const { vm_id, attributes } = each.allocation;
     if (attributes.floating) return false;
-    return isLinked(each) || epochOf([each]) > 0 || (isUuid(vm_id) && attributes.host !== undefined);
+    return isLinked(each) || hasStarted([each]) || (isUuid(vm_id) && attributes.host !== undefined);
   });
   if (hasDomain) throw refusal(match, 'which belongs to another domain: use another MAC, or delete that domain');
 }

@@ -1,6 +1,7 @@
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
+import { hasStarted } from '../../pool/epoch.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
@@ -145,7 +146,7 @@ export class LocalVms {
 
   /** Another host that may be running a VM which a user has assigned to this one. It counts as its host, so that no cache starts it. */
   #rivalOf(vmId: string, allocations: readonly LocatedAllocation[]): string | undefined {
-    if (allocations.length === 0 || epochOf(allocations) > 0 || !this.#options.agents.hasEpochs) return undefined;
+    if (allocations.length === 0 || hasStarted(allocations) || !this.#options.agents.hasEpochs) return undefined;
     return formerHostsOf(this.#options.hosts, vmId, this.served.all).find((host) => host !== this.name);
   }
 
@@ -161,7 +162,7 @@ export class LocalVms {
    */
   #withoutNamesakes(vmId: string, local: readonly LocatedAllocation[]): LocatedAllocation[] {
     const tenantOf = ({ network }: Pick<LocatedAllocation, 'network'>) => this.#options.realms.tenantOf(network);
-    const started = local.filter((each) => epochOf([each]) > 0);
+    const started = local.filter((each) => hasStarted([each]));
     const own = (started.length > 0 ? started : this.#heldOf(vmId)).map(tenantOf);
     return local.filter((each) => own.length === 0 || own.includes(tenantOf(each)));
   }

@@ -1,6 +1,7 @@
 // Decides whether a host may register addresses that it serves and the pool has lost.
 import { PoolError } from '../../errors.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
+import { latestStartOf } from '../../pool/epoch.ts';
 import { addedRangeAdvice } from '../../pool/growth.ts';
 import { guestIdOf } from '../../pool/link.ts';
 import { isSameVm } from '../../pool/normalize.ts';
@@ -26,8 +27,8 @@ export function termsOfRecovery({ hosts }: LocalDeclarationOptions, _scope: Scop
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id: vmId, host: holder });
   } else if (lead === 0) refuseRegistered(hosts, restoredAt, situation);
   const force = request.force || isOrphan || (restoredAt !== undefined && holder !== undefined);
-  const epoch = stored === undefined ? 0 : Math.max(stored, sent ?? 0);
-  return { report: { host: local.name }, force, epoch: epoch === 0 ? undefined : epoch };
+  const epoch = stored === undefined ? undefined : latestStartOf(stored, sent);
+  return { report: { host: local.name }, force, epoch };
 }
 
 /**

@@ -1,6 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { hostChange, type HostReport, isOnHost } from '../../pool/decide/host.ts';
 import { type AttributesSpec, merge } from '../../pool/decide/update.ts';
+import { latestStartOf } from '../../pool/epoch.ts';
 import type { Attributes } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
@@ -43,8 +44,8 @@ export function placementOf(
   const current = placed.find(({ migrating_to }) => migrating_to !== undefined) ?? placed[0] ?? {};
   const before = declaration.source === undefined ? current : { host: declaration.source };
   const { host = null, migrating_to = null } = merge(before, changeOf(before, report, declaration));
-  const epoch = declaration.epoch ?? epochOf(allocations);
-  return { host, migrating_to, epoch: epoch === 0 ? undefined : epoch, isReported: report !== undefined };
+  const epoch = declaration.epoch ?? latestStartOf(epochOf(allocations));
+  return { host, migrating_to, epoch, isReported: report !== undefined };
 }
 
 /** A host other than the target on which a VM may be running: one that has it or is receiving it, and was not declared dead. */
