@@ -1,12 +1,12 @@
 // Decides whether a guest may run on a host: at a start, at an incoming migration, and when it gets a NIC.
 import { PoolError } from '../../errors.ts';
+import { hasStarted } from '../../pool/epoch.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import { disputedStartError, findDisputeOf } from '../holds/disputed-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import { placementOf } from '../vms/placement.ts';
-import { networksOfNics } from './domain.ts';
-import type { Domain } from './domain.ts';
+import { type Domain, networksOfNics } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { formerHostsOf } from './holds.ts';
 import type { LocalDeclarationOptions, Situation, Terms } from './situation.ts';
@@ -97,14 +97,16 @@ function refuseSecondStart(hosts: HostTable, situation: Situation): void {
 function sourceOfMigration(hosts: HostTable, situation: Situation): string | undefined {
   const { local, request, existing, stored } = situation;
   const targets = existing.flatMap(({ allocation }) => allocation.attributes.migrating_to ?? []);
-  const rivals = targets.length > 0 || stored !== 0 ? [] : rivalsOf(hosts, situation);
+  const rivals = targets.length > 0 || stored === undefined ? [] : rivalsOf(hosts, situation);
   const awaited = rivals.length > 1 ? rivals : targets.filter((target) => target !== local.name);
   if (awaited.length === 0 || request.epoch === undefined) return rivals[0];
   const text = `It is not known yet on which host ${request.vmId} runs: wait until the agent on ${awaited.join(' and ')} has reported, or declare a host dead that is off`;
   throw new PoolError('host_mismatch', text, { field: 'host', vm_id: request.vmId, awaited });
 }
 
-function rivalsOf(hosts: HostTable, { local, request, nics }: Situation): string[] {
+/** The other hosts that may be running the VM, according to its holds. Once the VM has started again, that newer start counts. */
+function rivalsOf(hosts: HostTable, { local, request, nics, existing }: Situation): string[] {
+  if (hasStarted(existing)) return [];
   const networks = networksOfNics(nics);
   return formerHostsOf(hosts, request.vmId, networks).filter((host) => host !== local.name);
 }

@@ -107,3 +107,16 @@ describe('a VM whose migration has not been reported', () => {
     assert.equal((await older.declare(1, { reason: 'migrate' })).vm.migrating_to, 'hv4');
   });
 });
+
+describe('a VM that was started by force while its former host is off', () => {
+  it('starts without force after its address was replaced, and the former address stays held', async (t) => {
+    const { admin, hv2, hv3, holds } = await startRunning(t);
+    await hv2.declare(1, { force: true });
+    await admin.vms.replaceAddresses('vm1', { ips: ['10.9.0.5'] });
+    assert.equal((await hv2.declare(1)).dhcp[0]?.ip, '10.9.0.5');
+    await assert.rejects(hv3.declare(1), { code: 'host_mismatch' });
+    await admin.hosts.declareDead('hv2', { force: true });
+    assert.equal((await hv3.declare(1)).vm.host, 'hv3');
+    assert.deepEqual(await holds(), ['10.9.0.2 hv1']);
+  });
+});
