@@ -1,4 +1,5 @@
 import type { Client, Network, NetworkAllocation } from '../../client/client.ts';
+import { newNicName } from '../../pool/nic-name.ts';
 import { keptPoolsStep } from './kept-pools.ts';
 import { findNetwork, isInRanges } from './networks.ts';
 import type { Segment } from './record.ts';
@@ -81,7 +82,5 @@ export async function nicName(client: Client, vm_id: string, mac: string): Promi
     if (allocation.mac === mac) return allocation.nic;
     names.add(allocation.nic);
   }
-  let number = 0;
-  while (names.has(`eth${number}`)) number++;
-  return `eth${number}`;
+  return newNicName((name) => names.has(name));
 }

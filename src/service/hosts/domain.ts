@@ -3,7 +3,19 @@ import type { Network } from '../../pool/network.ts';
 import type { Scope } from '../core/scope.ts';
 import { findResized } from './bindings.ts';
 import type { LocalVms, LocalVmsOptions } from './local-vm.ts';
-import type { LocalNic, ResolvedNic } from './nic-names.ts';
+
+/** A NIC as a hypervisor knows it: by its MAC. */
+interface LocalNic {
+  readonly mac: string;
+  readonly networks: readonly string[];
+  readonly vrf?: string | undefined;
+  /** For a NIC that is new, if the VM does not use this name yet. */
+  readonly name?: string | undefined;
+  readonly ips?: readonly string[] | undefined;
+}
+
+/** A NIC with the networks that it names. */
+export type ResolvedNic = LocalNic & { readonly resolved: readonly Network[] };
 
 /** What an agent reports about a VM. */
 export interface LocalRequest {

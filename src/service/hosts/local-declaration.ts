@@ -3,7 +3,7 @@ import type { Declaration } from '../vms/declaration.ts';
 import { hasUniqueMacs, sharedMacsError } from './bindings.ts';
 import { type Domain, type LocalRequest, networksOfNics } from './domain.ts';
 import { type DomainVm, vmOf } from './domain-vm.ts';
-import { named, withHeldName } from './nic-names.ts';
+import { nameNics } from './nic-names.ts';
 import { termsOfRecovery } from './recovery-terms.ts';
 import { type LocalDeclarationOptions, situationOf } from './situation.ts';
 import { refuseAwaited, termsOfAttachment, termsOfMigration, termsOfStart } from './start-terms.ts';
@@ -26,7 +26,7 @@ export function declarationFor(
   domain: Domain,
   request: LocalRequest,
 ): Declaration {
-  const { vmId, hostname, reason } = request;
+  const { hostname, reason } = request;
   const { local, nics } = domain;
   const lax = networksOfNics(nics).find((network) => !hasUniqueMacs(network));
   if (lax) throw sharedMacsError(lax);
@@ -34,9 +34,7 @@ export function declarationFor(
   if (reason === 'link') return declarationOfLink(domain, vmOf(options, scope, domain));
   const situation = situationOf(options, scope, domain, request);
   const terms = TERMS_BY_REASON[reason](options, scope, situation);
-  const { subject, allocations, entered } = situation.vm;
-  const wishing = nics.map((nic) => withHeldName(nic, vmId));
-  return { ...subject, hostname, nics: named(wishing, allocations, reason === 'start', entered), ...terms };
+  return { ...situation.vm.subject, hostname, nics: nameNics(domain, situation.vm, reason), ...terms };
 }
 
 /** A stopped domain may be a forgotten copy of a guest on another host, so it is linked only if a user has named this host. */

@@ -1,44 +1,29 @@
 import type { Allocation } from '../../pool/allocation.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import type { Network } from '../../pool/network.ts';
+import { newNicName, nicNumberOf } from '../../pool/nic-name.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
 import type { DeclaredNic } from '../vms/declaration.ts';
-
-/** A NIC as a hypervisor knows it: by its MAC. */
-export interface LocalNic {
-  readonly mac: string;
-  readonly networks: readonly string[];
-  readonly vrf?: string | undefined;
-  /** For a NIC that is new, if the VM does not use this name yet. */
-  readonly name?: string | undefined;
-  readonly ips?: readonly string[] | undefined;
-}
-
-/** A NIC with the networks that it names. */
-export type ResolvedNic = LocalNic & { readonly resolved: readonly Network[] };
-
-/** Lets a NIC ask for the name under which an address is held for its MAC, so that it gets that address back instead of another NIC. */
-export function withHeldName(nic: ResolvedNic, vmId: string): ResolvedNic {
-  const held = nic.resolved
-    .flatMap((network) => heldOfVm(vmId, network))
-    .find(({ macs, owner }) => macs.includes(nic.mac) && owner.nic !== '' && !owner.nic.includes('#'));
-  return held ? { ...nic, name: nic.name ?? held.owner.nic } : nic;
-}
+import type { Domain, LocalRequest, ResolvedNic } from './domain.ts';
+import type { DomainVm } from './domain-vm.ts';
 
 /**
- * Names the NICs. One that the pool knows by its MAC keeps its name. Any other takes the place of a NIC in the same network that
- * has no MAC, or whose MAC the VM has lost; or else it gets the first free name.
+ * Names the NICs that an agent reports. Each gets the first of these:
  *
- * @param isComplete whether the VM has no other NICs in these networks
- * @param entered all allocations of a linked VM. Their NICs keep any name, even an empty one, so that a repeated import finds them
+ * 1. The name that the pool has for its MAC. In a linked VM even an empty one, so that a repeated import finds the NIC.
+ * 2. The name of a NIC in the same network that has no MAC, or whose MAC the VM has lost.
+ * 3. The name that it asks for, or under which an address is held for its MAC. A held address returns to the NIC with its name.
+ * 4. A new name.
  */
-export function named(
-  nics: readonly ResolvedNic[],
-  all: readonly LocatedAllocation[],
-  isComplete: boolean,
-  entered: readonly LocatedAllocation[] = [],
+export function nameNics(
+  domain: Domain,
+  { allocations: all, entered }: DomainVm,
+  reason: LocalRequest['reason'],
 ): DeclaredNic[] {
+  // Only a start shows that the VM has no other NICs in these networks.
+  const isComplete = reason === 'start';
+  const nics = domain.nics.map((nic) => ({ ...nic, name: nic.name ?? heldNameOf(nic, domain.id) }));
+  const stillUsed = reason === 'attach' ? heldNamesOf(domain) : [];
   const fixed = all.filter(({ allocation: { nic, size, attributes } }) => {
     return (nic !== '' || entered.length > 0) && !nic.includes('#') && size === 1n && !attributes.floating;
   });
@@ -61,19 +46,26 @@ export function named(
       take(({ network, allocation }) => {
         return resolved.includes(network) && (isComplete || allocation.attributes.mac === undefined);
       });
-    const isSpare = (name: string) => isFree(name) && !nics.slice(index + 1).some((later) => later.name === name);
-    let number = 0;
-    while (!isSpare(`eth${number}`)) number++;
-    const name = known?.nic ?? (wish !== undefined && isFree(wish) ? wish : `eth${number}`);
+    const wishes = nics.slice(index + 1).map((later) => later.name);
+    const spare = newNicName((name) => !isFree(name) || wishes.includes(name) || stillUsed.includes(name));
+    const name = known?.nic ?? (wish !== undefined && isFree(wish) ? wish : spare);
     used.add(name);
-    const former = known ? declaredPosition(known.attributes) : numberIn(name);
-    const position = isComplete ? index : (former ?? number);
+    const former = known ? declaredPosition(known.attributes) : nicNumberOf(name);
+    const position = isComplete ? index : (former ?? nicNumberOf(spare));
     return { ...nic, name, position };
   });
 }
 
-function numberIn(name: string): number | undefined {
-  return /^eth\d\d?$/.test(name) ? Number(name.slice('eth'.length)) : undefined;
+function heldNameOf({ mac, resolved }: ResolvedNic, vmId: string): string | undefined {
+  return resolved
+    .flatMap((network) => heldOfVm(vmId, network))
+    .find(({ macs, owner }) => macs.includes(mac) && owner.nic !== '' && !owner.nic.includes('#'))?.owner.nic;
+}
+
+/** The NICs that the pool has released, and that a running guest may still have. A new NIC must not get their addresses. */
+function heldNamesOf({ id, local }: Domain): string[] {
+  const holds = local.served.all.flatMap((network) => heldOfVm(id, network));
+  return holds.filter(({ macs }) => macs.length > 0).map(({ owner }) => owner.nic);
 }
 
 /** The address that has the MAC of a NIC, unless another NIC has the same name in one of its networks. */

@@ -8,8 +8,8 @@ import { isSameVm } from '../../pool/normalize.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import { heldAt, isReservedByUser } from '../holds/held-addresses.ts';
+import type { ResolvedNic } from './domain.ts';
 import { staleRequestError } from './epoch.ts';
-import type { ResolvedNic } from './nic-names.ts';
 import type { LocalDeclarationOptions, Situation, Terms } from './situation.ts';
 
 /** A recovery is not a start, so it keeps the epoch that the agent remembers. After a restore, the higher epoch gets the VM. */

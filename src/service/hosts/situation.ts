@@ -6,11 +6,10 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { epochOf } from '../vms/vm.ts';
-import type { Domain, LocalRequest } from './domain.ts';
+import type { Domain, LocalRequest, ResolvedNic } from './domain.ts';
 import { type DomainVm, inRealmsOf, vmOf } from './domain-vm.ts';
 import type { LinkingOptions } from './linking.ts';
 import { belongsTo, type LocalVms } from './local-vm.ts';
-import type { ResolvedNic } from './nic-names.ts';
 
 export interface LocalDeclarationOptions extends LinkingOptions {
   readonly transactions: Transactions;

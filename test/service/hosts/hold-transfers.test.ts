@@ -20,6 +20,13 @@ describe('a held address', () => {
     assert.deepEqual(ips, ['10.9.0.2', '10.9.0.3', '10.9.0.4']);
   });
 
+  it('does not go to a NIC that is plugged in later', async (t) => {
+    const { admin, hv1 } = await start(t);
+    await admin.vms.delete('vm1');
+    const { dhcp } = await hv1.declare(1, { reason: 'attach', nics: [nicOf(3)] });
+    assert.deepEqual([dhcp[0]?.nic, dhcp[0]?.ip], ['eth2', '10.9.0.4']);
+  });
+
   it('returns with the position of its NIC', async (t) => {
     const { admin, hv1 } = await start(t);
     await hv1.declare(1, { nics: [1, 2, 3].map((number) => nicOf(number)) });

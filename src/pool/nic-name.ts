@@ -1,0 +1,11 @@
+/** The name of a new NIC: the first `ethN` that is not taken. */
+export function newNicName(isTaken: (name: string) => boolean): string {
+  let number = 0;
+  while (isTaken(`eth${number}`)) number++;
+  return `eth${number}`;
+}
+
+/** The N of a name that {@link newNicName} has chosen. */
+export function nicNumberOf(name: string): number | undefined {
+  return /^eth\d\d?$/.test(name) ? Number(name.slice('eth'.length)) : undefined;
+}
