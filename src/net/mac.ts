@@ -39,6 +39,11 @@ export function macOf(family: 4 | 6, address: bigint, attempt: number): string {
   return write((high & 0x70ff) | 0x8200, (low + attempt) >>> 0);
 }
 
+/** Whether a MAC lies in one of the two ranges of {@link macOf}. */
+export function mayBeDerived(mac: string): boolean {
+  return /^(?:02:69|[89a-f]2):/.test(mac);
+}
+
 /**
  * The first attempt in a VRF, from 0 to 2^31: 0 in the default one, and otherwise a hash of the name (FNV-1a). So equal addresses
  * of two VRFs usually get different MACs, although a VRF does not check the others.

@@ -14,7 +14,7 @@ interface LocalNic {
   readonly ips?: readonly string[] | undefined;
 }
 
-/** A NIC with the networks that it names. */
+/** A NIC with the networks that it names, and the served networks into which they are renumbered. */
 export type ResolvedNic = LocalNic & { readonly resolved: readonly Network[] };
 
 /** What an agent reports about a VM. */
@@ -40,6 +40,8 @@ export interface Domain {
   readonly force: boolean;
   /** Whether the agent registers it again after a restore. The backup may then name any host. */
   readonly isRestored: boolean;
+  /** If the VM with its MAC has another domain, the host that had that domain last; see link-history.ts. */
+  readonly hostOfPredecessor?: string | undefined;
 }
 
 /** @throws PoolError `network_not_found` */
@@ -56,7 +58,8 @@ export function domainOf(
         ? text
         : (findResized(visibility, scope, { text, vrf }, local.served.all)?.cidrText ?? text);
     const networks = [...new Set(nic.networks.map(current))];
-    return { ...nic, vrf, networks, resolved: networks.map((text) => visibility.resolveNetwork(scope, text, vrf)) };
+    const named = networks.map((text) => visibility.resolveNetwork(scope, text, vrf));
+    return { ...nic, vrf, networks, resolved: local.served.withSuccessors(named) };
   });
   const isRestored = request.reason === 'recover' && local.awaitedFor(request.vmId) === 'this_host';
   return { id: request.vmId, local, nics, force: request.force, isRestored };

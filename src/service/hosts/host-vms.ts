@@ -16,7 +16,7 @@ import { domainOf, type LocalRequest } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import type { GuestReports } from './guest-reports.ts';
 import { type Agent, type IdentityOptions, recordingConflicts } from './identity.ts';
-import { matchesOf, refuseFormerId, refuseUnchecked } from './linking.ts';
+import { readLinkHistory, refuseUnchecked } from './link-history.ts';
 import { declarationFor } from './local-declaration.ts';
 import { type LocalVm, LocalVms, renewalOf } from './local-vm.ts';
 import { decideLostHolds, type RequestedAddress } from './lost-holds.ts';
@@ -71,12 +71,9 @@ export class HostVms {
     const options = this.#options;
     const domainNow = () => domainOf(options, scope, this.#local(scope, agent), request);
     const prepare = async () => {
-      // A decision cannot wait for the history, so that is searched first.
-      const domain = domainNow();
-      const checked = matchesOf(scope, domain);
-      for (const match of checked) await refuseFormerId(options, domain, match);
+      const { checked, hostOfPredecessor } = await readLinkHistory(options, scope, domainNow());
       return () => {
-        const current = domainNow();
+        const current = { ...domainNow(), hostOfPredecessor };
         const decided = declarationFor(options, scope, current, request);
         refuseUnchecked(scope, current, checked);
         return decided;

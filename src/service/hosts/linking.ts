@@ -5,12 +5,13 @@ import { guestIdOf, isOfGuest } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
-import { foldVm, isUuid } from '../../pool/uuid.ts';
+import { isUuid } from '../../pool/uuid.ts';
 import type { History } from '../../store/history.ts';
 import { heldAt, heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import { livingRivalOf } from '../vms/placement.ts';
 import { isLinked, isSameAllocation } from '../vms/vm.ts';
+import { command, vrfFlagOf } from '../why/finding.ts';
 import type { Domain } from './domain.ts';
 import type { LocalVmsOptions } from './local-vm.ts';
 
@@ -66,9 +67,9 @@ export function allocationsToLink(
   const tenants = new Set(matches.flatMap(({ network }) => realms.tenantOf(network) ?? []));
   const second =
     tenants.size > 1 ? matches.at(-1) : matches.find(({ allocation }) => !isSameVm(allocation.vm_id, vmId));
-  if (second) throw refusal(match, `but ${describe(second)}: correct the MACs, or enter both addresses for one VM`);
+  if (second) throw linkRefusal(match, `but ${describe(second)}: correct the MACs, or enter both addresses for one VM`);
   if (own.length > 0 && !own.some(({ allocation }) => isSameVm(allocation.vm_id, vmId)))
-    throw otherIdError(match, domain, own[0]?.allocation.vm_id ?? domain.id);
+    throw otherIdError(match, own[0]?.allocation.vm_id ?? domain.id);
 
   const matched = realms.of(matches);
   const others = finder
@@ -77,12 +78,7 @@ export function allocationsToLink(
   // The NICs that a linked domain has lost stay unlinked until they return.
   const joining =
     own.length === 0 ? others : others.filter((each) => matches.some((one) => isSameAllocation(one, each)));
-  if (own.length === 0 || joining.some(isLinked)) refuseOtherDomain(match, joining);
-  if (own.length === 0 && isUuid(vmId) && !domain.force && !domain.isRestored)
-    throw refusal(
-      match,
-      'which was entered under another UUID: use another MAC, or force the start if this domain is that VM',
-    );
+  if (!isPredecessorGone(options, domain, match)) refuseOtherDomain(match, domain, own, joining);
   // In another VRF, the same ID may be another VM.
   const isFirst = matched.some((realm) => !realms.of(own).includes(realm));
   if (isFirst && !domain.isRestored) refuseOtherHost(options, domain, matches, joining);
@@ -90,42 +86,45 @@ export function allocationsToLink(
   return joining;
 }
 
-/**
- * `mac: auto` derives a MAC from an address, so the next VM with that address gets the MAC of a domain that may still exist. Only the
- * history knows that the domain belonged to another VM.
- *
- * @throws PoolError `mac_taken`
- */
-export async function refuseFormerId({ history }: LinkingOptions, domain: Domain, match: Match): Promise<void> {
-  const { network, allocation } = match;
-  const where = { network: network.id, types: ['ip_released', 'ip_updated'] };
-  for (const subject of [{ vm_id: domain.id }, { linked_uuid: foldVm(domain.id) }]) {
-    for await (const { event } of history.search({ ...where, ...subject })) {
-      const { vm_id = '' } = event;
-      const guestId = event.linked_uuid ?? foldVm(vm_id);
-      if (guestId === foldVm(domain.id) && !isSameVm(vm_id, allocation.vm_id)) throw otherIdError(match, domain, vm_id);
-    }
-  }
-}
-
-/** @throws PoolError `conflict` if a VM has got a MAC of the domain since {@link refuseFormerId} checked these matches */
-export function refuseUnchecked(scope: Scope, domain: Domain, checked: readonly Match[]): void {
-  const isChecked = (match: Match) =>
-    checked.some((each) => isSameAllocation(each, match) && each.allocation.vm_id === match.allocation.vm_id);
-  if (matchesOf(scope, domain).every(isChecked)) return;
-  throw new PoolError('conflict', 'Another request has just assigned a MAC of this domain: try again', {
-    field: 'mac',
-  });
-}
-
 /** A VM has a domain if it is linked, if an agent has started it, or if it is on a host under a UUID. */
-function refuseOtherDomain(match: Match, all: readonly LocatedAllocation[]): void {
-  const hasDomain = all.some((each) => {
-    const { vm_id, attributes } = each.allocation;
-    if (attributes.floating) return false;
-    return isLinked(each) || hasStarted([each]) || (isUuid(vm_id) && attributes.host !== undefined);
-  });
-  if (hasDomain) throw refusal(match, 'which belongs to another domain: use another MAC, or delete that domain');
+export function hasDomain(located: LocatedAllocation): boolean {
+  const { vm_id, attributes } = located.allocation;
+  if (attributes.floating) return false;
+  return isLinked(located) || hasStarted([located]) || (isUuid(vm_id) && attributes.host !== undefined);
+}
+
+/** @param own the allocations that the domain has already */
+function refuseOtherDomain(
+  match: Match,
+  domain: Domain,
+  own: readonly LocatedAllocation[],
+  joining: readonly LocatedAllocation[],
+): void {
+  if (joining.some(own.length === 0 ? hasDomain : isLinked))
+    throw linkRefusal(
+      match,
+      'which belongs to another domain: use another MAC, or delete that domain, or declare its host dead if it is off',
+    );
+  if (own.length === 0 && isUuid(match.allocation.vm_id) && !domain.force && !domain.isRestored)
+    throw linkRefusal(
+      match,
+      'which was entered under another UUID: use another MAC, or force the start if this domain is that VM',
+    );
+}
+
+/** Whether the VM's former domain was lost with its host, so that a new domain may take its place. */
+function isPredecessorGone({ hosts }: LinkingOptions, domain: Domain, { network, allocation }: Match): boolean {
+  const { local, force, hostOfPredecessor } = domain;
+  const { host } = allocation.attributes;
+  if (host === local.name) {
+    const guest = hosts.guests.get(host)?.at({ vrf: network.vrf, ip: network.ipAt(allocation.offset) })?.guest;
+    // A start from the agent's cache is not in the history.
+    if (guest !== undefined && guest !== 'unknown') return false;
+    if (guest === 'unknown' && force) return true;
+  }
+  if (hostOfPredecessor === undefined) return false;
+  const isDeleted = !hosts.all.has(hostOfPredecessor) && hostOfPredecessor !== host;
+  return isDeleted || hosts.isDead(hostOfPredecessor);
 }
 
 function refuseOtherHost(
@@ -135,14 +134,17 @@ function refuseOtherHost(
   all: readonly LocatedAllocation[],
 ): void {
   const host = livingRivalOf(hosts, all, name);
+  // A host without an agent may be misspelled. One with an agent must first stop serving the VM under the user's ID.
+  const isOverruled = force && host !== undefined && !hosts.all.has(host);
   for (const match of matches) {
-    if (host !== undefined)
-      throw refusal(match, `not on ${name}: if it is this domain, import or declare it again with the host ${name}`, {
-        host,
-      });
+    if (host !== undefined && !isOverruled) {
+      const id = match.isIdSecret ? 'VM' : match.allocation.vm_id;
+      const move = command('vm move', id, '--to', name, '--force', ...vrfFlagOf(match.network.vrf));
+      throw linkRefusal(match, `not on ${name}: if it is this domain, run ${move}`, { host });
+    }
     const seen_on = force ? undefined : lastHostOf?.(match.network, match.mac);
     if (seen_on !== undefined && seen_on !== name && !hosts.isDead(seen_on))
-      throw refusal(match, `and was last seen on host ${seen_on}: stop the guest there, and force the start`, {
+      throw linkRefusal(match, `and was last seen on host ${seen_on}: stop the guest there, and force the start`, {
         seen_on,
       });
   }
@@ -157,15 +159,17 @@ function refuseHeld(match: Match, { id }: Domain, all: readonly LocatedAllocatio
   const awaited = holds.find((held) => held && !isSameVm(held.owner.vm_id, id))?.hosts;
   if (!awaited) return;
   const text = `which ${awaited.join(' and ')} may still be serving to another guest: wait for that agent, or declare its host dead if it is off`;
-  throw refusal(match, text, { awaited });
+  throw linkRefusal(match, text, { awaited });
 }
 
-function otherIdError(match: Match, { id }: Domain, formerId: string): PoolError {
-  const remedy = `use another MAC, or delete that VM and declare its addresses under the ID ${id}`;
-  return refusal(match, `but this domain has had the VM ID ${formerId}: ${remedy}`);
+function otherIdError(match: Match, ownId: string): PoolError {
+  const { network, allocation } = match;
+  const release = command('release', network.ipAt(allocation.offset), ...vrfFlagOf(network.vrf));
+  const remedy = hasDomain(match) ? 'use another MAC' : `use another MAC, or remove the second entry with ${release}`;
+  return linkRefusal(match, `but this domain has addresses under the VM ID ${ownId}: ${remedy}`);
 }
 
-function refusal(
+export function linkRefusal(
   match: Match,
   reason: string,
   more: { readonly host?: string; readonly seen_on?: string; readonly awaited?: readonly string[] } = {},

@@ -41,6 +41,17 @@ export class ServedNetworks {
     return partner && this.#renumberings.all.get(partner.id)?.target === network.id ? partner : undefined;
   }
 
+  /** These networks, followed by the served ones into which they are or were renumbered. */
+  withSuccessors(networks: readonly Network[]): Network[] {
+    const all = new Set(networks);
+    // The loop also visits what it adds.
+    for (const { id, vrf } of all) {
+      const target = this.find(this.#renumberings.all.get(id)?.target);
+      if (target?.vrf === vrf) all.add(target);
+    }
+    return [...all];
+  }
+
   /** Undefined for a range, a prefix, and the new address of a VM whose move has not been confirmed. */
   addressOf(network: Network, allocation: Allocation): ServedAddress | undefined {
     if (!isServed(allocation, this.sourceOf(network))) return undefined;

@@ -1,11 +1,14 @@
 import { PoolError } from '../../errors.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
+import { hasStarted } from '../../pool/epoch.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { isUuid } from '../../pool/uuid.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { epochOf } from '../vms/vm.ts';
+import { command } from '../why/finding.ts';
 import type { Domain, LocalRequest, ResolvedNic } from './domain.ts';
 import { type DomainVm, inRealmsOf, vmOf } from './domain-vm.ts';
 import type { LinkingOptions } from './linking.ts';
@@ -48,20 +51,29 @@ export function situationOf(options: LinkingOptions, scope: Scope, domain: Domai
   const stored = agents.hasEpochs ? Math.max(epochOf(existing), localEpoch) : undefined;
   const situation = { local, request, nics, vm, existing, holders, isOrphan, stored };
   const isFirstLink = vm.joining.length === vm.allocations.length;
-  if (scope.host !== undefined && !isFirstLink) refuseStranger(hosts, situation);
+  if (scope.host !== undefined && !isFirstLink) refuseStranger(hosts, domain, situation);
   return situation;
 }
 
 /**
  * The token of a host may take a VM that is not its own only if it knows both the ID and a MAC of that VM, and only from a host
  * that has an agent, too. The MACs of the host's own addresses do not count, because it may have added them itself.
+ *
+ * A name is no secret, and a host can release a VM that it has taken. So a VM that a user has entered under a name can only be linked.
  */
-function refuseStranger(hosts: HostTable, { local: { name }, nics, existing, holders }: Situation): void {
+function refuseStranger(
+  hosts: HostTable,
+  { id, isRestored }: Domain,
+  { local: { name }, nics, existing, holders, stored }: Situation,
+): void {
   if (existing.length === 0 || (holders.length === 0 && belongsTo(name, existing))) return;
   const knowsMac = existing.some(
     ({ allocation: { attributes } }) => !isOnHost(attributes, name) && nics.some(({ mac }) => mac === attributes.mac),
   );
-  if (knowsMac && holders.every((holder) => hosts.all.has(holder))) return;
-  const text = `This VM has addresses that the token of ${name} cannot take over: assign the VM to ${name} with a token that is not limited to a host`;
+  const isEntered = !isUuid(id) && stored !== undefined && !hasStarted(existing);
+  // A restored backup may be older than the user's move of the VM to this host.
+  if (knowsMac && (!isEntered || isRestored) && holders.every((holder) => hosts.all.has(holder))) return;
+  const move = command('vm move', id, '--to', name, '--force');
+  const text = `This VM has addresses that the token of ${name} cannot take over: assign the VM to ${name} with a token that is not limited to a host (${move})`;
   throw new PoolError('host_mismatch', text, { field: 'vm_id' });
 }

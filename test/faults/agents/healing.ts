@@ -294,7 +294,7 @@ async function startAnywhere(site: Site, vm: Vm): Promise<void> {
         call(vm.name, () => site.admin.vms.set(vm.uuid, { nics: nicsOf(vm), host: machine.host, force: true })),
       );
     // The sheet names another host, or was imported after the domain had run under its UUID.
-    if (/declare it again with the host|has had the VM ID/.test(outcome)) await deleteVm(site, enteredIdOf(vm));
+    if (/if it is this domain, run|remove the second entry/.test(outcome)) await deleteVm(site, enteredIdOf(vm));
     return outcome === 'done';
   };
   if (!stage.failure && !(await stage.until(attempt, 70_000, 5000)))

@@ -1,52 +1,15 @@
 import assert from 'node:assert/strict';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import { TenantTable } from '../../../src/access/tenant-table.ts';
-import type { HostVm, HostVmRequest } from '../../../src/api/schemas/hosts.ts';
 import { Visibility } from '../../../src/service/core/visibility.ts';
 import { allocationsToLink } from '../../../src/service/hosts/linking.ts';
 import { Realms } from '../../../src/service/vms/realms.ts';
 import { VmFinder } from '../../../src/service/vms/vm.ts';
 import { MemoryStore } from '../../../src/store/memory.ts';
-import { machineOf, macOf, nicOf, startSite } from './site.ts';
+import { IP, ipsOf, OTHER, REFUSED, ROW, start, UUID } from './entered.ts';
+import { macOf, nicOf, startSite } from './site.ts';
 
-const [UUID, OTHER] = ['abcdef00-0000-4000-8000-000000000001', 'abcdef00-0000-4000-8000-000000000002'];
-const IP = '10.9.0.5';
-const ROW = { vm_id: 'web1', ip: IP, mac: macOf(1), hostname: 'www', labels: { owner: 'shop' } };
-const REFUSED = { code: 'mac_taken' };
 const GONE = { code: 'allocation_not_found' };
-
-const ipsOf = ({ dhcp }: HostVm) => dhcp.map(({ ip }) => ip).sort();
-
-/** Two hosts that serve `lan` and `dmz` with tokens of their own, and these imported rows. */
-async function start(t: TestContext, rows: object[] = [ROW], options = {}) {
-  const site = await startSite(t, options);
-  const { admin } = site;
-  await admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/24', unique_mac: true });
-  const hostOf = async (number: number) => {
-    const [name, identity] = [`hv${number}`, machineOf(number)];
-    const { client, report } = await site.register(number, { identity, networks: ['lan', 'dmz'] });
-    const hosts = client.hosts.as(identity);
-    const get = (id = UUID) => hosts.getVm(name, id);
-    return {
-      client,
-      get,
-      start: (more: Partial<HostVmRequest> = {}, id = UUID) =>
-        hosts.declareVm(name, id, { reason: 'start', hostname: 'domain', nics: [nicOf(1)], ...more }),
-      update: (change: object) => hosts.updateVm(name, UUID, change),
-      remove: async (mac?: string) => hosts.releaseVm(name, UUID, mac, { epoch: (await get()).epoch }),
-      confirm: async () => report({ confirmed: (await get()).held.map(({ id }) => id) }),
-    };
-  };
-  const [hv1, hv2] = [await hostOf(1), await hostOf(2)];
-  const enter = (...allocations: object[]) => admin.import({ allocations });
-  if (rows.length > 0) await enter(...rows);
-  const list = async (filter = {}) => {
-    const all = [];
-    for await (const allocation of admin.allocations.list(filter)) all.push(allocation);
-    return all;
-  };
-  return { ...site, hv1, hv2, enter, list };
-}
 
 describe('a VM that a user has entered', () => {
   for (const [reason, more] of [
@@ -163,6 +126,25 @@ describe('a VM that a user has entered', () => {
     await assert.rejects(hv1.start({ reason: 'recover' }, 'web1'), { code: 'host_mismatch' });
     await hv1.client.hosts.releaseVm('hv1', 'web1');
     assert.deepEqual(ipsOf(await hv1.get()), [IP]);
+  });
+
+  it('cannot be taken under its own ID by a host that knows its MAC, before or after a link', async (t) => {
+    const { hv1, hv2, enter, list } = await start(t);
+    const tryToFree = async () => {
+      for (const reason of ['start', 'attach', 'migrate', 'recover'] as const)
+        await assert.rejects(hv1.start({ reason, force: true }, 'web1'), { code: 'host_mismatch' });
+      await hv1.client.hosts.releaseVm('hv1', 'web1');
+      await assert.rejects(hv1.client.vms.delete('web1'), GONE);
+      assert.equal((await list({ vm_id: 'web1' }))[0]?.ip, IP);
+    };
+    await tryToFree();
+    await hv1.start();
+    await hv1.remove();
+    await hv1.confirm();
+    await tryToFree();
+    await enter({ ...ROW, host: 'hv2' });
+    await tryToFree();
+    assert.deepEqual(ipsOf(await hv2.start()), [IP]);
   });
 
   it("does not share its link with another tenant's VM of the same ID", async (t) => {
@@ -282,19 +264,10 @@ describe('a domain is not linked', () => {
       await admin.vms.delete(former);
       await hv1.confirm();
       assert.equal(await declare('db'), nics[0].mac);
-      await assert.rejects(hv2.start({ nics, force: true }), REFUSED);
+      await assert.rejects(hv2.start({ nics }), REFUSED);
       assert.equal((await hv2.start({ nics }, OTHER)).dhcp.length, 1);
     });
   }
-
-  it('if it has had another ID, although the new VM with its MAC has another address', async (t) => {
-    const { admin, hv1, enter } = await start(t);
-    await hv1.start();
-    await admin.vms.delete('web1');
-    await hv1.confirm();
-    await enter({ ...ROW, vm_id: 'db', ip: '10.9.0.6' });
-    await assert.rejects(hv1.start(), { ...REFUSED, message: /has had the VM ID web1/ });
-  });
 
   it('to a VM that was entered under another UUID, unless the start is forced', async (t) => {
     const { hv1 } = await start(t, [{ ...ROW, vm_id: OTHER }]);

@@ -1,0 +1,82 @@
+// What only the history knows about a link. A decision cannot wait for a search, so the history is read first.
+import { PoolError } from '../../errors.ts';
+import { mayBeDerived } from '../../net/mac.ts';
+import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
+import type { Attributes } from '../../pool/events.ts';
+import { guestIdOf } from '../../pool/link.ts';
+import { isSameVm } from '../../pool/normalize.ts';
+import { foldVm } from '../../pool/uuid.ts';
+import type { Scope } from '../core/scope.ts';
+import { isSameAllocation } from '../vms/vm.ts';
+import type { Domain } from './domain.ts';
+import { hasDomain, type LinkingOptions, linkRefusal, type Match, matchesOf } from './linking.ts';
+
+interface LinkHistory {
+  /** The matches of the domain when the history was read. */
+  readonly checked: readonly Match[];
+  /** See {@link Domain.hostOfPredecessor}. */
+  readonly hostOfPredecessor: string | undefined;
+}
+
+/** @throws PoolError `mac_taken` */
+export async function readLinkHistory(options: LinkingOptions, scope: Scope, domain: Domain): Promise<LinkHistory> {
+  const checked = matchesOf(scope, domain);
+  if (!domain.force && !domain.isRestored) for (const match of checked) await refuseReusedMac(options, domain, match);
+  const taken = checked.find(hasDomain);
+  return { checked, hostOfPredecessor: taken && (await lastHostOfDomain(options, taken)) };
+}
+
+/** @throws PoolError `conflict` if a VM has got a MAC of the domain, or has started, since the history was read */
+export function refuseUnchecked(scope: Scope, domain: Domain, checked: readonly Match[]): void {
+  const stateOf = ({ allocation }: Match) =>
+    [allocation.vm_id, guestIdOf(allocation), allocation.attributes.epoch].join();
+  const isChecked = (match: Match) =>
+    checked.some((each) => isSameAllocation(each, match) && stateOf(each) === stateOf(match));
+  if (matchesOf(scope, domain).every(isChecked)) return;
+  throw new PoolError('conflict', 'Another request has just assigned a MAC of this domain: try again', {
+    field: 'mac',
+  });
+}
+
+/**
+ * A derived or fixed MAC comes with its address, so the next VM with that address gets the MAC of a domain that may still exist. Any
+ * other MAC was entered by a user, who means this domain.
+ */
+async function refuseReusedMac({ history }: LinkingOptions, domain: Domain, match: Match): Promise<void> {
+  const { network, allocation, mac } = match;
+  if (!mayBeDerived(mac) && fixedMacAt(network, allocation.offset) !== mac) return;
+  const uuid = foldVm(domain.id);
+  const where = { network: network.id, types: ['ip_released', 'ip_updated'] };
+  let formerId: string | undefined;
+  for (const subject of [{ linked_uuid: uuid }, { vm_id: uuid }]) {
+    for await (const { event } of history.search({ ...where, ...subject })) {
+      const { vm_id = '' } = event;
+      if ((event.linked_uuid ?? foldVm(vm_id)) !== uuid) continue;
+      if (isSameVm(vm_id, allocation.vm_id)) return;
+      formerId ??= vm_id;
+    }
+  }
+  if (formerId === undefined) return;
+  throw linkRefusal(
+    match,
+    `but this domain has had the VM ID ${formerId}: use another MAC, or force the start if this domain is that VM`,
+  );
+}
+
+/** The host that a VM had after its last start, link, or migration. A user's move since then has not moved the domain. */
+async function lastHostOfDomain(
+  { history }: LinkingOptions,
+  { network, allocation, mac }: Match,
+): Promise<string | undefined> {
+  const { vm_id, attributes } = allocation;
+  const types = ['ip_allocated', 'ip_updated', 'ip_adopted'];
+  let { host } = attributes;
+  for await (const { event } of history.search({ network: network.id, vm_id, types })) {
+    const state = event as Attributes;
+    if (state.mac !== mac) continue;
+    const isSameRun = state.epoch === attributes.epoch && state.linked_uuid === attributes.linked_uuid;
+    if (!isSameRun || state.migrating_to !== undefined) break;
+    host = state.host ?? host;
+  }
+  return host;
+}

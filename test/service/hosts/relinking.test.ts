@@ -1,0 +1,118 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { IP, ipsOf, OTHER, REFUSED, ROW, start, UUID } from './entered.ts';
+import { macOf } from './site.ts';
+
+/** What `mac: auto` derives from {@link IP}. */
+const DERIVED = '02:69:0a:09:00:05';
+const THIRD = 'abcdef00-0000-4000-8000-000000000003';
+
+describe('a domain that has had another VM ID', () => {
+  for (const mac of [macOf(1), DERIVED]) {
+    const nics = [{ mac, networks: ['lan'] }];
+
+    it(`is linked to its restored VM after it has run under its UUID, with the MAC ${mac}`, async (t) => {
+      const { admin, hv1 } = await start(t, [{ ...ROW, mac }]);
+      for (const id of ['web1', UUID]) {
+        await hv1.start({ nics });
+        await admin.vms.delete(id);
+        await hv1.confirm();
+      }
+      await admin.vms.restore('web1');
+      assert.deepEqual(ipsOf(await hv1.start({ nics })), [IP]);
+    });
+  }
+
+  async function startCorrected(t: TestContext, mac: string) {
+    const { admin, hv1, enter } = await start(t, [{ ...ROW, vm_id: 'wbe2', mac }]);
+    const boot = (force = false) => hv1.start({ nics: [{ mac, networks: ['lan'] }], force });
+    await boot();
+    await admin.vms.delete('wbe2');
+    await hv1.confirm();
+    await enter({ ...ROW, vm_id: 'web2', mac });
+    return boot;
+  }
+
+  it('is linked to the corrected ID', async (t) => {
+    const boot = await startCorrected(t, macOf(1));
+    assert.deepEqual(ipsOf(await boot()), [IP]);
+  });
+
+  it('needs force once if its MAC comes with the address', async (t) => {
+    const boot = await startCorrected(t, DERIVED);
+    await assert.rejects(boot(), { ...REFUSED, message: /has had the VM ID wbe2/ });
+    assert.deepEqual([ipsOf(await boot(true)), ipsOf(await boot())], [[IP], [IP]]);
+  });
+});
+
+describe('a new domain with the MAC of a VM', () => {
+  for (const id of ['web1', UUID]) {
+    for (const then of ['stays', 'is moved'] as const) {
+      it(`replaces the domain of ${id} on a dead host if the VM ${then}`, async (t) => {
+        const { admin, hv1, hv2, holds } = await start(t, [{ ...ROW, vm_id: id }]);
+        await hv1.start();
+        await admin.hosts.declareDead('hv1', { force: true });
+        if (then === 'is moved') await admin.vms.move(id, { host: 'hv2' });
+        assert.deepEqual(ipsOf(await hv2.start({}, OTHER)), [IP]);
+        const { linked_uuid, host } = await admin.vms.get(id);
+        await hv2.confirm();
+        assert.deepEqual([linked_uuid, host, await holds()], [OTHER, 'hv2', []]);
+        await assert.rejects(hv2.start({}, THIRD), REFUSED);
+        await hv1.report();
+        await assert.rejects(hv1.start(), { status: 409 });
+      });
+    }
+  }
+
+  it('is refused if the VM was moved from a living host', async (t) => {
+    const { admin, hv1, hv2 } = await start(t);
+    await hv1.start();
+    await admin.vms.move('web1', { host: 'hv2', force: true });
+    await hv1.confirm();
+    await assert.rejects(hv2.start({}, OTHER), REFUSED);
+    const addresses = [{ vrf: 'default', ip: IP, mac: macOf(1), guest: 'unknown' as const }];
+    await hv2.reportGuests({ addresses });
+    await assert.rejects(hv2.start({}, OTHER), REFUSED);
+    assert.deepEqual(ipsOf(await hv2.start({ force: true }, OTHER)), [IP]);
+  });
+
+  it('is refused if the domain has migrated before its host died', async (t) => {
+    const { admin, hv1, hv2 } = await start(t);
+    await hv1.start();
+    await hv2.start({ reason: 'migrate' });
+    await hv1.remove();
+    await admin.hosts.declareDead('hv1', { force: true });
+    await assert.rejects(hv2.start({}, OTHER), REFUSED);
+  });
+
+  it('is refused if the new host reports that it has the former domain', async (t) => {
+    const { admin, hv1, hv2 } = await start(t);
+    await hv1.start();
+    await admin.hosts.declareDead('hv1', { force: true });
+    await admin.vms.move('web1', { host: 'hv2' });
+    await hv2.reportGuests({ addresses: [{ vrf: 'default', ip: IP, mac: macOf(1), guest: 'running' }] });
+    await assert.rejects(hv2.start({}, OTHER), REFUSED);
+  });
+});
+
+describe('a VM that was entered for a misspelled host', () => {
+  it('is linked by force, and the refusal names the command that corrects the host', async (t) => {
+    const { hv2 } = await start(t, [{ ...ROW, host: 'HV2' }]);
+    await assert.rejects(hv2.start(), { ...REFUSED, message: /ippool vm move web1 --to hv2 --force/ });
+    assert.deepEqual(ipsOf(await hv2.start({ force: true })), [IP]);
+  });
+});
+
+describe('an entered VM whose network is renumbered', () => {
+  it('is linked in the new network', async (t) => {
+    const { app, admin, hv1, hv2, list } = await start(t);
+    await admin.networks.add({ name: 'next', cidr: '10.10.0.0/24', unique_mac: true });
+    await admin.renumberings.start('lan', { to: 'next' });
+    await app.renumberingJob.run();
+    for (const host of [hv1, hv2]) await host.report();
+    await admin.renumberings.confirm('lan', ['web1']);
+    const [before] = await list();
+    assert.deepEqual(ipsOf(await hv1.start()), ['10.10.0.1']);
+    assert.deepEqual(await list(), [{ ...before, host: 'hv1', linked_uuid: UUID }]);
+  });
+});
