@@ -13,6 +13,7 @@ import type { Visibility } from './core/visibility.ts';
 import type { AgentGuard } from './holds/agent-guard.ts';
 import type { GrowthGuard } from './holds/growth-guard.ts';
 import { refuseForeignVms } from './holds/vm-ownership.ts';
+import type { MissedRenewals } from './hosts/missed-renewals.ts';
 import type { RenumberingMirror } from './planning/renumbering-mirror.ts';
 import type { GuestWarnings } from './vms/guest-warnings.ts';
 
@@ -24,6 +25,7 @@ export interface PoliciesOptions {
   readonly mirror: RenumberingMirror;
   readonly guard: RealizationGuard;
   readonly agents: AgentGuard;
+  readonly renewals: MissedRenewals;
   readonly growth: GrowthGuard;
   readonly guestWarnings: GuestWarnings;
   /** How much of the heap's limit is in use, from 0 to 1. Without it, the heap is not watched. */
@@ -45,9 +47,10 @@ export class Policies implements DecisionChecks {
     return quotas.length === 0 ? affected : { networks: affected.networks, owners: [...affected.owners, ...quotas] };
   }
 
-  /** An agent may still serve the address of an expired lease. */
+  /** An agent may have been unable to renew an expired lease, and may still serve its address. */
   runExpiry(releases: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
-    return this.#options.agents.protect(releases, origin);
+    const { agents, renewals } = this.#options;
+    return agents.protect(renewals.extend(releases, origin), origin);
   }
 
   /** The order matters: each step sees the events that earlier steps have added, so a mirrored release gets its hold too. */

@@ -76,6 +76,7 @@ import { GuestWarnings } from './vms/guest-warnings.ts';
 import { VmFinder } from './vms/vm.ts';
 import { Realms } from './vms/realms.ts';
 import { AgentGuard } from './holds/agent-guard.ts';
+import { MissedRenewals } from './hosts/missed-renewals.ts';
 import { type HostUseCases, hostUseCases } from './hosts/use-cases.ts';
 import { HostTable } from '../system/hosts/table.ts';
 import { Webhooks } from './history/webhooks.ts';
@@ -213,7 +214,8 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const guard = new RealizationGuard({ pool, table, observed, records });
   const mirror = new RenumberingMirror(pool, visibility, renumberings);
   const { hosts = new HostTable() } = options;
-  const agents = new AgentGuard({ pool, hosts, store, realms: new Realms(tokens.tenants) });
+  const guarded = { pool, hosts, realms: new Realms(tokens.tenants) };
+  const agents = new AgentGuard({ ...guarded, store });
   const { heapShare, onCommit, localDhcp, applier, log } = options;
   const growth = new GrowthGuard({ pool, hosts, localDhcp });
   const gate = new Gate({ store: options.store, reducers, applier, log });
@@ -234,6 +236,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   });
   const checks = new Policies({
     pool,
+    renewals: new MissedRenewals(guarded, options.clock),
     visibility,
     tenants: tokens.tenants,
     quotas,

@@ -40,7 +40,7 @@ export interface RefusedStart {
   readonly at: number;
 }
 
-/** What has changed among the guests of a host. It serves only to explain; no decision depends on it. */
+/** What has changed among the guests of a host. It explains faults and prolongs leases, but never frees an address. */
 export interface GuestsReported extends Origin {
   readonly type: 'guests_reported';
   /** The name of the host. */

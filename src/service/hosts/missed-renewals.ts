@@ -1,0 +1,66 @@
+import type { AddressSpace } from '../../pool/address-space.ts';
+import { decideRenew } from '../../pool/decide/lease.ts';
+import { decideUpdate } from '../../pool/decide/update.ts';
+import { allocationAt } from '../../pool/event-records.ts';
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Clock } from '../core/clock.ts';
+import { ServingHosts, type ServingHostsOptions } from '../holds/serving-hosts.ts';
+import { renewalOf } from './local-vm.ts';
+
+/** How long agents have to reconnect and renew their leases after the service has started; milliseconds. */
+const GRACE_MS = 60_000;
+
+/**
+ * Keeps a lease from expiring only because its agent could not reach the service. The expiry would not free the address of a running
+ * guest, which is held, but the VM would lose its ID and its names.
+ */
+export class MissedRenewals {
+  readonly #options: ServingHostsOptions;
+  readonly #serving: ServingHosts;
+  /** How long the service has been running; milliseconds. */
+  readonly #uptime: () => number;
+  /** It is set at the first expiry, because loading the data may take longer than the grace period. */
+  #graceEnd: number | undefined;
+
+  constructor(options: ServingHostsOptions, clock: Clock) {
+    const start = clock.elapsed();
+    this.#options = options;
+    this.#serving = new ServingHosts(options);
+    this.#uptime = () => clock.elapsed() - start;
+  }
+
+  /** Replaces the releases of such leases with extensions. */
+  extend(releases: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
+    const { pool, hosts } = this.#options;
+    if (hosts.all.size === 0) return releases;
+    return releases.flatMap((event) => {
+      const expired = expiredBy(pool, event);
+      return (expired && this.#decideExtension(expired, origin)) ?? event;
+    });
+  }
+
+  #decideExtension({ network, allocation }: LocatedAllocation, origin: Origin): PoolEvent[] | undefined {
+    const renewAt = renewalOf({ network, allocation });
+    const names = this.#serving.of(network, allocation);
+    if (renewAt === undefined || names.length === 0) return undefined;
+    const place = { vrf: network.vrf, ip: network.ipAt(allocation.offset) };
+    const isRunning = names.some((name) => {
+      const { mac, guest } = this.#options.hosts.guests.get(name)?.at(place) ?? {};
+      return mac === allocation.attributes.mac && (guest === 'running' || guest === 'booting');
+    });
+    if (isRunning) return decideRenew(network, allocation, undefined, origin);
+    // The guest may have started from its agent's cache while the service was down.
+    this.#graceEnd ??= origin.at + GRACE_MS;
+    const wasDueBeforeStart = renewAt < origin.at - this.#uptime();
+    if (!wasDueBeforeStart || origin.at >= this.#graceEnd) return undefined;
+    return decideUpdate(network, allocation, { expires_at: this.#graceEnd }, origin);
+  }
+}
+
+function expiredBy(pool: AddressSpace, event: PoolEvent): LocatedAllocation | undefined {
+  if (event.type !== 'ip_released') return undefined;
+  const network = pool.network(event.network);
+  const allocation = allocationAt(network, event);
+  return allocation && { network, allocation };
+}
