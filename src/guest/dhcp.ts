@@ -21,6 +21,8 @@ import {
 
 export interface GuestNetwork extends NetworkSettings {
   readonly cidr: Cidr;
+  /** Other hosts that resolve the same names. */
+  readonly other_resolvers?: readonly string[] | undefined;
 }
 
 /** All addresses are of the network's family. */
@@ -143,12 +145,18 @@ function commonSettingsOf(network: GuestNetwork, warn: Warn): DhcpSettings {
     warn(
       `DHCP has room for only the first ${fitting.length} of ${domains.length} search domains: use fewer or shorter ones`,
     );
+  const configured = ofFamily(network, 'dns_servers', dnsServers, warn);
   return {
-    dnsServers: ofFamily(network, 'dns_servers', dnsServers, warn),
+    dnsServers: configured.length > 0 ? configured : defaultResolversOf(network),
     domains: fitting.flatMap((domain) => dnsName(domain) ?? []),
     ntpServers: ofFamily(network, 'ntp_servers', ntpServers, warn),
     bootServer: ofFamily(network, 'boot_server', [network.boot_server ?? []].flat(), warn)[0],
   };
+}
+
+/** dnsmasq replaces the unspecified address with its own. */
+function defaultResolversOf({ cidr, other_resolvers = [] }: GuestNetwork): string[] {
+  return other_resolvers.length === 0 ? [] : [formatAddress(cidr.family, 0n), ...other_resolvers];
 }
 
 function ofFamily({ cidr: { family } }: GuestNetwork, field: string, ips: readonly string[], warn: Warn): string[] {

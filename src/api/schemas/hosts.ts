@@ -195,6 +195,11 @@ const ServedNetwork = Type.Object({
   cidr: Type.String(),
   gateway: OptionalText,
   ...GUEST_METADATA,
+  other_resolvers: Type.Optional(
+    Type.Array(Type.String(), {
+      description: 'up to two other hosts of the network, which guests get after this host unless dns_servers is set',
+    }),
+  ),
   realm: Type.Optional(
     Type.String({
       description: 'equal for the networks of a binding that have the same tenant; absent for the first tenant',

@@ -58,8 +58,9 @@ export function hostHandlers(
         reportsGuests: body.reports_guests,
         epoch: epochOf(ctx),
       };
-      const { host, bindings } = await hosts.report(scopeOf(ctx), agentOf(ctx, params.host), report);
-      respondJson(ctx, 200, { ...viewHost(host), bindings: bindings.map(viewBinding) } satisfies RegisteredHost);
+      const { host, bindings, resolversOf } = await hosts.report(scopeOf(ctx), agentOf(ctx, params.host), report);
+      const views = bindings.map((binding) => viewBinding(binding, resolversOf));
+      respondJson(ctx, 200, { ...viewHost(host), bindings: views } satisfies RegisteredHost);
     },
 
     'DELETE /api/v1/hosts/{host}': async (ctx, { params }) => {

@@ -1,4 +1,5 @@
 import type { Host, HostFeedMessage, HostVm, ServedNetwork } from '../../api/schemas/hosts.ts';
+import type { Network } from '../../pool/network.ts';
 import type { ResolvedBinding } from '../../service/hosts/bindings.ts';
 import type { FeedMessage } from '../../service/hosts/feed/message.ts';
 import type { LocalVm } from '../../service/hosts/local-vm.ts';
@@ -32,16 +33,24 @@ export function viewHost(host: HostStatus): Host {
   };
 }
 
-export function viewBinding({ networks, realms, problems }: ResolvedBinding): {
+export function viewBinding(
+  { networks, realms, problems }: ResolvedBinding,
+  resolversOf: (network: Network) => string[],
+): {
   networks: ServedNetwork[];
   problems: string[];
 } {
-  const views = networks.map(({ cidrText, gatewayText, settings }, index) => ({
-    cidr: cidrText,
-    gateway: gatewayText ?? null,
-    ...guestMetadataOf(settings.meta),
-    ...(realms[index] !== 0 && { realm: String(realms[index]) }),
-  }));
+  const views = networks.map((network, index) => {
+    const { cidrText, gatewayText, settings } = network;
+    const other_resolvers = resolversOf(network);
+    return {
+      cidr: cidrText,
+      gateway: gatewayText ?? null,
+      ...guestMetadataOf(settings.meta),
+      ...(realms[index] !== 0 && { realm: String(realms[index]) }),
+      ...(other_resolvers.length > 0 && { other_resolvers }),
+    };
+  });
   return { networks: views, problems: [...problems] };
 }
 

@@ -13,7 +13,13 @@ import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '..
 import { ALL } from '../core/inflight.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
 import { requireAccess, requireHost, requireRegistered } from './access.ts';
-import { type BindingOptions, networksOf, resolveBinding, type ResolvedBinding } from './bindings.ts';
+import {
+  type BindingOptions,
+  guardedNetworksOf,
+  networksOf,
+  resolveBinding,
+  type ResolvedBinding,
+} from './bindings.ts';
 import { HoldTransfers, type HoldTransfersOptions } from './hold-transfers.ts';
 import {
   type Agent,
@@ -23,6 +29,7 @@ import {
   refuseOtherMachine,
 } from './identity.ts';
 import { type AgentReport, decideReport, refuseLateReport } from './report.ts';
+import { otherResolversOf } from './resolvers.ts';
 import { type HostStatus, statusOf, type StatusOptions } from './status.ts';
 
 export type HostsOptions = BindingOptions &
@@ -83,8 +90,9 @@ export class Hosts {
       await this.#openAddedRanges(scope, agent.host, former);
       await this.#confirm(scope, agent, report.confirmed);
       const host = requireHost(hosts, scope, agent.host);
+      const resolversOf = (network: Network) => otherResolversOf(hosts, agent.host, network);
       // For the agent, a restore lasts until its last dispute has ended.
-      return { host: { ...this.statusOf(scope, host), restoredAt: host.report.restored_at }, bindings };
+      return { host: { ...this.statusOf(scope, host), restoredAt: host.report.restored_at }, bindings, resolversOf };
     });
   }
 

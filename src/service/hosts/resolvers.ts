@@ -1,0 +1,25 @@
+import type { Network } from '../../pool/network.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+
+/** glibc uses three resolvers, and the first is the guest's own host. */
+const MAX_OTHERS = 2;
+
+/**
+ * The addresses of other hosts whose dnsmasq resolves the names of a network. A guest that migrates keeps its resolvers until it renews
+ * its lease, so its former host must not be the only one. Each host gets those that follow it by name, which spreads the load. Whether
+ * they are online is ignored, because that would change long before a lease is renewed.
+ */
+export function otherResolversOf(hosts: HostTable, name: string, network: Network): string[] {
+  const addressesOf = (host: string) => hosts.all.get(host)?.report.addresses ?? [];
+  const names = [...hosts.namesServing(network.id)].sort();
+  const resolvers: string[] = [];
+  // Hosts may share an address, such as that of an anycast gateway.
+  const isUsable = (ip: string) =>
+    network.offsetOf(ip) !== undefined && !addressesOf(name).includes(ip) && !resolvers.includes(ip);
+  for (const other of [...names.filter((each) => each > name), ...names.filter((each) => each < name)]) {
+    const ip = addressesOf(other).find(isUsable);
+    if (ip !== undefined) resolvers.push(ip);
+    if (resolvers.length === MAX_OTHERS) break;
+  }
+  return resolvers;
+}
