@@ -101,6 +101,7 @@ const HOSTS: Table<HostEvent | GuestsReported> = {
     refused: fields('hosts', 'machine at'),
     kept: fields('hosts', 'id by name'),
     missing: fields('hosts', 'vm_id remedy'),
+    former_networks: 'kinds',
     disputed: fields('kinds', 'vm_id vrf ip mac'),
     unserved: fields('hosts', 'vm_id mac networks'),
   }),

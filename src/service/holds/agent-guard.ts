@@ -12,7 +12,7 @@ import type { HostTable } from '../../system/hosts/table.ts';
 import { CommitHolds } from './commit-holds.ts';
 import type { Assurances } from '../core/decision.ts';
 import { refuseDisputed } from './disputed-addresses.ts';
-import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
+import { type HeldAddress, heldFor, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
 import { decideExposed, withoutExposed } from './host-addresses.ts';
 import { withInheritedLinks } from './inherited-links.ts';
 import { isHostless, ServingHosts, type ServingHostsOptions } from './serving-hosts.ts';
@@ -55,8 +55,8 @@ export class AgentGuard {
     return supports(this.#store, 'guests');
   }
 
-  /** Whether all nodes keep the disputed addresses of a host from other VMs. */
-  get keepsDisputes(): boolean {
+  /** Whether all nodes protect the disputed addresses of a host, and those in its former networks. */
+  get guardsUnserved(): boolean {
     return supports(this.#store, 'kinds');
   }
 
@@ -69,6 +69,14 @@ export class AgentGuard {
   protects(network: Network, allocation: Allocation): boolean {
     if (this.hasEarlierNode && !isHeldByEarlierNodes(network, allocation)) return false;
     return this.#serving.of(network, allocation).length > 0;
+  }
+
+  /** Whether an address of a network is held for a host, or would be if it were released. */
+  protectsAnyFor(host: string, network: Network): boolean {
+    if (heldFor(host, network).length > 0) return true;
+    for (const allocation of network.allocations())
+      if (this.#serving.of(network, allocation).includes(host)) return true;
+    return false;
   }
 
   /**
@@ -106,7 +114,8 @@ export class AgentGuard {
       if (event.type === 'network_removed' || event.type === 'networks_reshaped') updates.delete(network);
       if (event.type === 'reservation_added' && withdrawnOn === undefined) this.#refuseImportedHold(network, event);
       this.#checkNetwork(network, event);
-      holds.add(network, event);
+      // Holds would end with their network.
+      if (event.type !== 'ip_released' || event.reason !== 'network_removed') holds.add(network, event);
     }
     const held = holds.complete(events, origin);
     return updates.size === 0 ? held : [...held, ...[...updates].flatMap((each) => this.#exposedBy(...each, origin))];
@@ -134,7 +143,7 @@ export class AgentGuard {
 
   /** A user may remove only a hold that no agent would ever confirm, such as an imported one. */
   #refuseRemoval(held: HeldAddress | undefined): void {
-    const host = held?.hosts.find((name) => this.#hosts.serves(name, held.network.id));
+    const host = held?.hosts.find((name) => this.#hosts.guards(name, held.network.id));
     if (!held || host === undefined) return;
     const ip = held.network.ipAt(held.offset);
     const text =
@@ -196,7 +205,7 @@ export class AgentGuard {
   #anyServing(network: Network): string | undefined {
     if (!this.#serving.isServed(network)) return undefined;
     for (const allocation of network.allocations()) {
-      const [host] = this.#serving.of(network, allocation);
+      const host = this.#serving.of(network, allocation).find((name) => this.#hosts.serves(name, network.id));
       if (host !== undefined) return host;
     }
     return heldIn(network)

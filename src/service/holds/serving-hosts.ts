@@ -33,14 +33,14 @@ export class ServingHosts {
     return this.among([...new Set(names)], network);
   }
 
-  /** Those of some hosts whose agents serve a network. */
+  /** Those of some hosts whose agents serve a network, or still have guests in it. */
   among(names: readonly string[], network: Network): string[] {
-    return names.filter((name) => this.#options.hosts.serves(name, network.id));
+    return names.filter((name) => this.#options.hosts.guards(name, network.id));
   }
 
-  /** Whether any agent serves a network. */
+  /** Whether any agent serves a network, or still has guests in it. */
   isServed(network: Network): boolean {
-    return this.#options.hosts.isServed(network.id);
+    return this.#options.hosts.isGuarded(network.id);
   }
 
   /** The allocations of a guest in the realm of a network. */

@@ -91,6 +91,11 @@ export function networksOf(visibility: Visibility, scope: Scope, { report }: Hos
   return report.networks.flatMap((id) => visibility.find(scope, id) ?? []);
 }
 
+/** As {@link networksOf}, with the former networks in which addresses may be held for the host. */
+export function guardedNetworksOf(visibility: Visibility, scope: Scope, { report }: Host): Network[] {
+  return [...report.networks, ...(report.former_networks ?? [])].flatMap((id) => visibility.find(scope, id) ?? []);
+}
+
 export function hasUniqueMacs({ settings }: Network): boolean {
   return settings.unique_mac === true;
 }

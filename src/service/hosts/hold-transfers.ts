@@ -87,7 +87,7 @@ export class HoldTransfers {
   /** An agent that sends no version does not know what a guest has brought along, and would confirm at once. */
   #canTake(host: string, network: Network): boolean {
     const { hosts } = this.#options;
-    return hosts.serves(host, network.id) && hosts.all.get(host)?.report.version !== undefined;
+    return hosts.guards(host, network.id) && hosts.all.get(host)?.report.version !== undefined;
   }
 
   /** Where the guest may be, other than on this host. */

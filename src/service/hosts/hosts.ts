@@ -70,7 +70,7 @@ export class Hosts {
     // A node of an earlier release makes no hold for an address that lies in a reservation, and expects none to overlap.
     const addresses = agents.hasEarlierNode ? [] : report.addresses;
     const subnets = agents.followsResizes ? report.subnets : undefined;
-    const disputed = agents.keepsDisputes ? report.disputed : undefined;
+    const disputed = agents.guardsUnserved ? report.disputed : undefined;
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
       let bindings: ResolvedBinding[] = [];
@@ -223,7 +223,7 @@ export class Hosts {
     const { hosts, pool, transactions, visibility } = this.#options;
     const { host: name } = agent;
     const confirmed = (network: Network) => heldFor(name, network).filter(({ id }) => ids.includes(id));
-    for (const network of networksOf(visibility, scope, requireHost(hosts, scope, name))) {
+    for (const network of guardedNetworksOf(visibility, scope, requireHost(hosts, scope, name))) {
       if (confirmed(network).length === 0) continue;
       await transactions.commitExclusive(
         scope,

@@ -7,7 +7,7 @@ import { hostAddressProblems } from '../holds/host-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
-import { networksOf } from './bindings.ts';
+import { guardedNetworksOf, networksOf } from './bindings.ts';
 import { conflictProblem, refusedMachineOf } from './identity.ts';
 
 /** An agent reports every 30 s. Milliseconds. */
@@ -63,7 +63,9 @@ export function statusOf(
     ...report.problems,
   ];
   const reasons = new Map(kept.map((each) => [each.id, each]));
-  const held = networks.flatMap((network) => heldFor(name, network).sort((a, b) => Number(a.offset - b.offset)));
+  const held = guardedNetworksOf(visibility, scope, host).flatMap((network) =>
+    heldFor(name, network).sort((a, b) => Number(a.offset - b.offset)),
+  );
   return {
     name,
     status: death ? 'dead' : isOnline ? 'online' : 'offline',

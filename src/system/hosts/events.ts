@@ -55,6 +55,8 @@ export interface HostReported extends Origin {
   readonly networks: readonly string[];
   /** Those of them that the agent's settings name by CIDR. Absent: none. */
   readonly named_by_cidr?: readonly string[];
+  /** The IDs of the networks that the agent no longer serves, but in which its guests may still have addresses. Absent: none. */
+  readonly former_networks?: readonly string[];
   /** Only for the networks that have reservations from a growth. */
   readonly subnets?: readonly ReportedSubnet[];
   /** The host's own addresses in those networks. Absent: none, or the agent does not report them. */

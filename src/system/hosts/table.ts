@@ -15,6 +15,7 @@ export class HostTable {
   /** The names of the hosts that serve each network, and of those among them that are awaited. */
   readonly #serving = new SetMap<string, string>();
   readonly #awaited = new SetMap<string, string>();
+  readonly #formerlyServing = new SetMap<string, string>();
   /** The names of the living hosts that report disputed addresses. */
   readonly #disputing = new Set<string>();
 
@@ -32,6 +33,16 @@ export class HostTable {
   serves(name: string, network: string): boolean {
     const host = this.#hosts.get(name);
     return host !== undefined && !host.death && host.report.networks.includes(network);
+  }
+
+  /** Whether guests of a host may have addresses of a network, which it serves or has served. Such addresses are held for it. */
+  guards(name: string, network: string): boolean {
+    return this.serves(name, network) || this.#formerlyServing.get(network).includes(name);
+  }
+
+  /** Whether any host {@link guards} a network. */
+  isGuarded(network: string): boolean {
+    return this.isServed(network) || this.#formerlyServing.has(network);
   }
 
   isDead(name: string): boolean {
@@ -89,6 +100,7 @@ export class HostTable {
     if (!host || host.death) return;
     const { name, networks, restored_at, disputed } = host.report;
     if (disputed) this.#disputing[method](name);
+    for (const network of host.report.former_networks ?? []) this.#formerlyServing[method](network, name);
     for (const network of networks) {
       this.#serving[method](network, name);
       if (restored_at !== undefined && !disputed) this.#awaited[method](network, name);
