@@ -1,4 +1,3 @@
-import { userLabelsOf } from '../marks.ts';
 import { type Cidr, contains, formatCidr } from '../net/cidr.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import { changeMetadata, type Metadata } from '../pool/metadata.ts';
@@ -108,7 +107,7 @@ function meets(block: Block, use: Use, { requirement, prefixLength }: Wanted): b
 }
 
 /** What tells apart the unnamed networks of different plans, which may have the same refs. */
-const USE = ['role', 'purpose', 'environment', 'tier', 'site', 'platform', 'owner', 'vlan'] as const;
+const USE = ['role', 'purpose', 'environment', 'tier', 'site', 'platform', 'owner', 'vlan', 'labels'] as const;
 /** Applying a plan may fill these in. */
 const PLACE = ['account', 'region'] as const;
 
@@ -117,7 +116,6 @@ function isSameUse(own: Use, { settings: wanted }: PlannedNetwork): boolean {
   const isSame = (field: keyof Metadata) => JSON.stringify(own.meta?.[field]) === JSON.stringify(meta?.[field]);
   return (
     USE.every(isSame) &&
-    JSON.stringify(userLabelsOf(own.meta)) === JSON.stringify(userLabelsOf(meta)) &&
     PLACE.every((field) => meta?.[field] === undefined || isSame(field)) &&
     String(own.tags?.toSorted() ?? []) === String(wanted.tags?.toSorted() ?? [])
   );

@@ -1,5 +1,5 @@
 import { PoolError } from '../errors.ts';
-import { userLabelsOf } from '../marks.ts';
+import { changeLabels, markOf, userLabelsOf } from '../marks.ts';
 import { formatCidr, parseCidr } from '../net/cidr.ts';
 import { decideMerge } from '../pool/decide/merge.ts';
 import { decideUpdateNetwork } from '../pool/decide/network.ts';
@@ -86,7 +86,10 @@ function decideSteps(
 /** Adds a network that selectors and guests treat like another one. */
 function carve(container: string, cidr: string, like: Network): PlanStep {
   const { site, role, environment, region, account, vlan } = like.settings.meta ?? {};
-  const labels = like.settings.meta?.labels && userLabelsOf(like.settings.meta);
+  // The new network is on the same host. All other marks describe only the existing network.
+  const marks = { localTo: markOf(like.settings.meta, 'localTo') };
+  const labels =
+    like.settings.meta?.labels && changeLabels(undefined, { labels: userLabelsOf(like.settings.meta), marks });
   const { routes: _, ...forGuests } = guestMetadataOf(like.settings.meta);
   const meta = { site, role, environment, region, account, labels, vlan, ...forGuests };
   const gateway = innerGateway(like) === undefined ? (like.gatewayText ?? 'none') : 'first';

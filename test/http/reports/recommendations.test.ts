@@ -30,12 +30,14 @@ describe('the plan of a recommendation', () => {
 
   it('adds a similar network instead if it cannot grow', async () => {
     const { add, give, get, apply } = await start();
-    await give({ network: (await add('10.0.0.0/28', { site: 'ams1', vlan: 7 })).id, count: 13 });
+    const copied = { team: 'web', 'local-to': 'hv1' };
+    const labels = { ...copied, 'ippool/netbox': 'created' };
+    await give({ network: (await add('10.0.0.0/28', { site: 'ams1', vlan: 7, labels })).id, count: 13 });
     await add('10.0.0.16/28');
     assert.doesNotMatch((await get('/recommendations')).text, /resize/);
     await apply('allocate');
     const { body } = await get<Network>('/networks/10.0.0.32%2F28');
-    assert.deepEqual([body.site, body.vlan], ['ams1', 7]);
+    assert.deepEqual([body.site, body.vlan, body.labels], ['ams1', 7, copied]);
   });
 
   it('merges neighbors', async () => {
