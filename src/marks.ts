@@ -34,6 +34,10 @@ interface Marks {
   readonly ovnName: string;
   /** The status of an address in NetBox's API, unless it is `active`. */
   readonly netboxStatus: string;
+  /** A NetBox client posted this network: `adopted` if ippool had it before. */
+  readonly netboxPosted: 'created' | 'adopted';
+  /** The gateway that an adopted network had before a NetBox client posted one: an address, or `none`. */
+  readonly netboxOwnGateway: string;
   /** DotMac's `network_name`, if it contains spaces, which our names cannot. */
   readonly dotmacName: string;
   /** The only host on which this network exists. */
@@ -146,6 +150,8 @@ const CODECS: Readonly<{ [Name in keyof Marks]: Codec<Marks[Name]> }> = {
   ovnOwner: longText('ovn/owner'),
   ovnName: text('ovn/network'),
   netboxStatus: text('ippool/netbox-status'),
+  netboxPosted: single('ippool/netbox', (value) => (value === 'adopted' ? value : 'created')),
+  netboxOwnGateway: text('ippool/netbox-gateway'),
   dotmacName: text('dotmac/name'),
   localTo: text('local-to'),
 };

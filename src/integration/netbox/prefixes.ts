@@ -1,6 +1,7 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import { cidrField, invalid } from '../../api/fields.ts';
 import { PoolError } from '../../errors.ts';
+import { markOf } from '../../marks.ts';
 import { type Address, formatAddress, parseAddress } from '../../net/address.ts';
 import { contains, formatCidr } from '../../net/cidr.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
@@ -14,10 +15,6 @@ import { only } from './errors.ts';
 import { prefixId, rangeId, vrfId } from './ids.ts';
 import { type Host, hostField, type PrefixBody, type PrefixChange, type RangeBody, vrfIdOf } from './requests.ts';
 
-/** The label of a network that a client has posted: `created`, or `adopted` if ippool had it before. */
-const POSTED = 'ippool/netbox';
-/** The label with the gateway that an adopted network had before a client posted one: an address, or `none`. */
-const OWN_GATEWAY = 'ippool/netbox-gateway';
 /** The start of the names of the pools that clients have posted. */
 const POOL_PREFIX = 'netbox-';
 /** The limit of our own API. */
@@ -116,10 +113,9 @@ export class Prefixes {
       return this.#update(scope, existing, () => {
         if (isPosted(existing))
           throw new PoolError('network_exists', `Duplicate prefix found: ${text}`, { field: 'prefix' });
-        const labels = { ...existing.settings.meta?.labels, [POSTED]: 'adopted' };
         // Clients send `active` by default, and that must not open a network that an operator has closed.
         const status = body.status === 'active' ? undefined : newStatusOf(existing, body);
-        return { description: body.description || undefined, status, meta: { labels } };
+        return { description: body.description || undefined, status, meta: { marks: { netboxPosted: 'adopted' } } };
       });
     }
     const own = this.#ownVrfs(scope);
@@ -155,10 +151,10 @@ export class Prefixes {
     requirePosted(network, 'delete it with ippool network delete');
     if (!isAdopted(network)) return this.#cases.deletions.delete(scope, { network: network.id });
     const own = ownGatewayOf(network);
-    await this.#update(scope, network, () => {
-      const { [POSTED]: _, [OWN_GATEWAY]: __, ...labels } = network.settings.meta?.labels ?? {};
-      return { meta: { labels }, gateway: network.count === 0 ? own : undefined };
-    });
+    await this.#update(scope, network, () => ({
+      meta: { marks: { netboxPosted: null, netboxOwnGateway: null } },
+      gateway: network.count === 0 ? own : undefined,
+    }));
     const reservation =
       own && own.value === network.gateway && previousGatewaysOf(network).get(own.value - network.origin);
     if (reservation) await this.#cases.reservations.remove(scope, network.id, reservation);
@@ -224,8 +220,8 @@ export class Prefixes {
       : undefined;
     try {
       await this.#update(scope, network, () => {
-        const labels = { [OWN_GATEWAY]: network.gatewayText ?? 'none', ...network.settings.meta?.labels };
-        return { gateway, meta: isAdopted(network) ? { labels } : undefined };
+        const netboxOwnGateway = markOf(network.settings.meta, 'netboxOwnGateway') ?? network.gatewayText ?? 'none';
+        return { gateway, meta: isAdopted(network) ? { marks: { netboxOwnGateway } } : undefined };
       });
     } catch (error) {
       // After any other error, the gateway may have changed.
@@ -278,7 +274,7 @@ export function createdSettings({ description, status }: PrefixChange) {
   return {
     description: description || undefined,
     status: status === 'reserved' || status === 'deprecated' ? status : undefined,
-    meta: { labels: { [POSTED]: 'created' } },
+    meta: { marks: { netboxPosted: 'created' } },
   } as const;
 }
 
@@ -298,11 +294,11 @@ export function refuseMove(method: string, prefix: Prefix, { vrf }: Pick<PrefixC
 }
 
 export function isPosted({ settings }: Prefix): boolean {
-  return settings.meta?.labels?.[POSTED] !== undefined;
+  return markOf(settings.meta, 'netboxPosted') !== undefined;
 }
 
 function isAdopted({ settings }: Network): boolean {
-  return settings.meta?.labels?.[POSTED] === 'adopted';
+  return markOf(settings.meta, 'netboxPosted') === 'adopted';
 }
 
 function isGlobal({ vrf }: Network): boolean {
@@ -359,7 +355,7 @@ function isReservedForGood({ reservations }: Network, offset: bigint): boolean {
 }
 
 function ownGatewayOf({ settings }: Network): Address | undefined {
-  return parseAddress(settings.meta?.labels?.[OWN_GATEWAY] ?? '');
+  return parseAddress(markOf(settings.meta, 'netboxOwnGateway') ?? '');
 }
 
 /** Refuses a range of offsets from which no guest could ever get an address. @throws PoolError `invalid_request` */
