@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { startSite } from '../cli/exchange/site.ts';
 import { MAC, nic } from '../http/vms/site.ts';
+import { machineOf, macOf, nicOf, startSite as startHostSite } from '../service/hosts/site.ts';
 import { assertError } from '../support/error-response.ts';
 import { EDITS, FULL, type MarkSite, startMarkSite, TEAM } from './site.ts';
 
@@ -135,5 +136,22 @@ describe('the marks of an allocation', () => {
     }
     await site.run('allocation', 'edit', '10.6.0.2', '--labels', 'team=web,ippool/nic=');
     assert.deepEqual(await labelsIn(site), TEAM);
+  });
+});
+
+describe('labels on a linked VM', () => {
+  it('do not keep the address that its agent has added when the domain is deleted', async (t) => {
+    const { admin, register } = await startHostSite(t);
+    const [uuid, identity] = ['abcdef00-0000-4000-8000-000000000001', machineOf(1)];
+    const hosts = (await register(1, { identity, networks: ['lan'] })).client.hosts.as(identity);
+    await admin.import({ allocations: [{ vm_id: 'web1', ip: '10.9.0.5', mac: macOf(1) }] });
+    const { epoch } = await hosts.declareVm('hv1', uuid, { reason: 'start', nics: [nicOf(1), nicOf(2)] });
+    for await (const { id } of admin.allocations.list({})) await admin.allocations.update(id, { labels: TEAM });
+    await hosts.releaseVm('hv1', uuid, undefined, { epoch });
+    const { nics } = await admin.vms.get('web1');
+    assert.deepEqual(
+      nics.map(({ mac }) => mac),
+      [macOf(1)],
+    );
   });
 });
