@@ -76,19 +76,38 @@ export async function fill(url: string): Promise<void> {
     await must('PUT', `/hosts/hv1/vms/${vm}`, { reason: 'start', nics });
   }
   await must('DELETE', '/vms/held');
+
+  if ((await call(url, 'GET', '/vms/served/why')).status === 404) return;
+  // Release 8ca1b2e1 stores the following in labels, and in the wording of reservations.
+  const guest = { gateway: 'first', domain: 'vm.test', ntp_servers: ['192.0.2.123'] };
+  await must('POST', '/networks', { name: 'back', cidr: '10.10.0.0/24', ...guest });
+  const nics = [
+    { name: 'eth0', networks: ['web'], ips: ['10.1.0.50'] },
+    { name: 'eth1', networks: ['back'], primary: true },
+  ];
+  await must('PUT', '/vms/declared?instance=new', { nics, hostname: 'db', aliases: ['sql'] });
+  nics[0] = { name: 'eth0', networks: ['web'], ips: ['10.1.0.51'] };
+  await must('PUT', '/vms/declared?instance=new', { nics, replace: true });
+  await must('POST', '/networks', { name: 'grown', cidr: '10.11.0.0/24', gateway: 'first', unique_mac: true });
+  await must('PUT', '/hosts/hv2', { bindings: [{ networks: ['grown'] }], addresses: ['10.11.0.9'] });
+  const nic = { mac: '52:54:00:00:0b:01', networks: ['grown'] };
+  await must('PUT', '/vms/entered', { nics: [{ name: 'eth0', ...nic }] });
+  await must('PUT', `/hosts/hv2/vms/${UUID.replace('0b2f', '1c3a')}`, { reason: 'start', nics: [nic] });
+  await must('PATCH', '/networks/grown', { cidr: '10.11.0.0/23' });
 }
 
 /** The answers of a server, by path. */
 export type Answers = Record<string, unknown>;
 
 export async function questionsFor(url: string): Promise<string[]> {
-  const networks = (await ask(url, '/networks')) as { id: string; kind?: string }[];
+  const networks = (await ask(url, '/networks')) as { id: string; name: string; kind?: string }[];
   const ips = ['172.16.0.2', '10.1.0.2', '10.1.0.5', '10.1.0.100', '10.2.0.1', 'fd00:1:0:9::5'];
   return [
     ...['/networks', '/allocations', '/ip/allocations', '/audit'],
     ...networks
       .filter(({ kind }) => kind !== 'container')
       .flatMap(({ id }) => [`/networks/${id}/stats`, `/networks/${id}/reservations`]),
+    ...(networks.some(({ name }) => name === 'grown') ? ['/vms/declared', '/vms/entered'] : []),
     ...ips.map((ip) => `/history?ip=${ip}`),
     ...['vm-1', 'vm-2', 'leased', 'returning'].map((vm) => `/history?vm_id=${vm}`),
   ];
