@@ -1,4 +1,4 @@
-// Runs the programs of release 568267cc with the current code, as during an upgrade that begins with the server.
+// Runs the programs of earlier releases with the current code, as during an upgrade that begins with the server.
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,11 +13,10 @@ import { importExport, withServer } from './surface/checkout.ts';
 import { extract } from './surface/extract.ts';
 import { hookCallsOf } from './surface/hook.ts';
 
-const RELEASE = 'fixture-v0.1.0-568267cc';
+const FIXTURES = { '568267cc': 'fixture-v0.1.0-568267cc', '8ca1b2e1': 'fixture-v0.2.0-8ca1b2e1' };
 const CURRENT = fileURLToPath(new URL('../..', import.meta.url));
-const previous = () => cached('release-568267cc');
 
-/** A user's program, written for the previous release. It must work unchanged with a client and with the library. */
+/** A user's program, written for an earlier release. It must work unchanged with a client and with the library. */
 async function provision(ippool: Library.Client, { ApiError }: Pick<typeof Library, 'ApiError'>): Promise<void> {
   const { networks, allocations, ip, vms } = ippool;
   await networks.add({ name: 'site', cidr: '10.7.0.0/16', kind: 'container' });
@@ -45,34 +44,38 @@ async function provision(ippool: Library.Client, { ApiError }: Pick<typeof Libra
   }
 }
 
-describe('release 568267cc and the current code', { skip: missingProgram(previous) }, () => {
-  it('its command line prints the same with the current server', async () => {
-    const { surface, warnings } = await extract(previous(), CURRENT);
-    assert.deepEqual(warnings.match(/^ippool .*/gm), null);
-    for (const part of ['output', 'types'] as const) assert.deepEqual(breaksOf(RELEASE, part, surface[part]), []);
-  });
+for (const [commit, fixture] of Object.entries(FIXTURES)) {
+  const previous = () => cached(`release-${commit}`);
 
-  it('its hook script does the same with the current server', async () => {
-    assert.deepEqual(breaksOf(RELEASE, 'hook-calls', await hookCallsOf(previous(), CURRENT)), []);
-  });
+  describe(`release ${commit} and the current code`, { skip: missingProgram(previous) }, () => {
+    it('its command line prints the same with the current server', async () => {
+      const { surface, warnings } = await extract(previous(), CURRENT);
+      assert.deepEqual(warnings.match(/^ippool .*/gm), null);
+      for (const part of ['output', 'types'] as const) assert.deepEqual(breaksOf(fixture, part, surface[part]), []);
+    });
 
-  it('its client works with the current server', async () => {
-    const exported = await importExport<typeof Library>(previous(), 'ippool/client');
-    await withServer(CURRENT, ['--memory'], ({ url }) => provision(new exported.Client({ server: url }), exported));
-  });
+    it('its hook script does the same with the current server', async () => {
+      assert.deepEqual(breaksOf(fixture, 'hook-calls', await hookCallsOf(previous(), CURRENT)), []);
+    });
 
-  it('a program for its library works with the current one, which also opens its folder', async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'ippool-library-'));
-    t.after(() => rmSync(folder, { recursive: true, force: true }));
-    const current = await importExport<typeof Library>(CURRENT, 'ippool');
-    const writers = { previous: await importExport<typeof Library>(previous(), 'ippool'), current };
-    for (const [name, writer] of Object.entries(writers)) {
-      const options = { data: join(folder, name), network: '10.5.0.0/24', sticky: '1h', actor: 'ci', jobs: 'off' };
-      const pool = await writer.open(options);
-      await provision(pool, writer).finally(() => pool.close());
-      const reopened = await current.open(options);
-      const again = await reopened.ip.allocate({ vm_id: 'vm-1' }, { network: 'web' }).finally(() => reopened.close());
-      assert.equal(again.ip, '10.7.0.10', name);
-    }
+    it('its client works with the current server', async () => {
+      const exported = await importExport<typeof Library>(previous(), 'ippool/client');
+      await withServer(CURRENT, ['--memory'], ({ url }) => provision(new exported.Client({ server: url }), exported));
+    });
+
+    it('a program for its library works with the current one, which also opens its folder', async (t) => {
+      const folder = mkdtempSync(join(tmpdir(), 'ippool-library-'));
+      t.after(() => rmSync(folder, { recursive: true, force: true }));
+      const current = await importExport<typeof Library>(CURRENT, 'ippool');
+      const writers = { previous: await importExport<typeof Library>(previous(), 'ippool'), current };
+      for (const [name, writer] of Object.entries(writers)) {
+        const options = { data: join(folder, name), network: '10.5.0.0/24', sticky: '1h', actor: 'ci', jobs: 'off' };
+        const pool = await writer.open(options);
+        await provision(pool, writer).finally(() => pool.close());
+        const reopened = await current.open(options);
+        const again = await reopened.ip.allocate({ vm_id: 'vm-1' }, { network: 'web' }).finally(() => reopened.close());
+        assert.equal(again.ip, '10.7.0.10', name);
+      }
+    });
   });
-});
+}

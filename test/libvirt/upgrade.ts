@@ -4,18 +4,18 @@ import { type Hypervisor, missingHypervisor, PACKAGE } from '../support/programs
 import { missingProgram } from '../support/programs/tools.ts';
 import { compared, domainOf, macOf, refusal, type Site, uuidOf } from './site.ts';
 
-const EARLIER = 'release-568267cc';
+const EARLIER = { old: 'release-568267cc', previous: 'release-8ca1b2e1' };
 
-export type Release = 'old' | 'new';
+export type Release = keyof typeof EARLIER | 'new';
 
 /** For `skip`: why the tests of an upgrade cannot run, or false. */
 export function missingUpgrade(): string | false {
-  return missingHypervisor() || missingProgram(() => cached(EARLIER));
+  return missingHypervisor() || missingProgram(() => Object.values(EARLIER).map((name) => cached(name)));
 }
 
 /** The built checkout of a release, as a host sees it. */
 export function folderOf(release: Release): string {
-  return release === 'old' ? cached(EARLIER) : PACKAGE;
+  return release === 'new' ? PACKAGE : cached(EARLIER[release]);
 }
 
 /** Gives a host that has no VMs another agent and hook. */

@@ -1,4 +1,4 @@
-// Runs release 568267cc itself on what the current code stores.
+// Runs earlier releases on what the current code stores.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -18,7 +18,7 @@ import { missingProgram } from '../../support/programs/tools.ts';
 import { MAIN, type Server, startServer } from '../../support/server.ts';
 import { answersOf, call } from './scenario.ts';
 
-const previous = () => join(cached('release-568267cc'), 'dist/main.js');
+const mainOf = (commit: string) => join(cached(`release-${commit}`), 'dist/main.js');
 const fixture = (name: string) => fileURLToPath(new URL(`../../store/${name}`, import.meta.url));
 
 function folder(t: TestContext): string {
@@ -27,14 +27,14 @@ function folder(t: TestContext): string {
   return dir;
 }
 
-function assertRefuses(...args: string[]): void {
+function assertRefuses(commit: string, ...args: string[]): void {
   const options = { encoding: 'utf8', timeout: LIMIT_MS } as const;
-  const { status, stdout, stderr } = spawnSync(process.execPath, [previous(), ...args], options);
+  const { status, stdout, stderr } = spawnSync(process.execPath, [mainOf(commit), ...args], options);
   assert.equal(status, 78, stdout + stderr);
 }
 
-/** Stores through a current node everything that release 568267cc does not know. */
-async function fill(url: string): Promise<void> {
+/** Stores through a current node what an earlier release may not know. */
+async function fill(url: string, commit: string): Promise<void> {
   const { networks, allocations, vms, hosts } = new Client({ server: url });
   const [agent, clone] = [hosts.as(machineOf(1)), hosts.as(machineOf(2))];
   const bindings = [{ networks: ['lan'] }];
@@ -45,8 +45,9 @@ async function fill(url: string): Promise<void> {
   await agent.declareVm('hv1', 'mail', { reason: 'start', nics: [nicOf(1)] }, { epoch: 0 });
   await allocations.create({ network: 'lan', vm_id: 'mail', nic: 'eth1', mac: macOf(2), ttl: 3600 });
   const { epoch, dhcp } = await agent.getVm('hv1', 'mail');
-  // The older node would drop an epoch, and would release either address without a hold.
-  assert.deepEqual([epoch, dhcp.map(({ guarded }) => guarded)], [undefined, [false, false]]);
+  // A node of 568267cc would drop an epoch, and would release either address without a hold.
+  const isGuarded = commit !== '568267cc';
+  assert.deepEqual([epoch !== undefined, dhcp.map(({ guarded }) => guarded)], [isGuarded, [isGuarded, isGuarded]]);
   await vms.delete('mail');
   const { held } = await agent.getVm('hv1', 'mail');
   assert.deepEqual(held.map(({ ip }) => ip).sort(), ['10.9.0.10', '10.9.0.2']);
@@ -55,6 +56,9 @@ async function fill(url: string): Promise<void> {
   await agent.declareVm('hv1', 'web', { reason: 'start', nics: [nicOf(3)] }, { epoch: 0 });
   // The older node could not apply these.
   const tooEarly = { code: 'store_unavailable' };
+  const reason = 'In use by the host itself: hv1';
+  await assert.rejects(networks.reserve('lan', { range: '10.9.0.99', reason }), tooEarly);
+  if (commit === '8ca1b2e1') return;
   await assert.rejects(networks.update('lan', { gateway: '192.0.2.1', gateway_on_link: true }), tooEarly);
   await assert.rejects(vms.set('db', { nics: [{ name: 'eth0', networks: ['lan'] }], aliases: ['sql'] }), tooEarly);
   await assert.rejects(
@@ -63,7 +67,7 @@ async function fill(url: string): Promise<void> {
   );
 }
 
-async function assertWorksBeside(store: readonly string[]): Promise<void> {
+async function assertWorksBeside(commit: string, store: readonly string[]): Promise<void> {
   const servers: Server[] = [];
   const serve = async (main: string, id: string) => {
     const server = await startServer({ command: [process.execPath, main, 'serve'], args: [...store, '--node-id', id] });
@@ -72,8 +76,8 @@ async function assertWorksBeside(store: readonly string[]): Promise<void> {
   };
   const stateOf = ({ url }: Server) => answersOf(url, ['/allocations', '/networks/lan/reservations']);
   try {
-    const [follower, current] = [await serve(previous(), 'old'), await serve(MAIN, 'new')];
-    await fill(current.url);
+    const [follower, current] = [await serve(mainOf(commit), 'old'), await serve(MAIN, 'new')];
+    await fill(current.url, commit);
     const assertSame = async (old: Server) => {
       // An agent's request waits until the node has applied the whole log.
       const { body } = await call(old.url, 'GET', '/hosts/hv1/vms/mail');
@@ -83,7 +87,7 @@ async function assertWorksBeside(store: readonly string[]): Promise<void> {
     };
     await assertSame(follower);
     await follower.stop();
-    const old = await serve(previous(), 'old');
+    const old = await serve(mainOf(commit), 'old');
     const held = await assertSame(old);
     assert.equal(held.length, 2);
 
@@ -100,31 +104,33 @@ async function assertWorksBeside(store: readonly string[]): Promise<void> {
   }
 }
 
-describe('release 568267cc', { skip: missingProgram(previous) }, () => {
-  it('refuses a folder of format 6, and changes none of its files', (t) => {
-    const [source, dir] = [fixture('journal/fixture-v6'), folder(t)];
-    cpSync(source, dir, { recursive: true });
-    assertRefuses('serve', '--port', '0', '--data', dir);
-    const filesIn = (path: string) =>
-      readdirSync(path)
-        .filter((name) => name !== 'LOCK')
-        .map((name) => [name, readFileSync(join(path, name), 'utf8')]);
-    assert.deepEqual(filesIn(dir), filesIn(source));
-  });
+for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9 })) {
+  describe(`release ${commit}`, { skip: missingProgram(() => mainOf(commit)) }, () => {
+    it(`refuses a folder of format ${format}, and changes none of its files`, (t) => {
+      const [source, dir] = [fixture(`journal/fixture-v${format}`), folder(t)];
+      cpSync(source, dir, { recursive: true });
+      assertRefuses(commit, 'serve', '--port', '0', '--data', dir);
+      const filesIn = (path: string) =>
+        readdirSync(path)
+          .filter((name) => name !== 'LOCK')
+          .map((name) => [name, readFileSync(join(path, name), 'utf8')]);
+      assert.deepEqual(filesIn(dir), filesIn(source));
+    });
 
-  it('refuses a backup of format 6', (t) => {
-    assertRefuses('restore', fixture('backup/fixture-v6.gz'), '--db', join(folder(t), 'data'));
-  });
+    it(`refuses a backup of format ${format}`, (t) => {
+      assertRefuses(commit, 'restore', fixture(`backup/fixture-v${format}.gz`), '--db', join(folder(t), 'data'));
+    });
 
-  it('applies and honors what a current node writes to their etcd', { skip: missingEtcd() }, async (t) => {
-    const etcd = await startEtcd();
-    t.after(() => etcd.stop());
-    await assertWorksBeside(['--etcd', etcd.endpoints.join()]);
-  });
+    it('applies and honors what a current node writes to their etcd', { skip: missingEtcd() }, async (t) => {
+      const etcd = await startEtcd();
+      t.after(() => etcd.stop());
+      await assertWorksBeside(commit, ['--etcd', etcd.endpoints.join()]);
+    });
 
-  it('applies and honors what a current node writes to their PostgreSQL', { skip: missingPostgres() }, async (t) => {
-    const postgres = await Postgres.start();
-    t.after(() => postgres.stop());
-    await assertWorksBeside(['--postgres', postgres.url]);
+    it('applies and honors what a current node writes to their PostgreSQL', { skip: missingPostgres() }, async (t) => {
+      const postgres = await Postgres.start();
+      t.after(() => postgres.stop());
+      await assertWorksBeside(commit, ['--postgres', postgres.url]);
+    });
   });
-});
+}
