@@ -7,7 +7,12 @@ import { type Contradiction, findDoubted } from './doubt.ts';
 import type { SightingOptions } from './options.ts';
 import { findSpot, isManaged, spotAt } from './spot.ts';
 
-/** Reads what agents have seen. It knows no scope: a caller that may see an address may see its sightings. */
+/**
+ * Reads the devices that agents have seen on their segments (agent/wire/). These sightings are stored as the resources of one provider.
+ * They steer the choice of an address through pool/strangers.ts, but are not part of the pool's state.
+ *
+ * This class takes no scope: a caller that may see an address may also see its sightings.
+ */
 export class Sightings implements WireState {
   readonly #options: SightingOptions;
 

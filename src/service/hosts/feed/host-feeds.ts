@@ -52,6 +52,9 @@ export interface FeedRequest {
  *     events ──► HostFeeds ──── the VMs of one host ────┐
  *                                                       ├──► Reader ──► agent
  *     network ──► Directory ─── names, for all hosts ───┘
+ *
+ * The messages of a directory are encoded once for all feeds. An agent that connects gets only the blocks of names that it lacks
+ * (api/name-blocks.ts). All feeds share the time slicer, so any number of agents delays a VM's start no more than one long job does.
  */
 export class HostFeeds {
   readonly #options: HostFeedOptions;
