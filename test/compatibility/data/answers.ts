@@ -41,7 +41,7 @@ function withoutClusterEvents(answer: unknown): unknown {
 }
 
 /** `current` without the fields that `recorded` lacks, because an answer may gain fields. */
-function asRecorded(current: unknown, recorded: unknown): unknown {
+export function asRecorded(current: unknown, recorded: unknown): unknown {
   if (Array.isArray(current) && Array.isArray(recorded))
     return current.map((item, index) => asRecorded(item, recorded[index]));
   if (!isObject(current) || !isObject(recorded)) return current;

@@ -16,6 +16,7 @@ import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { MAIN, type Server, startServer } from '../../support/server.ts';
+import { asRecorded } from './answers.ts';
 import { answersOf, call } from './scenario.ts';
 
 const mainOf = (commit: string) => join(cached(`release-${commit}`), 'dist/main.js');
@@ -81,7 +82,8 @@ async function assertWorksBeside(commit: string, store: readonly string[]): Prom
     const assertSame = async (old: Server) => {
       // An agent's request waits until the node has applied the whole log.
       const { body } = await call(old.url, 'GET', '/hosts/hv1/vms/mail');
-      assert.deepEqual(await stateOf(old), await stateOf(current));
+      const known = await stateOf(old);
+      assert.deepEqual(asRecorded(await stateOf(current), known), known);
       assert.deepEqual((await call(old.url, 'GET', '/verify')).body.conflicts, []);
       return body.held as { id: string; ip: string }[];
     };
