@@ -106,6 +106,17 @@ export function decideRename(
   return [adoptionOf(network, allocation, owner, merge(allocation.attributes, change), origin)];
 }
 
+/** Gives an allocation without an owner to a NIC, which must have none in this network. @throws PoolError `mac_taken` */
+export function decideClaim(
+  network: Network,
+  allocation: Allocation,
+  owner: Owner,
+  change: AttributesSpec,
+  origin: Origin,
+): PoolEvent[] {
+  return [adoptionOf(network, allocation, owner, merge(allocation.attributes, change), origin)];
+}
+
 function adoptionOf(
   network: Network,
   allocation: Allocation,

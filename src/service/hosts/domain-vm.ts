@@ -7,7 +7,8 @@ import type { Scope } from '../core/scope.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { isLinked } from '../vms/vm.ts';
 import { type Domain, networksOfNics } from './domain.ts';
-import { allocationsToLink, type LinkingOptions } from './linking.ts';
+import { allocationsToLink, type LinkingOptions, type Match } from './linking.ts';
+import { addressesToClaim, vmIdFor } from './unowned.ts';
 
 export interface DomainVm {
   /** How a declaration names the VM. */
@@ -16,6 +17,8 @@ export interface DomainVm {
   readonly allocations: readonly LocatedAllocation[];
   /** The allocations that this request links to the domain. */
   readonly joining: readonly LocatedAllocation[];
+  /** The addresses without an owner that this request gives to the VM. */
+  readonly claims: readonly Match[];
   /** For a linked VM, everything under the user's ID, including the NICs that the domain has lost. */
   readonly entered: readonly LocatedAllocation[];
 }
@@ -25,11 +28,13 @@ export function vmOf(options: LinkingOptions, scope: Scope, domain: Domain): Dom
   const own = ownAllocationsOf(options, scope, domain);
   const joining = allocationsToLink(options, scope, domain, own);
   const allocations = [...own, ...joining];
-  const vmId = (joining[0] ?? own.find(isLinked))?.allocation.vm_id;
-  if (vmId === undefined) return { subject: { vmId: domain.id }, allocations, joining, entered: [] };
+  const claims = addressesToClaim(options, domain);
+  const vmId =
+    (joining[0] ?? own.find(isLinked))?.allocation.vm_id ?? (claims[0] && vmIdFor(options, scope, claims[0]));
+  if (vmId === undefined) return { subject: { vmId: domain.id }, allocations, joining, claims, entered: [] };
   const entered = inRealmsOf(options, domain, options.finder.onAnyHost(scope, { vmId }));
   refuseNamesake(options, own.length > 0 ? own : joining, entered);
-  return { subject: { vmId, link: { uuid: foldVm(domain.id), allocations } }, allocations, joining, entered };
+  return { subject: { vmId, link: { uuid: foldVm(domain.id), allocations } }, allocations, joining, claims, entered };
 }
 
 /** Keeps the allocations that are in the realm of a reported NIC. */

@@ -127,7 +127,8 @@ function isPredecessorGone({ hosts }: LinkingOptions, domain: Domain, { network,
   return isDeleted || hosts.isDead(hostOfPredecessor);
 }
 
-function refuseOtherHost(
+/** @throws PoolError `mac_taken` if the VM is entered for another host, or its MAC was last seen there */
+export function refuseOtherHost(
   { hosts, lastHostOf }: LinkingOptions,
   { local: { name }, force }: Domain,
   matches: readonly Match[],
@@ -192,6 +193,7 @@ export function linkRefusal(
 
 function describe({ network, allocation, mac, isIdSecret }: Match, host = allocation.attributes.host): string {
   const where = host === undefined ? '' : ` on host ${host}`;
-  const name = isIdSecret ? (allocation.attributes.hostname ?? 'another VM') : allocation.vm_id;
+  const name =
+    isIdSecret || allocation.vm_id === '' ? (allocation.attributes.hostname ?? 'another VM') : allocation.vm_id;
   return `mac ${mac} is already used by ${name} (${network.ipAt(allocation.offset)})${where}`;
 }

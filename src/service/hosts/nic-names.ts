@@ -11,13 +11,13 @@ import type { DomainVm } from './domain-vm.ts';
  * Names the NICs that an agent reports. Each gets the first of these:
  *
  * 1. The name that the pool has for its MAC. In a linked VM even an empty one, so that a repeated import finds the NIC.
- * 2. The name of a NIC in the same network that has no MAC, or whose MAC the VM has lost.
+ * 2. The name of a NIC in the same network that has no MAC, or whose MAC the VM has lost, unless an address was entered for its own MAC.
  * 3. The name that it asks for, or under which an address is held for its MAC. A held address returns to the NIC with its name.
  * 4. A new name.
  */
 export function nameNics(
   domain: Domain,
-  { allocations: all, entered }: DomainVm,
+  { allocations: all, claims, entered }: DomainVm,
   reason: LocalRequest['reason'],
 ): DeclaredNic[] {
   // Only a start shows that the VM has no other NICs in these networks.
@@ -41,10 +41,13 @@ export function nameNics(
   const isFree = (name: string) =>
     !used.has(name) && ![...all, ...entered].some(({ allocation }) => allocation.nic === name);
   return nics.map(({ resolved, name: wish, ...nic }, index) => {
+    const claimed = claims.filter(({ mac }) => mac === nic.mac);
     const known =
       byMac[index] ??
       take(({ network, allocation }) => {
-        return resolved.includes(network) && (isComplete || allocation.attributes.mac === undefined);
+        return (
+          claimed.length === 0 && resolved.includes(network) && (isComplete || allocation.attributes.mac === undefined)
+        );
       });
     const wishes = nics.slice(index + 1).map((later) => later.name);
     const spare = newNicName((name) => !isFree(name) || wishes.includes(name) || stillUsed.includes(name));
@@ -52,7 +55,7 @@ export function nameNics(
     used.add(name);
     const former = known ? declaredPosition(known.attributes) : nicNumberOf(name);
     const position = isComplete ? index : (former ?? nicNumberOf(spare));
-    return { ...nic, name, position };
+    return { ...nic, name, position, claims: claimed };
   });
 }
 

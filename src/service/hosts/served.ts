@@ -2,6 +2,7 @@ import type { GivenNames } from '../../net/host-name.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import { type Allocation, ownerOf } from '../../pool/allocation.ts';
 import { findSameMac } from '../../pool/decide/mac.ts';
+import { hasStarted } from '../../pool/epoch.ts';
 import type { Network } from '../../pool/network.ts';
 import { storedOwner } from '../../pool/normalize.ts';
 
@@ -89,7 +90,10 @@ function isOfferedTo(mac: string, network: Network, { offset }: Allocation): boo
   if (network.countByMac(mac) === 1) return true;
   if (isSharedMac(network, mac)) return false;
   const singles = network.byMac(mac).filter(({ size }) => size === 1n);
-  return singles.sort((a, b) => rankOf(a) - rankOf(b) || Number(a.offset - b.offset))[0]?.offset === offset;
+  // An older entry without a VM must not take DHCP from a VM that an agent has started.
+  const isStarted = hasStarted(singles.map((allocation) => ({ network, allocation })));
+  const offered = isStarted ? singles.filter(({ vm_id }) => vm_id !== '') : singles;
+  return offered.sort((a, b) => rankOf(a) - rankOf(b) || Number(a.offset - b.offset))[0]?.offset === offset;
 }
 
 /** Of the addresses of a MAC, DHCP prefers the lowest rank: a fixed one before a floating one, and then the oldest, which its guest may be using. */

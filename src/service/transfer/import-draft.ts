@@ -108,7 +108,7 @@ export class ImportDraft {
     const { origin, random } = this.#options;
     if (row.expires_at !== undefined && row.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
     const { pool, network } = this.#networkOf(row);
-    const owner = row.keepsSpelling ? row.owner : storedOwner(network, row.owner);
+    const owner = row.keepsSpelling ? row.owner : (claimantOf(network, row) ?? storedOwner(network, row.owner));
     const isNew = network.byOwner(owner) === undefined;
     const isInUse = row.ip !== undefined;
     // A lease that exists stays as it is.
@@ -204,6 +204,13 @@ function anonymousAt(network: Network, { ip, count = 1, prefixLength }: Allocati
   if (found?.offset !== offset || found?.vm_id !== '' || found.attributes.prefix_length !== prefixLength)
     return undefined;
   return prefixLength !== undefined || found.size === BigInt(count) ? found : undefined;
+}
+
+/** For a row without an owner, the VM that has got the row's address by its MAC since an earlier import. */
+function claimantOf(network: Network, { owner, ip, attributes: { mac } }: AllocationRow): Owner | undefined {
+  if (ownerKey(owner) !== undefined || ip === undefined || !mac) return undefined;
+  const found = network.byMac(mac).find(({ vm_id, offset }) => vm_id !== '' && offset === network.offsetOf(ip));
+  return found && { vm_id: found.vm_id, nic: found.nic };
 }
 
 /** The MAC of a row; undefined leaves the MAC as it is, which is right for one to be generated. */

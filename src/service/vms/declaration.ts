@@ -54,6 +54,8 @@ export interface DeclaredNic {
   readonly mac?: string | undefined;
   /** At most one address of each network. */
   readonly ips?: readonly string[] | undefined;
+  /** Allocations without an owner that the NIC gets instead of new addresses. Only the requests of agents set it. */
+  readonly claims?: readonly LocatedAllocation[] | undefined;
   /** Where new addresses come from, in those networks that have a pool of this name. */
   readonly pool?: string | undefined;
   /** Whether it has the default route; undefined: unchanged. */

@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { attachmentKeysOf } from '../../pool/attachment.ts';
-import { decideRename } from '../../pool/decide/adopt.ts';
+import { decideClaim, decideRename } from '../../pool/decide/adopt.ts';
 import { decideAllocate, leaseOf, macFor } from '../../pool/decide/allocate.ts';
 import { fixedMacsFirst } from '../../pool/decide/fixed-macs.ts';
 import { leaseWithin } from '../../pool/decide/lease.ts';
@@ -10,7 +10,7 @@ import { decideRelease } from '../../pool/decide/release.ts';
 import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
 import { instanceOf } from '../../pool/declaration.ts';
 import { allocationOf } from '../../pool/event-records.ts';
-import type { Attributes, Origin, PoolEvent } from '../../pool/events.ts';
+import type { Attributes, Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import { isOfGuest } from '../../pool/link.ts';
 import type { MetadataChange } from '../../pool/metadata.ts';
 import { storedOwner } from '../../pool/normalize.ts';
@@ -24,7 +24,7 @@ import { inheritedNames, sharesNames } from './names.ts';
 import type { Placement } from './placement.ts';
 import { isPrimarySlot, losesPrimary } from './primary.ts';
 import type { Released, Replaced, Replacement } from './replacer.ts';
-import type { Slot } from './slots.ts';
+import { claimIn, type Slot } from './slots.ts';
 import type { Vm } from './vm.ts';
 
 interface DraftOptions {
@@ -133,9 +133,18 @@ export class Draft {
       const text = `Another NIC of this VM has the name "${nic.name}" in ${network.cidrText}: release its address, or give it the MAC ${mac}`;
       throw new PoolError('address_mismatch', text, { field: `nics[${position}]`, network: network.id });
     }
+    const claimed = claimIn(network, nic);
+    if (claimed) return this.#claim({ network, allocation: claimed }, spec.owner, spec.attributes);
     const [event] = this.#add(decideAllocate(pool, network, spec, strategy, origin));
     if (event?.type !== 'ip_allocated') throw new PoolError('internal', 'An empty slot has an allocation');
     return { network, allocation: allocationOf(network, event), created: true };
+  }
+
+  /** The address keeps the names and the labels that a user has entered. */
+  #claim({ network, allocation }: LocatedAllocation, owner: Owner, attributes: AttributesSpec): AllocationResult {
+    const change = { ...attributes, hostname: allocation.attributes.hostname ?? attributes.hostname, meta: undefined };
+    const [event] = this.#add(decideClaim(network, allocation, owner, change, this.#options.origin));
+    return { network, allocation: allocationAfter(allocation, event), created: false };
   }
 
   #keep(slot: Slot, current: LocatedAllocation, mac: string | undefined): AllocationResult {

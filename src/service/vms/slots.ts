@@ -1,4 +1,5 @@
 import { invalid, PoolError } from '../../errors.ts';
+import type { Allocation } from '../../pool/allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Forwarding } from '../allocations/forwarding.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
@@ -99,7 +100,10 @@ export class SlotMatcher {
       throw new PoolError('invalid_address', text, { field: `${field}.ips`, ip: stray });
     }
     return networks.map((network) => {
-      const [ip, second] = ips.filter((each) => network.offsetOf(each) !== undefined);
+      const claimed = claimIn(network, nic);
+      const [ip = claimed && network.ipAt(claimed.offset), second] = ips.filter(
+        (each) => network.offsetOf(each) !== undefined,
+      );
       if (second !== undefined) throw invalid(`${field}.ips`, `a NIC can have only one address in ${network.cidrText}`);
       return { nic, position, network, ip, isPreferred: preferred.includes(network) };
     });
@@ -142,6 +146,10 @@ export function withPredecessors(slots: readonly Slot[], releasable: readonly Lo
     givenUp.delete(current);
     return { ...slot, current };
   });
+}
+
+export function claimIn(network: Network, { claims }: DeclaredNic): Allocation | undefined {
+  return claims?.find((each) => each.network === network)?.allocation;
 }
 
 export function isOfNic({ name, mac }: DeclaredNic, { allocation }: LocatedAllocation): boolean {

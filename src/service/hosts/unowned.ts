@@ -1,0 +1,41 @@
+// An address that a user has entered with a MAC but without a VM, as from a sheet or a DHCP server's file, goes to the domain with that MAC.
+import { isVmId } from '../../api/fields.ts';
+import { type Allocation, ownerKey } from '../../pool/allocation.ts';
+import type { Network } from '../../pool/network.ts';
+import { isUuid } from '../../pool/uuid.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Domain, ResolvedNic } from './domain.ts';
+import { type LinkingOptions, type Match, refuseOtherHost } from './linking.ts';
+
+/** At most one address for each NIC and network. @throws PoolError `mac_taken` if a MAC was last seen on another host */
+export function addressesToClaim(options: LinkingOptions, domain: Domain): Match[] {
+  const { id, local, nics } = domain;
+  if (!isUuid(id)) return [];
+  const claims = nics.flatMap((nic) =>
+    nic.resolved.flatMap((network) => {
+      const allocation = local.served.all.includes(network) ? unownedOf(nic, network, local.name) : undefined;
+      return allocation ? { network, allocation, mac: nic.mac, isIdSecret: false } : [];
+    }),
+  );
+  if (!domain.isRestored) refuseOtherHost(options, domain, claims, []);
+  return claims;
+}
+
+/** The ID for a VM that has none but its UUID. Under the UUID, the user's address would be released with the domain. */
+export function vmIdFor({ finder }: LinkingOptions, scope: Scope, { allocation, mac }: Match): string {
+  const isUsable = (vmId: string) => isVmId(vmId) && !isUuid(vmId) && finder.onAnyHost(scope, { vmId }).length === 0;
+  const fromMac = `vm-${mac.replaceAll(':', '')}`;
+  let vmId = [allocation.attributes.hostname ?? '', fromMac].find(isUsable) ?? fromMac;
+  for (let number = 2; !isUsable(vmId); number++) vmId = `${fromMac}-${number}`;
+  return vmId;
+}
+
+/** The oldest one, which DHCP prefers too. A NIC that has an address of a VM in the network keeps that address instead. */
+function unownedOf({ mac, ips }: ResolvedNic, network: Network, host: string): Allocation | undefined {
+  const fixed = network.byMac(mac).filter(({ size, attributes }) => size === 1n && !attributes.floating);
+  if (fixed.some(({ vm_id }) => vm_id !== '')) return undefined;
+  return fixed
+    .filter((each) => ownerKey(each) === undefined && (each.attributes.host ?? host) === host)
+    .filter(({ offset }) => ips?.some((ip) => network.offsetOf(ip) === offset) ?? true)
+    .sort((a, b) => a.allocated_at - b.allocated_at || Number(a.offset - b.offset))[0];
+}

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { IP, ipsOf, OTHER, REFUSED, start, UUID } from './entered.ts';
+import { macOf, nicOf } from './site.ts';
+
+const ROW = { hostname: 'www', ip: IP, mac: macOf(1), labels: { owner: 'shop' } };
+const SECOND = { hostname: 'www-admin', ip: '10.9.0.6', mac: macOf(2) };
+
+describe('an address that was entered with a MAC, but without a VM', () => {
+  for (const reason of ['start', 'attach', 'migrate'] as const) {
+    it(`goes to the domain with that MAC at "${reason}", and can be imported again`, async (t) => {
+      const { hv1, hv2, enter, list } = await start(t, [ROW]);
+      const [before] = await list();
+      assert.deepEqual(ipsOf(await hv1.start({ reason })), [IP]);
+      await enter(ROW);
+      assert.deepEqual(await list(), [{ ...before, vm_id: 'www', nic: 'eth0', host: 'hv1', linked_uuid: UUID }]);
+      await assert.rejects(hv2.start({}, OTHER), REFUSED);
+    });
+  }
+
+  it('outlives the domain', async (t) => {
+    const { hv1, list } = await start(t, [ROW]);
+    await hv1.start();
+    await hv1.remove();
+    assert.equal((await list({ missing: true }))[0]?.ip, IP);
+  });
+
+  it('joins the other addresses of its domain', async (t) => {
+    for (const first of [[], [ROW], [{ ...ROW, vm_id: 'web1' }]]) {
+      const { admin, hv1, list } = await start(t, [...first, SECOND]);
+      const ips = [...ipsOf(await hv1.start()), SECOND.ip];
+      assert.deepEqual(ipsOf(await hv1.start({ reason: 'attach', nics: [nicOf(2)] })), ips);
+      assert.deepEqual(ipsOf(await hv1.start({ nics: [nicOf(1), nicOf(2)] })), ips);
+      assert.deepEqual([(await admin.vms.get(UUID)).nics.length, (await list()).length], [2, 2]);
+    }
+  });
+
+  it('goes to a NIC whose MAC has changed to that one', async (t) => {
+    const { hv1 } = await start(t, [SECOND]);
+    await hv1.start();
+    const { dhcp } = await hv1.start({ nics: [nicOf(2)] });
+    assert.equal(dhcp.find(({ mac }) => mac === macOf(2))?.ip, SECOND.ip);
+  });
+
+  for (const hostname of [undefined, 'my server', 'db', OTHER]) {
+    it(`gets a VM ID from its MAC if its host name is ${hostname}`, async (t) => {
+      const { admin, hv1 } = await start(t, [
+        { ...ROW, hostname },
+        { vm_id: 'db', ip: '10.9.0.6' },
+      ]);
+      assert.deepEqual(ipsOf(await hv1.start()), [IP]);
+      assert.equal((await admin.vms.get(UUID)).vm_id, 'vm-525400000001');
+    });
+  }
+
+  it('is claimed again after the restore of an older backup', async (t) => {
+    const { hv1, restore } = await start(t, [ROW]);
+    restore();
+    assert.deepEqual(ipsOf(await hv1.start({ reason: 'recover', nics: [{ ...nicOf(1), ips: [IP] }] })), [IP]);
+  });
+
+  it('stays as it is, and nothing is allocated, if the start is refused', async (t) => {
+    const { hv1, list } = await start(t, [ROW]);
+    const before = await list();
+    const nics = [1, 2, 3, 4, 5, 6].map((number) => nicOf(number));
+    await assert.rejects(hv1.start({ nics }), { code: 'pool_exhausted' });
+    assert.deepEqual(await list(), before);
+  });
+
+  it('does not keep DHCP from a VM that has its own address for that MAC', async (t) => {
+    const { app, hv1, enter } = await start(t, [ROW]);
+    app.pass(1000);
+    await enter({ vm_id: UUID, ip: '10.9.0.6', mac: macOf(1) });
+    assert.deepEqual(ipsOf(await hv1.start()), ['10.9.0.6']);
+  });
+});
