@@ -9,6 +9,7 @@ export interface SchemaError {
 /** The keywords of a schema that say where a value is, and describe it. */
 export interface Described {
   readonly description?: string;
+  readonly pattern?: string;
   readonly properties?: Readonly<Record<string, Described>>;
   readonly items?: Described;
   readonly maxItems?: number;

@@ -4,6 +4,7 @@ import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../net/cidr.
 import { parseMac } from '../net/mac.ts';
 import { parseRange, type Range } from '../net/range.ts';
 import { invalid } from '../errors.ts';
+import { identifierFault } from './identifier-fault.ts';
 import { VM_ID_RULE, VmId } from './schema.ts';
 import { checker } from './validate.ts';
 
@@ -44,7 +45,7 @@ export function isVmId(text: string): boolean {
 
 export function vmIdField(field: string, text: string): string {
   if (isVmId(text)) return text;
-  throw invalid(field, `it must be ${VM_ID_RULE}`);
+  throw invalid(field, `${identifierFault(text, isVmId)}; it must be ${VM_ID_RULE}`);
 }
 
 /** Returns the MAC address in lower case with colons. */

@@ -2,6 +2,7 @@ import type { Static, TSchema } from 'typebox';
 // typebox/compile does the same here, and takes more than three times as long to import.
 import { Compile, type Validator } from 'typebox/schema';
 import { type Described, FaultFinder, type SchemaError } from './fault-finder.ts';
+import { identifierFault, isIdentifier } from './identifier-fault.ts';
 
 /** An invalid field, with a message that contains the rule from its schema. */
 export interface Problem {
@@ -26,7 +27,7 @@ export function checker<S extends TSchema>(schema: S): (value: unknown) => Check
     if (long) return { problem: long };
     compiled ??= Compile(schema);
     if (compiled.Check(value)) return { value };
-    return { problem: problemOf(schema, faults.firstError(compiled, schema, value)) };
+    return { problem: problemOf(schema, value, faults.firstError(compiled, schema, value)) };
   };
 }
 
@@ -48,21 +49,34 @@ function tooLong(lists: readonly Bounded[], value: unknown): Problem | undefined
   return undefined;
 }
 
-function problemOf(schema: TSchema, error: SchemaError | undefined): Problem {
+function problemOf(schema: TSchema, body: unknown, error: SchemaError | undefined): Problem {
   const missing = (error?.params as { requiredProperties?: string[] } | undefined)?.requiredProperties?.[0];
   const steps = (error?.instancePath ?? '').split('/').slice(1);
   if (missing !== undefined) steps.push(missing);
-  const { field, rule } = locate(schema, steps);
+  const { field, rule, pattern, value } = locate(schema, body, steps);
   if (missing !== undefined) return { field, message: `${field} is missing: it must be ${rule}` };
+  if (pattern !== undefined && isIdentifier(field)) {
+    const valid = new RegExp(pattern, 'u');
+    const fault = identifierFault(value, (text) => valid.test(text));
+    return { field, message: `${field} is invalid: ${fault}; it must be ${rule}` };
+  }
   if (field !== '') return { field, message: `${field} is invalid: it must be ${rule}` };
   return { field: 'body', message: `the body must be ${rule}` };
 }
 
+interface Located {
+  readonly field: string;
+  readonly rule: string;
+  readonly pattern: string | undefined;
+  readonly value: unknown;
+}
+
 /**
- * Finds the name and the rule of the field that a path of steps leads to. A field of an object in a list is named in full,
+ * Finds the field that a path of steps leads to. A field of an object in a list is named in full,
  * such as `requests[3].vm_id`; for other nested values, the outermost field is named.
  */
-function locate(schema: Described, steps: readonly string[]): { readonly field: string; readonly rule: string } {
+function locate(schema: Described, body: unknown, steps: readonly string[]): Located {
+  let value = body;
   let at: Described = schema;
   let field = '';
   let rule = schema.description ?? '';
@@ -73,9 +87,14 @@ function locate(schema: Described, steps: readonly string[]): { readonly field: 
     const next = list?.items ?? object?.properties?.[step];
     if (!next) break;
     at = next;
+    value = Reflect.get(Object(value) as object, step);
     if (list) field = `${field}[${step}]`;
     else field = field === '' ? step : `${field}.${step}`;
     rule = at.description ?? rule;
   }
-  return { field: field === '' ? (steps[0] ?? '') : field, rule };
+  return { field: field === '' ? (steps[0] ?? '') : field, rule, pattern: patternOf(at), value };
+}
+
+function patternOf({ pattern, anyOf = [] }: Described): string | undefined {
+  return pattern ?? anyOf.map(patternOf).find((each) => each !== undefined);
 }

@@ -1,6 +1,7 @@
 import type { TSchema } from 'typebox';
 import { isVrfName, VRF_RULE } from '../../net/vrf.ts';
 import { cidrField, rangeField, invalid, macField, timeField, vmIdField } from '../fields.ts';
+import { identifierFault } from '../identifier-fault.ts';
 import { DAY_MS, isDay } from '../time.ts';
 import { Vrf } from '../schemas/networks.ts';
 import { VmId } from '../schema.ts';
@@ -68,7 +69,7 @@ export const VRF: ParameterType<string> = {
   schema: Vrf,
   parse(name, text) {
     if (isVrfName(text)) return text;
-    throw invalid(name, `it must be ${VRF_RULE}`);
+    throw invalid(name, `${identifierFault(text, isVrfName)}; it must be ${VRF_RULE}`);
   },
 };
 
