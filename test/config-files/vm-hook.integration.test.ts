@@ -4,7 +4,8 @@ import { readdir, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
-import type { Server } from '../support/server.ts';
+import { runCli } from '../support/cli.ts';
+import { type Server, startServer } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
 import { type Env, forward, freePort, ipIn, runHook, startHookSite } from './hook-run.ts';
 
@@ -126,6 +127,18 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.match(late.stderr, /^ippool: warning: .*10\.9\.8\.1/);
     assert.equal((await hookWith({ IPPOOL_HOST: 'hv1' }, 'destroy', 'vm-h', ip)).stderr, '');
     assert.deepEqual(await allocations(), []);
+  });
+
+  it('gets the new address after a replacement, even if a stop releases it', async (t) => {
+    const own = await startServer({ args: ['--memory', '--network', '10.9.7.0/24'] });
+    t.after(() => own.kill('SIGKILL'));
+    const run = async (verb: string) =>
+      ipIn((await runHook({ folder, url: own.url, env: { IPPOOL_RELEASE: 'stop' } }, [verb, 'vm-r'])).stdout);
+    await run('start');
+    const replaced = await runCli(['vm', 'set', 'vm-r', '--ip', '10.9.7.200', '--replace', '--server', own.url]);
+    assert.equal(replaced.code, 0, replaced.stderr);
+    await run('stop');
+    assert.equal(await run('start'), '10.9.7.200');
   });
 
   it('prints the MAC that ippool has chosen', async () => {

@@ -45,25 +45,36 @@ export interface Placement {
   readonly requested: boolean;
 }
 
-/** Finds a place, in this order: the requested one, a reserved one, the one with the NIC's MAC, the previous one, and what the strategy chooses. */
+/**
+ * Finds a place, in this order: the requested one, a reserved one, the one with the NIC's MAC, the previous one, and what the strategy
+ * chooses. An address that a user has replaced is still reserved for its owner, but comes last, because it would undo the replacement.
+ */
 export function findPlace(network: Network, need: Need, strategy: Strategy, now: number): Placement {
   const { owner, ip, size } = need;
   if (ip !== undefined) return named(network, ip, need);
   const assignable = network.assignable.to(owner);
   const region = need.pool ?? network.pools?.usual;
   const previous = previousOf(network, assignable, need, now);
-  const isNear = previous !== undefined && isIn(region, { first: previous, last: previous + size - 1n });
+  // A user has chosen the address of a replacement, so it may be in any pool.
+  const wasChosen = previous !== undefined && network.assignable.reservedFor(owner).some(isReplaced);
+  const isNear =
+    previous !== undefined && isIn(wasChosen ? need.pool : region, { first: previous, last: previous + size - 1n });
   const own =
-    reservedFor(network, assignable, need, previous) ??
+    reservedFor(network, assignable, need, previous, isWanted) ??
     fixedFor(network, assignable, need) ??
     (isNear && !isLost(network, need, previous) ? previous : undefined);
   if (own !== undefined) return { offset: own, last: own + size - 1n, requested: true };
   const place = need.strangers
     ? chooseAround(need.strangers, network, need, strategy, region)
     : choose(network, need, strategy, region);
-  if (!place) throw exhausted(network, need, now, region);
-  return place;
+  if (place) return place;
+  const former = reservedFor(network, assignable, need, previous, isReplaced);
+  if (former === undefined) throw exhausted(network, need, now, region);
+  return { offset: former, last: former + size - 1n, requested: true };
 }
+
+const isReplaced = ({ reservation }: ReservedSpan): boolean => reservation.kind === 'former_address';
+const isWanted = (span: ReservedSpan): boolean => !isReplaced(span);
 
 /** The address whose fixed MAC the NIC has, if it is available. Like a reserved one, it may be in any pool. */
 function fixedFor(network: Network, assignable: AssignableTo, { owner, pool, macChoice }: Need): bigint | undefined {
@@ -247,9 +258,12 @@ function reservedFor(
   assignable: AssignableTo,
   { owner, size, isPrefix, pool }: Need,
   previous: bigint | undefined,
+  isEligible: (span: ReservedSpan) => boolean,
 ): bigint | undefined {
+  const all = network.assignable.reservedFor(owner);
+  if (all.length === 0) return undefined;
   const align = (offset: bigint) => (isPrefix ? offset + ((size - ((network.origin + offset) % size)) % size) : offset);
-  const own = network.assignable.reservedFor(owner);
+  const own = all.filter(isEligible);
   const inPool = pool ? own.flatMap((each) => [...clipSpans([each], pool.first, pool.last)]) : own;
   if (previous !== undefined && inPool.some(({ first, last }) => first <= previous && previous <= last))
     return previous;

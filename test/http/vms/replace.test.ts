@@ -33,6 +33,31 @@ describe('replacing an address', () => {
     await give(other);
   });
 
+  it('outlasts a release: the VM gets its former address only if no other is left', async () => {
+    const { replace, patch, remove, give } = await start();
+    const restart = async () => {
+      await remove('/ip/release/web?network=*');
+      return (await give({ network: 'lan', vm_id: 'web' })).ip;
+    };
+    await patch('/networks/lan', { sticky_seconds: 600, cooldown_seconds: 0, ranges: [OLD, NEW] });
+    await replace([NEW]);
+    assert.equal(await restart(), NEW);
+    await patch('/networks/lan', { sticky_seconds: 0 });
+    assert.equal(await restart(), NEW);
+    await remove('/ip/release/web?network=*');
+    await give({ network: 'lan', vm_id: 'other' });
+    assert.equal(await restart(), OLD);
+  });
+
+  it('outlasts a release if the new address is in a pool', async () => {
+    const { replace, patch, remove, give } = await start();
+    const pools = [{ name: 'static', range: '10.1.0.40-10.1.0.60' }];
+    assert.equal((await patch('/networks/lan', { sticky_seconds: 600, pools })).status, 200);
+    await replace([NEW]);
+    await remove('/ip/release/web?network=*');
+    assert.equal((await give({ network: 'lan', vm_id: 'web' })).ip, NEW);
+  });
+
   it('can be previewed, repeated, and undone, despite a cool-down and a full quota', async () => {
     const { replace, reserved, patch, ips } = await start();
     assert.equal((await patch('/networks/lan', { cooldown_seconds: 600, max_addresses: 1 })).status, 200);
