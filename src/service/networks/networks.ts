@@ -10,7 +10,7 @@ import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import { blocksOf, isScattered } from '../../pool/scattered.ts';
 import { guestPrefixLength, innerGateway } from '../../pool/network-shape.ts';
-import { changeMetadata, guestMetadataOf, type MetadataChange, type Route } from '../../pool/metadata.ts';
+import { changeMetadata, guestMetadataOf, type MetadataChange } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
 import { lifecycleOf, statusOf } from '../../pool/network-status.ts';
 
@@ -25,7 +25,7 @@ export {
   lifecycleOf,
   statusOf,
 };
-export type { MetadataChange, Route, Network };
+export type { MetadataChange, Network };
 import type { Span } from '../../collections/span.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
