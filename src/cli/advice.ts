@@ -8,7 +8,7 @@ import { plural } from './output/output.ts';
 
 type Details = ApiError['details'];
 /** Returns undefined if the details are those of another error with the same code. */
-type Writer = (details: Details, command: string) => string | undefined;
+type Writer = (details: Details, command: string, hasFlag: (name: string) => boolean) => string | undefined;
 
 const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
   unauthorized: ({ reason }) => {
@@ -24,25 +24,30 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
     command.startsWith('cluster ')
       ? 'The service is not part of a cluster: use ippool status, or point --server at a cluster node'
       : `The server does not support ippool ${command}: check the URL in --server or IPPOOL_SERVER, or upgrade the server`,
-  invalid_request: ({ special_use }, command) =>
-    typeof special_use === 'string'
-      ? `The CIDR overlaps a special-use range (${special_use}) that no VM can use: choose another${/^network (add|update)$/.test(command) ? ', or add --special' : ''}`
-      : undefined,
-  network_not_found: ({ network, vrf, kind, field }) => {
+  invalid_request: ({ special_use, outside_gateway }, _, hasFlag) => {
+    if (typeof outside_gateway === 'string' && hasFlag('gateway-on-link'))
+      return `The gateway ${outside_gateway} is outside the network: choose one inside, or add --gateway-on-link if guests reach it directly`;
+    if (typeof special_use !== 'string') return undefined;
+    return `The CIDR overlaps a special-use range (${special_use}) that no VM can use: choose another${hasFlag('special') ? ', or add --special' : ''}`;
+  },
+  network_not_found: ({ network, vrf, kind, field }, _, hasFlag) => {
     if (typeof network !== 'string' || field !== undefined) return undefined;
     if (kind === 'container')
       return `${network} is a container: choose one of its networks from ippool network tree ${network}`;
     const where = typeof vrf === 'string' ? ` in VRF ${vrf}` : '';
     const remedy =
-      network === 'default'
+      network === 'default' && hasFlag('network')
         ? 'choose one with --network, or add one with ippool network add'
         : 'see ippool network list';
     return `No network${where} has the ID, name, or CIDR ${network}: ${remedy}`;
   },
-  ambiguous_vrf: ({ candidates }) => {
+  ambiguous_vrf: ({ candidates }, _, hasFlag) => {
     if (!Array.isArray(candidates)) return undefined;
     const vrfs = new Set(candidates.map(({ vrf }: { readonly vrf: string }) => vrf));
-    return `There are matches in several VRFs (${[...vrfs].join(', ')}): choose one with --vrf, or use the network's ID`;
+    const remedy = hasFlag('vrf')
+      ? "choose one with --vrf, or use the network's ID"
+      : "use the network's ID from ippool network list";
+    return `There are matches in several VRFs (${[...vrfs].join(', ')}): ${remedy}`;
   },
   network_overlap: ({ container, network, cidr }) => {
     if (typeof container !== 'string') return undefined;
@@ -80,7 +85,9 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
 /** The message for an error of the service, with advice that names commands and flags. */
 export function messageOf(error: ApiError, command: Pick<Command, 'words' | 'flags'>): string {
   const { code, details, message } = error;
-  const own = WRITERS[code as ErrorCode]?.(details, command.words);
+  const own = WRITERS[code as ErrorCode]?.(details, command.words, (name) =>
+    command.flags.some((flag) => flag.name === name),
+  );
   if (own !== undefined) return own;
   const flag = code === 'invalid_request' ? flagFor(details.field, command) : undefined;
   return flag === undefined ? message : `${message}; see --${flag}`;

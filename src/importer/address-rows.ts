@@ -94,7 +94,10 @@ export class AddressRows {
       this.#note(line, 'a row without an address or a VM gets a new address at each run');
     if (block.ip !== undefined && this.#hasNames && NAMING.every((field) => FREE.test(values[field] ?? 'free'))) {
       if (choices.skipsUnnamed && flagOf(values.gateway) !== true) return { skipped: 'it has only an address' };
-      this.#note(line, 'an address without a name or a status counts as in use; import --skip-unnamed leaves it out');
+      this.#note(
+        line,
+        'an address without a name or a status counts as in use; ippool import --skip-unnamed leaves it out',
+      );
     }
     if (block.end_ip !== undefined) this.#noteRange(values, row);
     if (nic !== undefined && vm_id === undefined) changes.push(`without the NIC ${quoted(nic)}: the row names no VM`);

@@ -55,7 +55,7 @@ export class KnownNetworks {
       known.push({ cidr, vrf: vrf ?? DEFAULT_VRF, gateway });
       if (gateway === undefined)
         warn(
-          `The file names no gateway for the new network ${text}: set it with ippool network update ${text} --gateway`,
+          `The file names no gateway for the new network ${text}: set it with ippool network update ${text} --gateway ADDRESS`,
         );
     }
   }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, it } from 'node:test';
+import { ippool, startService } from './in-process.ts';
 import { served } from './served.ts';
 
 const { dir, server, run, output } = served();
@@ -41,6 +42,8 @@ describe('an error of the service advises commands and flags:', () => {
     ['stats 10.2.0.0/24', /several VRFs \((?:red, blue|blue, red)\): .*--vrf/],
     ['network resize default --cidr 0.0.0.0/0', /special-use range .*: choose another \(invalid_request\)/],
     ['network add 10.3.0.0/24 --ntp-servers pool.ntp.org', /ntp_servers is invalid.*; see --ntp-servers/],
+    ['network add 10.3.0.0/24 --gateway 10.4.0.1', /10\.4\.0\.1 is outside .* add --gateway-on-link/],
+    ['reservation list -n 10.2.0.0/24', /several VRFs .*: use the network's ID/],
     ['network add 127.0.0.0/24', /loopback.* --special/],
     ['network carve site --cidr 10.1.32.0/24', /10\.1\.32\.0\/20.* ippool network blocks net-\w+ --status free/],
     ['network delete default', /1 allocation: .* ippool network update default --drain .* --force/],
@@ -73,5 +76,21 @@ describe('an error of the service advises commands and flags:', () => {
     await assertAdvice('list', /requires a token: set IPPOOL_TOKEN/);
     await assertAdvice('list --token wrong', /unknown, expired, or revoked: check IPPOOL_TOKEN/);
     await assertAdvice(`audit --token ${viewer}`, /role viewer\) may not run ippool audit/);
+  });
+});
+
+describe('the advice of serve for a gateway outside its network', () => {
+  it('works', async (t) => {
+    const settings = { memory: true, network: '203.0.113.80/29' };
+    const refusal = await startService({ ...settings, gateway: '198.51.100.1' }).then(
+      () => assert.fail('started'),
+      String,
+    );
+    const [, advised = ''] = /omit the gateway, and then run ippool (.+)$/.exec(refusal) ?? assert.fail(refusal);
+    const service = await startService(settings);
+    t.after(() => service.stop());
+    const options = { env: { IPPOOL_SERVER: service.url } };
+    assert.equal((await ippool(advised.split(' '), options)).code, 0);
+    assert.match((await ippool(['allocate', '--json'], options)).stdout, /"gateway": "198\.51\.100\.1"/);
   });
 });

@@ -2,7 +2,7 @@ import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/limits.ts';
 import type { AllocationRequest, NetworkAllocation } from '../../client/client.ts';
 import { addressesOf, ALLOCATIONS, factsOf } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { DATE_FLAGS, MAP_FLAG } from '../exchange/read-flags.ts';
+import { DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
@@ -10,7 +10,11 @@ import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, namesIn } from '../m
 
 const DEFAULT_NETWORK = 'default';
 /** Flags of --from alone … */
-const ABOUT_FILE: readonly string[] = ['format', 'atomic', ...[MAP_FLAG, ...DATE_FLAGS].map(({ name }) => name)];
+const ABOUT_FILE: readonly string[] = [
+  'format',
+  'atomic',
+  ...[MAP_FLAG, RENAME_VRF_FLAG, ...DATE_FLAGS].map(({ name }) => name),
+];
 /** … and others that it understands; each row says the rest itself. */
 const WITH_FILE: readonly string[] = ['from', ...ABOUT_FILE, 'network', 'cidr', 'vrf', 'quiet'];
 
@@ -67,6 +71,7 @@ export const allocate: Command = {
       help: 'Format of the --from file: csv or json (default: detected)',
     },
     MAP_FLAG,
+    RENAME_VRF_FLAG,
     ...DATE_FLAGS,
     { name: 'atomic', kind: 'switch', help: `With --from: all rows or none, at most ${BULK_LIMIT}` },
     { name: 'quiet', short: 'q', kind: 'switch', help: 'Print only the addresses, one per line' },

@@ -4,7 +4,7 @@ import type { Command, Context } from '../command.ts';
 import { FORMATS, type ReadChoices } from '../../importer/choices.ts';
 import type { ExportFile } from '../../importer/import-file.ts';
 import type { ImportClient, ImportStop } from '../../importer/import-run.ts';
-import { choicesOf, DATE_FLAGS, MAP_FLAG } from '../exchange/read-flags.ts';
+import { choicesOf, DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
 import type { Totals } from '../../importer/totals.ts';
 import { startProgress } from '../output/progress.ts';
 
@@ -25,7 +25,7 @@ export const importing: Command = {
     { name: 'sheet', kind: 'list', help: 'Sheet of a workbook to read; repeat the flag for more (default: all)' },
     MAP_FLAG,
     ...DATE_FLAGS,
-    { name: 'rename-vrf', kind: 'list', help: "New name of a VRF as 'OLD=NEW'; repeat the flag for more" },
+    RENAME_VRF_FLAG,
     { name: 'add-network', kind: 'list', help: 'CIDRs of missing networks to add for the addresses of the file' },
     { name: 'skip-unnamed', kind: 'switch', help: 'Leave out rows that have only an address' },
     { name: 'strict', kind: 'switch', help: "Refuse another program's file if any row is invalid" },

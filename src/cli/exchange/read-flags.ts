@@ -11,6 +11,12 @@ export const MAP_FLAG: Flag = {
   help: "Meaning of a column as 'HEADING=FIELD', '#3=FIELD', or 'HEADING=ignore'; repeat the flag for more",
 };
 
+export const RENAME_VRF_FLAG: Flag = {
+  name: 'rename-vrf',
+  kind: 'list',
+  help: "New name of a VRF as 'OLD=NEW'; repeat the flag for more",
+};
+
 export const DATE_FLAGS: readonly Flag[] = [
   { name: 'date-order', kind: 'text', choices: DATE_ORDERS, help: 'How to read a date such as 03/04/2027' },
   { name: 'utc-offset', kind: 'text', help: 'Offset of times that have none, such as Z or +01:00' },

@@ -164,7 +164,7 @@ export function decideRemoveNetwork(
     const drain = `drain it (PATCH {"drain":true}, or ippool network update ${network.id} --drain)`;
     const text = force
       ? `${count} and is not drained: first ${drain}`
-      : `${count}: release them first; or ${drain}, then delete it with force (?force=true, or --force)`;
+      : `${count}: release them first; or ${drain}, then delete it with force (?force=true, or ippool network delete ${network.id} --force)`;
     throw inUseError(network, network.allocations(), text);
   }
   const released: PoolEvent[] = [];
@@ -284,7 +284,7 @@ function rangeTexts(cidr: Cidr, ranges: readonly Range[], field: string): string
 function otherVrfError({ id, vrf }: Network): PoolError {
   const text =
     `vrf is invalid: network ${id} belongs to VRF ${vrf}. ` +
-    `To change its VRF, move it (ippool network move ${id} --to, or POST /api/v1/networks/${id}/move)`;
+    `To change its VRF, move it (ippool network move ${id} --to VRF, or POST /api/v1/networks/${id}/move)`;
   return new PoolError('invalid_request', text, { field: 'vrf', network: id });
 }
 
@@ -300,8 +300,12 @@ export function gatewayIn(cidr: Cidr, gateway: Gateway | undefined, meta?: Metad
   if (isOutside && meta?.gateway_on_link) return routerAt(gateway);
   const hosts = `${formatAddress(cidr.family, first)} to ${formatAddress(cidr.family, last)}`;
   const what = `gateway ${formatAddress(family, value)} is not a host address of ${formatCidr(cidr)}`;
-  const onLink = isOutside ? ', or set gateway_on_link (--gateway-on-link) if guests reach it directly' : '';
-  throw invalid('gateway', `${what}: use one from ${hosts}${onLink}`);
+  const text = `${what}: use one from ${hosts}`;
+  if (!isOutside) throw invalid('gateway', text);
+  // Many commands take a gateway, and few have a flag for this setting.
+  const ip = formatAddress(family, value);
+  const onLink = `If guests reach it directly, the network needs gateway_on_link. Where you cannot set both at once, omit the gateway, and then run ippool network update ${formatCidr(cidr)} --gateway ${ip} --gateway-on-link`;
+  throw new PoolError('invalid_request', `${text}. ${onLink}`, { field: 'gateway', outside_gateway: ip });
 }
 
 function routerAt({ family, value }: Address): bigint {

@@ -27,7 +27,7 @@ export async function lockFolder(dir: string, flags: typeof LOCKING | 'r' = LOCK
       if (waitMs === 0 || current === holder) {
         throw new PoolError(
           'data_locked',
-          `${dir} is in use by another ippool${current ? ` (process ${current})` : ''}: stop it, or use another --data folder`,
+          `${dir} is in use by another ippool${current ? ` (process ${current})` : ''}: stop it, or use another data folder`,
           { dir },
         );
       }
@@ -66,7 +66,7 @@ async function tryLock(handle: FileHandle, path: string, waitMs: number): Promis
   try {
     return await flock(handle.fd, waitMs);
   } catch (cause) {
-    const text = `Cannot lock the data folder: ${(cause as Error).message}, or use --memory`;
+    const text = `Cannot lock the data folder: ${(cause as Error).message}, or run ippool serve --memory`;
     throw new PoolError('data_io', text, { path }, cause);
   }
 }

@@ -45,7 +45,7 @@ const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] =
   [/add --date-order dmy, mdy, or ymd/, () => 'choose the "Order of dates" in the options'],
   [/add --utc-offset/, () => 'enter a "Time zone offset" in the options'],
   [/add --rename-vrf '(.*)=NAME'/, (_, vrf) => `enter ${vrf}=NAME as "New VRF names" in the options`],
-  [/import --skip-unnamed leaves it out/, () => 'the option "Leave out unnamed addresses" skips it'],
+  [/ippool import --skip-unnamed leaves it out/, () => 'the option "Leave out unnamed addresses" skips it'],
   [/^--utc-offset/, () => '"Time zone offset"'],
   [/^--add-network/, () => 'Each of the "Networks to add"'],
   [/^--rename-vrf/, () => '"New VRF names"'],

@@ -151,7 +151,7 @@ export class DriftProposals {
     if (providers.length === 1) return { provider: providers[0]?.[0] };
     throw invalid(
       'action',
-      `${providers.length} providers could create the subnet; choose one (ippool network update ${block?.id} --realize --provider)`,
+      `${providers.length} providers could create the subnet; choose one (ippool network update ${block?.id} --realize --provider NAME)`,
     );
   }
 
