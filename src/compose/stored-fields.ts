@@ -97,6 +97,7 @@ const POOL: Table<PoolEvent> = {
 const HOSTS: Table<HostEvent | GuestsReported> = {
   host_reported: event('hosts', 'name networks named_by_cidr addresses problems restored_at version machine seen_at', {
     reports_guests: 'hosts',
+    peers: 'kinds',
     subnets: fields('hosts', 'network cidr needs'),
     refused: fields('hosts', 'machine at'),
     kept: fields('hosts', 'id by name'),

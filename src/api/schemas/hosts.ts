@@ -164,6 +164,13 @@ export const HostReport = Type.Object(
         description: `a list of at most ${MAX_KEPT} guest NICs without an address; if omitted, the previous list is kept`,
       }),
     ),
+    peers: Type.Optional(
+      Type.Array(Type.String({ maxLength: 255 }), {
+        maxItems: 256,
+        description:
+          'a list of at most 256 hosts of the Proxmox cluster, including this one; if empty, the previous list is kept',
+      }),
+    ),
     reports_guests: Type.Optional(
       Type.Boolean({ description: 'true or false; true if the reports about its guests are up to date' }),
     ),
@@ -208,8 +215,14 @@ const ServedNetwork = Type.Object({
 });
 export type ServedNetwork = Static<typeof ServedNetwork>;
 
+const PeerStates = Type.Record(Type.String(), Type.Enum(['active', 'inactive', 'dead']), {
+  description: 'by the name of each peer; inactive: its agent reports no peers; dead: declared dead, or not registered',
+});
+export type PeerStates = Static<typeof PeerStates>;
+
 export const RegisteredHost = Type.Object({
   ...Host.properties,
+  peers: Type.Optional(PeerStates),
   bindings: Type.Array(Type.Object({ networks: Type.Array(ServedNetwork), problems: Type.Array(Type.String()) }), {
     description: 'in the order of the request',
   }),

@@ -36,6 +36,7 @@ export function hostHandlers(
       const report = {
         bindings: body.bindings,
         subnets: body.subnets,
+        peers: body.peers,
         problems,
         addresses: body.addresses?.map((ip, index) => ipField(`addresses[${index}]`, ip)),
         confirmed,
@@ -58,9 +59,13 @@ export function hostHandlers(
         reportsGuests: body.reports_guests,
         epoch: epochOf(ctx),
       };
-      const { host, bindings, resolversOf } = await hosts.report(scopeOf(ctx), agentOf(ctx, params.host), report);
+      const { host, bindings, resolversOf, peers } = await hosts.report(
+        scopeOf(ctx),
+        agentOf(ctx, params.host),
+        report,
+      );
       const views = bindings.map((binding) => viewBinding(binding, resolversOf));
-      respondJson(ctx, 200, { ...viewHost(host), bindings: views } satisfies RegisteredHost);
+      respondJson(ctx, 200, { ...viewHost(host), bindings: views, ...(peers && { peers }) } satisfies RegisteredHost);
     },
 
     'DELETE /api/v1/hosts/{host}': async (ctx, { params }) => {

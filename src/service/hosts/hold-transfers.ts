@@ -9,6 +9,7 @@ import { placedOn } from '../holds/serving-hosts.ts';
 import type { Realms } from '../vms/realms.ts';
 import { keptBy, possiblyRunningOn } from './holds.ts';
 import { MacUsers } from './mac-users.ts';
+import { heirsOf } from './peers.ts';
 
 export interface HoldTransfersOptions {
   readonly pool: AddressSpace;
@@ -52,7 +53,8 @@ export class HoldTransfers {
   /** @param dying a host that the same commit declares dead */
   #decide(held: HeldAddress, origin: Origin, dying?: string): PoolEvent[] {
     const others = held.hosts.filter((host) => host !== this.#host);
-    const hosts = [...new Set([...others, ...this.#successorsOf(held)])];
+    const heirs = dying === undefined ? [] : heirsOf(this.#options.hosts, dying, held.network);
+    const hosts = [...new Set([...others, ...heirs, ...this.#successorsOf(held)])];
     const inherited = hosts.length === 0 ? this.#inherited(held, dying) : undefined;
     return inherited ? decideHold(inherited, inherited.hosts, origin) : decideHold(held, hosts, origin);
   }

@@ -28,6 +28,7 @@ import {
   recordingConflicts,
   refuseOtherMachine,
 } from './identity.ts';
+import { decideInheritance, peerStatesOf } from './peers.ts';
 import { type AgentReport, decideReport, refuseLateReport } from './report.ts';
 import { otherResolversOf } from './resolvers.ts';
 import { type HostStatus, statusOf, type StatusOptions } from './status.ts';
@@ -71,6 +72,7 @@ export class Hosts {
     const addresses = agents.hasEarlierNode ? [] : report.addresses;
     const subnets = agents.followsResizes ? report.subnets : undefined;
     const disputed = agents.guardsUnserved ? report.disputed : undefined;
+    const peers = agents.guardsUnserved ? report.peers : undefined;
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
       let bindings: ResolvedBinding[] = [];
@@ -83,7 +85,7 @@ export class Hosts {
         const remembered = report.subnets?.flatMap(({ cidr, vrf }) => visibility.named(scope, cidr, vrf)) ?? [];
         const served = [...former.flatMap((id) => visibility.find(scope, id) ?? []), ...remembered];
         bindings = report.bindings.map((binding) => resolveBinding(this.#options, scope, binding, served));
-        return decideReport(this.#options, agent, { ...report, addresses, subnets, disputed }, bindings, origin);
+        return decideReport(this.#options, agent, { ...report, addresses, subnets, disputed, peers }, bindings, origin);
       });
       this.#seen.set(agent.host, transactions.now());
       await this.#followAddresses(scope, { name: agent.host, addresses }, former);
@@ -92,7 +94,12 @@ export class Hosts {
       const host = requireHost(hosts, scope, agent.host);
       const resolversOf = (network: Network) => otherResolversOf(hosts, agent.host, network);
       // For the agent, a restore lasts until its last dispute has ended.
-      return { host: { ...this.statusOf(scope, host), restoredAt: host.report.restored_at }, bindings, resolversOf };
+      return {
+        host: { ...this.statusOf(scope, host), restoredAt: host.report.restored_at },
+        bindings,
+        resolversOf,
+        peers: peerStatesOf(hosts, agent.host),
+      };
     });
   }
 
@@ -142,7 +149,10 @@ export class Hosts {
       const transfers = new HoldTransfers(this.#options, name);
       const events = [
         ...held.flatMap((each) => transfers.decideAbandoned(each, origin)),
-        ...networksOf(visibility, scope, host).flatMap((network) => decideCancel(network, name, origin)),
+        ...networksOf(visibility, scope, host).flatMap((network) => [
+          ...decideCancel(network, name, origin),
+          ...decideInheritance(hosts, name, network, origin),
+        ]),
       ];
       const death: HostEvent = { type: 'host_declared_dead', name, ...origin };
       return { events, also: [death], assurances: { withdrawnOn: name }, result: undefined };

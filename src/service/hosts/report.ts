@@ -36,6 +36,8 @@ export interface AgentReport {
   readonly disputed?: { readonly restoredAt: number; readonly addresses: readonly DisputedAddress[] } | undefined;
   /** See {@link HostReported.reports_guests}. */
   readonly reportsGuests?: boolean | undefined;
+  /** See {@link HostReported.peers}. Empty: unchanged. */
+  readonly peers?: readonly string[] | undefined;
   /** See {@link refuseLateReport}. */
   readonly epoch?: number | undefined;
 }
@@ -81,6 +83,7 @@ export function decideReport(
     report.unserved?.map(({ vm_id, mac, binding }) => ({ vm_id, mac, networks: idsOf(binding) })) ??
     before?.unserved ??
     [];
+  const peers = report.peers?.length === 0 ? known?.report.peers : report.peers;
   const event: HostReported = {
     type: 'host_reported',
     name,
@@ -96,6 +99,7 @@ export function decideReport(
     ...(kept.length > 0 && { kept }),
     ...(missing.length > 0 && { missing }),
     ...(unserved.length > 0 && { unserved }),
+    ...(peers && { peers }),
     ...(reportsGuests && { reports_guests: true }),
     ...origin,
   };
@@ -131,5 +135,6 @@ function contentOf(report: HostReported): string {
     report.disputed,
     report.unserved,
     report.reports_guests,
+    report.peers,
   ]);
 }

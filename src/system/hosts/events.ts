@@ -77,6 +77,8 @@ export interface HostReported extends Origin {
   readonly kept?: readonly KeptHold[];
   readonly missing?: readonly MissingVm[];
   readonly unserved?: readonly UnservedNic[];
+  /** The hosts of its Proxmox cluster, including itself. They can start its VMs without the service. */
+  readonly peers?: readonly string[];
   /** Whether the agent keeps the state of its guests up to date; see {@link ./guests.ts}. */
   readonly reports_guests?: true;
 }

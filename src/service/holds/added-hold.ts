@@ -1,0 +1,25 @@
+import type { Origin, PoolEvent } from '../../pool/events.ts';
+import { guestIdOf } from '../../pool/link.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { decideHold, heldAt } from './held-addresses.ts';
+
+/** Holds an address for further hosts, although it stays allocated. */
+export function decideAddedHold(
+  { network, allocation }: LocatedAllocation,
+  hosts: readonly string[],
+  origin: Origin,
+): PoolEvent[] {
+  const {
+    offset,
+    nic,
+    attributes: { mac },
+  } = allocation;
+  const held = heldAt(network, offset);
+  const hold = held ?? {
+    network,
+    offset,
+    owner: { vm_id: guestIdOf(allocation), nic },
+    macs: mac === undefined ? [] : [mac],
+  };
+  return decideHold(hold, [...new Set([...(held?.hosts ?? []), ...hosts])], origin);
+}
