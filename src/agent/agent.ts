@@ -14,6 +14,7 @@ import { entriesOnRecord } from './forced/records.ts';
 import { GuestReporter } from './guests/guest-reporter.ts';
 import { keptHolds, withImages, withRun, withSavedImage } from './memory.ts';
 import { Ownership } from './ownership.ts';
+import { type Peers, withoutLoan } from './peers.ts';
 import { Reconciler } from './reconciler.ts';
 import { type Image, type ImageName, isLive, type Place, type VmRecord, type VmState } from './record.ts';
 import { Records } from './records.ts';
@@ -41,6 +42,8 @@ export interface KnownVm {
   /** Whether the agent waits for a list of the VM's images; see {@link Agent.inspect}. */
   readonly needsCheck: boolean;
   readonly isStopUnexplained: boolean;
+  /** See {@link VmRecord.isBorrowed}. */
+  readonly isBorrowed: boolean;
   /** See {@link VmRecord.isMissing}. */
   readonly isMissing: boolean;
   /** See {@link VmRecord.wasForgotten}. */
@@ -121,6 +124,7 @@ export class Agent {
   readonly #ownership: Ownership;
   readonly #log: Log;
   readonly #records: Records;
+  readonly #reporter: Reporter;
   readonly #reconciler: Reconciler;
   readonly #follower: Follower;
   readonly #starts: Starts;
@@ -131,6 +135,7 @@ export class Agent {
   readonly #observer: Observer;
   readonly #guests: GuestReporter;
   readonly #unserved: UnservedNics;
+  #peers: Peers | undefined;
   #keepingUp: Promise<unknown> | undefined;
   #missing: readonly MissingVm[] = [];
 
@@ -138,7 +143,15 @@ export class Agent {
     const { folder, book } = parts;
     const records = new Records({ ...options, ...parts });
     const hosts = options.client.hosts.as({ version: packageVersion(), machine: options.machine ?? [] });
-    const shared = { ...options, ...parts, hosts, host: settings.host, records, state: () => this.#state() };
+    const shared = {
+      ...options,
+      ...parts,
+      hosts,
+      host: settings.host,
+      records,
+      state: () => this.#state(),
+      peers: () => this.#peers,
+    };
     const reporter = new Reporter({
       ...shared,
       ownAddresses: () => this.#ownAddresses(),
@@ -157,6 +170,7 @@ export class Agent {
     this.#ownership = parts.ownership;
     this.#log = options.log;
     this.#records = records;
+    this.#reporter = reporter;
     this.#reconciler = reconciler;
     this.#follower = follower;
     this.#starts = new Starts({ ...shared, reporter, reconciler, follower });
@@ -329,6 +343,41 @@ export class Agent {
     await this.#tell(id);
   }
 
+  /** Call it before the first inspection, if other hosts can start the VMs of this one without the service. */
+  shareWith(peers: Peers): void {
+    this.#peers = peers;
+  }
+
+  /** Stops serving the addresses of a peer to a VM that no longer runs here. */
+  async returnLoan(id: string): Promise<void> {
+    await this.#change(id, withoutLoan);
+    if (this.isConnected) await this.reconcile(id);
+  }
+
+  /** Compares a VM with the service. It never fails. */
+  reconcile(id: string): Promise<void> {
+    return this.#reconciler.reconcile(id);
+  }
+
+  /** Runs a task during which the record of a VM does not change, and none of its holds is confirmed. */
+  withRecord(id: string, task: (record: VmRecord) => Promise<void>): Promise<void> {
+    return this.#records.lock(id, task);
+  }
+
+  /** Resolves when no dnsmasq serves an entry that was removed. @throws Error if one may */
+  withdrawn(): Promise<void> {
+    return this.#reconciler.withdraw();
+  }
+
+  /** Reports to the service now. @throws ApiError, Unreachable */
+  async report(): Promise<void> {
+    await this.#reporter.report();
+  }
+
+  get isConnected(): boolean {
+    return this.#follower.isConnected;
+  }
+
   get(id: string): KnownVm | undefined {
     const record = this.#records.find(id);
     return record && this.#knownVm(record);
@@ -425,6 +474,7 @@ export class Agent {
       subnets: this.#book.segments.flatMap(({ vrf, coverage }) => coverage.map((each) => ({ vrf, ...each }))),
       kept: all.flatMap(areChecked ? keptHolds : unchecked),
       unserved: this.#unserved.all,
+      peers: this.settings.hypervisor === 'proxmox' || this.#peers ? [...(this.#peers?.names ?? [])] : undefined,
       reports_guests: this.#guests.isWorking,
       missing: this.#missing.filter(({ vm_id }) => this.#records.find(vm_id)),
     };
@@ -438,6 +488,7 @@ export class Agent {
     images,
     unchecked,
     isStopUnexplained,
+    isBorrowed,
     isMissing,
     wasForgotten,
   }: VmRecord): KnownVm {
@@ -453,6 +504,7 @@ export class Agent {
       images,
       needsCheck: unchecked.length > 0,
       isStopUnexplained: isStopUnexplained ?? false,
+      isBorrowed: isBorrowed ?? false,
       isMissing: isMissing ?? false,
       wasForgotten: wasForgotten ?? false,
     };

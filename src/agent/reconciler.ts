@@ -9,6 +9,7 @@ import { shellWord } from '../shell-quote.ts';
 import type { AddressBook } from './address-book.ts';
 import { lostOf, withEntries } from './entries.ts';
 import { needlessHolds, unprotectedOf, withPossibleLease } from './memory.ts';
+import type { Peers } from './peers.ts';
 import {
   includes,
   isHome,
@@ -46,6 +47,7 @@ interface ReconcilerOptions {
   readonly records: Records;
   readonly book: AddressBook;
   readonly reporter: Reporter;
+  readonly peers: () => Peers | undefined;
   readonly log: Log;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -148,6 +150,7 @@ export class Reconciler {
   async #settle(before: VmRecord): Promise<Disagreement | undefined> {
     const { hosts, host, book, records, reporter } = this.#options;
     const view = await reporter.registered(() => hosts.getVm(host, before.id));
+    if (before.isBorrowed) return this.#settleBorrowed(before, view);
     // A guest cannot have left if the service knows of no migration after its stop.
     const hasStayed = isHome(view, host);
     const hasRunHere = (view.epoch ?? 0) > 0 || view.held.length > 0;
@@ -163,12 +166,33 @@ export class Reconciler {
     }
     const holds = records.areChecked ? needlessHolds(record) : [];
     if (holds.length > 0) {
-      await this.#withdraw();
+      await this.withdraw();
+      const lost = record.view.held.filter((held) => holds.includes(held.id) && !includes(record.view.dhcp, held));
+      await this.#options.peers()?.withdraw(record.id, lost);
       await reporter.confirm(holds);
       const held = record.view.held.filter(({ id }) => !holds.includes(id));
       await records.put({ ...record, view: { ...record.view, held } });
     }
     return problem === undefined ? undefined : { problem, disputed: [...lostOf(record), ...this.#lostHolds(record)] };
+  }
+
+  /**
+   * A VM that has started with the addresses of a peer keeps them until the service places it here. This takes it from no living host,
+   * because only the hypervisor knows whether that is right. After a restore, the epochs decide as for any other VM.
+   */
+  async #settleBorrowed(record: VmRecord, view: HostVm): Promise<Disagreement | undefined> {
+    const { hosts, host, records } = this.#options;
+    if (view.awaited !== 'this_host' && !isHome(view, host)) {
+      const [entry] = record.dhcp;
+      if (!entry || record.state !== 'running' || !records.areChecked) return undefined;
+      try {
+        await hosts.declareVm(host, record.id, recoveryOf(entry, record), { epoch: record.epoch });
+      } catch (error) {
+        if (isRefusal(error)) return undefined;
+        throw error;
+      }
+    }
+    return this.#settle({ ...record, isBorrowed: undefined });
   }
 
   /** Tells the service what has happened on this host. @returns the record with the newest view; it is not stored yet */
@@ -192,7 +216,7 @@ export class Reconciler {
         await records.put({ ...before, hasDeparted: true });
         record = { ...record, hasDeparted: true };
       }
-      await this.#withdraw();
+      await this.withdraw();
       record = { ...record, view: await hosts.releaseVm(host, id, mac, { epoch: record.view.epoch }) };
     }
     return { ...record, news: {} };
@@ -281,7 +305,7 @@ export class Reconciler {
   }
 
   /** Waits until no dnsmasq serves an entry that was removed. @throws Error if one may */
-  async #withdraw(): Promise<void> {
+  async withdraw(): Promise<void> {
     const { isComplete, segments } = this.#options.book;
     if (!isComplete) throw new Error('The agent has not read all VMs of this host from the service yet');
     await Promise.all(segments.map((segment) => segment.withdraw()));

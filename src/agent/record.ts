@@ -73,6 +73,8 @@ export interface VmRecord {
   readonly isForced?: true | undefined;
   /** The forced starts that are not in the audit log yet. */
   readonly forcedStarts?: readonly ForcedStart[] | undefined;
+  /** Whether the VM has started with the addresses of a peer, and the service does not know that yet; see peers.ts. */
+  readonly isBorrowed?: true | undefined;
   /** What the service has yet to learn. */
   readonly news: {
     readonly hasArrived?: boolean;

@@ -9,6 +9,7 @@ import { ApiError } from '../client/client.ts';
 import type { HostsClient } from '../client/hosts.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Ownership } from './ownership.ts';
+import type { Peers } from './peers.ts';
 
 /** The limits of a report. */
 const [MAX_CONFIRMED, MAX_PROBLEMS, MAX_PROBLEM_LENGTH] = [100, 20, 1000] as const;
@@ -16,7 +17,7 @@ const [MAX_CONFIRMED, MAX_PROBLEMS, MAX_PROBLEM_LENGTH] = [100, 20, 1000] as con
 /** What a report says about the state of the host. */
 export type HostState = Required<
   Pick<HostReport, 'problems' | 'addresses' | 'subnets' | 'kept' | 'missing' | 'reports_guests'>
-> & { readonly unserved: HostReport['unserved'] };
+> & { readonly unserved: HostReport['unserved']; readonly peers: HostReport['peers'] };
 
 interface ReporterOptions {
   readonly hosts: HostsClient;
@@ -24,6 +25,7 @@ interface ReporterOptions {
   readonly book: AddressBook;
   readonly ownership: Ownership;
   readonly state: () => HostState;
+  readonly peers: () => Peers | undefined;
   readonly ownAddresses: () => string[];
   /** The restore after which all VMs were compared with the pool, if there is one. */
   readonly checkedAfter: () => string | undefined;
@@ -92,7 +94,7 @@ export class Reporter {
 
   async #send(): Promise<RegisteredHost> {
     const { book, ownership, state, onChange } = this.#options;
-    const { problems, addresses, subnets, kept, missing, unserved, reports_guests } = state();
+    const { problems, addresses, subnets, kept, missing, unserved, reports_guests, peers } = state();
     const confirmed = [...this.#confirmed].slice(0, MAX_CONFIRMED);
     const { recovered_from, disputed } = this.#recovery();
     const report = {
@@ -114,7 +116,7 @@ export class Reporter {
       ...(reports_guests && { reports_guests }),
     };
     const versions = [
-      { ...newest, ...(disputed && { disputed }) },
+      { ...newest, ...(disputed && { disputed }), ...(peers && { peers }) },
       newest,
       { ...report, ...details, addresses },
       { ...report, ...details },
@@ -126,6 +128,7 @@ export class Reporter {
     });
     await ownership.decide({ isRefused: false });
     this.#addresses = addresses;
+    this.#options.peers()?.onReport(response.peers);
     for (const id of confirmed) this.#confirmed.delete(id);
     const isRestored = response.restored_at !== null && response.restored_at !== this.#restoredAt;
     this.#restoredAt = response.restored_at ?? undefined;

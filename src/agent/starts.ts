@@ -12,6 +12,7 @@ import type { Follower } from './follower.ts';
 import { runningOnRecord, withForcedStart } from './forced/records.ts';
 import { withResumedImage } from './memory.ts';
 import type { Ownership } from './ownership.ts';
+import { type Loan, withLoan } from './peers.ts';
 import type { Reconciler } from './reconciler.ts';
 import { includes, isAllocated, isGuarded, isLive, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
@@ -64,6 +65,8 @@ export interface StartOptions {
   readonly force?: boolean | undefined;
   /** Only takes the VM from another host, which is known not to run it. */
   readonly takesOver?: boolean | undefined;
+  /** Used if the service is unreachable, unless the cache is newer. */
+  readonly loan?: Loan | undefined;
   /** Whether the guest resumes from a saved state. Undefined: the hook cannot tell. */
   readonly resumes?: boolean | undefined;
 }
@@ -198,6 +201,7 @@ export class Starts {
     const { reason } = intent;
     const force = intent.force === true || intent.takesOver === true;
     const cached = reason === 'migrate' || force ? undefined : this.#fromCache(before, started, vm);
+    const loan = this.#usableLoan(intent, vm, cached);
     const request = {
       reason,
       ...(force && { force }),
@@ -206,7 +210,11 @@ export class Starts {
     };
     const ask = (isLate?: () => boolean) =>
       this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request, isLate)));
-    const view = cached ? await this.#unlessAway(ask) : await retry(ask, pauseAfter).catch(refuseUnknown);
+    const view = (cached ?? loan) ? await this.#unlessAway(ask) : await retry(ask, pauseAfter).catch(refuseUnknown);
+    if (!view && loan) {
+      await loan.claim();
+      return { record: withLoan(started, loan, this.#options.now()), isCached: true };
+    }
     if (!view) return { record: cached ?? started, isCached: true };
     // A guest that boots has no use for an address that it had before.
     const isBooting = intent.reason !== 'attach';
@@ -217,6 +225,7 @@ export class Starts {
       ...started,
       view,
       dhcp: [...kept, ...view.dhcp],
+      isBorrowed: undefined,
       hasDeparted: undefined,
       isStopUnexplained: undefined,
     };
@@ -260,6 +269,11 @@ export class Starts {
     if (!isOurs || mayBeElsewhere || !this.#covers(allocated, vm)) return undefined;
     const isRenamed = started.hostname !== before.hostname;
     return { ...onlyGuarded(started), news: { ...news, ...(isRenamed && { isRenamed }) } };
+  }
+
+  #usableLoan({ loan }: Intent, vm: LocalVm, cached: VmRecord | undefined): Loan | undefined {
+    if (!loan || this.#options.ownership.isForeign || !this.#covers(loan.view.dhcp, vm)) return undefined;
+    return cached && cached.epoch >= (loan.view.epoch ?? 0) ? undefined : loan;
   }
 
   /** Undefined if the service does not respond in time, or cannot decide now. */

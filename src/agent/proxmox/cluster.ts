@@ -1,15 +1,23 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { parseConfig, type VmConfig } from './config.ts';
+import { ifPresent } from './if-present.ts';
+import { SharedFiles } from './shared-files.ts';
 
-/** The VMs of a cluster at one moment, as one node sees them. A single node counts as a cluster. */
-export interface Cluster {
+export const NO_QUORUM = 'This node has no quorum. See: pvecm status';
+
+/** A cluster as one node sees it. A single node counts as a cluster. */
+export interface Membership {
   /** The name of this node. */
   readonly node: string;
   /** Its members. A node that has been removed is not one, although its folder stays in /etc/pve/nodes. */
   readonly nodes: readonly string[];
   /** Without quorum, other nodes may have changed any VM. */
   readonly isQuorate: boolean;
+}
+
+/** The VMs of a cluster at one moment. */
+export interface Cluster extends Membership {
   readonly vms: readonly VmConfig[];
 }
 
@@ -33,12 +41,14 @@ const ATTEMPTS = 5;
 
 /** Reads the files of Proxmox. It never runs `qm`, which takes a second and may wait for the lock that a hookscript holds. */
 export class ProxmoxFiles {
+  readonly shared: SharedFiles;
   readonly #root: string;
   /** By the start time of pmxcfs, the VMID, and the version of the file. */
   #cache = new Map<string, VmConfig>();
 
   constructor(root = '/') {
     this.#root = root;
+    this.shared = new SharedFiles(root);
   }
 
   /** @throws Error unless every VM has been read: a missing one would look deleted */
@@ -52,6 +62,15 @@ export class ProxmoxFiles {
         throw new Error(text, { cause });
       }
     }
+  }
+
+  async membership(): Promise<Membership> {
+    // Without quorum, pmxcfs shows its folders as read-only.
+    const isQuorate = ((await stat(join(this.#root, 'etc/pve/nodes'))).mode & 0o200) !== 0;
+    const { nodename: node, nodelist } = JSON.parse(
+      await readFile(join(this.#root, 'etc/pve/.members'), 'utf8'),
+    ) as Members;
+    return { node, nodes: nodelist ? Object.keys(nodelist) : [node], isQuorate };
   }
 
   async processes(): Promise<Process[]> {
@@ -72,8 +91,7 @@ export class ProxmoxFiles {
   }
 
   async #readCluster(): Promise<Cluster> {
-    const path = (name: string) => join(this.#root, 'etc/pve', name);
-    const read = (name: string) => readFile(path(name), 'utf8');
+    const read = (name: string) => readFile(join(this.#root, 'etc/pve', name), 'utf8');
     const { starttime } = JSON.parse(await read('.version')) as { starttime: number };
     const list = await read('.vmlist');
     const vms = new Map<string, VmConfig>();
@@ -85,22 +103,15 @@ export class ProxmoxFiles {
       this.#cache.set(key, vm);
       vms.set(key, vm);
     }
-    // Without quorum, pmxcfs shows its folders as read-only.
-    const isQuorate = ((await stat(path('nodes'))).mode & 0o200) !== 0;
-    const { nodename: node, nodelist } = JSON.parse(await read('.members')) as Members;
-    const nodes = nodelist ? Object.keys(nodelist) : [node];
+    const membership = await this.membership();
     // For a moment, the list lacks a VM that moves to another node.
     if ((await read('.vmlist')) !== list) throw new Error('they keep changing');
     this.#cache = vms;
-    return { node, nodes, isQuorate, vms: [...vms.values()] };
+    return { ...membership, vms: [...vms.values()] };
   }
 }
 
-async function ifPresent<T>(read: Promise<T>): Promise<T | undefined> {
-  try {
-    return await read;
-  } catch (error) {
-    if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
-    throw error;
-  }
+/** The name under which the agent of a node registers. All nodes add the same domain, if any, to their names. */
+export function hostOf(node: string, own: Membership, { host }: { readonly host: string }): string {
+  return node + host.slice(own.node.length);
 }

@@ -5,9 +5,11 @@ import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { refusalOf } from '../hooks/refusal.ts';
 import { StartGate } from '../hooks/start-gate.ts';
+import type { Loan } from '../peers.ts';
 import { foreignAddress, ipconfigArguments } from './cloud-init.ts';
-import type { Cluster, ProxmoxFiles } from './cluster.ts';
+import { type Cluster, hostOf, type ProxmoxFiles } from './cluster.ts';
 import { type BoundNic, boundNics, HOOKSCRIPT, uuidOf, type VmConfig } from './config.ts';
+import { Takeovers } from './takeovers.ts';
 
 /*
  * When Proxmox calls a hookscript (QemuServer.pm and QemuMigrate.pm):
@@ -38,6 +40,7 @@ export interface Guest extends LocalVm {
 /** Answers the hookscript, and remembers what reconciliation must not disturb. */
 export class HookCalls {
   readonly activity = new Activity();
+  readonly takeovers: Takeovers;
   readonly #agent: Agent;
   readonly #files: ProxmoxFiles;
   /** By UUID, the VMID that is between `pre-start` and `post-start`. */
@@ -47,6 +50,8 @@ export class HookCalls {
   constructor(agent: Agent, files: ProxmoxFiles) {
     this.#agent = agent;
     this.#files = files;
+    this.takeovers = new Takeovers(agent, files);
+    agent.shareWith(this.takeovers);
     this.#gate = new StartGate(agent);
   }
 
@@ -67,7 +72,7 @@ export class HookCalls {
     const isIncoming = node !== cluster.node;
     const resumes = options.vmstate !== undefined;
     return this.#gate.pass(guest, { vm: isIncoming ? undefined : vmid, remove: 'destroy' }, (force) => {
-      if (force) return this.#forceStart(guest, resumes);
+      if (force) return this.#forceStart(guest, cluster, resumes);
       return this.#asStart(guest, async () => {
         const served = await (isIncoming ? this.#agent.receive(guest) : this.start(guest, cluster, resumes));
         if (served.failure !== undefined) throw new Error(served.failure);
@@ -118,28 +123,55 @@ export class HookCalls {
    *
    * @param resumes whether its guest resumes from hibernation
    */
-  async start(guest: Guest, { node, nodes, isQuorate }: Cluster, resumes = false): Promise<Served> {
+  async start(guest: Guest, cluster: Cluster, resumes = false): Promise<Served> {
+    const { takeovers } = this;
+    const { id, config, twins } = guest;
+    await this.#refuseRival(guest, cluster);
+    const served = await this.#take(guest, cluster, { resumes, loan: await takeovers.loanFor(id, config, cluster) });
+    if (twins.length > 0) await takeovers.withdrawFromTwins(id, config.vmid, cluster);
+    // A twin may have claimed its offer just before that was withdrawn.
+    await this.#refuseRival(guest, cluster);
+    // This VM can run without an offer. The next pass tries again, and reports the error.
+    await takeovers.update(id, config.vmid, cluster, true).catch(() => undefined);
+    return served;
+  }
+
+  /** Repeats the request for a start that the service has missed. */
+  async register(guest: Guest, cluster: Cluster): Promise<void> {
+    await this.#take(guest, cluster, { resumes: false });
+  }
+
+  async #refuseRival(guest: Guest, cluster: Cluster): Promise<void> {
+    const vmids = guest.twins.length > 0 ? await this.takeovers.claimants(guest.id, cluster) : [];
+    const twin = guest.twins.find(({ vmid }) => vmids.includes(vmid));
+    if (twin) throw twinError(guest, twin);
+  }
+
+  async #take(guest: Guest, cluster: Cluster, options: { resumes: boolean; loan?: Loan | undefined }): Promise<Served> {
+    const { node, nodes, isQuorate } = cluster;
     const agent = this.#agent;
     if (agent.get(guest.id)?.state === 'incoming') await agent.stopped(guest.id);
     try {
-      return await agent.start(guest, { takesOver: this.#gate.isForced(guest.id), resumes });
+      return await agent.start(guest, { takesOver: this.#gate.isForced(guest.id), ...options });
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 'host_mismatch') throw error;
-      // The nodes of a cluster add the same domain, if any, to their names.
-      const domain = agent.settings.host.slice(node.length);
-      if (!isQuorate || !nodes.some((each) => each + domain === error.details.host)) throw error;
+      if (!isQuorate || !nodes.some((each) => hostOf(each, cluster, agent.settings) === error.details.host))
+        throw error;
       // #asStart has looked for the processes of the twins on this node.
       const twin = guest.twins.find((each) => each.node !== node);
-      if (twin) throw twinError(guest, twin);
-      return agent.start(guest, { takesOver: true, resumes });
+      // A claim has kept all twins from starting since this VM did.
+      if (twin && !(await this.takeovers.hasClaimed(guest.id, guest.config.vmid, cluster)))
+        throw twinError(guest, twin);
+      return agent.start(guest, { takesOver: true, ...options });
     }
   }
 
-  #forceStart(guest: Guest, resumes: boolean): Promise<Served> {
+  #forceStart(guest: Guest, cluster: Cluster, resumes: boolean): Promise<Served> {
     return this.activity.track(guest.id, async () => {
       this.#starting.set(guest.id, guest.config.vmid);
       if (this.#agent.get(guest.id)?.state === 'incoming') await this.#agent.stopped(guest.id);
-      return this.#agent.start(guest, { force: true, resumes });
+      const loan = await this.takeovers.loanFor(guest.id, guest.config, cluster);
+      return this.#agent.start(guest, { force: true, resumes, loan });
     });
   }
 

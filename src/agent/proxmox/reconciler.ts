@@ -5,7 +5,7 @@ import type { Agent, Inspection, KnownVm, LocalVm } from '../agent.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { hasNic } from '../hooks/nics.ts';
 import { hasStaticAddress } from './cloud-init.ts';
-import type { Cluster, Process, ProxmoxFiles } from './cluster.ts';
+import { type Cluster, NO_QUORUM, type Process, type ProxmoxFiles } from './cluster.ts';
 import { boundNics, HOOKSCRIPT, isBlank, uuidOf, type VmConfig } from './config.ts';
 import { type Guest, type HookCalls, twinError } from './hook-calls.ts';
 
@@ -47,7 +47,7 @@ export class Reconciler {
     // In this order, the files show each image of a guest whose process has ended.
     const running = await this.#files.processes();
     const cluster = await this.#files.cluster();
-    if (!cluster.isQuorate) throw new Error('This node has no quorum. See: pvecm status');
+    if (!cluster.isQuorate) throw new Error(NO_QUORUM);
     const byUuid = new Map<string | undefined, VmConfig[]>();
     for (const config of cluster.vms.filter(({ options }) => options.template !== '1'))
       for (const uuid of new Set([config.options, ...config.otherSections].map(uuidOf)))
@@ -58,9 +58,14 @@ export class Reconciler {
     await this.#linkStopped(cluster, running);
     await this.#noteMissing(exists);
     const problems: string[] = [];
+    const shared = await this.#hooks.takeovers.refresh(cluster).catch((error: unknown) => {
+      problems.push((error as Error).message);
+      return [];
+    });
     for (const id of new Set([
       ...this.#agent.list().map((vm) => vm.id),
       ...running.flatMap(({ uuid }) => uuid ?? []),
+      ...shared,
     ])) {
       const observed = {
         cluster,
@@ -68,14 +73,17 @@ export class Reconciler {
         processes: running.filter(({ uuid }) => uuid === id),
         inspection,
       };
-      try {
-        for (const step of observed.configs.length > 0 ? this.#steps(id, observed) : this.#deletion(id, observed)) {
-          // Nothing is awaited between this test and the call, and the agent keeps the calls for a VM in order.
-          if (touched.has(id)) break;
-          await step();
+      const changes = observed.configs.length > 0 ? this.#steps(id, observed) : this.#deletion(id, observed);
+      for (const steps of [this.#loanSteps(id, observed), changes, this.#sharingSteps(id, observed)]) {
+        try {
+          for (const step of steps) {
+            // Nothing is awaited between this test and the call, and the agent keeps the calls for a VM in order.
+            if (touched.has(id)) break;
+            await step();
+          }
+        } catch (error) {
+          problems.push(`VM ${observed.configs[0]?.vmid ?? id}: ${(error as Error).message}`);
         }
-      } catch (error) {
-        problems.push(`VM ${observed.configs[0]?.vmid ?? id}: ${(error as Error).message}`);
       }
     }
     inspection.complete(
@@ -129,6 +137,30 @@ export class Reconciler {
     await Promise.all(changed.map(({ id, isMissing }) => this.#agent.setMissing(id, !isMissing)));
   }
 
+  /** For a VM that has started from an offer: tells the service while it runs, and returns the addresses when it has stopped. */
+  *#loanSteps(id: string, { cluster, configs, processes }: Observed): Steps {
+    const agent = this.#agent;
+    const isBorrowed = () => agent.get(id)?.isBorrowed === true;
+    if (!isBorrowed() || this.#hooks.isStarting(id)) return;
+    const local = configs.filter(({ node }) => node === cluster.node);
+    const user = activeOf(local, processes) ?? local.find(({ images }) => images.length > 0);
+    if (!user && processes.length === 0) {
+      yield () => agent.stopped(id);
+      yield () => agent.returnLoan(id);
+    }
+    const guest = user && this.#hooks.guestOf(user, { vms: configs });
+    // The service would take the request for the end of a migration.
+    if (guest?.id !== id || !agent.isConnected || guest.config.options.lock === 'migrate') return;
+    // If the service has lost the addresses, this registers them, whereas a start would get others.
+    yield () => agent.reconcile(id);
+    if (isBorrowed()) yield () => this.#hooks.register(guest, cluster);
+  }
+
+  *#sharingSteps(id: string, { cluster, configs, processes }: Observed): Steps {
+    const user = activeOf(configs, processes) ?? (configs.length === 1 ? configs[0] : undefined);
+    yield () => this.#hooks.takeovers.update(id, user?.vmid, cluster, processes.length > 0);
+  }
+
   *#deletion(id: string, { cluster, processes, inspection }: Observed): Steps {
     const state = this.#agent.get(id)?.state;
     if (processes.length === 0 && state === 'unknown') yield () => inspection.images(id, []);
@@ -150,7 +182,7 @@ export class Reconciler {
     // A copy that was restored to another bridge says nothing about the original.
     const bound = configs.filter(({ options }) => boundNics(options, bindings).length > 0);
     const relevant = bound.length > 0 ? bound : configs;
-    const active = relevant.find(({ vmid }) => processes.some((each) => each.vmid === vmid));
+    const active = activeOf(relevant, processes);
     // A migration to this node is under way, or one from this node is about to stop its process.
     if (active && active.node !== cluster.node) return;
     if (!this.#isOurs(id, active)) return;
@@ -217,6 +249,10 @@ export class Reconciler {
     if (twin) throw twinError(guest, twin);
     this.#hooks.refuseForeignAddress(guest, vm);
   }
+}
+
+function activeOf(configs: readonly VmConfig[], processes: readonly Process[]): VmConfig | undefined {
+  return configs.find(({ vmid }) => processes.some((each) => each.vmid === vmid));
 }
 
 function missingVmOf({ id: vm_id }: KnownVm): MissingVm {

@@ -21,4 +21,6 @@ export interface Hypervisor {
   /** These steps follow all other changes, so that a setup that fails keeps no VM from starting. */
   planHooks(settings: AgentSettings): Plan;
   hookRemovalSteps(): Step[];
+  /** Removes what the agent has stored in the hypervisor's folders, after the agent has stopped. */
+  stateRemovalSteps?(): Step[];
 }

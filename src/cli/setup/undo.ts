@@ -57,6 +57,7 @@ export async function planUndo(setup: Setup): Promise<Plan> {
     planOf(hypervisor.hookRemovalSteps()),
     ...disconnections,
     planOf(await agentRemovalSteps(setup)),
+    planOf(hypervisor.stateRemovalSteps?.() ?? []),
     inService,
     await planServiceRemoval(programs),
     planOf(appArmorRemovalSteps()),

@@ -1,4 +1,4 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
@@ -14,13 +14,22 @@ export class Root {
   readonly #ids: Record<number, object | undefined> = { 200: { node: 'pve1', type: 'lxc', version: 0 } };
   #version = 0;
 
-  constructor(t: TestContext, node = 'pve1') {
+  /** @param peer a node with which it shares the folders in /etc/pve/nodes */
+  constructor(t: TestContext, node = 'pve1', peer?: Root) {
     t.after(() => rmSync(this.#folder, { recursive: true }));
     this.files = new ProxmoxFiles(this.#folder);
     this.#node = node;
-    for (const each of NODES) mkdirSync(join(this.#folder, 'etc/pve/nodes', each), { recursive: true });
+    mkdirSync(this.pathOf('etc/pve/nodes'), { recursive: true });
+    for (const name of NODES.map((each) => `etc/pve/nodes/${each}`)) {
+      if (peer) symlinkSync(peer.pathOf(name), this.pathOf(name));
+      else mkdirSync(this.pathOf(name));
+    }
     this.write('etc/pve/.version', '{"starttime": 1}');
     this.setMembers(NODES);
+  }
+
+  pathOf(name: string): string {
+    return join(this.#folder, name);
   }
 
   write(name: string, text: string): void {

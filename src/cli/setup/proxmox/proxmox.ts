@@ -1,6 +1,7 @@
 import { HOOK_SETTINGS_PATH, hookSettings, installedHookSettings } from '../../../agent/hooks/hook-settings.ts';
 import { type Cluster, type Process, ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
 import { boundNics, HOOKSCRIPT, type VmConfig } from '../../../agent/proxmox/config.ts';
+import { sharedFolderOf } from '../../../agent/proxmox/shared-files.ts';
 import type { AgentSettings } from '../../../agent/settings.ts';
 import type { Network } from '../../../client/client.ts';
 import { flagError, type Input } from '../../parse/input.ts';
@@ -96,6 +97,10 @@ export class Proxmox implements Hypervisor {
       ...(this.hasCurrentHook ? [] : [install]),
     ];
     return { steps, notes: [] };
+  }
+
+  stateRemovalSteps(): Step[] {
+    return removeSteps(sharedFolderOf(this.cluster.node));
   }
 
   /** Proxmox refuses to start a VM whose hookscript is missing. */

@@ -1,0 +1,42 @@
+// What the agent needs from a hypervisor whose hosts can start each other's VMs without the service. proxmox/takeovers.ts implements it.
+import type { HostVm, PeerStates } from '../api/schemas/hosts.ts';
+import { newRecord, type Place, type VmRecord } from './record.ts';
+
+export interface Peers {
+  /** The hosts of the cluster, including this one. Empty while they are not known. */
+  readonly names: readonly string[];
+  /** Called after each report. @param states undefined if the service does not keep track of peers */
+  onReport(states: PeerStates | undefined): void;
+  /**
+   * Called with the VM's lock before any of its holds is confirmed.
+   *
+   * @param lost the held addresses that the VM no longer has on this host
+   * @throws Error if another host may still use one of them without the knowledge of the service
+   */
+  withdraw(id: string, lost: readonly Place[]): Promise<void>;
+}
+
+/** Addresses that a peer keeps from other VMs, and with which this host may start the VM while the service is unreachable. */
+export interface Loan {
+  readonly view: HostVm;
+  /** Call it with the VM's lock before the addresses are served. @throws Error if they are no longer available */
+  claim(): Promise<void>;
+}
+
+/** @param now milliseconds since 1970. As the epoch, it lets this start win against the lender's last one after a restore */
+export function withLoan(record: VmRecord, { view }: Loan, now: number): VmRecord {
+  return {
+    ...record,
+    view: { ...view, held: record.view.held },
+    dhcp: view.dhcp,
+    epoch: Math.max(record.epoch + 1, (view.epoch ?? 0) + 1, now),
+    isBorrowed: true,
+    hasDeparted: undefined,
+    isStopUnexplained: undefined,
+  };
+}
+
+export function withoutLoan(record: VmRecord): VmRecord {
+  if (!record.isBorrowed) return record;
+  return { ...record, view: { ...newRecord(record.id).view, held: record.view.held }, dhcp: [], isBorrowed: undefined };
+}

@@ -1,0 +1,43 @@
+// The content of the shared files. A claim is a copy of the offer that it accepts, with the VMID that has started.
+import * as Type from 'typebox';
+import { Check } from 'typebox/schema';
+import { HostVm } from '../../api/schemas/hosts.ts';
+import { includes, isGuarded, type VmRecord } from '../record.ts';
+
+const VERSION = 1;
+const File = Type.Object({ version: Type.Literal(VERSION), vmid: Type.String(), view: HostVm });
+
+export interface Offer {
+  readonly vmid: string;
+  /** Only the permanent addresses, without a host. The epoch is the one that the VM had when they last changed. */
+  readonly view: HostVm;
+}
+
+/** Undefined unless the VM has a permanent address that the service would hold for this host. */
+export function offerOf({ state, view, dhcp: served }: VmRecord, vmid: string, host: string): Offer | undefined {
+  const { vm, epoch = 0 } = view;
+  const dhcp = view.dhcp.filter((entry) => isGuarded(entry) && !entry.temporary && includes(served, entry));
+  if (state === 'unknown' || vm.host !== host || dhcp.length === 0) return undefined;
+  const nics = vm.nics.map((nic) => ({ ...nic, addresses: nic.addresses.filter((each) => includes(dhcp, each)) }));
+  return { vmid, view: { vm: { ...vm, host: null, migrating_to: null, nics }, dhcp, held: [], epoch } };
+}
+
+/** It ignores the epoch, so that an ordinary start writes nothing. */
+export function isSameOffer(a: Offer, b: Offer | undefined): boolean {
+  const contentOf = ({ vmid, view }: Offer) => JSON.stringify([vmid, view.vm, view.dhcp]);
+  return b !== undefined && contentOf(a) === contentOf(b);
+}
+
+export function formatOffer({ vmid, view }: Offer): string {
+  return `${JSON.stringify({ version: VERSION, vmid, view })}\n`;
+}
+
+/** Undefined for a file that is missing, damaged, or of a later version. */
+export function parseOffer(text = ''): Offer | undefined {
+  try {
+    const content: unknown = JSON.parse(text);
+    return Check(File, content) ? content : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,188 @@
+/*
+ * Lets a node start the VM of another node while the service is unreachable. The node that has a VM's addresses keeps an *offer* of them
+ * in /etc/pve. A node that starts the VM from that offer keeps a *claim* there, until the service knows of the start.
+ *
+ *     to start from an offer:   write the claim,    then check that the offer is still there
+ *     to confirm a hold:        remove the offer,   then check that there is no claim
+ *
+ * pmxcfs applies all writes in one order, so at least one of two nodes sees the other's step. docs/concepts/failover.md has the argument.
+ */
+import type { PeerStates } from '../../api/schemas/hosts.ts';
+import { isUuid } from '../../pool/uuid.ts';
+import { shellWord } from '../../shell-quote.ts';
+import type { Agent } from '../agent.ts';
+import type { Loan, Peers } from '../peers.ts';
+import { includes, type Place, type VmRecord } from '../record.ts';
+import { type Cluster, hostOf, type Membership, NO_QUORUM, type ProxmoxFiles } from './cluster.ts';
+import { boundNics, uuidOf, type VmConfig } from './config.ts';
+import { formatOffer, isSameOffer, type Offer, offerOf, parseOffer } from './offer.ts';
+import type { Kind } from './shared-files.ts';
+
+/** A shared file. Its content is undefined if this agent cannot understand it. */
+interface Found {
+  readonly node: string;
+  readonly content: Offer | undefined;
+}
+
+export class Takeovers implements Peers {
+  names: readonly string[] = [];
+  readonly #agent: Agent;
+  readonly #files: ProxmoxFiles;
+  #states: PeerStates | undefined;
+  /** Whether the files of dead peers may have to be removed. That follows each report once, because a peer can return at any time. */
+  #isCleanupDue = false;
+  /** This node's offers by UUID; undefined for one that has not been read yet. It only saves reads, and no safety check relies on it. */
+  #offers = new Map<string, Offer | undefined>();
+  #claims = new Set<string>();
+
+  constructor(agent: Agent, files: ProxmoxFiles) {
+    this.#agent = agent;
+    this.#files = files;
+  }
+
+  onReport(states: PeerStates | undefined): void {
+    this.#states = states;
+    this.#isCleanupDue = true;
+  }
+
+  /** Call it in each pass. @returns the UUIDs for which this node has files */
+  async refresh(cluster: Membership): Promise<string[]> {
+    const { shared } = this.#files;
+    const before = String(this.names);
+    this.names = cluster.nodes.map((node) => this.#hostOf(node, cluster)).sort();
+    // The agent repeats a failed report by itself.
+    if (String(this.names) !== before && this.#agent.isConnected) await this.#agent.report().catch(() => undefined);
+    if (this.#isCleanupDue) {
+      this.#isCleanupDue = false;
+      for (const { node, kind } of this.#abandoned(cluster))
+        for (const id of await shared.list(node, kind)) await shared.remove(node, kind, id);
+    }
+    this.#offers = new Map((await shared.list(cluster.node, 'offer')).map((id) => [id, this.#offers.get(id)]));
+    this.#claims = new Set(await shared.list(cluster.node, 'claim'));
+    return [...this.#offers.keys(), ...this.#claims];
+  }
+
+  /** Makes this node's files for a VM match its record. @param vmid undefined: the one on record */
+  async update(id: string, vmid: string | undefined, cluster: Membership, isRunning: boolean): Promise<void> {
+    if (!isUuid(id)) return;
+    await this.#agent.withRecord(id, async (record) => {
+      // After the loss of the cache, only the files know what a running guest has.
+      if (record.isBorrowed || (isRunning && record.state === 'unknown')) return;
+      if (this.#agent.isConnected) await this.#publish(record, vmid, cluster);
+      if (!this.#claims.has(id)) return;
+      await this.#agent.withdrawn();
+      await this.#files.shared.remove(cluster.node, 'claim', id);
+    });
+  }
+
+  /** The newest offer from which a VM of this node may start. */
+  async loanFor(id: string, config: VmConfig, cluster: Cluster): Promise<Loan | undefined> {
+    const { shared } = this.#files;
+    const offers = cluster.isQuorate ? await this.#find(cluster.nodes, 'offer', id) : [];
+    const epochOf = ({ content }: Found) => content?.view.epoch ?? -1;
+    const [newest] = offers.sort((a, b) => epochOf(b) - epochOf(a));
+    const offer = newest?.content;
+    if (!offer || (offer.vmid !== config.vmid && this.#hasCopy(config, cluster))) return undefined;
+    const claim = async () => {
+      await shared.write(cluster.node, 'claim', id, formatOffer({ ...offer, vmid: config.vmid }));
+      if (isSameOffer(offer, parseOffer(await shared.read(newest.node, 'offer', id)))) return;
+      throw new Error(
+        `The service is unreachable, and ${newest.node} has just changed the addresses of this VM. Start it again`,
+      );
+    };
+    return { view: offer.view, claim };
+  }
+
+  /** The VMIDs with this UUID that have started from an offer on other nodes. The service may not know of those starts. */
+  async claimants(id: string, cluster: Membership): Promise<string[]> {
+    return (await this.#find(othersOf(cluster), 'claim', id)).flatMap(({ content }) => content?.vmid ?? []);
+  }
+
+  /** Whether a VM has started from an offer on this node. */
+  async hasClaimed(id: string, vmid: string, { node }: Membership): Promise<boolean> {
+    const [claim] = await this.#find([node], 'claim', id);
+    return claim?.content?.vmid === vmid && this.#agent.get(id)?.isBorrowed === true;
+  }
+
+  /** Keeps the other VMs with this UUID from starting from an offer. */
+  async withdrawFromTwins(id: string, vmid: string, { nodes }: Membership): Promise<void> {
+    for (const { node, content } of await this.#find(nodes, 'offer', id))
+      if (content?.vmid !== vmid) await this.#files.shared.remove(node, 'offer', id);
+  }
+
+  async withdraw(id: string, lost: readonly Place[]): Promise<void> {
+    const { shared } = this.#files;
+    const cluster = await this.#files.membership();
+    if (!cluster.isQuorate) throw new Error(NO_QUORUM);
+    const hasLost = ({ content }: Found) => lost.some((place) => !content || includes(content.view.dhcp, place));
+    if ((await this.#find([cluster.node], 'offer', id)).some(hasLost)) {
+      await shared.remove(cluster.node, 'offer', id);
+      this.#offers.delete(id);
+    }
+    const others = othersOf(cluster);
+    const foreign = [...(await this.#find(others, 'offer', id)), ...(await this.#find(others, 'claim', id))];
+    if (foreign.length === 0) return;
+    // This node may have inherited the hold from a dead peer.
+    await this.#agent.report();
+    for (const { node, kind } of this.#abandoned(cluster)) await shared.remove(node, kind, id);
+    const claim = (await this.#find(others, 'claim', id)).find(hasLost);
+    if (!claim) return;
+    const host = this.#hostOf(claim.node, cluster);
+    throw new Error(
+      `Its addresses stay held until ${host}, which has started it without the service, reports that start. ` +
+        `If that host is off for good, run ippool host declare-dead ${shellWord(host)}`,
+    );
+  }
+
+  async #publish(record: VmRecord, current: string | undefined, { node, nodes }: Membership): Promise<void> {
+    const { shared } = this.#files;
+    const { id } = record;
+    const { host } = this.#agent.settings;
+    const exists = this.#offers.has(id);
+    const before = this.#offers.get(id) ?? (exists ? parseOffer(await shared.read(node, 'offer', id)) : undefined);
+    const vmid = current ?? before?.vmid;
+    // A service that does not know the peers of this host would free its offered addresses when it is declared dead.
+    const isWanted = nodes.length > 1 && this.#states?.[host] === 'active' && vmid !== undefined;
+    const offer = isWanted ? offerOf(record, vmid, host) : undefined;
+    if (offer) {
+      if (!isSameOffer(offer, before)) await shared.write(node, 'offer', id, formatOffer(offer));
+      this.#offers.set(id, offer);
+    } else if (this.#offers.delete(id)) await shared.remove(node, 'offer', id);
+  }
+
+  /** The files that no agent maintains. A claim stays until its node is declared dead, because the guest may be running. */
+  #abandoned(cluster: Membership): { node: string; kind: Kind }[] {
+    const kinds = { active: [], inactive: ['offer'], dead: ['offer', 'claim'] } as const;
+    return othersOf(cluster).flatMap((node) =>
+      kinds[this.#states?.[this.#hostOf(node, cluster)] ?? 'active'].map((kind) => ({ node, kind })),
+    );
+  }
+
+  async #find(nodes: readonly string[], kind: Kind, id: string): Promise<Found[]> {
+    const found: Found[] = [];
+    // An edited configuration can have any text as its UUID, which must not become a path.
+    for (const node of isUuid(id) ? nodes : []) {
+      const text = await this.#files.shared.read(node, kind, id);
+      if (text !== undefined) found.push({ node, content: parseOffer(text) });
+    }
+    return found;
+  }
+
+  /** Whether another VM has the UUID or a MAC of this one. */
+  #hasCopy(config: VmConfig, { vms }: Cluster): boolean {
+    const marksOf = ({ options }: VmConfig) => [
+      uuidOf(options),
+      ...boundNics(options, this.#agent.settings.bindings).map(({ mac }) => mac),
+    ];
+    const marks = marksOf(config);
+    return vms.some((other) => other.vmid !== config.vmid && marksOf(other).some((mark) => marks.includes(mark)));
+  }
+
+  #hostOf(node: string, cluster: Membership): string {
+    return hostOf(node, cluster, this.#agent.settings);
+  }
+}
+
+function othersOf({ node, nodes }: Membership): string[] {
+  return nodes.filter((each) => each !== node);
+}

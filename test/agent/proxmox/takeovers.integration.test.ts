@@ -1,0 +1,265 @@
+// The agents of three Proxmox nodes in this process, with a real service and shared files. The tests run each pass themselves.
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
+import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
+import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { startLan } from '../service.ts';
+import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
+import { Root } from './root.ts';
+
+const IP = '10.9.0.2';
+const UUID = 'abcdef00-0000-4000-8000-000000000001';
+const OTHER_UUID = 'abcdef00-0000-4000-8000-000000000002';
+const NEEDS_SERVICE = /Without the service/;
+
+class Node {
+  readonly host: Hypervisor;
+  readonly root: Root;
+  hooks!: HookCalls;
+
+  constructor(host: Hypervisor, root: Root) {
+    [this.host, this.root] = [host, root];
+  }
+
+  /** Restarts the agent with or without the service. */
+  async restart(how: 'reconnect' | 'cutOff'): Promise<void> {
+    await this.host[how]();
+    this.hooks = new HookCalls(this.host.agent, this.root.files);
+    await this.pass();
+  }
+
+  pass(): Promise<string[]> {
+    return new Reconciler(this.host.agent, this.hooks, this.root.files).pass();
+  }
+
+  /** Starts a VM as Proxmox does. @returns the addresses that dnsmasq serves then */
+  async start(vmid = 100): Promise<string[]> {
+    const cluster = await this.root.files.cluster();
+    const guest = this.hooks.guestOf(
+      cluster.vms.find((vm) => vm.vmid === String(vmid))!,
+      cluster,
+    )!;
+    await this.hooks.preStart(guest, cluster);
+    this.root.run(vmid, `uuid=${guest.id}`);
+    await this.hooks.settle(guest);
+    return this.served;
+  }
+
+  get served(): string[] {
+    return this.host.lines('dhcp').flatMap((line) => /10\.9\.0\.\d+/.exec(line) ?? []);
+  }
+
+  async has(kind: 'offer' | 'claim'): Promise<boolean> {
+    return (await this.root.files.shared.list(this.host.settings.host, kind)).includes(UUID);
+  }
+}
+
+/** VM 100 runs on pve1 with {@link IP}. */
+async function startCluster(t: TestContext) {
+  const { url, admin, tokenOf } = await startLan(t);
+  const nodes: Node[] = [];
+  for (const name of ['pve1', 'pve2', 'pve3']) {
+    const host = new Hypervisor(t, name, url, {
+      token: await tokenOf(name),
+      hasHypervisor: true,
+      dnsmasqOf: withoutProcess,
+    });
+    Object.assign(host.settings, { hypervisor: 'proxmox' });
+    nodes.push(new Node(host, new Root(t, name, nodes[0]?.root)));
+  }
+  const [pve1, pve2, pve3] = nodes as [Node, Node, Node];
+  const place = (node: string, vmid = 100, uuid = UUID) => {
+    const config = `hookscript: ${HOOKSCRIPT}\nname: web\nnet0: virtio=${macOf(1)},bridge=br0\nsmbios1: uuid=${uuid}\n`;
+    for (const { root } of nodes) root.define(vmid, config, node);
+  };
+  place('pve1');
+  for (const node of nodes) await node.restart('reconnect');
+  await pve1.start();
+  /** pve1 fails, pve2 loses the service, and HA moves the file. */
+  const fail = async () => {
+    await pve1.host.stop();
+    pve1.root.stop(100);
+    await pve2.restart('cutOff');
+    place('pve2');
+  };
+  const takeAddress = () => admin.allocations.create({ network: 'lan', vm_id: 'other', ip: IP });
+  return { pve1, pve2, pve3, admin, place, fail, takeAddress };
+}
+
+describe('a Proxmox node without the service', () => {
+  it('starts the VM of a failed node with its address, and tells the service later', async (t) => {
+    const { pve1, pve2, admin, fail } = await startCluster(t);
+    await fail();
+    assert.deepEqual(await pve2.start(), [IP]);
+    await pve2.restart('reconnect');
+    assert.equal((await admin.vms.get(UUID)).host, 'pve2');
+    assert.deepEqual([pve2.served, await pve2.has('offer'), await pve2.has('claim')], [[IP], true, false]);
+    await pve1.restart('reconnect');
+    await eventually(async () => assert.equal((await admin.hosts.get('pve1')).held_addresses, 0));
+    assert.equal(await pve1.has('offer'), false);
+  });
+
+  it('starts it again on a third node, and on the first, during the same outage', async (t) => {
+    const { pve1, pve2, pve3, admin, fail, place } = await startCluster(t);
+    await fail();
+    await pve2.start();
+    for (const [from, to] of [
+      [pve2, pve3],
+      [pve3, pve1],
+    ] as const) {
+      await to.restart('cutOff');
+      from.root.stop(100);
+      place(to.host.settings.host);
+      assert.deepEqual(await to.start(), [IP]);
+    }
+    for (const node of [pve1, pve2, pve3]) await node.restart('reconnect');
+    assert.equal((await admin.vms.get(UUID)).host, 'pve1');
+    assert.deepEqual([pve2.served, await pve2.has('claim')], [[], false]);
+  });
+
+  it('needs quorum', async (t) => {
+    const { pve2, fail } = await startCluster(t);
+    await fail();
+    pve2.root.setQuorum(false);
+    await assert.rejects(pve2.start(), NEEDS_SERVICE);
+    pve2.root.setQuorum(true);
+  });
+
+  for (const [shared, uuid] of [
+    ['UUID', UUID],
+    ['MAC', OTHER_UUID],
+  ]) {
+    it(`starts only the VMID on record if two files share a ${shared}`, async (t) => {
+      const { pve2, pve3, admin, fail, place } = await startCluster(t);
+      await fail();
+      await pve3.restart('cutOff');
+      place('pve3', 110, uuid);
+      await assert.rejects(pve3.start(110), NEEDS_SERVICE);
+      assert.deepEqual(await pve2.start(), [IP]);
+      await pve2.restart('reconnect');
+      assert.equal((await admin.vms.get(UUID)).host, 'pve2');
+    });
+  }
+
+  it('keeps a copy from starting on the node that the service still names', async (t) => {
+    const { pve1, pve2, fail, place } = await startCluster(t);
+    await fail();
+    await pve2.start();
+    place('pve1', 110);
+    await pve1.restart('reconnect');
+    await assert.rejects(pve1.start(110), /VM 100 on pve2 has the same UUID/);
+  });
+
+  it('never starts a VM with an expiring address', async (t) => {
+    const { pve1, pve2, admin, fail } = await startCluster(t);
+    await admin.allocations.create({ network: 'lan', vm_id: UUID, nic: 'eth0', ttl: 3600 });
+    await pve1.restart('reconnect');
+    await fail();
+    await assert.rejects(pve2.start(), NEEDS_SERVICE);
+  });
+
+  it('leaves out a floating address', async (t) => {
+    const { pve1, pve2, admin, fail } = await startCluster(t);
+    await admin.allocations.create({
+      network: 'lan',
+      vm_id: UUID,
+      nic: 'vip',
+      mac: macOf(9),
+      ip: '10.9.0.6',
+      floating: true,
+    });
+    await pve1.restart('reconnect');
+    assert.match(JSON.stringify(pve1.host.agent.get(UUID)?.vm), /10\.9\.0\.6/);
+    assert.doesNotMatch(String(await pve1.root.files.shared.read('pve1', 'offer', UUID)), /10\.9\.0\.6/);
+    await fail();
+    assert.deepEqual(await pve2.start(), [IP]);
+  });
+
+  it('ignores a damaged offer', async (t) => {
+    const { pve2, fail } = await startCluster(t);
+    await fail();
+    pve2.root.write(`etc/pve/nodes/pve1/ippool/${UUID}.offer`, '{"version":1,"vmid":"100","view":{}}');
+    await assert.rejects(pve2.start(), NEEDS_SERVICE);
+  });
+
+  it('does not start from an offer that is withdrawn just before its claim', async (t) => {
+    const { pve2, fail } = await startCluster(t);
+    await fail();
+    const { shared } = pve2.root.files;
+    const write = shared.write.bind(shared);
+    shared.write = (...file) => shared.remove('pve1', 'offer', UUID).then(() => write(...file));
+    await assert.rejects(pve2.start(), /pve1 has just changed the addresses/);
+    await pve2.pass();
+    assert.deepEqual([pve2.served, await pve2.has('claim')], [[], false]);
+  });
+});
+
+describe('an offered address', () => {
+  it('is not written again at a restart of its VM or its agent', async (t) => {
+    const { pve1 } = await startCluster(t);
+    const write = t.mock.method(pve1.root.files.shared, 'write');
+    pve1.root.stop(100);
+    await pve1.restart('reconnect');
+    await pve1.start();
+    await pve1.pass();
+    assert.deepEqual([await pve1.has('offer'), write.mock.callCount()], [true, 0]);
+  });
+
+  it('is reported if it cannot be written, and its VM still starts', async (t) => {
+    const { pve1 } = await startCluster(t);
+    pve1.root.remove(`etc/pve/nodes/pve1/ippool/${UUID}.offer`);
+    pve1.root.write(`etc/pve/nodes/pve1/ippool/${UUID}.offer.tmp/obstacle`, '');
+    assert.match(String(await pve1.pass()), /Cannot write .*failover/);
+    assert.deepEqual(await pve1.start(), [IP]);
+  });
+
+  it('is withdrawn before its release is confirmed', async (t) => {
+    const { pve1, admin, takeAddress } = await startCluster(t);
+    pve1.root.stop(100);
+    await pve1.pass();
+    await admin.vms.delete(UUID);
+    await eventually(takeAddress);
+    assert.equal(await pve1.has('offer'), false);
+  });
+
+  it('stays held while another node runs its VM without the knowledge of the service', async (t) => {
+    const { pve1, pve2, admin, fail, takeAddress } = await startCluster(t);
+    await fail();
+    await pve2.start();
+    await admin.vms.delete(UUID);
+    await pve1.restart('reconnect');
+    await pve1.host.agent.reconcile(UUID);
+    await assert.rejects(takeAddress(), { code: 'address_reserved' });
+    assert.match(String(pve1.host.agent.status().problems), /ippool host declare-dead pve2/);
+    pve2.root.stop(100);
+    await pve2.pass();
+    await pve1.host.agent.reconcile(UUID);
+    await takeAddress();
+  });
+
+  for (const when of ['before', 'after']) {
+    it(`stays held until it is withdrawn, if it is released ${when} its node is declared dead`, async (t) => {
+      const { pve1, pve2, pve3, admin, fail, takeAddress } = await startCluster(t);
+      await fail();
+      if (when === 'before') await admin.vms.delete(UUID);
+      await admin.hosts.declareDead('pve1', { force: true });
+      if (when === 'after') await admin.vms.delete(UUID);
+      await assert.rejects(takeAddress(), { code: 'address_reserved' });
+      for (const node of [pve2, pve3]) await node.restart('reconnect');
+      await eventually(async () => {
+        for (const node of [pve2, pve3]) await node.pass();
+        await takeAddress();
+      });
+      assert.equal(await pve1.has('offer'), false);
+    });
+  }
+
+  it('is withdrawn by a peer if its node goes back to an agent that reports no peers', async (t) => {
+    const { pve1, pve2, admin } = await startCluster(t);
+    await pve1.host.stop();
+    await admin.hosts.report('pve1', { bindings: [{ networks: ['lan'] }] });
+    await pve2.restart('reconnect');
+    assert.equal(await pve1.has('offer'), false);
+  });
+});
