@@ -51,6 +51,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
         ...clusterAttention(summary),
         ...hostAttention(hosts),
         ...(await deadHostAttention(service, hosts)),
+        ...(await unknownHostAttention(service, hosts)),
         ...networkAttention(summary),
       ]
     : [];
@@ -99,6 +100,38 @@ async function deadHostAttention({ vms }: Client, hosts: readonly Host[]): Promi
     found.push({ kind: 'vms_on_dead_host', problem: `VMs are left on the dead host ${name}`, command });
   }
   return found;
+}
+
+/** A VM that is assigned to a misspelled host starts nowhere. Hosts without an agent are normal in networks that no agent serves. */
+async function unknownHostAttention(client: Client, hosts: readonly Host[]): Promise<Attention[]> {
+  const living = hosts.filter(({ status }) => status !== 'dead');
+  const served = new Set(living.flatMap(({ networks }) => networks.map(({ id }) => id)));
+  const labelOf = (name: string) => name.toLowerCase().replace(/\..*/, '');
+  const found: Attention[] = [];
+  for (const name of served.size > 0 ? await hostsWithoutAgent(client) : []) {
+    const { rows } = await client.vms.page({ host: name }, { limit: 100 });
+    const addresses = rows.flatMap(({ nics }) => nics.flatMap((nic) => nic.addresses));
+    if (!addresses.some(({ network_id }) => served.has(network_id))) continue;
+    const [meant, another] = living.filter((host) => labelOf(host.name) === labelOf(name));
+    const command =
+      meant && !another
+        ? `ippool vm move --from ${shellWord(name)} --to ${shellWord(meant.name)} --force`
+        : `ippool vm list --host ${shellWord(name)}`;
+    const problem = `VMs are assigned to the host ${name}, but no agent has registered under that name`;
+    found.push({ kind: 'vms_on_unknown_host', problem, command });
+  }
+  return found;
+}
+
+/** The hosts that only VMs name. An older service does not count VMs. */
+async function hostsWithoutAgent(client: Client): Promise<string[]> {
+  try {
+    const { vms } = await client.summary({ vms: true });
+    return vms?.hosts.filter(({ status }) => status === null).map(({ name }) => name) ?? [];
+  } catch (error) {
+    if (error instanceof ApiError && error.code === 'invalid_request') return [];
+    throw error;
+  }
 }
 
 function whyHidden(refusal: ApiError | undefined): string {

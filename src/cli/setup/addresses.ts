@@ -1,5 +1,8 @@
 import type { Client, Network, NetworkAllocation } from '../../client/client.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { newNicName } from '../../pool/nic-name.ts';
+import { isUuid } from '../../pool/uuid.ts';
+import { shellWord } from '../../shell-quote.ts';
 import { keptPoolsStep } from './kept-pools.ts';
 import { findNetwork, isInRanges } from './networks.ts';
 import type { Segment } from './record.ts';
@@ -63,6 +66,12 @@ export async function adoptionSteps(
       const { id, name, mac } = address.vm;
       const holder = kept.find((allocation) => allocation.ip === ip || allocation.mac === mac);
       if (holder?.vm_id === id && holder.mac === mac) continue;
+      // The first start links an imported address by its MAC.
+      if (holder?.ip === ip && holder.mac === mac && !isUuid(holder.vm_id ?? '') && (holder.linked_uuid ?? id) === id) {
+        const advice = otherHostAdvice(name, holder, host);
+        if (advice === undefined) continue;
+        throw refusal(advice);
+      }
       if (holder)
         throw refusal(
           `${name} uses ${ip} and the MAC ${mac}, but ippool has allocated ${holder.ip} with the MAC ${holder.mac ?? 'none'} to ${holder.vm_id ?? 'no VM'}. If that allocation is out of date, release it with: ippool release ${holder.ip} --vrf ${vrf}`,
@@ -73,6 +82,14 @@ export async function adoptionSteps(
     }
   }
   return [...releases, ...steps];
+}
+
+/** What to do about a VM of this host whose allocation names another host. Undefined if it does not. */
+export function otherHostAdvice(name: string, allocation: NetworkAllocation, host: string): string | undefined {
+  const { vm_id, vrf, host: entered, migrating_to } = allocation;
+  if (!vm_id || entered === undefined || [entered, migrating_to].includes(host)) return undefined;
+  const words = [vm_id, '--to', host, '--force', ...(vrf === DEFAULT_VRF ? [] : ['--vrf', vrf])];
+  return `ippool has ${name} on the host ${entered}, so it cannot start on ${host}. If it belongs here, run: ippool vm move ${words.map(shellWord).join(' ')}`;
 }
 
 /** As the service names the NICs that an agent declares: the name that has this MAC, or else the first free `ethN`. */

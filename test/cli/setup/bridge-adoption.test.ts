@@ -124,6 +124,15 @@ describe('adoption on a bridge', () => {
     assert.equal(await site.allocate('uuid-1'), ip(102));
   });
 
+  it('reports a stopped VM that was entered for another host, unless it is seen running', async (t) => {
+    const site = await start(t);
+    await site.import(`VM,IP,MAC,Hypervisor\nshop,${ip(11)},${mac(1)},HV2`);
+    const notes = async (host: string, neighbors = []) =>
+      (await site.adopt([vm(1, { isRunning: false })], neighbors, { 'dry-run': true }, { host })).notes;
+    assert.match(await notes('hv2'), /vm1 on the host HV2.*ippool vm move shop --to hv2 --force$/);
+    assert.deepEqual([await notes('HV2'), await notes('hv2', [seen(1, 11)])], ['', '']);
+  });
+
   it('names the settings that an existing network lacks', () => {
     const segment = { ...SEGMENT, networks: [{ cidr: '10.6.0.0/24', gateway: ip(1), domain: 'vm.test' }] };
     const network = { kind: 'network', id: 'net-1', cidr: '10.6.0.0/24', vrf: 'default', gateway: null };
@@ -205,6 +214,18 @@ describe('adoption on a bridge', () => {
 });
 
 describe('adoption of a libvirt network', () => {
+  it('leaves imported addresses to be linked by their MACs, unless they name another host', async (t) => {
+    const site = await start(t);
+    const rows = [`shop,${ip(11)},${mac(1)},hv1`, `,${ip(12)},${mac(2)},`];
+    await site.import(`VM,IP,MAC,Hypervisor\n${rows.join('\n')}`);
+    const used = [1, 2].map((n) => ({ ip: ip(10 + n), vm: { id: `uuid-${n}`, name: `vm${n}`, mac: mac(n) } }));
+    const segment = { ...SEGMENT, networks: [{ cidr: '10.6.0.0/24' }] };
+    const stepsOn = async (host: string) =>
+      adoptionSteps(segment, used, { client: site.client, host, networks: await site.client.networks.list() });
+    assert.deepEqual(await stepsOn('hv1'), []);
+    await assert.rejects(stepsOn('hv2'), /ippool vm move shop --to hv2 --force/);
+  });
+
   it('keeps a static host outside the range of DHCP', async (t) => {
     const { client, held, allocate } = await start(t);
     await client.networks.update('default', { ranges: [RANGE] });

@@ -14,7 +14,16 @@ import { withConflicts } from './conflicts.ts';
 import { type Clue, type ExistingVm, fileClues, neighborClues } from './evidence.ts';
 import { findAddresses, type Finding } from './findings.ts';
 import { sweepBridge } from './neighbors.ts';
-import { type AdoptionRow, conflictError, namesOf, notesOf, printFindings, rowOf, settingsNotes } from './report.ts';
+import {
+  type AdoptionRow,
+  conflictError,
+  namesOf,
+  notesOf,
+  otherHostNotes,
+  printFindings,
+  rowOf,
+  settingsNotes,
+} from './report.ts';
 import { type Site, Subnet } from './subnet.ts';
 
 /** How many guests are asked at once. Each question starts a process, and may wait for some seconds. */
@@ -109,7 +118,11 @@ export class Adoption {
     ];
     return {
       steps: steps.map(withTokenAdvice),
-      notes: [...notesOf(findings, kept, clients), ...(isServed ? [] : settingsNotes(segment, site))],
+      notes: [
+        ...notesOf(findings, kept, clients),
+        ...otherHostNotes(kept, site.host),
+        ...(isServed ? [] : settingsNotes(segment, site)),
+      ],
     };
   }
 

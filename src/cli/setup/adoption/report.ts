@@ -2,6 +2,7 @@ import { PoolError } from '../../../errors.ts';
 import { type Output, plural } from '../../output/output.ts';
 import { printTable } from '../../output/print-table.ts';
 import type { Listed } from '../../output/table.ts';
+import { otherHostAdvice } from '../addresses.ts';
 import { findNetwork } from '../networks.ts';
 import type { Segment } from '../record.ts';
 import type { Clue } from './evidence.ts';
@@ -77,6 +78,14 @@ export function notesOf(findings: readonly Finding[], kept: readonly Finding[], 
     );
   }
   return notes;
+}
+
+/** A stopped VM may be the leftover of a migration, so another host is no conflict. If its address answers, it does run elsewhere. */
+export function otherHostNotes(kept: readonly Finding[], host: string): string[] {
+  const notes = kept.flatMap(({ vm, recorded, sources }) =>
+    recorded && !sources.includes('neighbor') ? (otherHostAdvice(vm.name, recorded, host) ?? []) : [],
+  );
+  return [...new Set(notes)];
 }
 
 export function namesOf(findings: readonly Finding[]): string {
