@@ -7,6 +7,7 @@ import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import { type AttributesSpec, merge } from '../../pool/decide/update.ts';
+import { hasStarted } from '../../pool/epoch.ts';
 import { allocationOf } from '../../pool/event-records.ts';
 import type { Origin, Owner, PoolEvent, ReservationAdded } from '../../pool/events.ts';
 import { guestIdOf } from '../../pool/link.ts';
@@ -21,7 +22,7 @@ import type { Quotas } from '../core/quotas.ts';
 import type { Scope } from '../core/scope.ts';
 import { decideReallocation } from './reallocation.ts';
 import type { Realms } from './realms.ts';
-import { epochOf, isLinked, type Vm, type VmFinder } from './vm.ts';
+import { isLinked, type Vm, type VmFinder } from './vm.ts';
 
 /** A new address for an allocation. */
 export interface Replacement {
@@ -106,7 +107,7 @@ export class Replacer {
     const own = finder
       .ofGuest(scope, guestIdOf(allocation))
       .filter((each) => realms.keyOf(each.network) === realms.keyOf(network));
-    return agents.protects(network, allocation) && (epochOf(own) > 0 || own.some(isLinked));
+    return agents.protects(network, allocation) && (hasStarted(own) || own.some(isLinked));
   }
 
   #refuseIrreplaceable({ old, field }: Replacement): void {

@@ -1,4 +1,5 @@
 // Finds the refused starts of a VM.
+import { hasStarted } from '../../pool/epoch.ts';
 import { isSameHost } from '../../pool/normalize.ts';
 import { foldVm } from '../../pool/uuid.ts';
 import type { RefusedStart } from '../../system/hosts/guests.ts';
@@ -17,7 +18,7 @@ export interface Refusal extends RefusedStart {
 export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): Refusal | undefined {
   const ids = [vm.id, vm.linkedUuid ?? vm.id].map(foldVm);
   const addresses = vm.nics.flatMap((nic) => nic.addresses);
-  const hasDomain = addresses.some(({ allocation }) => allocation.attributes.epoch !== undefined);
+  const hasDomain = hasStarted(addresses);
   const matches = (host: string, { vm_id, macs }: RefusedStart) => {
     const hasId = ids.includes(vm_id);
     const hasMac = () =>
