@@ -5,6 +5,7 @@ import { currentEpochOf, type HostsClient } from '../client/hosts.ts';
 import type { Log } from '../dnsmasq/keeper.ts';
 import { PoolError } from '../errors.ts';
 import { nearestHostName } from '../net/host-name.ts';
+import { newNicName } from '../pool/nic-name.ts';
 import { backoffMs, retry, within } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
 import { onlyGuarded, withEntries } from './entries.ts';
@@ -206,7 +207,7 @@ export class Starts {
       reason,
       ...(force && { force }),
       ...(hostname !== undefined && { hostname }),
-      nics: reason === 'attach' ? withSpareNames(this.#nicsOf(vm), before) : this.#nicsOf(vm),
+      nics: reason === 'attach' ? withNamesForOlderService(this.#nicsOf(vm), before) : this.#nicsOf(vm),
     };
     const ask = (isLate?: () => boolean) =>
       this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request, isLate)));
@@ -315,14 +316,18 @@ export class Starts {
   }
 }
 
-/** If the pool has released a NIC that the guest still has, a new NIC would otherwise get its name, and with that its held address. */
-function withSpareNames(nics: HostVmRequest['nics'], { dhcp }: VmRecord): HostVmRequest['nics'] {
+/**
+ * The service names the NICs, but before version 0.3.0 it gives a new NIC the name of a released one that the guest still has, and with
+ * that its held address. So the agent asks for the name that a newer service chooses by itself.
+ */
+function withNamesForOlderService(nics: HostVmRequest['nics'], { dhcp }: VmRecord): HostVmRequest['nics'] {
   if (!dhcp.some(({ isTaken }) => isTaken)) return nics;
-  const names = Array.from({ length: dhcp.length + nics.length }, (_, number) => `eth${number}`);
-  const spare = names.filter((name) => !dhcp.some(({ nic }) => nic === name));
+  const taken = new Set(dhcp.map(({ nic }) => nic));
   return nics.map((nic) => {
-    const name = dhcp.some(({ mac }) => mac === nic.mac) ? undefined : spare.shift();
-    return name === undefined ? nic : { ...nic, name };
+    if (dhcp.some(({ mac }) => mac === nic.mac)) return nic;
+    const name = newNicName((each) => taken.has(each));
+    taken.add(name);
+    return { ...nic, name };
   });
 }
 
