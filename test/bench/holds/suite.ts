@@ -21,7 +21,7 @@ type Row = Readonly<Record<'count' | (typeof STEPS)[number], number>>;
 export const holds: Suite<readonly [Row, Row]> = {
   async measure({ folder, quick }, progress) {
     const servers = new Servers(folder);
-    const count = quick ? 100 : 2000;
+    const count = quick ? 100 : 800;
     try {
       progress(`${count} holds, then ten times as many`);
       return [await measure(servers, count), await measure(servers, 10 * count)];
@@ -61,7 +61,7 @@ async function measure(servers: Servers, count: number): Promise<Row> {
     await client.allocations.bulk({ atomic: true, requests });
   }
   const populated = await cpu();
-  for (const { requests } of hosts) await Promise.all(requests.map(({ vm_id }) => client.vms.delete(vm_id)));
+  for (const { requests } of hosts) for (const { vm_id } of requests) await client.vms.delete(vm_id);
   const add = (await cpu()) - populated;
 
   await server.kill();
