@@ -11,6 +11,7 @@ import { isSameVm } from './normalize.ts';
  *     linked_uuid  6f1c…        the guest ID, as in the requests of agents, in feeds, and in holds
  *
  * To a host, the start of a link looks like an allocation, and its end like a release. service/hosts/linking.ts decides when to link.
+ * Code about hosts and holds must read {@link guestIdOf} instead of `vm_id`.
  */
 
 /** The ID by which hosts know the VM of an allocation. */
