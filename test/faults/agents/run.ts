@@ -15,8 +15,11 @@ const TICK_MS = 500;
 /** Longer than the grace period of missing domains, and than a lease of one hour; milliseconds. */
 const LONG_PAUSES_MS = [660_000, 660_000, 660_000, 4_000_000];
 
+/** What happens in a seed. */
+export type Play = (stage: Stage, routes: Routes) => Promise<void>;
+
 /** Runs one seed. Seeds cannot run at the same time, because each takes over the timers of the process. */
-export async function runSeed(seed: number, routes: Routes): Promise<Stage> {
+export async function runSeed(seed: number, routes: Routes, play: Play = playLibvirt): Promise<Stage> {
   const stage = new Stage(seed);
   const patches = new Patches();
   const onRejection = (error: Error) => stage.fail('crash', `Unhandled rejection: ${error.stack}`);
@@ -29,7 +32,7 @@ export async function runSeed(seed: number, routes: Routes): Promise<Stage> {
   try {
     await stage.time.run(async () => {
       let isOver = false;
-      stage.spawn(play(new Site(stage, routes)).then(() => (isOver = true)));
+      stage.spawn(play(stage, routes).then(() => (isOver = true)));
       // It ends between two whole milliseconds; see Service.crash.
       await stage.time.pass(0.25);
       while (!isOver && !stage.failure) await stage.time.pass(TICK_MS);
@@ -52,8 +55,9 @@ function anyOf(signals: readonly AbortSignal[]): AbortSignal {
   return any.signal;
 }
 
-async function play(site: Site): Promise<void> {
-  const { stage, service, profile } = site;
+async function playLibvirt(stage: Stage, routes: Routes): Promise<void> {
+  const site = new Site(stage, routes);
+  const { service, profile } = site;
   const checks = new Checks(site);
   await stage.wait(1);
   await site.open();

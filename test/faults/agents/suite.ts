@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { UUID_PREFIX } from './profile.ts';
-import { runSeed } from './run.ts';
+import { type Play, runSeed } from './run.ts';
 import { Routes } from './service/routes.ts';
 import type { Line, Stage } from './stage.ts';
 
@@ -18,17 +18,18 @@ interface Summary {
 interface Range {
   readonly first: number;
   readonly last: number;
+  readonly play?: Play | undefined;
   /** `full` is printed for every seed, and `short` for each that fails. */
   readonly trace: 'none' | 'short' | 'full';
   readonly print: (text: string) => void;
 }
 
 /** Goes on after a seed fails. */
-export async function runRange({ first, last, trace, print }: Range): Promise<Summary> {
+export async function runRange({ first, last, play, trace, print }: Range): Promise<Summary> {
   const routes = new Routes();
   const { failures, counts }: Summary = { failures: new Map(), counts: new Map() };
   for (let seed = first, failed = 0; seed <= last; seed++) {
-    const stage = await runSeed(seed, routes);
+    const stage = await runSeed(seed, routes, play);
     const { failure } = stage;
     for (const [what, count] of stage.counts) counts.set(what, (counts.get(what) ?? 0) + count);
     if (trace === 'full') print(stage.lines.map(format).join('\n'));
@@ -45,9 +46,15 @@ export async function runRange({ first, last, trace, print }: Range): Promise<Su
 }
 
 /** @returns how often each step had each outcome */
-export async function assertSeedsPass(first: number, last: number): Promise<Summary['counts']> {
+export async function assertSeedsPass(first: number, last: number, play?: Play): Promise<Summary['counts']> {
   const printed: string[] = [];
-  const { failures, counts } = await runRange({ first, last, trace: 'short', print: (text) => printed.push(text) });
+  const { failures, counts } = await runRange({
+    first,
+    last,
+    play,
+    trace: 'short',
+    print: (text) => printed.push(text),
+  });
   assert.equal(failures.size, 0, printed.join('\n'));
   return counts;
 }

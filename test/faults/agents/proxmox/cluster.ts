@@ -1,0 +1,105 @@
+import { Client } from '../../../../src/client/client.ts';
+import { SERVER } from '../host/agent-run.ts';
+import { UUID_PREFIX } from '../profile.ts';
+import { Link } from '../service/link.ts';
+import type { Routes } from '../service/routes.ts';
+import { Service } from '../service/service.ts';
+import type { Stage } from '../stage.ts';
+import { Node } from './node.ts';
+import type { History } from './pmxcfs.ts';
+
+/** After this time without a fault, an agent has given up its lost requests and has connected again; milliseconds. */
+export const STEADY_MS = 35_000;
+/** How long a steady agent may take to follow a change; milliseconds. */
+const FOLLOW_MS = 5000;
+
+export interface Vm {
+  readonly name: string;
+  readonly vmid: string;
+  readonly uuid: string;
+  readonly mac: string;
+  /** The node that has its file. */
+  node: Node;
+  /** The address of its guest, which keeps it until it stops. */
+  ip?: string | undefined;
+  isStarting?: boolean;
+  /** Its address and host according to the stored log, and whether that host has had the time to offer the address. */
+  grant?: { readonly text: string; readonly since: number; isOffered?: boolean };
+}
+
+/** Everything that exists in one seed. */
+export class Cluster {
+  readonly stage: Stage;
+  readonly service: Service;
+  readonly admin: Client;
+  readonly history: History = [{ at: 0, files: new Map() }];
+  readonly nodes: readonly Node[];
+  readonly vms: readonly Vm[];
+
+  constructor(stage: Stage, routes: Routes) {
+    this.stage = stage;
+    this.service = new Service(stage, routes);
+    this.admin = new Client({ server: SERVER, fetch: new Link(stage, this.service, 'operator').fetchFor(undefined) });
+    this.nodes = ['pve1', 'pve2', 'pve3'].map((name) => new Node(this, name));
+    this.vms = [1, 2, 3].map((number) => ({
+      name: `vm${number}`,
+      vmid: `10${number}`,
+      uuid: `${UUID_PREFIX}${number}`,
+      mac: `52:54:00:00:0${number}:00`,
+      node: stage.random.pick(this.nodes),
+    }));
+    for (const vm of this.vms) this.move(vm, vm.node);
+  }
+
+  move(vm: Vm, node: Node): void {
+    vm.node = node;
+    node.replica.write(`${vm.vmid}.conf`, node.name);
+  }
+
+  /** Starts a VM, and judges a refusal. Its only causes are a lost quorum, and a missing service for an address that is not offered. */
+  async start(vm: Vm): Promise<void> {
+    const { stage } = this;
+    const { node, grant } = vm;
+    const [wasSteady, wasOffered, began] = [this.#isSteady(node), grant?.isOffered, stage.time.now];
+    const [stored] = this.service.ledger.grantsOf(vm.uuid);
+    const isFailover = stored && stored.host !== node.name && !node.link.isWorking;
+    stage.note('step', `START ${vm.name} on ${node.name}`);
+    try {
+      await node.start(vm);
+      stage.count(isFailover ? 'start: taken over without the service' : 'start: done');
+    } catch (error) {
+      this.check();
+      stage.count('start: refused');
+      const isOffered = wasOffered && vm.grant === grant && node.replica.isQuorate;
+      if (isOffered || (wasSteady && node.disturbedAt < began))
+        stage.fail('needless refusal', `${vm.name} on ${node.name}: ${(error as Error).message}`, vm.name);
+    }
+  }
+
+  /** What must hold at every moment. It also notes what {@link start} needs for its judgment. */
+  check(): void {
+    const {
+      stage,
+      service: { ledger },
+    } = this;
+    const { now } = stage.time;
+    for (const node of this.nodes)
+      if (!node.hooks || !node.link.isWorking || !node.replica.isQuorate) node.disturbedAt = now;
+    for (const vm of this.vms) {
+      const { name, uuid, ip } = vm;
+      const isProtected = [...ledger.grantsOf(uuid), ...ledger.holds].some(
+        (each) => each.ip === ip && each.vmId === uuid,
+      );
+      if (ip !== undefined && !isProtected) stage.fail('unprotected address', `${name} runs with ${ip}`, name, ip);
+      const [grant] = ledger.grantsOf(uuid);
+      const holder = this.nodes.find((node) => node.name === grant?.host && !ledger.isDead(node.name));
+      const text = `${grant?.ip} ${holder?.name}`;
+      if (vm.grant?.text !== text) vm.grant = { text, since: now };
+      if (holder && this.#isSteady(holder) && now - vm.grant.since > FOLLOW_MS) vm.grant.isOffered = true;
+    }
+  }
+
+  #isSteady({ disturbedAt }: Node): boolean {
+    return this.stage.time.now - disturbedAt > STEADY_MS;
+  }
+}

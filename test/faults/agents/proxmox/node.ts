@@ -1,0 +1,122 @@
+import { Agent } from '../../../../src/agent/agent.ts';
+import type { ProxmoxFiles } from '../../../../src/agent/proxmox/cluster.ts';
+import { HOOKSCRIPT, parseConfig } from '../../../../src/agent/proxmox/config.ts';
+import { HookCalls } from '../../../../src/agent/proxmox/hook-calls.ts';
+import { Reconciler } from '../../../../src/agent/proxmox/reconciler.ts';
+import { withDefaults } from '../../../../src/agent/settings.ts';
+import { Client } from '../../../../src/client/client.ts';
+import { SERVER } from '../host/agent-run.ts';
+import { Cache } from '../host/cache.ts';
+import { Dnsmasq } from '../host/dnsmasq.ts';
+import { Link } from '../service/link.ts';
+import { newProcess, type Process } from '../stage.ts';
+import type { Cluster, Vm } from './cluster.ts';
+import { Replica } from './pmxcfs.ts';
+
+/** A Proxmox node with the real agent. */
+export class Node {
+  readonly name: string;
+  readonly link: Link;
+  readonly replica: Replica;
+  readonly dnsmasq: Dnsmasq;
+  isOn = false;
+  /** It is off, and will stay off. */
+  isGone = false;
+  /** When its agent last lacked the service or the quorum; virtual milliseconds. */
+  disturbedAt = 0;
+  /** Undefined unless the agent answers. */
+  hooks: HookCalls | undefined;
+  readonly #cluster: Cluster;
+  readonly #cache = new Cache();
+  #process: Process | undefined;
+
+  constructor(cluster: Cluster, name: string) {
+    const { stage, service, history } = cluster;
+    this.#cluster = cluster;
+    this.name = name;
+    this.link = new Link(stage, service, name);
+    this.replica = new Replica(stage, history);
+    this.dnsmasq = new Dnsmasq(stage, name);
+  }
+
+  /** Starts whatever is not running. */
+  boot(): void {
+    if (this.isGone || this.#process) return;
+    this.isOn = true;
+    this.#process = newProcess();
+    this.#cluster.stage.spawn(this.#runAgent(this.#process));
+  }
+
+  crashAgent(): void {
+    if (this.#process) this.#process.isKilled = true;
+    [this.#process, this.hooks] = [undefined, undefined];
+    this.link.closeFeeds();
+    for (const vm of this.#vms) vm.isStarting = false;
+  }
+
+  powerOff(): void {
+    this.isOn = false;
+    this.crashAgent();
+    for (const vm of this.#vms) vm.ip = undefined;
+  }
+
+  /** As `qm start`. It never ends if the agent crashes. @throws Error if the hookscript refuses */
+  async start(vm: Vm): Promise<void> {
+    const [hooks, cluster] = [this.hooks!, this.#read()];
+    const guest = hooks.guestOf(
+      cluster.vms.find(({ vmid }) => vmid === vm.vmid)!,
+      cluster,
+    )!;
+    vm.isStarting = true;
+    try {
+      await hooks.preStart(guest, cluster);
+      vm.ip = this.dnsmasq.entryOf(vm.mac)?.ip ?? 'no address';
+      await hooks.settle(guest);
+    } finally {
+      vm.isStarting = false;
+    }
+  }
+
+  get #vms(): Vm[] {
+    return this.#cluster.vms.filter(({ node }) => node === this);
+  }
+
+  #read() {
+    const { files, isQuorate } = this.replica;
+    const vms = this.#cluster.vms.flatMap(({ vmid, uuid, mac }) => {
+      const node = files.get(`${vmid}.conf`);
+      const text = `hookscript: ${HOOKSCRIPT}\nnet0: virtio=${mac},bridge=vmbr0\nsmbios1: uuid=${uuid}\n`;
+      return node === undefined ? [] : { vmid, node, ...parseConfig(text) };
+    });
+    return { node: this.name, nodes: this.#cluster.nodes.map(({ name }) => name), isQuorate, vms };
+  }
+
+  async #runAgent(process: Process): Promise<void> {
+    const { stage } = this.#cluster;
+    const { name: host } = this;
+    await stage.wait(stage.between(1, 300), process);
+    const say = (text: string) => stage.note('detail', `${host} logs: ${text}`);
+    const bindings = [{ bridge: 'vmbr0', networks: ['lan'], dnsmasq: '/dnsmasq' }];
+    const agent = await Agent.open(withDefaults({ host, server: SERVER, hypervisor: 'proxmox', bindings }), {
+      client: new Client({ server: SERVER, actor: host, fetch: this.link.fetchFor(process) }),
+      log: { info: say, warn: say },
+      now: Date.now,
+      hasHypervisor: true,
+      folder: this.#cache.open((write) => stage.wait(stage.between(1, 10), process).then(write)),
+      ownAddresses: () => [],
+      dnsmasqOf: () => this.dnsmasq.openFor(process),
+    });
+    const files = {
+      shared: this.replica.sharedFor(process),
+      cluster: async () => this.#read(),
+      membership: async () => this.#read(),
+      processes: async () => this.#vms.filter(({ ip }) => ip !== undefined),
+    } as unknown as ProxmoxFiles;
+    this.hooks = new HookCalls(agent, files);
+    const reconciler = new Reconciler(agent, this.hooks, files);
+    for (;;) {
+      for (const problem of await reconciler.pass().catch((error: Error) => [error.message])) say(problem);
+      await stage.wait(2000, process);
+    }
+  }
+}

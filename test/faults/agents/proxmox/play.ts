@@ -1,0 +1,59 @@
+import type { Routes } from '../service/routes.ts';
+import type { Stage } from '../stage.ts';
+import { Cluster, STEADY_MS } from './cluster.ts';
+import { STEPS } from './steps.ts';
+
+/** Plays one seed with a Proxmox cluster. */
+export async function playProxmox(stage: Stage, routes: Routes): Promise<void> {
+  const cluster = new Cluster(stage, routes);
+  const { service, admin, nodes, vms } = cluster;
+  await stage.wait(1);
+  await service.start();
+  const settings = { strategy: 'lowest', sticky_seconds: 0, cooldown_seconds: 0, unique_mac: true } as const;
+  await admin.networks.add({ name: 'lan', cidr: '10.0.0.0/27', gateway: '10.0.0.1', ...settings });
+  for (const node of nodes) node.boot();
+  service.onCommit = () => cluster.check();
+  stage.spawn(keepChecking(cluster));
+  await stage.wait(2000);
+  for (const vm of vms) await cluster.start(vm);
+  await stage.wait(STEADY_MS);
+  const mix = STEPS.flatMap((step) => Array.from({ length: step[1] * stage.random.pick([0, 1, 1, 2]) }, () => step));
+  for (let left = 50; left > 0; left--) {
+    const [name, , step] = stage.any(mix) ?? STEPS[0]!;
+    const [vm, node] = [stage.random.pick(vms), stage.random.pick(nodes)];
+    stage.note('fault', `${name.toUpperCase()} (${vm.name} of ${vm.node.name}; ${node.name})`);
+    stage.spawn(Promise.resolve(step(cluster, vm, node)));
+    cluster.check();
+    await stage.wait(stage.between(2, stage.random.pick([30, 1500, 5000])));
+  }
+  await heal(cluster);
+  service.checkReplay();
+}
+
+async function keepChecking(cluster: Cluster): Promise<void> {
+  for (;;) {
+    await cluster.stage.wait(250);
+    cluster.check();
+  }
+}
+
+/** The faults end by themselves. Then every VM must start, and no hold or claim may be left. */
+async function heal(cluster: Cluster): Promise<void> {
+  const { stage, service, admin, nodes, vms, history } = cluster;
+  await stage.wait(2 * STEADY_MS);
+  for (const { link } of nodes) link.deliverStuck();
+  for (const { name, isGone } of nodes) if (isGone) await admin.hosts.declareDead(name, { force: true });
+  await stage.wait(1000);
+  for (const vm of vms) {
+    vm.ip = undefined;
+    cluster.move(vm, stage.random.pick(nodes.filter(({ isOn }) => isOn)));
+  }
+  await stage.wait(5000);
+  for (const vm of vms) await cluster.start(vm);
+  const left = () => [
+    ...service.ledger.holds.map(({ ip }) => ip),
+    ...[...history.at(-1)!.files.keys()].filter((path) => path.includes('/claim/')),
+  ];
+  if (!(await stage.until(() => left().length === 0, 60_000)))
+    stage.fail('needless hold', left().join(', '), ...left());
+}

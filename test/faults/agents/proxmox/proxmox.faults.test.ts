@@ -1,0 +1,12 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { sized } from '../../../support/size.ts';
+import { assertSeedsPass } from '../suite.ts';
+import { playProxmox } from './play.ts';
+
+const SEEDS = sized(40, 400);
+
+it(`keeps the rule in ${SEEDS} seeds of a Proxmox cluster, whose nodes take over VMs without the service`, async () => {
+  const counts = await assertSeedsPass(1, SEEDS, playProxmox);
+  assert.ok(counts.has('start: taken over without the service'));
+});
