@@ -5,6 +5,7 @@ import type { Network } from '../../pool/network.ts';
 import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts';
 import type { HostEvent } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
+import { TimeSlicer } from '../../time-slicer.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
 import { withoutDisputed } from '../holds/disputed-addresses.ts';
 import type { GrowthGuard } from '../holds/growth-guard.ts';
@@ -162,15 +163,24 @@ export class Hosts {
     return this.get(scope, name);
   }
 
-  /** Takes a dead host off the list, and frees its own addresses. @throws PoolError `host_not_found`, `host_alive` */
+  /**
+   * Takes a dead host off the list, and frees its own addresses. Its VMs lose their host, because nothing would show any more that it is dead.
+   *
+   * @throws PoolError `host_not_found`, `host_alive`
+   */
   async remove(scope: Scope, name: string): Promise<void> {
-    const { hosts, changes, visibility } = this.#options;
+    const { hosts, changes, transactions, visibility } = this.#options;
     requireWholeSite(scope, 'hosts');
-    await changes.run(scope, (origin): HostEvent[] => {
-      if (requireHost(hosts, scope, name).death) return [{ type: 'host_removed', name, ...origin }];
-      const text = `Host ${name} may still serve addresses: shut it down, and declare it dead first (ippool host declare-dead)`;
-      throw new PoolError('host_alive', text, { host: name });
-    });
+    const decide = async (origin: Origin) => {
+      if (!requireHost(hosts, scope, name).death) {
+        const text = `Host ${name} may still serve addresses: shut it down, and declare it dead first (ippool host declare-dead)`;
+        throw new PoolError('host_alive', text, { host: name });
+      }
+      const events = await decideVacate(visibility.networks(scope), name, origin);
+      const removal: HostEvent = { type: 'host_removed', name, ...origin };
+      return { events, also: [removal], result: undefined };
+    };
+    await changes.exclusively(() => transactions.commitExclusive(scope, () => ALL, decide));
     this.#seen.delete(name);
     // It may have reservations in networks that it has left, or that were split off.
     const ids = visibility.networks(scope).flatMap(({ id, reservations }) => (reservations.size > 0 ? id : []));
@@ -269,4 +279,19 @@ function decideCancel(network: Network, target: string, origin: Origin): PoolEve
     if (typeof found === 'number' || found.attributes.migrating_to !== target) return [];
     return decideUpdate(network, found, { migrating_to: null }, origin);
   });
+}
+
+/** Takes all allocations off a host. A VM that was migrating away goes to its target. */
+async function decideVacate(networks: readonly Network[], host: string, origin: Origin): Promise<PoolEvent[]> {
+  const placed = factsOf('host');
+  const isPlaced: RecordPredicate = ({ facts }) => (facts & placed) !== 0;
+  const slicer = new TimeSlicer();
+  const events: PoolEvent[] = [];
+  for (const network of networks)
+    await slicer.each(network.scan(isPlaced), (found) => {
+      if (typeof found === 'number' || found.attributes.host !== host) return;
+      const change = { host: found.attributes.migrating_to ?? null, migrating_to: null };
+      events.push(...decideUpdate(network, found, change, origin));
+    });
+  return events;
 }

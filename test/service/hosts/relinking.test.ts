@@ -47,12 +47,13 @@ describe('a domain that has had another VM ID', () => {
 
 describe('a new domain with the MAC of a VM', () => {
   for (const id of ['web1', UUID]) {
-    for (const then of ['stays', 'is moved'] as const) {
+    for (const then of ['stays', 'is moved', 'loses that host'] as const) {
       it(`replaces the domain of ${id} on a dead host if the VM ${then}`, async (t) => {
         const { admin, hv1, hv2, holds } = await start(t, [{ ...ROW, vm_id: id }]);
         await hv1.start();
         await admin.hosts.declareDead('hv1', { force: true });
         if (then === 'is moved') await admin.vms.move(id, { host: 'hv2' });
+        if (then === 'loses that host') await admin.hosts.remove('hv1');
         assert.deepEqual(ipsOf(await hv2.start({}, OTHER)), [IP]);
         const { linked_uuid, host } = await admin.vms.get(id);
         await hv2.confirm();
@@ -114,5 +115,33 @@ describe('an entered VM whose network is renumbered', () => {
     const [before] = await list();
     assert.deepEqual(ipsOf(await hv1.start()), ['10.10.0.1']);
     assert.deepEqual(await list(), [{ ...before, host: 'hv1', linked_uuid: UUID }]);
+  });
+});
+
+describe('the deletion of a dead host', () => {
+  for (const [kind, vm_id, hasRun] of [
+    ['linked', 'web1', true],
+    ['entered', 'web1', false],
+    ['known by its UUID', UUID, true],
+  ] as const) {
+    it(`lets a VM that is ${kind} start once, on any host`, async (t) => {
+      const { admin, hv1, hv2 } = await start(t, [{ ...ROW, vm_id, host: 'hv1' }]);
+      if (hasRun) await hv1.start();
+      await admin.hosts.declareDead('hv1', { force: true });
+      await admin.hosts.remove('hv1');
+      assert.deepEqual(ipsOf(await hv2.start()), [IP]);
+      await hv1.report();
+      await assert.rejects(hv1.start(), { code: 'host_mismatch' });
+    });
+  }
+
+  it('leaves a VM that was migrating away to its target', async (t) => {
+    const { admin, hv1, hv2 } = await start(t);
+    await hv1.start();
+    await hv2.start({ reason: 'migrate' });
+    await admin.hosts.declareDead('hv1', { force: true });
+    await admin.hosts.remove('hv1');
+    const { host, migrating_to } = await admin.vms.get('web1');
+    assert.deepEqual([host, migrating_to], ['hv2', null]);
   });
 });

@@ -111,6 +111,7 @@ function declareDead(machine: Machine, site: Site): Action | undefined {
     machine.isGone = true;
     await site.admin.hosts.declareDead(machine.host, { force: true });
     if (site.stage.chance(0.7)) await evacuate(machine.host, site).run();
+    else if (site.stage.chance(0.5)) await site.admin.hosts.remove(machine.host);
   });
 }
 
