@@ -7,7 +7,7 @@ import type { Scope } from '../core/scope.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { isLinked } from '../vms/vm.ts';
 import { type Domain, networksOfNics } from './domain.ts';
-import { allocationsToLink, type LinkingOptions, type Match } from './linking.ts';
+import { allocationsToLink, type LinkingOptions, type Match, refuseOtherHost } from './linking.ts';
 import { addressesToClaim, vmIdFor } from './unowned.ts';
 
 export interface DomainVm {
@@ -28,7 +28,8 @@ export function vmOf(options: LinkingOptions, scope: Scope, domain: Domain): Dom
   const own = ownAllocationsOf(options, scope, domain);
   const joining = allocationsToLink(options, scope, domain, own);
   const allocations = [...own, ...joining];
-  const claims = addressesToClaim(options, domain);
+  const claims = addressesToClaim(domain);
+  if (!domain.isRestored) refuseOtherHost(options, domain, claims, []);
   const vmId =
     (joining[0] ?? own.find(isLinked))?.allocation.vm_id ?? (claims[0] && vmIdFor(options, scope, claims[0]));
   if (vmId === undefined) return { subject: { vmId: domain.id }, allocations, joining, claims, entered: [] };

@@ -10,6 +10,7 @@ import type { Scope } from '../core/scope.ts';
 import { isSameAllocation } from '../vms/vm.ts';
 import type { Domain } from './domain.ts';
 import { hasDomain, type LinkingOptions, linkRefusal, type Match, matchesOf } from './linking.ts';
+import { addressesToClaim } from './unowned.ts';
 
 interface LinkHistory {
   /** The matches of the domain when the history was read. */
@@ -20,7 +21,7 @@ interface LinkHistory {
 
 /** @throws PoolError `mac_taken` */
 export async function readLinkHistory(options: LinkingOptions, scope: Scope, domain: Domain): Promise<LinkHistory> {
-  const checked = matchesOf(scope, domain);
+  const checked = candidatesOf(scope, domain);
   if (!domain.force && !domain.isRestored) for (const match of checked) await refuseReusedMac(options, domain, match);
   const taken = checked.find(hasDomain);
   return { checked, hostOfPredecessor: taken && (await lastHostOfDomain(options, taken)) };
@@ -32,10 +33,14 @@ export function refuseUnchecked(scope: Scope, domain: Domain, checked: readonly 
     [allocation.vm_id, guestIdOf(allocation), allocation.attributes.epoch].join();
   const isChecked = (match: Match) =>
     checked.some((each) => isSameAllocation(each, match) && stateOf(each) === stateOf(match));
-  if (matchesOf(scope, domain).every(isChecked)) return;
+  if (candidatesOf(scope, domain).every(isChecked)) return;
   throw new PoolError('conflict', 'Another request has just assigned a MAC of this domain: try again', {
     field: 'mac',
   });
+}
+
+function candidatesOf(scope: Scope, domain: Domain): Match[] {
+  return [...matchesOf(scope, domain), ...addressesToClaim(domain)];
 }
 
 /**

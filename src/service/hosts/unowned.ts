@@ -5,20 +5,17 @@ import type { Network } from '../../pool/network.ts';
 import { isUuid } from '../../pool/uuid.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Domain, ResolvedNic } from './domain.ts';
-import { type LinkingOptions, type Match, refuseOtherHost } from './linking.ts';
+import type { LinkingOptions, Match } from './linking.ts';
 
-/** At most one address for each NIC and network. @throws PoolError `mac_taken` if a MAC was last seen on another host */
-export function addressesToClaim(options: LinkingOptions, domain: Domain): Match[] {
-  const { id, local, nics } = domain;
+/** At most one address for each NIC and network. */
+export function addressesToClaim({ id, local, nics }: Domain): Match[] {
   if (!isUuid(id)) return [];
-  const claims = nics.flatMap((nic) =>
+  return nics.flatMap((nic) =>
     nic.resolved.flatMap((network) => {
       const allocation = local.served.all.includes(network) ? unownedOf(nic, network, local.name) : undefined;
       return allocation ? { network, allocation, mac: nic.mac, isIdSecret: false } : [];
     }),
   );
-  if (!domain.isRestored) refuseOtherHost(options, domain, claims, []);
-  return claims;
 }
 
 /** The ID for a VM that has none but its UUID. Under the UUID, the user's address would be released with the domain. */

@@ -53,6 +53,18 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     });
   }
 
+  it('goes to the domain of a deleted VM only by force if its MAC is derived from the address', async (t) => {
+    const mac = '02:69:0a:09:00:05';
+    const { admin, hv1 } = await start(t, [{ ...ROW, mac }]);
+    const nics = [{ mac, networks: ['lan'] }];
+    await hv1.start({ nics });
+    await admin.vms.delete('www');
+    await hv1.confirm();
+    await admin.allocations.create({ network: 'lan', ip: IP, mac: 'auto' });
+    await assert.rejects(hv1.start({ nics }), REFUSED);
+    assert.deepEqual(ipsOf(await hv1.start({ nics, force: true })), [IP]);
+  });
+
   it('is claimed again after the restore of an older backup', async (t) => {
     const { hv1, restore } = await start(t, [ROW]);
     restore();
