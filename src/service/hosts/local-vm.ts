@@ -3,6 +3,7 @@ import { isOnHost } from '../../pool/decide/host.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
 import { hasStarted } from '../../pool/epoch.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
@@ -12,7 +13,7 @@ import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { Realms } from '../vms/realms.ts';
 import { epochOf, type Vm, type VmFinder } from '../vms/vm.ts';
-import { networksOf } from './bindings.ts';
+import { guardedNetworksOf, networksOf } from './bindings.ts';
 import { formerHostsOf } from './holds.ts';
 import { type ServedAddress, ServedNetworks } from './served.ts';
 
@@ -52,6 +53,8 @@ export interface LocalVmsOptions {
 export class LocalVms {
   readonly name: string;
   readonly served: ServedNetworks;
+  /** See {@link guardedNetworksOf}. */
+  readonly guarded: readonly Network[];
   readonly #options: LocalVmsOptions;
   readonly #scope: Scope;
   /** The tenants of the served networks. Undefined stands for the networks that belong to no tenant. */
@@ -61,6 +64,7 @@ export class LocalVms {
     const networks = networksOf(options.visibility, scope, host);
     this.name = host.report.name;
     this.served = new ServedNetworks(networks, options.renumberings);
+    this.guarded = guardedNetworksOf(options.visibility, scope, host);
     this.#options = options;
     this.#scope = scope;
     this.#tenants = new Set(networks.map((network) => options.realms.tenantOf(network)));
@@ -120,7 +124,7 @@ export class LocalVms {
   }
 
   held(): HeldAddress[] {
-    return this.served.all.flatMap((network) => heldFor(this.name, network));
+    return this.guarded.flatMap((network) => heldFor(this.name, network));
   }
 
   /** See {@link allocationsOf}. @param all the allocations of the VM, on any host */
@@ -151,9 +155,7 @@ export class LocalVms {
   }
 
   #heldOf(vmId: string): HeldAddress[] {
-    return this.served.all
-      .flatMap((network) => heldOfVm(vmId, network))
-      .filter(({ hosts }) => hosts.includes(this.name));
+    return this.guarded.flatMap((network) => heldOfVm(vmId, network)).filter(({ hosts }) => hosts.includes(this.name));
   }
 
   /**

@@ -11,9 +11,16 @@ import type {
   SubnetNeed,
 } from '../../system/hosts/events.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
+import type { AgentGuard } from '../holds/agent-guard.ts';
 import type { BindingRequest, ResolvedBinding } from './bindings.ts';
 import { type Agent, refusedMachineOf } from './identity.ts';
 import { STORE_MS } from './status.ts';
+
+interface ReportOptions {
+  readonly hosts: HostTable;
+  readonly pool: AddressSpace;
+  readonly agents: AgentGuard;
+}
 
 /** What an agent says about its host, every 30 s and after each change. */
 export interface AgentReport {
@@ -56,13 +63,14 @@ export function refuseLateReport(host: Host | undefined, agent: Agent, { epoch }
 
 /** Stores a report if it has news, or if the last stored one is too old to be a sign of life. */
 export function decideReport(
-  { hosts, pool }: { readonly hosts: HostTable; readonly pool: AddressSpace },
+  options: ReportOptions,
   { host: name, version, machine: marks }: Agent,
   report: AgentReport,
   bindings: readonly ResolvedBinding[],
   origin: Origin,
 ): HostReported[] {
   const { problems, addresses: sent, subnets: coverage, kept, missing, recoveredFrom, reportsGuests } = report;
+  const { hosts, pool } = options;
   const known = hosts.all.get(name);
   const before = known?.death ? undefined : known?.report;
   const unresolved = bindings.flatMap((binding) => binding.problems);
@@ -75,6 +83,7 @@ export function decideReport(
   const machine = before?.machine ?? marks;
   const refused = known && refusedMachineOf(known, origin.at);
   const networks = [...new Set([...current, ...former])].sort();
+  const former_networks = before ? formerNetworksOf(options, before, networks) : [];
   const isServed = (ip: string) => networks.some((id) => pool.find(id)?.offsetOf(ip) !== undefined);
   const addresses = [...new Set(sent ?? before?.addresses)].filter(isServed);
   const subnets = networks.flatMap((id) => grownSubnetOf(pool.find(id), coverage) ?? []);
@@ -89,6 +98,7 @@ export function decideReport(
     name,
     networks,
     ...(named_by_cidr.length > 0 && { named_by_cidr }),
+    ...(former_networks.length > 0 && { former_networks }),
     ...(subnets.length > 0 && { subnets }),
     ...(addresses.length > 0 && { addresses }),
     problems: [...new Set([...unresolved, ...problems])],
@@ -105,6 +115,15 @@ export function decideReport(
   };
   const isRecent = before !== undefined && origin.at - (before.seen_at ?? before.at) < STORE_MS;
   return isRecent && contentOf(before) === contentOf(event) ? [] : [event];
+}
+
+/** A guest keeps its address when its bridge is bound to another network. @param current the IDs of the networks that are served now */
+function formerNetworksOf({ pool, agents }: ReportOptions, before: HostReported, current: readonly string[]): string[] {
+  if (!agents.guardsUnserved) return [];
+  return [...(before.former_networks ?? []), ...before.networks].filter((id) => {
+    const network = current.includes(id) ? undefined : pool.find(id);
+    return network !== undefined && agents.protectsAnyFor(before.name, network);
+  });
 }
 
 /** Several bindings may serve one network, and all of them must follow it. */
@@ -132,6 +151,7 @@ function contentOf(report: HostReported): string {
     machine,
     kept,
     missing,
+    report.former_networks,
     report.disputed,
     report.unserved,
     report.reports_guests,

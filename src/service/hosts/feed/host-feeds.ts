@@ -165,7 +165,7 @@ export class HostFeeds {
       if (!id) continue;
       // The other ID of a linked VM concerns only the agents that knew the VM before it was linked.
       const readers = uuid === undefined || id === uuid ? [...local, ...watches.feedsOf(id)] : watches.feedsOf(id);
-      for (const reader of readers) if (reader.local.served.find(network)) reader.noteVm(id);
+      for (const reader of readers) if (reader.local.guarded.some((each) => each.id === network)) reader.noteVm(id);
     }
   }
 
