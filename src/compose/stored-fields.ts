@@ -69,6 +69,7 @@ const NETWORK = event('addresses', 'network vrf created_at updated_at restored',
 const CONTAINER = event('access', 'network vrf cidr changed created_at updated_at restored', BLOCK_SETTINGS);
 const RESERVATION = event('leases', 'network vrf reservation range reason owner vm_id nic expires_at created_at', {
   ...fields('leases', 'held_for held_macs'),
+  charged_to: 'kinds',
   kind: 'kinds',
 });
 const KEPT = fields('metadata', 'since until allocations', { events: { ...CONTAINER, ...NETWORK, ...RESERVATION } });

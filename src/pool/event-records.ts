@@ -54,6 +54,7 @@ export function reservationOf(network: Pick<Network, 'origin'>, event: Reservati
     ...(event.owner !== undefined && { responsible: event.owner }),
     held_for: heldForOf(event),
     ...(event.held_macs && { held_macs: event.held_macs }),
+    ...(event.charged_to !== undefined && { charged_to: event.charged_to }),
     owner: vm_id === undefined ? undefined : { vm_id, nic },
     expires_at,
     created_at,

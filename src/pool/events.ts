@@ -136,6 +136,8 @@ export interface ReservationAdded extends Origin, InNetwork {
   readonly held_for?: readonly string[];
   /** The MACs to which those hosts may have served the address. */
   readonly held_macs?: readonly string[];
+  /** For a hold: the token whose quota limits it. */
+  readonly charged_to?: string;
   readonly vm_id?: string;
   readonly nic?: string;
   /** Milliseconds since 1970. */

@@ -14,6 +14,8 @@ export interface Reservation extends Span {
   readonly held_for: readonly string[] | undefined;
   /** The MACs to which those hosts may have served the address. */
   readonly held_macs?: readonly string[] | undefined;
+  /** For a hold: the token whose quota limits it. */
+  readonly charged_to?: string | undefined;
   /** Undefined if the addresses are reserved for nobody. */
   readonly owner: Owner | undefined;
   /** Milliseconds since 1970, or undefined if the reservation never expires. */

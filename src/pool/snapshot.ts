@@ -175,6 +175,7 @@ function reserved(where: InNetwork, text: Text, reservation: Reservation): Reser
     ...(responsible !== undefined && { owner: responsible }),
     ...(held_for && { held_for }),
     ...(held_macs && { held_macs }),
+    ...(reservation.charged_to !== undefined && { charged_to: reservation.charged_to }),
     ...owner,
     ...(expires_at === undefined ? {} : { expires_at }),
     ...SNAPSHOT,

@@ -9,6 +9,7 @@ import { Amount } from '../../pool/table/amount.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import { countHolds, type Hold } from './hold-count.ts';
 import type { LockKey } from './inflight.ts';
 import type { Scope } from './scope.ts';
 
@@ -75,6 +76,7 @@ export class Quotas {
       }
     }
     for (const { limited, added } of changes?.values() ?? []) refuseExcess(scope, limited, added);
+    if (changes) this.#refuseExcessHolds(token, events);
     if (!token || token.own) return events; // the allocations of a hypervisor name it as their host
     return events.map((event) => (event.type === 'ip_allocated' ? { ...event, allocated_by: token.name } : event));
   }
@@ -83,6 +85,28 @@ export class Quotas {
   refuseMove(scope: Scope, { id, amount }: Network, vrf: string): void {
     const added = Object.assign(new Amount(), amount);
     for (const limited of this.#limitedIn(id, vrf)) if (limited.kind === 'tenant') refuseExcess(scope, limited, added);
+  }
+
+  /**
+   * Held addresses are not allocated, so repeated replacements or releases could otherwise take a whole network. They are counted apart,
+   * so that a caller at its quota can still replace an address. A change that only releases is never refused.
+   */
+  #refuseExcessHolds(token: Token | undefined, events: readonly PoolEvent[]): void {
+    // Only a network with unique MACs can have agents.
+    const all = events.flatMap((event) =>
+      event.type === 'ip_allocated' && this.#pool.find(event.network)?.settings.unique_mac
+        ? [...(token ? [this.#ofToken(token)] : []), ...this.#limitedIn(event.network, event.vrf, event.ip)]
+        : [],
+    );
+    for (const [subject, { kind, name, quota }] of new Map(all.map((each) => [subjectOf(each), each]))) {
+      const counts = ({ network, ip, chargedTo }: Hold) =>
+        kind === 'token'
+          ? chargedTo === name
+          : this.#limitedIn(network.id, network.vrf, ip).some((each) => subjectOf(each) === subject);
+      if (quota.addresses === undefined || countHolds(this.#pool, events, counts) <= quota.addresses) continue;
+      const text = `The ${kind} ${name} would have more held addresses than its quota allows: stop or restart the guests that may still use a released address, or ask for a larger quota`;
+      throw new PoolError('quota_exceeded', text, { [kind]: name });
+    }
   }
 
   #tokenOf({ role, actor }: Scope): Token | undefined {

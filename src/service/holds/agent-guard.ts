@@ -97,7 +97,12 @@ export class AgentGuard {
     const emptying = events.find((event) => event.type === 'ip_released' && event.reason === 'network_removed');
     if (emptying?.type === 'ip_released') this.#refuseServed(this.#pool.network(emptying.network), 'cannot be deleted');
     const { withdrawnOn, isRecovery } = assurances;
-    const holds = new CommitHolds({ serving: this.#serving, withdrawnOn, hasEpochs: this.hasEpochs });
+    const holds = new CommitHolds({
+      serving: this.#serving,
+      withdrawnOn,
+      hasEpochs: this.hasEpochs,
+      canCharge: supports(this.#store, 'kinds'),
+    });
     const updates = new Map<Network, NetworkUpdated>();
     for (const event of events) {
       const network = 'network' in event ? this.#pool.find(event.network) : undefined;

@@ -32,6 +32,8 @@ export interface CommitHoldsOptions {
   readonly withdrawnOn: string | undefined;
   /** False beside a node of an earlier release, which keeps no epochs and lets a lease expire without a hold. */
   readonly hasEpochs: boolean;
+  /** Whether the store can keep the token that a hold is charged to. */
+  readonly canCharge: boolean;
 }
 
 /** Works out the holds that one commit needs. It compares the state before the commit with the state after all of its events. */
@@ -197,7 +199,8 @@ export class CommitHolds {
     const macs = (held?.macs ?? []).concat(mac ?? []);
     // A hold that outlasts a link goes on naming the domain, because only that guest can have the address.
     const owner = { vm_id: linked_uuid ?? held?.owner.vm_id ?? guestIdOf(allocation), nic: allocation.nic };
-    const events = decideHold({ network, offset, owner, macs, id: held?.id }, all, origin);
+    const chargedTo = this.#options.canCharge ? (allocation.attributes.allocated_by ?? origin.actor) : undefined;
+    const events = decideHold({ network, offset, owner, macs, chargedTo, id: held?.id }, all, origin);
     for (const event of events) this.add(network, event);
     return events;
   }

@@ -15,6 +15,8 @@ export interface HeldAddress {
   readonly hosts: readonly string[];
   /** The MACs to which the hosts may have served it, as far as they are known. */
   readonly macs: readonly string[];
+  /** The token whose quota limits it. */
+  readonly chargedTo?: string | undefined;
   /** The ID of the reservation. Each change of the hold gives it a new ID, so a late confirmation cannot end a newer hold. */
   readonly id: string;
 }
@@ -23,7 +25,7 @@ export interface HeldAddress {
 export function holdOf(network: Network, reservation: Reservation | undefined): HeldAddress | undefined {
   if (!reservation?.held_for || !reservation.owner) return undefined;
   const { id, first, owner, held_for, held_macs = [] } = reservation;
-  return { network, offset: first, owner, hosts: held_for, macs: held_macs, id };
+  return { network, offset: first, owner, hosts: held_for, macs: held_macs, chargedTo: reservation.charged_to, id };
 }
 
 /** All holds of a network. It scans the reservations, unlike the functions below. */
@@ -65,7 +67,14 @@ export function userReservationAt(network: Network, offset: bigint): Reservation
 
 /** Holds an address for exactly these hosts, or ends the hold if there are none. Pass an `id` to replace an existing hold. */
 export function decideHold(
-  { network, offset, owner, macs, id }: Omit<HeldAddress, 'id' | 'hosts'> & { readonly id?: string | undefined },
+  {
+    network,
+    offset,
+    owner,
+    macs,
+    chargedTo,
+    id,
+  }: Omit<HeldAddress, 'id' | 'hosts'> & { readonly id?: string | undefined },
   hosts: readonly string[],
   origin: Origin,
 ): PoolEvent[] {
@@ -84,6 +93,7 @@ export function decideHold(
     range,
     ...holdFields(hosts),
     ...(macs.length > 0 && { held_macs: [...new Set(macs)] }),
+    ...(chargedTo !== undefined && { charged_to: chargedTo }),
     vm_id: owner.vm_id,
     nic: owner.nic,
     ...origin,

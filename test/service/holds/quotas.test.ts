@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { macOf, startSite } from '../hosts/site.ts';
+
+/** `vm1` runs on `hv1`. The token or the network has a quota of 3. */
+async function start(t: TestContext, limited: string) {
+  const site = await startSite(t);
+  const { admin } = site;
+  await admin.networks.update('lan', { cidr: '10.9.0.0/24', ...(limited === 'network' && { max_addresses: 3 }) });
+  const hv1 = await site.register(1);
+  await hv1.declare(1);
+  const { secret } = await admin.tokens.create({
+    name: 'ci',
+    role: 'allocator',
+    ...(limited === 'token' && { addresses: 3 }),
+  });
+  return { ...site, hv1, caller: site.clientWith(secret) };
+}
+
+for (const limited of ['token', 'network']) {
+  describe(`the quota of a ${limited}`, () => {
+    it('limits the holds of replacements until the host confirms them, and allows a way back', async (t) => {
+      const { hv1, caller } = await start(t, limited);
+      const replace = (last: number) => caller.vms.replaceAddresses('vm1', { ips: [`10.9.0.${last}`] });
+      for (const last of [11, 12, 13]) await replace(last);
+      await assert.rejects(replace(14), { code: 'quota_exceeded' });
+      assert.equal((await hv1.held(1)).length, 3);
+      await replace(12);
+      await hv1.confirm(1);
+      await replace(14);
+    });
+
+    it('limits the holds of releases, and refuses only the next allocation', async (t) => {
+      const { hv1, caller } = await start(t, limited);
+      const create = (vm: number) =>
+        caller.allocations.create({ network: 'lan', vm_id: `vm${vm}`, mac: macOf(vm), host: 'hv1' });
+      for (const vm of [2, 3, 4, 5]) {
+        await create(vm);
+        await caller.vms.delete(`vm${vm}`);
+      }
+      await assert.rejects(create(6), { code: 'quota_exceeded' });
+      if (limited === 'token') await hv1.declare(7);
+    });
+  });
+}
