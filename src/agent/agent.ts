@@ -6,6 +6,7 @@ import type { Log } from '../dnsmasq/keeper.ts';
 import { packageVersion } from '../host/version.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import { sleep } from '../retry.ts';
+import { shellWord } from '../shell-quote.ts';
 import { AddressBook } from './address-book.ts';
 import { withEntries } from './entries.ts';
 import { Follower } from './follower.ts';
@@ -23,6 +24,7 @@ import { type DhcpServer, Segment } from './segment.ts';
 import type { AgentSettings, Binding } from './settings.ts';
 import { type LocalNic, type LocalVm, type Served, type StartOptions, Starts } from './starts.ts';
 import { type Folder, StateFolder } from './state-folder.ts';
+import { isOnlyInBackup } from './unseen.ts';
 import { UnservedNics } from './unserved-nics.ts';
 import { Upkeep } from './upkeep.ts';
 import { Observer } from './wire/observer.ts';
@@ -39,7 +41,7 @@ export interface KnownVm {
   /** The NICs that are served. */
   readonly nics: readonly LocalNic[];
   readonly images: readonly Image[];
-  /** Whether the agent waits for a list of the VM's images; see {@link Agent.inspect}. */
+  /** Whether the agent waits to learn whether the VM exists, or which images it has; see {@link Agent.inspect}. */
   readonly needsCheck: boolean;
   readonly isStopUnexplained: boolean;
   /** See {@link VmRecord.isBorrowed}. */
@@ -48,6 +50,10 @@ export interface KnownVm {
   readonly isMissing: boolean;
   /** See {@link VmRecord.wasForgotten}. */
   readonly wasForgotten: boolean;
+  /** See {@link VmRecord.transientInBoot}. */
+  readonly transientInBoot: string | undefined;
+  /** Whether the pool has released all its addresses, and only holds them. */
+  readonly isReleased: boolean;
 }
 
 /** One comparison of all VMs with the hypervisor. */
@@ -138,6 +144,8 @@ export class Agent {
   #peers: Peers | undefined;
   #keepingUp: Promise<unknown> | undefined;
   #missing: readonly MissingVm[] = [];
+  /** The IDs of the VMs that the last inspection has covered. */
+  #inspected: ReadonlySet<string> = new Set();
 
   private constructor(settings: AgentSettings, options: AgentOptions, parts: Parts) {
     const { folder, book } = parts;
@@ -315,6 +323,7 @@ export class Agent {
       },
       complete: (missing = []) => {
         this.#missing = missing;
+        this.#inspected = new Set(before.keys());
         if (this.#records.areChecked) return;
         this.#records.areChecked = true;
         for (const { id } of this.#records.all) void this.#tell(id);
@@ -331,6 +340,11 @@ export class Agent {
   /** Notes whether a VM keeps its addresses although the hypervisor lacks it, so that this decision outlives a restart. */
   setMissing(id: string, isMissing: boolean): Promise<void> {
     return this.#change(id, () => ({ isMissing: isMissing || undefined }));
+  }
+
+  /** @param bootId that of the host, for a VM that runs without a definition; undefined for any other */
+  setTransient(id: string, bootId: string | undefined): Promise<void> {
+    return this.#change(id, () => ({ transientInBoot: bootId }));
   }
 
   /** Passes on a name that differs from the one that the hypervisor reported last. */
@@ -476,22 +490,15 @@ export class Agent {
       unserved: this.#unserved.all,
       peers: this.settings.hypervisor === 'proxmox' || this.#peers ? [...(this.#peers?.names ?? [])] : undefined,
       reports_guests: this.#guests.isWorking,
-      missing: this.#missing.filter(({ vm_id }) => this.#records.find(vm_id)),
+      missing: [
+        ...this.#missing.filter(({ vm_id }) => this.#records.find(vm_id)),
+        ...all.filter((record) => isOnlyInBackup(record) && this.#inspected.has(record.id)).map(missingFromBackup),
+      ],
     };
   }
 
-  #knownVm({
-    id,
-    state,
-    view,
-    dhcp,
-    images,
-    unchecked,
-    isStopUnexplained,
-    isBorrowed,
-    isMissing,
-    wasForgotten,
-  }: VmRecord): KnownVm {
+  #knownVm(record: VmRecord): KnownVm {
+    const { id, state, view, dhcp, images, unchecked, isStopUnexplained, isBorrowed, isMissing, wasForgotten } = record;
     const nics = this.#book.segments.flatMap((segment) => {
       const macs = new Set(dhcp.filter((entry) => segment.includes(entry)).map(({ mac }) => mac));
       return [...macs].map((mac) => ({ mac, binding: segment.binding }));
@@ -502,13 +509,20 @@ export class Agent {
       vm: view.vm,
       nics,
       images,
-      needsCheck: unchecked.length > 0,
+      needsCheck: unchecked.length > 0 || (isOnlyInBackup(record) && !this.#inspected.has(id)),
       isStopUnexplained: isStopUnexplained ?? false,
       isBorrowed: isBorrowed ?? false,
       isMissing: isMissing ?? false,
       wasForgotten: wasForgotten ?? false,
+      transientInBoot: record.transientInBoot,
+      isReleased: view.vm.nics.length === 0 && view.held.length > 0,
     };
   }
+}
+
+function missingFromBackup({ id }: VmRecord): MissingVm {
+  const remedy = `A restored backup has brought it back. If it was deleted after that backup, run ippool vm delete ${shellWord(id)}`;
+  return { vm_id: id, remedy };
 }
 
 /** @throws PoolError as {@link Dnsmasq.open} */

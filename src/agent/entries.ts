@@ -65,11 +65,11 @@ export function onlyGuarded(record: VmRecord): VmRecord {
 
 /**
  * The entries of the view that may be served. After a restore, another host may be using any address that this host does not serve
- * already, until all agents have reported. A running guest without any entry is an exception: the cache was lost, and it needs DHCP.
+ * already, until all agents have reported. A running guest whose entries were lost with the cache is an exception, because it needs DHCP.
  */
 function offeredBy(record: VmRecord): readonly DhcpEntry[] {
-  const { view, dhcp } = record;
-  if (view.awaited === undefined || (isLive(record) && dhcp.length === 0)) return view.dhcp;
+  const { view, dhcp, wasForgotten } = record;
+  if (view.awaited === undefined || (wasForgotten && isLive(record) && dhcp.length === 0)) return view.dhcp;
   return view.dhcp.filter((entry) => dhcp.some((served) => served.ip === entry.ip && competes(served, entry)));
 }
 

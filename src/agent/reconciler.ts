@@ -21,6 +21,7 @@ import {
 } from './record.ts';
 import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
+import { withCauseOfUnseenRun } from './unseen.ts';
 
 /** How many VMs are reconciled at a time. */
 const CONCURRENCY = 16;
@@ -153,9 +154,7 @@ export class Reconciler {
     if (before.isBorrowed) return this.#settleBorrowed(before, view);
     // A guest cannot have left if the service knows of no migration after its stop.
     const hasStayed = isHome(view, host);
-    const hasRunHere = (view.epoch ?? 0) > 0 || view.held.length > 0;
-    const wasForgotten = !book.isComplete && hasRunHere && view.vm.migrating_to !== host;
-    const told = await this.#tell(wasForgotten ? { ...before, wasForgotten } : before, view);
+    const told = await this.#tell(withCauseOfUnseenRun(before, view, { host, isCacheLost: !book.isComplete }), view);
     const recovery = await this.#recover(hasStayed ? { ...told, isStopUnexplained: undefined } : told);
     let record = await records.put(recovery.record);
     let { problem } = recovery;

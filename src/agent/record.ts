@@ -65,8 +65,12 @@ export interface VmRecord {
   readonly hasDeparted?: true | undefined;
   /** Whether the guest has stopped here for a reason that is not known yet, and may therefore have migrated away. */
   readonly isStopUnexplained?: true | undefined;
-  /** Whether the VM was probably in a cache that has been lost. It matters until the hypervisor has reported the VM. */
+  /** Whether the VM was probably in a cache that has been lost; see {@link ./unseen.ts}. */
   readonly wasForgotten?: true | undefined;
+  /** Whether the agent has learned of the VM from a restored backup. */
+  readonly isFromBackup?: true | undefined;
+  /** The boot ID of the host when the VM was last seen running without a definition. Such a domain cannot outlive that boot. */
+  readonly transientInBoot?: string | undefined;
   /** Whether the VM keeps its addresses although the hypervisor lacks it. */
   readonly isMissing?: true | undefined;
   /** Whether its last start here was forced. */

@@ -3,6 +3,7 @@ import { PoolError } from '../errors.ts';
 import type { AddressBook } from './address-book.ts';
 import { isProtected, isSaved } from './memory.ts';
 import type { Image, VmRecord } from './record.ts';
+import { hasUnseenRun } from './unseen.ts';
 
 /**
  * Call it before the service gives the VM any new address.
@@ -11,11 +12,10 @@ import type { Image, VmRecord } from './record.ts';
  * @throws PoolError `address_mismatch` if it is unknown which address one of them has
  */
 export function refuseUnknownMemory(record: VmRecord, macs: readonly string[]): void {
-  const { state, view, images, dhcp, lastRun } = record;
+  const { images, dhcp, lastRun } = record;
   const saved = images.filter(isSaved);
-  // After the loss of the cache, the pool still has every address that a guest of this host may need.
-  const isForgotten = state === 'unknown' && view.epoch !== 0;
-  const isTraced = saved.length > 0 || lastRun !== undefined || isForgotten;
+  // After an unseen run, the pool still has every address that the guest may need.
+  const isTraced = saved.length > 0 || lastRun !== undefined || hasUnseenRun(record);
   const known = isTraced
     ? [...saved.flatMap(({ addresses }) => addresses), ...(lastRun ?? []), ...dhcp, ...record.unchecked]
     : [];

@@ -8,9 +8,13 @@ export interface ThisProcess {
   readonly hasEnded: (name: string) => boolean;
 }
 
+/** The kernel chooses a new one at each boot. */
+export function readBootId(): string {
+  return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
+}
+
 export function thisProcess(): ThisProcess {
-  const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  const place = `${boot}/${readlinkSync('/proc/self/ns/pid')}/`;
+  const place = `${readBootId()}/${readlinkSync('/proc/self/ns/pid')}/`;
   const own = `${place}${process.pid}`;
   const hasEnded = (name: string) => {
     const pid = Number(name.slice(place.length));

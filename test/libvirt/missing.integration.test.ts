@@ -94,6 +94,15 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     await site.released(4);
   });
 
+  it('loses its address if it was transient and the host has rebooted', async () => {
+    await create(9);
+    await hv1.machine.until(`grep transientInBoot /var/lib/ippool-agent/vms/${uuidOf(9)}.json`);
+    await hv1.run(`systemctl stop ippool-agent; virsh destroy vm9; rm ${MARKERS}/*
+      sed -i "s/$(cat /proc/sys/kernel/random/boot_id)/earlier/" /var/lib/ippool-agent/vms/*.json
+      systemctl start ippool-agent`);
+    await site.released(9);
+  });
+
   it('is handed over by an offline migration, although libvirt reports nothing on the source', async () => {
     const ips = await start(5);
     await hv1.run('virsh destroy vm5');

@@ -38,6 +38,8 @@ export interface Domains {
   snapshots(uuids: readonly string[]): Promise<ReadonlyMap<string, readonly Snapshot[]>>;
   /** Of these domains, those that certainly do not exist. Unlike `list`, it does not wait for the hooks of other domains. */
   missing(uuids: readonly string[]): Promise<string[]>;
+  /** Of these active domains, those without a persistent definition. */
+  transient(uuids: readonly string[]): Promise<ReadonlySet<string>>;
   /** Of these active domains, those whose guest has started, or has moved to this host. */
   arrived(uuids: readonly string[]): Promise<ReadonlySet<string>>;
 }
@@ -116,6 +118,11 @@ export function virshDomains(uri: string, PATH: string | undefined, signal: Abor
       const lines = linesOf((await virsh.run('domname', script, signal)).stderr);
       const missing = uuids.filter((uuid) => lines.includes(`error: failed to get domain '${uuid}'`));
       return missing.length === lines.length ? missing : [];
+    },
+
+    async transient(uuids) {
+      const all = new Set(uuids.length === 0 ? [] : await virsh.uuids('list', signal, '--transient'));
+      return new Set(uuids.filter((uuid) => all.has(uuid)));
     },
 
     async arrived(uuids) {

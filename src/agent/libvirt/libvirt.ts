@@ -1,4 +1,5 @@
 import { renderConfig } from '../../guest/render.ts';
+import { readBootId } from '../../host/process-identity.ts';
 import { type DomainDefinition, parseDomain, parsePort } from '../../provider/libvirt/definition.ts';
 import { storedTicket, ticketIn, withTicket } from '../../provider/libvirt/ticket.ts';
 import { UUID } from '../../provider/libvirt/virsh.ts';
@@ -27,6 +28,8 @@ interface LibvirtOptions {
 /** How the agent reaches a libvirt: the real one, or a model of it. */
 export interface Libvirt {
   readonly domains: Domains;
+  /** It changes at each boot of the host. */
+  readonly bootId: string;
   /** Resolves with the reason when the connection ends. */
   readonly follow: (listener: EventListener) => Promise<string>;
   readonly missedStops: MissedStops;
@@ -46,6 +49,7 @@ export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promis
   };
   const { routes, watch } = connectLibvirt(agent, log, {
     domains: virshDomains(URI, PATH, stop.signal),
+    bootId: readBootId(),
     follow,
     missedStops: missedStopsIn(agent.settings.state_dir),
     storedTicket,
@@ -70,7 +74,7 @@ export function connectLibvirt(
   const hooks = new HookCalls(agent);
   const deletions = new Deletions(agent, hooks, domains);
   const stops = new Stops(agent, deletions, missedStops);
-  const reconciler = new Reconciler(agent, hooks, domains, deletions);
+  const reconciler = new Reconciler(agent, hooks, domains, deletions, libvirt.bootId);
   const watcher = new Watcher({
     reconciler,
     stops,

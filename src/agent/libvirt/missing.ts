@@ -10,6 +10,11 @@ const GRACE_MINUTES = 10;
 export class Missing {
   readonly #inGrace = new Expiring<true>(GRACE_MINUTES * 60_000);
   #seen: ReadonlySet<string> = new Set();
+  readonly #bootId: string;
+
+  constructor(bootId: string) {
+    this.#bootId = bootId;
+  }
 
   /**
    * @param missing all that are missing now
@@ -17,13 +22,26 @@ export class Missing {
    */
   judge(missing: readonly KnownVm[], total: number): { readonly due: string[]; readonly kept: MissingVm[] } {
     for (const { id } of missing) if (!this.#seen.has(id)) this.#inGrace.set(id, true);
-    this.#seen = new Set(missing.map(({ id }) => id));
     const isMost = missing.length * 2 > total;
-    const isDue = ({ id, images }: KnownVm) => !isMost && images.length === 0 && !this.#inGrace.get(id);
+    const hasWaited = ({ id, images, isReleased }: KnownVm) =>
+      (!isMost || isReleased) && images.length === 0 && !this.#inGrace.get(id);
+    const due = new Set(missing.filter((vm) => this.hasEnded(vm) || hasWaited(vm)));
+    this.#seen = new Set(missing.map(({ id }) => id));
     return {
-      due: missing.filter(isDue).map(({ id }) => id),
-      kept: missing.filter((vm) => !isDue(vm)).map((vm) => ({ vm_id: vm.id, remedy: remedyFor(vm, isMost) })),
+      due: [...due].map(({ id }) => id),
+      kept: missing.filter((vm) => !due.has(vm)).map((vm) => ({ vm_id: vm.id, remedy: remedyFor(vm, isMost) })),
     };
+  }
+
+  /**
+   * Whether a missing domain needs no grace period. It was transient, so libvirt hides no definition or image of it, and either the
+   * host has rebooted or an operator has deleted the VM.
+   */
+  hasEnded({ id, state, transientInBoot, images, vm, isReleased }: KnownVm): boolean {
+    if (state !== 'stopped' || transientInBoot === undefined || images.length > 0 || vm.migrating_to !== null)
+      return false;
+    // In the first pass that misses a domain, the event of its save may still be on its way.
+    return transientInBoot !== this.#bootId || (isReleased && this.#seen.has(id));
   }
 
   has(uuid: string): boolean {
@@ -31,10 +49,12 @@ export class Missing {
   }
 }
 
-function remedyFor({ id, images, needsCheck }: KnownVm, isMost: boolean): string {
+function remedyFor({ id, images, needsCheck, transientInBoot, isReleased }: KnownVm, isMost: boolean): string {
   // The agent would not confirm a release by the service while a guest may still have the addresses.
-  const command = images.length > 0 || needsCheck ? `on its host: ${HOOK} forget ${id}` : `ippool vm delete ${id}`;
+  const mayHaveImage = images.length > 0 || (needsCheck && transientInBoot === undefined);
+  const command = mayHaveImage ? `on its host: ${HOOK} forget ${id}` : `ippool vm delete ${id}`;
   if (images.length > 0) return `It is kept because it has a saved guest or a snapshot. To release it, run ${command}`;
-  if (isMost) return `It is kept because most domains of its host are missing. To release it, run ${command}`;
+  if (isMost && !isReleased)
+    return `It is kept because most domains of its host are missing. To release it, run ${command}`;
   return `It is released ${GRACE_MINUTES} minutes after it went missing. To release it now, run ${command}`;
 }

@@ -18,6 +18,8 @@ interface Observed {
   readonly snapshots: readonly Snapshot[] | undefined;
   /** Whether its guest has started or arrived. */
   readonly isUp: boolean;
+  /** It is read with the definitions. */
+  readonly isTransient: boolean;
 }
 
 interface Outcome {
@@ -40,15 +42,18 @@ export class Reconciler {
   readonly #hooks: HookCalls;
   readonly #domains: Domains;
   readonly #deletions: Deletions;
-  readonly #missing = new Missing();
+  readonly #bootId: string;
+  readonly #missing: Missing;
   /** The UUIDs of the domains that were active in the last pass. */
   #active: ReadonlySet<string> = new Set();
 
-  constructor(agent: Agent, hooks: HookCalls, domains: Domains, deletions: Deletions) {
+  constructor(agent: Agent, hooks: HookCalls, domains: Domains, deletions: Deletions, bootId: string) {
     this.#agent = agent;
     this.#hooks = hooks;
     this.#domains = domains;
     this.#deletions = deletions;
+    this.#bootId = bootId;
+    this.#missing = new Missing(bootId);
   }
 
   /** Whether the agent waits for a pass: to confirm a hold, or to end a migration for which libvirt sends no event. */
@@ -56,7 +61,7 @@ export class Reconciler {
     return this.#agent.list().some((known) => {
       const { id, state, needsCheck } = known;
       if (state === 'incoming') return !this.#hooks.isExpected(id) && !this.#active.has(id);
-      return this.#isLeaving(known) || (needsCheck && !this.#missing.has(id));
+      return this.#isLeaving(known) || (this.#missing.has(id) ? this.#missing.hasEnded(known) : needsCheck);
     });
   }
 
@@ -127,13 +132,16 @@ export class Reconciler {
     );
     const endings = await domains.endings([...definitions.keys()]);
     const snapshots = await domains.snapshots([...definitions.keys()]);
-    const up = await domains.arrived(select(({ isActive }, _, uuid) => isActive && definitions.has(uuid)));
+    const active = select(({ isActive }, _, uuid) => isActive && definitions.has(uuid));
+    const up = await domains.arrived(active);
+    const transient = await domains.transient(active);
     const observedOf = (uuid: string, domain: ListedDomain): Observed => ({
       listed: domain,
       definitions: definitions.get(uuid),
       ending: endings.get(uuid),
       snapshots: snapshots.get(uuid),
       isUp: up.has(uuid),
+      isTransient: transient.has(uuid),
     });
     return new Map([...listed].map(([uuid, domain]) => [uuid, observedOf(uuid, domain)]));
   }
@@ -185,6 +193,8 @@ export class Reconciler {
     const known = agent.get(id);
     const isStarting = listed.isActive && !observed.isUp;
     if (known) yield () => inspection.images(id, imagesOf(known, ending, snapshots, isStarting), isStarting);
+    const bootId = observed.isTransient ? this.#bootId : undefined;
+    if (known && known.transientInBoot !== bootId) yield () => agent.setTransient(id, bootId);
     yield* this.#removalSteps(id, definitions);
   }
 

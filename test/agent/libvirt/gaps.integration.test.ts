@@ -189,3 +189,62 @@ describe('a NIC that is plugged into a bridge with the MAC of an entered VM', ()
     });
   }
 });
+
+describe('a transient domain that vanishes while the agent is down', () => {
+  /** The network is full. `vm1` is persistent, and `vm2` has been saved. */
+  async function vanish(t: TestContext, bootId: string) {
+    const site = await start(t);
+    const { admin, hv1 } = site;
+    for (const number of [2, 3, 4, 5]) {
+      hv1.transient.add(number);
+      await hv1.start(number);
+    }
+    await hv1.reconciled();
+    await hv1.stop(2, 'Saved', undefined);
+    await hv1.stopAgent();
+    hv1.domains.clear();
+    hv1.bootId = bootId;
+    await hv1.startAgent();
+    const missing = (...numbers: number[]) =>
+      eventually(async () => {
+        const { missing_vms = [] } = await admin.hosts.get('hv1');
+        assert.deepEqual(missing_vms.map(({ vm_id }) => vm_id).sort(), numbers.map(uuidOf));
+      });
+    return { ...site, missing };
+  }
+
+  it('is released after a power cut, unless it was saved', async (t) => {
+    const { hv2, missing, keptBy } = await vanish(t, 'second');
+    await missing(1, 2);
+    await keptBy();
+    assert.equal(await hv2.start(6), '10.9.0.4');
+  });
+
+  it('keeps its address in the same boot, until its VM is deleted', async (t) => {
+    const { admin, hv2, missing } = await vanish(t, 'first');
+    await missing(1, 2, 3, 4, 5);
+    for (const number of [2, 4]) await admin.vms.delete(uuidOf(number));
+    await missing(1, 2, 3, 5);
+    assert.equal(await hv2.start(6), '10.9.0.5');
+  });
+});
+
+describe('a deleted VM that a restored backup brings back', () => {
+  it('is reported as missing, and deleting it frees its address', async (t) => {
+    const { app, admin, hv1, hv2, keptBy } = await start(t);
+    const backup = [...app.reducers.snapshot().events].filter(({ type }) => type === 'ip_allocated');
+    await hv1.destroy(1);
+    hv1.undefine(1);
+    await eventually(() => assert.deepEqual(hv1.hv.agent.list(), []));
+    for (const host of [hv1, hv2]) await host.stopAgent();
+    for (const event of [...backup, ...app.reducers.afterRestore(app.clock.now)]) app.reducers.apply(event);
+    for (const host of [hv1, hv2]) await host.startAgent();
+    await eventually(async () => {
+      const { missing_vms = [] } = await admin.hosts.get('hv1');
+      assert.match(missing_vms[0]?.remedy ?? '', new RegExp(`backup.*ippool vm delete ${uuidOf(1)}`));
+    });
+    await admin.vms.delete(uuidOf(1));
+    await keptBy();
+    assert.equal(await hv2.start(2), IP);
+  });
+});

@@ -8,7 +8,7 @@ const vmOf = (id: string, ...images: object[]) => ({ id, images, needsCheck: fal
 describe('a missing domain', () => {
   it('is released after ten minutes without a break, unless it has an image or most are missing', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
-    const missing = new Missing();
+    const missing = new Missing('boot');
     const [plain, saved, flaky] = [vmOf('plain'), vmOf('saved', { kind: 'file' }), vmOf('flaky')];
     missing.judge([plain, saved, flaky], 6);
     t.mock.timers.tick(599_000);
@@ -18,5 +18,14 @@ describe('a missing domain', () => {
     assert.deepEqual(due, ['plain']);
     assert.match(kept.map(({ remedy }) => remedy).join('\n'), /ippool forget saved\n.*ippool vm delete flaky$/);
     assert.deepEqual(missing.judge([plain, saved, flaky], 5).due, []);
+  });
+
+  it('is released after ten minutes even if most are missing, once its VM is deleted', (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const missing = new Missing('boot');
+    const all = [vmOf('plain'), vmOf('saved', { kind: 'saved' })].map((vm) => ({ ...vm, isReleased: true }));
+    assert.deepEqual(missing.judge(all, 2).due, []);
+    t.mock.timers.tick(600_000);
+    assert.deepEqual(missing.judge(all, 2).due, ['plain']);
   });
 });

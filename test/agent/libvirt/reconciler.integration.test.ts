@@ -34,6 +34,7 @@ function libvirtWith(...running: ReturnType<typeof domainOf>[]): Domains {
     endings: async () => new Map(),
     snapshots: async (uuids) => new Map(uuids.map((uuid) => [uuid, []])),
     missing: async () => [],
+    transient: async () => new Set(),
     arrived: async () => new Set(),
   };
 }
@@ -49,7 +50,7 @@ describe('reconciling with libvirt', () => {
   const pass = (domains: Domains, stopped = agent.list().map(({ id }) => id)) => {
     const deletions = new Deletions(agent, hooks, domains);
     for (const uuid of stopped) deletions.stopped(uuid);
-    return new Reconciler(agent, hooks, domains, deletions).pass(() => true);
+    return new Reconciler(agent, hooks, domains, deletions, 'boot').pass(() => true);
   };
   const macsOf = (number: number) =>
     client.vms.get(uuidOf(number)).then(
@@ -108,7 +109,7 @@ describe('reconciling with libvirt', () => {
 
   it('releases nothing after a failed query, and catches up later', async () => {
     await hooks.prepare(domainOf(1));
-    for (const query of ['list', 'definitions', 'endings', 'snapshots', 'arrived'])
+    for (const query of ['list', 'definitions', 'endings', 'snapshots', 'arrived', 'transient'])
       await assert.rejects(pass({ ...libvirtWith(), [query]: () => Promise.reject(new Error('down')) }), /down/);
     await pass({ ...libvirtWith(domainOf(1)), definitions: async () => new Map() });
     assert.deepEqual(await macsOf(1), [macOf(1)]);

@@ -24,6 +24,9 @@ export class LibvirtHost {
   readonly hv: Hypervisor;
   /** By number. A test may change them without an event. */
   readonly domains = new Map<number, Domain>();
+  /** The numbers of the domains without a definition. */
+  readonly transient = new Set<number>();
+  bootId = 'first';
   #routes: Routes = {};
   #stopWatching: (() => Promise<void>) | undefined;
   #listener: EventListener | undefined;
@@ -44,6 +47,7 @@ export class LibvirtHost {
       { warn: () => undefined },
       {
         domains: this.#queries(),
+        bootId: this.bootId,
         follow: (listener) => this.#follow(listener),
         missedStops: missedStopsIn(this.hv.settings.state_dir),
       },
@@ -154,6 +158,7 @@ export class LibvirtHost {
       endings: (uuids) => each(uuids, ({ state }) => (state === 'running' ? 'unknown' : state)),
       snapshots: (uuids) => each(uuids, ({ snapshots }) => snapshots),
       missing: async (uuids) => uuids.filter((uuid) => !all().has(uuid)),
+      transient: async () => new Set([...this.transient].map(uuidOf)),
       arrived: async (uuids) => new Set(uuids),
     };
   }

@@ -47,6 +47,7 @@ export class AgentRun {
       dnsmasqOf: (binding) => servers.get(binding.dnsmasq)!.openFor(process),
     });
     const { routes, watch } = connectLibvirt(agent, log, {
+      bootId: String(machine.boots),
       domains: queriesOf(machine.libvirt, process),
       follow: (listener) => machine.libvirt.follow(listener, process),
       missedStops: { list: () => [...cache.stopped], remove: (uuid) => cache.stopped.delete(uuid) },

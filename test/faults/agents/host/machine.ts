@@ -35,6 +35,7 @@ export class Machine {
   cache = new Cache();
   /** Everything that runs on the machine waits as this process, or as one that is killed with it. */
   power: Process = { ...newProcess(), isKilled: true };
+  boots = 0;
   run: AgentRun | undefined;
   /** How far its clock is ahead; milliseconds. */
   skewMs = 0;
@@ -79,7 +80,10 @@ export class Machine {
   /** Starts whatever is not running. */
   boot(): void {
     if (this.isGone) return;
-    if (!this.isOn) this.power = newProcess();
+    if (!this.isOn) {
+      this.power = newProcess();
+      this.boots++;
+    }
     this.libvirt.start();
     this.startAgent();
   }

@@ -42,6 +42,7 @@ export function queriesOf(libvirt: Libvirt, process: Process): Domains {
       const found = await ask(uuids, () => true);
       return uuids.filter((uuid) => !found.has(uuid));
     },
+    transient: async (uuids) => new Set((await ask(uuids, ({ persistent }) => !persistent || undefined)).keys()),
     arrived: async (uuids) => new Set((await ask(uuids, ({ qemu }) => qemu?.phase === 'running' || undefined)).keys()),
   };
 }
