@@ -187,7 +187,7 @@ describe('the image of the Dockerfile', { skip }, () => {
   });
 
   it('names a file that root has left in the volume, and the command that repairs it', async (t) => {
-    const volume = await newVolume('root');
+    const volume = await newVolume('foreign-file');
     await terminate(await start(t, volume));
     const [program, ...args] = boxed(image, root, volume, limits, ['ippool', '--port', '0']);
     for (const name of [
