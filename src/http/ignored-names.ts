@@ -44,7 +44,7 @@ export class IgnoredNames {
         this.#log.warn({ endpoint, name, count }, 'unknown name in a request ignored');
       }
     }
-    return describeIgnored(ignored).map(warningOf);
+    return describeIgnored(ignored).map((text) => warningOf(text.replaceAll('"', "'")));
   }
 }
 
