@@ -34,6 +34,7 @@ install_all() {
   cached chroot-neighbor make_chroot iproute2 busybox
   cached chroot-libvirt make_chroot libvirt-daemon libvirt-clients qemu-system-x86 dnsmasq-base iptables iproute2 busybox
   cached qemu-utils unpack qemu-utils
+  cached resource-agents unpack resource-agents
   cached guest-kernel unpack_kernel
   cached chroot-virtinst make_chroot virtinst
   cached bind unpack bind9 bind9-libs bind9-dnsutils libedit2 libfstrm0 libicu72 libjemalloc2 libjson-c5 liblmdb0 libmaxminddb0 \

@@ -55,6 +55,7 @@ export type ErrorCode =
   | 'host_not_found'
   | 'host_alive'
   | 'host_conflict'
+  | 'fenced_group_not_found'
   | 'stale_request'
   | 'address_taken'
   | 'address_reserved'

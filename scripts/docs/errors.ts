@@ -47,6 +47,7 @@ const API_ERRORS: Readonly<Record<Exclude<ErrorCode, keyof typeof LOCAL_ERRORS>,
   host_mismatch:
     'The VM runs on another host, or a declaration would release an address during a live migration. Nothing was changed.',
   host_not_found: 'No agent has registered with this name, or its host was declared dead.',
+  fenced_group_not_found: 'There is no such fenced group.',
   host_alive: 'The host has reported recently, or has not been declared dead.',
   host_conflict: 'Another machine is registered under this host name. Rename a clone, or run `ippool host replace`.',
   stale_request:

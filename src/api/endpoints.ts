@@ -8,6 +8,7 @@ import { DNS_OPERATIONS } from './operations/dns.ts';
 import { DRIFT_OPERATIONS } from './operations/drift.ts';
 import { EVENT_OPERATIONS } from './operations/events.ts';
 import { EXECUTION_OPERATIONS } from './operations/execution.ts';
+import { FENCED_GROUP_OPERATIONS } from './operations/fenced-groups.ts';
 import { HISTORY_OPERATIONS } from './operations/history.ts';
 import { IP_OPERATIONS } from './operations/ip.ts';
 import { CONTAINER_OPERATIONS } from './operations/containers.ts';
@@ -50,6 +51,7 @@ export const NODE_ENDPOINTS = {
   ...VM_OPERATIONS,
   ...WHY_OPERATIONS,
   ...HOST_OPERATIONS,
+  ...FENCED_GROUP_OPERATIONS,
   ...SIGHTING_OPERATIONS,
   ...HISTORY_OPERATIONS,
   ...SUMMARY_OPERATIONS,

@@ -3,6 +3,7 @@ import { accountDelete, accountImport, accountList, accountSet } from './command
 import { allocate } from './commands/allocate.ts';
 import { allocationClaim, allocationEdit, allocationRenew, allocationShow } from './commands/allocation.ts';
 import { audit } from './commands/audit.ts';
+import { FENCED_GROUP_COMMANDS } from './commands/fenced-group.ts';
 import { backup } from './commands/operate/backup.ts';
 import { check } from './commands/check.ts';
 import { clusterAddNode, clusterRemoveNode, clusterStatus } from './commands/operate/cluster.ts';
@@ -89,6 +90,7 @@ export const COMMANDS: readonly Command[] = [
   ...VM_COMMANDS,
   why,
   ...HOST_COMMANDS,
+  ...FENCED_GROUP_COMMANDS,
   history,
   reconcile,
   networkAdd,

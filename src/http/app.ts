@@ -7,6 +7,7 @@ import { allowOrigins } from './browser.ts';
 import { CallerIds } from './caller-ids.ts';
 import { CLUSTER_ENDPOINTS, NODE_ENDPOINTS } from '../api/endpoints.ts';
 import { type Handlers, routerOf } from './endpoints.ts';
+import { fencedGroupHandlers } from './routes/fenced-groups.ts';
 import { hotPath } from './sidecar/hot-path.ts';
 import { dotmacNames } from './dotmac-names.ts';
 import { errorHandler, logLateErrors } from './error-handler.ts';
@@ -149,6 +150,7 @@ function nodeHandlers({
     ...allocationHandlers(useCases, log, callerIds),
     ...vmHandlers(useCases, log),
     ...hostHandlers(useCases, health),
+    ...fencedGroupHandlers(useCases),
     ...sightingHandlers(useCases),
     ...whyHandlers(useCases),
     ...historyHandlers(useCases, callerIds),

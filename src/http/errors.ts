@@ -47,6 +47,7 @@ export const STATUS = {
   tenant_not_found: 404,
   tenant_conflict: 409,
   account_not_found: 404,
+  fenced_group_not_found: 404,
   recommendation_not_found: 404,
   webhook_not_found: 404,
   drift_not_found: 404,

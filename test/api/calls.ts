@@ -41,6 +41,7 @@ export const NAMES: Readonly<Record<string, string>> = {
   node: '2',
   token: 'hv-7',
   host: 'hv-7',
+  group: 'ha',
   tenant: 'acme',
   webhook: 'hook-1',
   account: 'aws:1',

@@ -1,11 +1,14 @@
 import type { PoolEvent } from '../../src/pool/events.ts';
 import type { HostEvent } from '../../src/system/hosts/events.ts';
+import type { FencedGroupEvent } from '../../src/system/hosts/fenced-groups.ts';
 import { NOW } from '../support/app.ts';
 import type { Call } from './calls.ts';
 
 const HOSTS = '/api/v1/hosts';
 const HOST = `${HOSTS}/{host}`;
 const VM = `${HOST}/vms/{vm_id}`;
+const GROUP = '/api/v1/fenced-groups/{group}';
+const members = { hosts: ['hv-7', 'hv-8'], vms: ['resident'] };
 const origin = { at: NOW, actor: 'test', request_id: 'start' };
 const reported = { type: 'host_reported', networks: ['net-dhcp'], problems: [], ...origin } as const;
 const bindings = [{ networks: ['net-dhcp'] }];
@@ -15,7 +18,7 @@ const seen = [{ vrf: 'default', ip: '10.230.0.5', mac: '52:54:00:00:77:05', sour
 const refusals = [{ vm_id: 'guest', macs: [], text: 'dnsmasq is not running', age: 0 }];
 const guest = { network: 'net-dhcp', ip: '10.230.0.6', vm_id: 'resident', nic: '', host: 'hv-7' };
 
-export const HOST_STATE: readonly (HostEvent | PoolEvent)[] = [
+export const HOST_STATE: readonly (HostEvent | FencedGroupEvent | PoolEvent)[] = [
   {
     ...{ type: 'network_added', network: 'net-dhcp', cidr: '10.230.0.0/29', excluded: [], strategy: 'lowest' },
     ...{ unique_mac: true, ...origin },
@@ -23,11 +26,19 @@ export const HOST_STATE: readonly (HostEvent | PoolEvent)[] = [
   { type: 'ip_allocated', ...guest, ...origin },
   ...['hv-8', 'hv-9'].map((name) => ({ ...reported, name })),
   { ...reported, name: 'hv-7', machine: ['dmi:11111111'], refused: { machine: [CLONE['X-Machine']], at: NOW } },
+  { type: 'fenced_group_set', name: 'ha', ...members, ...origin },
   { type: 'host_declared_dead', name: 'hv-9', ...origin },
 ];
 
 export const HOST_CALLS: readonly Call[] = [
   [`put ${HOST}`, 200, '', { bindings }],
+  [`put ${GROUP}`, 200, 'pair', members],
+  [`put ${GROUP}`, 404, 'pair', { ...members, hosts: ['hv-7', 'nobody'] }],
+  ['get /api/v1/fenced-groups', 200],
+  [`get ${GROUP}`, 200, 'pair'],
+  [`delete ${GROUP}`, 204, 'pair'],
+  [`get ${GROUP}`, 404, 'pair'],
+  [`delete ${GROUP}`, 404, 'pair'],
   [`get ${HOSTS}`, 200],
   [`get ${HOST}`, 200],
   [`get ${HOST}`, 404, 'nobody'],
@@ -65,6 +76,8 @@ export const HOST_CALLS: readonly Call[] = [
 ];
 
 export const HOST_CALLS_WHEN_FULL: readonly Call[] = [
+  [`put ${GROUP}`, 507, 'pair', members],
+  [`delete ${GROUP}`, 507, 'ha'],
   [`put ${HOST}`, 507, 'hv-10', { bindings }],
   [`post ${HOST}/sightings`, 507, '', { seen }],
   [`post ${HOST}/guests`, 507, '', { refusals }],

@@ -46,7 +46,7 @@ function causeOf(error: unknown, remove: string): string {
   if (!(error instanceof ApiError)) return (error as Error).message;
   const { host, network, cidr, vrf, retry_after } = error.details;
   if (error.code === 'host_mismatch' && typeof host === 'string')
-    return `The addresses of this VM belong to host ${host}, where it ran last`;
+    return `The addresses of this VM belong to host ${host}, where it ${error.details.is_running ? 'is still running' : 'ran last'}`;
   if (error.code !== 'pool_exhausted' || typeof cidr !== 'string') return error.message;
   const remedy =
     typeof retry_after === 'number'

@@ -33,6 +33,8 @@ export const EVENT_TYPES = [
   'account_removed',
   'host_declared_dead',
   'host_removed',
+  'fenced_group_set',
+  'fenced_group_removed',
   'recommendation_dismissed',
   'plan_set',
   'plan_applied',

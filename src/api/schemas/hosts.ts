@@ -90,6 +90,11 @@ export const Host = Type.Object({
     Type.Union([Type.String(), Type.Null()], { description: 'null if the agent does not report it' }),
   ),
   holds: Type.Optional(Type.Array(Hold, { description: 'the addresses that held_addresses counts' })),
+  fenced_vms: Type.Optional(
+    Type.Array(Type.String(), {
+      description: 'the domains in its fenced groups, if any; only when a single host is read',
+    }),
+  ),
   missing_vms: Type.Optional(
     Type.Array(MissingVm, { description: 'VMs that keep their addresses although the hypervisor lacks them' }),
   ),

@@ -6,6 +6,7 @@ import { ANNOUNCE_DHCPV6, factsOf, includeOption } from '../setup/libvirt/networ
 import type { Programs } from '../setup/programs.ts';
 import { checkBridge, checkHookSettings } from './chain.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
+import { checkFencedVms } from './fenced-vms.ts';
 
 const REPAIR = 'run: ippool setup libvirt';
 
@@ -28,7 +29,7 @@ export async function checkLibvirt(settings: AgentSettings, programs: Programs):
     }
     return checkBridge('libvirt', bridge);
   });
-  return [...findings, hooks];
+  return [...findings, hooks, ...(await checkFencedVms(settings, new Libvirtd(programs)))];
 }
 
 function checkNetwork(

@@ -15,7 +15,7 @@ import { HostVmViews, viewBinding, viewHost } from '../views/host-view.ts';
 
 /** The handlers of hosts and their agents. */
 export function hostHandlers(
-  { hosts, hostVms, hostFeeds, guestReports }: HostUseCases,
+  { hosts, hostVms, fencedGroups, hostFeeds, guestReports }: HostUseCases,
   health: Pick<Health, 'phase'>,
 ): Handlers<typeof HOST_OPERATIONS> {
   const view = new HostVmViews();
@@ -27,7 +27,9 @@ export function hostHandlers(
     },
 
     'GET /api/v1/hosts/{host}': async (ctx, { params }) => {
-      respondJson(ctx, 200, viewHost(await hosts.get(scopeOf(ctx), params.host)));
+      const host = viewHost(await hosts.get(scopeOf(ctx), params.host));
+      const fenced_vms = fencedGroups.vmsOf(scopeOf(ctx), params.host);
+      respondJson(ctx, 200, { ...host, ...(fenced_vms.length > 0 && { fenced_vms }) });
     },
 
     'PUT /api/v1/hosts/{host}': async (ctx, { params, body }) => {

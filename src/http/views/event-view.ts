@@ -69,6 +69,8 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   account_removed: ['account'],
   host_declared_dead: ['name'],
   host_removed: ['name'],
+  fenced_group_set: ['name', 'hosts', 'vms'],
+  fenced_group_removed: ['name'],
   recommendation_dismissed: ['recommendation', 'reason'],
   plan_set: ['plan', 'name', 'description', 'inside', 'strategy'],
   plan_applied: ['plan'],

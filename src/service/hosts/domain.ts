@@ -30,6 +30,8 @@ export interface LocalRequest {
   readonly force: boolean;
   /** The epoch that the agent has seen last. Older agents and other programs send none. */
   readonly epoch: number | undefined;
+  /** Set by the service: the hosts of a fenced group that no longer run the VM. */
+  readonly vacated?: readonly string[];
 }
 
 /** A domain that an agent reports. */

@@ -7,6 +7,7 @@ import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import { outlivesDomain } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { foldVm } from '../../pool/uuid.ts';
 import type { Assurances } from '../core/decision.ts';
 import type { Scope } from '../core/scope.ts';
 import { affectedOf, type VmChanges } from '../vms/changes.ts';
@@ -14,6 +15,7 @@ import { isLinked, isSameAllocation } from '../vms/vm.ts';
 import { requireHost, requireRegistered } from './access.ts';
 import { domainOf, type LocalRequest } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
+import { FencedTakeovers } from './fenced-takeovers.ts';
 import type { GuestReports } from './guest-reports.ts';
 import { type Agent, type IdentityOptions, recordingConflicts } from './identity.ts';
 import { readLinkHistory, refuseUnchecked } from './link-history.ts';
@@ -53,9 +55,11 @@ export interface HostVmsOptions extends LocalDeclarationOptions, IdentityOptions
 export class HostVms {
   readonly #options: HostVmsOptions;
   readonly #reports: GuestReports;
+  readonly #takeovers: FencedTakeovers;
 
   constructor(options: HostVmsOptions, reports: GuestReports) {
     this.#reports = reports;
+    this.#takeovers = new FencedTakeovers(options);
     this.#options = options;
   }
 
@@ -71,10 +75,12 @@ export class HostVms {
     const options = this.#options;
     const domainNow = () => domainOf(options, scope, this.#local(scope, agent), request);
     const prepare = async () => {
-      const { checked, hostOfPredecessor } = await readLinkHistory(options, scope, domainNow());
+      const domain = domainNow();
+      const { checked, hostOfPredecessor } = await readLinkHistory(options, scope, domain);
+      const cleared = await this.#takeovers.clear(scope, { ...domain, hostOfPredecessor }, request);
       return () => {
         const current = { ...domainNow(), hostOfPredecessor };
-        const decided = declarationFor(options, scope, current, request);
+        const decided = declarationFor(options, scope, current, cleared);
         refuseUnchecked(scope, current, checked);
         return decided;
       };
@@ -115,7 +121,7 @@ export class HostVms {
     const assurances = release.epoch === undefined ? { withdrawnOn: agent.host } : {};
     return this.#respond(scope, agent, release.vmId, () =>
       this.#change(scope, agent, release, assurances, (all, origin) =>
-        decideRemoval(agent.host, [...all, ...this.#hostlessBeside(scope, all)], release, origin),
+        decideRemoval(this.#options, agent.host, [...all, ...this.#hostlessBeside(scope, all)], release, origin),
       ),
     );
   }
@@ -195,6 +201,7 @@ function decideChange(
 }
 
 function decideRemoval(
+  { hosts }: IdentityOptions,
   host: string,
   all: readonly LocatedAllocation[],
   { vmId, mac }: LocalRelease,
@@ -211,6 +218,9 @@ function decideRemoval(
     const { attributes } = allocation;
     const isReleased = mac === undefined || (attributes.mac === mac && !attributes.floating);
     if (!isReleased) return [];
+    // A cluster manager runs transient domains, which vanish at each stop. Their addresses only leave the host.
+    const isFenced = hosts.groups.hostsFor(host, [vmId, allocation.vm_id].map(foldVm)).length > 0;
+    if (isFenced && mac === undefined) return decideUpdate(network, allocation, { host: null }, origin);
     if (!outlivesDomain(attributes)) return decideRelease(network, allocation, 'released', origin);
     const unlinked = { linked_uuid: null, host: null, epoch: null, missing_since: origin.at };
     return decideUpdate(network, allocation, unlinked, origin);

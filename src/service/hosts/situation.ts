@@ -28,7 +28,7 @@ export interface Situation {
   readonly existing: readonly LocatedAllocation[];
   /** The other hosts that have some of them. */
   readonly holders: readonly string[];
-  /** Whether all of these hosts were declared dead. */
+  /** Whether all of these hosts were declared dead, or have vacated the VM. */
   readonly isOrphan: boolean;
   /** The epoch of the VM; undefined while the store cannot keep epochs. */
   readonly stored: number | undefined;
@@ -46,7 +46,8 @@ export function situationOf(options: LinkingOptions, scope: Scope, domain: Domai
   const holders = existing.flatMap(({ allocation: { attributes } }) =>
     attributes.host === undefined || isOnHost(attributes, local.name) ? [] : [attributes.host],
   );
-  const isOrphan = holders.length > 0 && holders.every((holder) => hosts.isDead(holder));
+  const isOrphan =
+    holders.length > 0 && holders.every((holder) => hosts.isDead(holder) || request.vacated?.includes(holder));
   const localEpoch = local.allocationsOf(id).length > 0 ? (local.epochOf(id) ?? 0) : 0;
   const stored = agents.hasEpochs ? Math.max(epochOf(existing), localEpoch) : undefined;
   const situation = { local, request, nics, vm, existing, holders, isOrphan, stored };

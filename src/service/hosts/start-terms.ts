@@ -82,7 +82,9 @@ function refuseSecondStart(hosts: HostTable, situation: Situation): void {
   const migrating = existing.flatMap(({ allocation: { attributes } }) =>
     attributes.migrating_to === undefined ? [] : placedOn(attributes).filter((host) => !hosts.isDead(host)),
   );
-  const host = [...migrating, ...rivalsOf(hosts, situation)].find((other) => other !== local.name);
+  const host = [...migrating, ...rivalsOf(hosts, situation)].find(
+    (other) => other !== local.name && !request.vacated?.includes(other),
+  );
   if (host === undefined) return;
   const text = `${request.vmId} may be running on host ${host}: wait until its agent has reported, or set force if the VM does not run there`;
   throw new PoolError('host_mismatch', text, { field: 'host', vm_id: request.vmId, host });

@@ -1,10 +1,12 @@
 import { HostFeeds, type HostFeedOptions } from './feed/host-feeds.ts';
+import { FencedGroups } from './fenced-groups.ts';
 import { GuestReports, type GuestReportsOptions } from './guest-reports.ts';
 import { HostVms, type HostVmsOptions } from './host-vms.ts';
 import { Hosts, type HostsOptions } from './hosts.ts';
 
 export interface HostUseCases {
   readonly hosts: Hosts;
+  readonly fencedGroups: FencedGroups;
   readonly hostVms: HostVms;
   readonly hostFeeds: HostFeeds;
   readonly guestReports: GuestReports;
@@ -16,6 +18,7 @@ export function hostUseCases(
   const guestReports = new GuestReports(options);
   return {
     hosts: new Hosts(options),
+    fencedGroups: new FencedGroups(options),
     hostVms: new HostVms(options, guestReports),
     guestReports,
     hostFeeds: new HostFeeds(options),

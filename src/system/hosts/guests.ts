@@ -40,7 +40,7 @@ export interface RefusedStart {
   readonly at: number;
 }
 
-/** What has changed among the guests of a host. It explains faults and prolongs leases, but never frees an address. */
+/** What has changed among the guests of a host. It explains faults, prolongs leases, and can stop a takeover, but frees no address. */
 export interface GuestsReported extends Origin {
   readonly type: 'guests_reported';
   /** The name of the host. */

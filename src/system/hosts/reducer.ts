@@ -1,9 +1,10 @@
 import { NOTHING_CLAIMED, type Requirements } from '../../claim.ts';
 import type { HostEvent } from './events.ts';
+import { FENCED_GROUP_TYPES, type FencedGroupEvent, isFencedGroupEvent } from './fenced-groups.ts';
 import type { GuestsReported } from './guests.ts';
 import { HostTable } from './table.ts';
 
-type FamilyEvent = HostEvent | GuestsReported;
+type FamilyEvent = HostEvent | FencedGroupEvent | GuestsReported;
 
 const TYPES: readonly HostEvent['type'][] = ['host_reported', 'host_declared_dead', 'host_removed'];
 
@@ -15,7 +16,7 @@ export function isHostEvent(event: { readonly type: string }): event is HostEven
 /** The event family of hosts; see {@link ../../store/reducers.ts}. */
 export class HostReducer {
   readonly name = 'hosts';
-  readonly types: readonly FamilyEvent['type'][] = [...TYPES, 'guests_reported'];
+  readonly types: readonly FamilyEvent['type'][] = [...TYPES, ...FENCED_GROUP_TYPES, 'guests_reported'];
   readonly claimed = NOTHING_CLAIMED;
   readonly #hosts: HostTable;
 
@@ -26,6 +27,7 @@ export class HostReducer {
   /** Reports about guests claim nothing: they are valid in any order. */
   requirementsOf(events: readonly FamilyEvent[]): Requirements {
     const aspects = [...new Set(events.filter(isHostEvent).map(({ name }) => `hosts/${name}`))];
+    if (events.some(isFencedGroupEvent)) aspects.push('fenced-groups');
     return { claims: aspects.map((aspect) => ['same', aspect] as const), changes: aspects };
   }
 
@@ -36,15 +38,17 @@ export class HostReducer {
 
   apply(event: FamilyEvent): void {
     if (event.type === 'guests_reported') this.#hosts.applyGuests(event);
+    else if (isFencedGroupEvent(event)) this.#hosts.groups.apply(event);
     else this.#hosts.apply(event);
   }
 
   snapshot(): Iterable<FamilyEvent> {
-    return [...this.#hosts.all.values()].flatMap(({ report, death }) => [
+    const hosts = [...this.#hosts.all.values()].flatMap(({ report, death }) => [
       report,
       ...(death ? [death] : []),
       ...(this.#hosts.guests.get(report.name)?.snapshot(report) ?? []),
     ]);
+    return [...hosts, ...this.#hosts.groups.all.values()];
   }
 
   /** Agents register themselves, so an export needs no hosts. */

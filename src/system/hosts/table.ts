@@ -1,5 +1,6 @@
 import { SetMap } from '../../collections/set-map.ts';
 import type { HostDeclaredDead, HostEvent, HostReported } from './events.ts';
+import { FencedGroupTable } from './fenced-groups.ts';
 import { Guests, type GuestsReported } from './guests.ts';
 
 /** A hypervisor whose agent has registered. */
@@ -10,6 +11,7 @@ export interface Host {
 
 /** The hypervisors that run an agent. */
 export class HostTable {
+  readonly groups = new FencedGroupTable();
   readonly #hosts = new Map<string, Host>();
   readonly #guests = new Map<string, Guests>();
   /** The names of the hosts that serve each network, and of those among them that are awaited. */

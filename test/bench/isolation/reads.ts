@@ -52,6 +52,15 @@ export function readsOf(part: Part): Samples {
     tearDown: (door, path) => door.call('DELETE', `/plans/${path.plan}`),
   };
 
+  const fenced: Sample = {
+    async prepare(door) {
+      const hosts = ['fenced-1', 'fenced-2'];
+      for (const host of hosts) await door.call('PUT', `/hosts/${host}`, JSON.stringify({ bindings: [] }));
+      await door.call('PUT', '/fenced-groups/reader', JSON.stringify({ hosts, vms: [] }));
+      return { group: 'reader' };
+    },
+  };
+
   const registered: Sample = {
     async prepare(door) {
       await door.call('PUT', '/hosts/reader', JSON.stringify({ bindings: [{ networks: ['large'] }] }));
@@ -125,6 +134,8 @@ export function readsOf(part: Part): Samples {
     'GET /api/v1/vms': queries(PAGE, 'host=none', 'network=large', 'sort=name&limit=100'),
     'GET /api/v1/vms/{vm_id}/why': [{}],
     'GET /api/v1/vms/{vm_id}/config': [{ query: 'format=env' }],
+    'GET /api/v1/fenced-groups': [fenced],
+    'GET /api/v1/fenced-groups/{group}': [fenced],
     'GET /api/v1/hosts': [registered],
     'GET /api/v1/hosts/{host}': [registered],
     'GET /api/v1/hosts/{host}/feed': [{ ...registered, until: '"complete":true' }],

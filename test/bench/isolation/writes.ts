@@ -248,6 +248,15 @@ function hostSamples(part: Part, makeNetwork: MakeNetwork): Samples {
     await call(door, 'POST', `/hosts/${values.host}/declare-dead?force=true`);
     return values;
   };
+  const members = (count: number) => ({
+    hosts: ['fenced-1', 'fenced-2'],
+    vms: list(count, (n) => `00000000-0000-4000-8000-${String(n).padStart(12, '0')}`),
+  });
+  const fenced = async (door: Door) => {
+    for (const host of members(0).hosts) await call(door, 'PUT', `/hosts/${host}`, { bindings: [] });
+    await call(door, 'PUT', '/fenced-groups/writer', members(0));
+    return { group: 'writer' };
+  };
   let strangers: object[] = [];
   const observing = async (door: Door) => {
     const values = await registered(door);
@@ -267,6 +276,8 @@ function hostSamples(part: Part, makeNetwork: MakeNetwork): Samples {
     return values;
   };
   return {
+    'PUT /api/v1/fenced-groups/{group}': [{ prepare: fenced, body: () => members(part(1000)) }],
+    'DELETE /api/v1/fenced-groups/{group}': [{ prepare: fenced }],
     'PUT /api/v1/hosts/{host}': [{ prepare: unknown, body: bindings }],
     'POST /api/v1/hosts/{host}/sightings': [{ prepare: observing, body: () => ({ seen: strangers }) }],
     'POST /api/v1/hosts/{host}/guests': [

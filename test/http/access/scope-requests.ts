@@ -385,6 +385,11 @@ export const SCOPED_REQUESTS: Table = {
   'DELETE /api/v1/tokens/{token}': one('/tokens/spy'),
   'POST /api/v1/tokens/{token}/rotate': one('/tokens/spy/rotate'),
 
+  'GET /api/v1/fenced-groups': one('/fenced-groups'),
+  'GET /api/v1/fenced-groups/{group}': one('/fenced-groups/ha'),
+  'PUT /api/v1/fenced-groups/{group}': ({ vms }) =>
+    vms.map((vm) => ({ at: '/fenced-groups/ha', body: { hosts: ['hv', 'hv2'], vms: [vm] } })),
+  'DELETE /api/v1/fenced-groups/{group}': one('/fenced-groups/ha'),
   'GET /api/v1/hosts': one('/hosts'),
   'GET /api/v1/hosts/{host}': one('/hosts/hv'),
   'PUT /api/v1/hosts/{host}': ({ networks }) =>

@@ -54,6 +54,16 @@ export class Libvirtd {
     return [...definitions].map(([uuid, xml]) => ({ ...parseDomain(xml), isRunning: running.includes(uuid) }));
   }
 
+  /** The names of those of some domains that libvirt starts at boot. */
+  async autostartedAmong(uuids: readonly string[]): Promise<string[]> {
+    const all = await this.#virsh.uuids('list', deadline(), '--all --autostart');
+    const definitions = await this.#each(
+      'dumpxml',
+      all.filter((uuid) => uuids.includes(uuid)),
+    );
+    return [...definitions.values()].map((xml) => parseDomain(xml).name);
+  }
+
   /** The addresses that the guest agent of a running domain reports; empty if it has no agent. */
   async guestAddresses(uuid: string): Promise<GuestAddress[]> {
     // This needs a connection that may write. Unlike qemu-agent-command, it does not mark the domain as tainted.

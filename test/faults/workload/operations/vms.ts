@@ -180,5 +180,12 @@ export const HOSTS: readonly Operation[] = [
     const cloned = await draw.listed('/api/v1/hosts', ({ problems }) => problems.length > 0);
     return { path: [cloned?.name ?? draw.host()], query: { force: draw.chance(0.8) } };
   }),
+  api('PUT /fenced-groups/{group}', 2, async (draw) => {
+    const first = await draw.listed('/api/v1/hosts', () => true);
+    const second = await draw.listed('/api/v1/hosts', ({ name }) => name !== first?.name);
+    const hosts = [first, second].map((host) => host?.name ?? draw.host());
+    return { path: ['ha'], body: { hosts, vms: draw.chance(0.8) ? [draw.vm()] : [] } };
+  }),
+  api('DELETE /fenced-groups/{group}', 0.7, () => ({ path: ['ha'] })),
   api('DELETE /hosts/{host}', 0.7, (draw) => ({ path: [draw.host()] })),
 ];

@@ -1,0 +1,84 @@
+import type { FencedGroup } from '../../api/schemas/fenced-groups.ts';
+import { invalid, PoolError } from '../../errors.ts';
+import { guestIdOf } from '../../pool/link.ts';
+import { foldVm, isUuid } from '../../pool/uuid.ts';
+import type { FencedGroupEvent, FencedGroupSet } from '../../system/hosts/fenced-groups.ts';
+import { requireWholeSite, type Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { VmFinder } from '../vms/vm.ts';
+import { requireHost } from './access.ts';
+import type { IdentityOptions } from './identity.ts';
+
+type FencedGroupsOptions = IdentityOptions & { readonly finder: VmFinder; readonly transactions: Transactions };
+
+/** The use cases of fenced groups. fenced-takeovers.ts applies them to starts. */
+export class FencedGroups {
+  readonly #options: FencedGroupsOptions;
+
+  constructor(options: FencedGroupsOptions) {
+    this.#options = options;
+  }
+
+  /** By name. */
+  list(scope: Scope): FencedGroup[] {
+    requireWholeSite(scope, 'fenced groups');
+    return [...this.#options.hosts.groups.all.values()].map(groupOf).sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** @throws PoolError `fenced_group_not_found` */
+  async get(scope: Scope, name: string): Promise<FencedGroup> {
+    requireWholeSite(scope, 'fenced groups');
+    await this.#options.transactions.latest();
+    return groupOf(this.#require(name));
+  }
+
+  /** Creates or replaces a group. Only new members are checked. @throws PoolError `invalid_request`, `host_not_found` */
+  async set(scope: Scope, { name, hosts: names, vms }: FencedGroup): Promise<FencedGroup> {
+    const { hosts, changes } = this.#options;
+    requireWholeSite(scope, 'fenced groups');
+    const group = { name, hosts: [...new Set(names)].sort(), vms: [...new Set(vms.map(foldVm))].sort() };
+    if (group.hosts.length < 2) throw invalid('hosts', 'a group needs at least two different hosts');
+    await changes.run(scope, (origin): FencedGroupEvent[] => {
+      const before = hosts.groups.all.get(name);
+      if (before && JSON.stringify(groupOf(before)) === JSON.stringify(group)) return [];
+      for (const host of group.hosts) if (!before?.hosts.includes(host)) requireHost(hosts, scope, host);
+      for (const vmId of group.vms) if (!isUuid(vmId) && !before?.vms.includes(vmId)) this.#requireVm(scope, vmId);
+      return [{ type: 'fenced_group_set', ...group, ...origin }];
+    });
+    return group;
+  }
+
+  /** @throws PoolError `fenced_group_not_found` */
+  async remove(scope: Scope, name: string): Promise<void> {
+    requireWholeSite(scope, 'fenced groups');
+    await this.#options.changes.run(scope, (origin): FencedGroupEvent[] => {
+      this.#require(name);
+      return [{ type: 'fenced_group_removed', name, ...origin }];
+    });
+  }
+
+  /** The VMs of a host's groups, by the IDs that hosts know. @throws PoolError as {@link requireHost} */
+  vmsOf(scope: Scope, host: string): string[] {
+    const { hosts, finder } = this.#options;
+    requireHost(hosts, scope, host);
+    const guestIdsOf = (vmId: string) =>
+      isUuid(vmId) ? vmId : finder.onAnyHost(scope, { vmId }).map(({ allocation }) => guestIdOf(allocation));
+    return [...new Set(hosts.groups.including(host).flatMap(({ vms }) => vms.flatMap(guestIdsOf)))];
+  }
+
+  #require(name: string): FencedGroupSet {
+    const group = this.#options.hosts.groups.all.get(name);
+    if (group) return group;
+    throw new PoolError('fenced_group_not_found', `Fenced group ${name} not found. See ippool fenced-group list`);
+  }
+
+  /** A misspelled ID would otherwise go unnoticed until a host fails. */
+  #requireVm(scope: Scope, vmId: string): void {
+    if (this.#options.finder.onAnyHost(scope, { vmId }).length > 0) return;
+    throw invalid('vms', `no VM has the ID ${JSON.stringify(vmId)}. Use the UUID of its domain, from virsh domuuid`);
+  }
+}
+
+function groupOf({ name, hosts, vms }: FencedGroupSet): FencedGroup {
+  return { name, hosts: [...hosts], vms: [...vms] };
+}

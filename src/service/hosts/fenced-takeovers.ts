@@ -1,0 +1,141 @@
+/*
+ * Within a fenced group, a start takes a VM from its former host unless that host answers that the VM still runs.
+ *
+ * The last report cannot decide that, because a host that was fenced a moment ago has last reported the VM as running. So the service
+ * gives the host a hold on one of the VM's addresses, as the takeover itself would. Any agent that is alive confirms the hold or says what
+ * keeps it, through whichever node of a cluster it uses. The reports about its guests are then known to be current.
+ */
+import { PoolError } from '../../errors.ts';
+import { isOnHost } from '../../pool/decide/host.ts';
+import type { Origin } from '../../pool/events.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { foldVm } from '../../pool/uuid.ts';
+import { sleep } from '../../retry.ts';
+import type { Scope } from '../core/scope.ts';
+import { decideAddedHold } from '../holds/added-hold.ts';
+import { decideHold, type HeldAddress, heldAt, heldOfVm } from '../holds/held-addresses.ts';
+import { isGuardable } from '../holds/serving-hosts.ts';
+import { placementOf } from '../vms/placement.ts';
+import { type Domain, type LocalRequest, networksOfNics } from './domain.ts';
+import { keptBy, possiblyRunningOn } from './holds.ts';
+import { declarationFor } from './local-declaration.ts';
+import { type LocalDeclarationOptions, type Situation, situationOf } from './situation.ts';
+
+/** An agent reports its holds and its guests every 2 s. This is how long to wait for either; milliseconds. */
+const REPORT_MS = 3000;
+const POLL_MS = 100;
+
+type Address = Pick<HeldAddress, 'network' | 'offset'>;
+
+export class FencedTakeovers {
+  readonly #options: LocalDeclarationOptions;
+
+  constructor(options: LocalDeclarationOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * The request, with the hosts from which it may take its VM.
+   *
+   * @throws PoolError `host_mismatch` if the VM runs on one of them, and as {@link declarationFor}
+   */
+  async clear(scope: Scope, domain: Domain, request: LocalRequest): Promise<LocalRequest> {
+    const options = this.#options;
+    const groups = options.hosts.groups.including(domain.local.name);
+    if (groups.length === 0 || request.force || !['start', 'attach'].includes(request.reason)) return request;
+    const situation = situationOf(options, scope, domain, request);
+    const ids = [request.vmId, situation.vm.subject.vmId].map(foldVm);
+    const members = options.hosts.groups.hostsFor(domain.local.name, ids);
+    if (members.length === 0) return request;
+    const obstacles = this.#obstacles(scope, domain, situation, members);
+    const answers = await Promise.all(obstacles.map((host) => this.#isVacated(scope, host, situation)));
+    return { ...request, vacated: obstacles.filter((_, index) => answers[index]) };
+  }
+
+  /** The members that stand in the way of a request. If it would be refused anyway, this throws, so that it does not wait first. */
+  #obstacles(scope: Scope, domain: Domain, { request, existing }: Situation, members: readonly string[]): string[] {
+    for (const vacated: string[] = []; ;) {
+      try {
+        const declaration = declarationFor(this.#options, scope, domain, { ...request, vacated });
+        placementOf({ ...scope, host: undefined }, declaration, existing);
+        return vacated;
+      } catch (error) {
+        const host = error instanceof PoolError && error.code === 'host_mismatch' ? error.details.host : undefined;
+        if (typeof host !== 'string' || !members.includes(host) || vacated.includes(host)) throw error;
+        vacated.push(host);
+      }
+    }
+  }
+
+  /** False if the agent is alive but does not report its guests. @throws PoolError `host_mismatch` if the VM runs there */
+  async #isVacated(scope: Scope, host: string, situation: Situation): Promise<boolean> {
+    const { hosts, transactions } = this.#options;
+    const address = this.#addressOn(host, situation);
+    if (!address) return true;
+    await this.#ask(scope, host, address);
+    const hasAnswered = () => {
+      const held = holdFor(host, address);
+      return !held || keptBy(hosts, host, held) !== undefined;
+    };
+    if (!(await soon(hasAnswered))) return true;
+    if (!hosts.all.get(host)?.report.reports_guests) return false;
+    // An epoch is the time of the last start. A guest that has just started may not be reported yet.
+    if (transactions.now() - (situation.stored ?? 0) < REPORT_MS) await soon(() => this.#runsOn(host, address));
+    if (await soon(() => !this.#runsOn(host, address))) return true;
+    const vm_id = situation.request.vmId;
+    const text = `${vm_id} is still running on host ${host}, according to its agent: stop it there first`;
+    throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host, is_running: true });
+  }
+
+  /** An address that a host serves to the VM, or keeps for it. */
+  #addressOn(host: string, { existing, nics, request }: Situation): Address | undefined {
+    const { hosts } = this.#options;
+    const isServed = ({ network, allocation }: LocatedAllocation) =>
+      isOnHost(allocation.attributes, host) && isGuardable(allocation) && hosts.serves(host, network.id);
+    const served = existing.find(isServed);
+    if (served) return { network: served.network, offset: served.allocation.offset };
+    const holds = networksOfNics(nics).flatMap((network) => heldOfVm(request.vmId, network));
+    return holds.find((held) => possiblyRunningOn(hosts, held).includes(host));
+  }
+
+  /** An existing hold gets a new ID, so that an earlier report does not count as the answer. */
+  async #ask(scope: Scope, host: string, address: Address): Promise<void> {
+    const decide = (origin: Origin) => {
+      const [served, held] = [allocatedOn(host, address), holdFor(host, address)];
+      if (held) return decideHold(held, held.hosts, origin);
+      return served ? decideAddedHold(served, [host], origin) : [];
+    };
+    await this.#options.transactions.commitExclusive(
+      scope,
+      () => address.network.id,
+      (origin) => ({ events: decide(origin), assurances: { withdrawnOn: host }, result: undefined }),
+    );
+  }
+
+  #runsOn(host: string, address: Address): boolean {
+    const { hosts } = this.#options;
+    const { network, offset } = address;
+    if (!allocatedOn(host, address)) {
+      const held = holdFor(host, address);
+      return held !== undefined && possiblyRunningOn(hosts, held).includes(host);
+    }
+    const guest = hosts.guests.get(host)?.at({ vrf: network.vrf, ip: network.ipAt(offset) })?.guest;
+    return guest === 'booting' || guest === 'running';
+  }
+}
+
+function holdFor(host: string, { network, offset }: Address): HeldAddress | undefined {
+  const held = heldAt(network, offset);
+  return held?.hosts.includes(host) ? held : undefined;
+}
+
+function allocatedOn(host: string, { network, offset }: Address): LocatedAllocation | undefined {
+  const allocation = network.byOffset(offset);
+  return allocation && isOnHost(allocation.attributes, host) ? { network, allocation } : undefined;
+}
+
+/** Whether a condition becomes true within the time that a report takes. */
+async function soon(isTrue: () => boolean): Promise<boolean> {
+  for (let waited = 0; waited < REPORT_MS && !isTrue(); waited += POLL_MS) await sleep(POLL_MS);
+  return isTrue();
+}

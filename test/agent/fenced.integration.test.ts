@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { startLan } from './service.ts';
+import { eventually, Hypervisor } from './site.ts';
+
+const IP = '10.9.0.2';
+const isRunning = ({ details }: { details: { is_running?: boolean } }) => details.is_running === true;
+
+/** vm1 and vm2 run on hv1. The group has hv1, hv2, hv3, and vm1. */
+async function start(t: TestContext) {
+  const { url, admin, tokenOf } = await startLan(t);
+  const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
+  const [hv1, hv2, hv3] = [await hostOf('hv1'), await hostOf('hv2'), await hostOf('hv3')];
+  for (const number of [1, 2]) await hv1.boot(number);
+  await admin.fencedGroups.set('ha', { hosts: ['hv1', 'hv2', 'hv3'], vms: ['vm1'] });
+  return { hv1, hv2, hv3, admin, hostOf };
+}
+
+describe('a start within a fenced group', () => {
+  it('is refused while the former host runs the VM, and takes it over once that host is silent', async (t) => {
+    const { hv1, hv2, admin } = await start(t);
+    await assert.rejects(hv2.boot(1), isRunning);
+    await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 0));
+    await hv1.stop();
+    assert.equal(await hv2.boot(1), IP);
+    assert.equal((await admin.hosts.get('hv1')).held_addresses, 1);
+  });
+
+  it('takes over a VM that has just stopped', async (t) => {
+    const { hv1, hv2 } = await start(t);
+    await hv1.agent.stopped('vm1');
+    assert.equal(await hv2.boot(1), IP);
+  });
+
+  it('gets the address of a transient domain that has ended, which a VM outside the group loses', async (t) => {
+    const { hv1, hv2, admin } = await start(t);
+    for (const id of ['vm1', 'vm2']) await hv1.agent.release(id);
+    assert.deepEqual([(await admin.vms.get('vm1')).host, hv1.agent.list()], [null, []]);
+    assert.equal(await hv2.boot(3), '10.9.0.3');
+    assert.equal(await hv2.boot(1), IP);
+  });
+
+  it('treats a VM that was released while it ran in the same way', async (t) => {
+    const { hv1, hv2, admin } = await start(t);
+    await admin.vms.delete('vm1');
+    await assert.rejects(hv2.boot(1), isRunning);
+    await hv1.stop();
+    assert.equal(await hv2.boot(1), IP);
+  });
+
+  it('takes over a VM whose hosts have both failed during its migration', async (t) => {
+    const { hv1, hv2, hv3 } = await start(t);
+    await hv2.agent.receive(hv2.vm(1));
+    for (const host of [hv1, hv2]) await host.stop();
+    assert.equal(await hv3.boot(1), IP);
+  });
+
+  it('succeeds on only one of two hosts that try at once', async (t) => {
+    const { hv1, hv2, hv3 } = await start(t);
+    await hv1.stop();
+    const outcomes = await Promise.allSettled([hv2.boot(1), hv3.boot(1)]);
+    assert.deepEqual(outcomes.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
+  });
+
+  it('needs the VM and both hosts to be in the group', async (t) => {
+    const { hv1, hv2, admin, hostOf } = await start(t);
+    await hv1.stop();
+    await assert.rejects(hv2.boot(2), { code: 'host_mismatch' });
+    await assert.rejects((await hostOf('hv4')).boot(1), { code: 'host_mismatch' });
+    await admin.fencedGroups.set('ha', { hosts: ['hv2', 'hv3'], vms: ['vm1'] });
+    await assert.rejects(hv2.boot(1), { code: 'host_mismatch' });
+  });
+});
