@@ -12,6 +12,7 @@ import { withEntries } from './entries.ts';
 import { Follower } from './follower.ts';
 import { takeForcedNotes } from './forced/notes.ts';
 import { entriesOnRecord } from './forced/records.ts';
+import { ForcedReporter } from './forced/reporter.ts';
 import { GuestReporter } from './guests/guest-reporter.ts';
 import { keptHolds, withImages, withRun, withSavedImage } from './memory.ts';
 import { Ownership } from './ownership.ts';
@@ -140,6 +141,7 @@ export class Agent {
   readonly #upkeep: Upkeep;
   readonly #observer: Observer;
   readonly #guests: GuestReporter;
+  readonly #forced: ForcedReporter;
   readonly #unserved: UnservedNics;
   #peers: Peers | undefined;
   #keepingUp: Promise<unknown> | undefined;
@@ -183,7 +185,15 @@ export class Agent {
     this.#follower = follower;
     this.#starts = new Starts({ ...shared, reporter, reconciler, follower });
     this.#unserved = new UnservedNics(records, book.segments);
-    this.#upkeep = new Upkeep({ ...shared, reporter, reconciler, follower, unservedNics: this.#unserved });
+    this.#forced = new ForcedReporter({ ...shared, reconciler, unservedNics: this.#unserved });
+    this.#upkeep = new Upkeep({
+      ...shared,
+      forced: this.#forced,
+      reporter,
+      reconciler,
+      follower,
+      unservedNics: this.#unserved,
+    });
     this.#guests = new GuestReporter(shared);
     this.#observer = new Observer({ ...shared, segments: book.segments.filter(({ binding }) => binding.observe) });
   }
@@ -414,7 +424,7 @@ export class Agent {
       version: packageVersion(),
       server: typeof server === 'string' ? server : this.#client.server,
       is_connected: isConnected,
-      problems: problem === undefined ? this.#reconciler.problems : [problem],
+      problems: problem === undefined ? [...this.#reconciler.problems, ...this.#forced.problems] : [problem],
       vms: this.#records.all.length,
       bindings: this.#book.segments.map(({ binding: { dnsmasq, libvirt_network, bridge }, networks, problems }) => ({
         dnsmasq,
@@ -439,9 +449,13 @@ export class Agent {
 
   async #begin(): Promise<void> {
     // This comes before the feed, which would take the addresses from a VM that seems to be stopped.
-    await takeForcedNotes({ folder: this.#folder, book: this.#book, records: this.#records, now: this.#now }).catch(
-      (error: unknown) => this.#log.warn((error as Error).message),
-    );
+    await takeForcedNotes({
+      folder: this.#folder,
+      book: this.#book,
+      records: this.#records,
+      now: this.#now,
+      log: this.#log,
+    }).catch((error: unknown) => this.#log.warn((error as Error).message));
     const contacted = new AbortController();
     void this.#follower.start().then(() => contacted.abort());
     await sleep(FIRST_CONTACT_MS, contacted.signal);
@@ -483,6 +497,7 @@ export class Agent {
       problems: [
         ...this.#book.segments.flatMap(({ dnsmasqProblems }) => dnsmasqProblems),
         ...this.#reconciler.problems,
+        ...this.#forced.problems,
       ],
       addresses: this.#ownAddresses(),
       subnets: this.#book.segments.flatMap(({ vrf, coverage }) => coverage.map((each) => ({ vrf, ...each }))),

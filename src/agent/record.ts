@@ -109,7 +109,7 @@ export function isLive({ state }: VmRecord): boolean {
 export function isEmpty(record: VmRecord): boolean {
   const { view, dhcp, unchecked, images } = record;
   const lists = [view.vm.nics, view.held, dhcp, unchecked, ...images.map(({ addresses }) => addresses)];
-  return !isLive(record) && lists.every(({ length }) => length === 0);
+  return !isLive(record) && !record.forcedStarts && lists.every(({ length }) => length === 0);
 }
 
 /** Whether the service is sure that a VM is on this host, and on no other. */

@@ -1,8 +1,10 @@
+import type { Log } from '../dnsmasq/keeper.ts';
 import { sleep } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
 import { isOver, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
 import { takeForcedNotes } from './forced/notes.ts';
+import type { ForcedReporter } from './forced/reporter.ts';
 import type { Reconciler } from './reconciler.ts';
 import { isHome, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
@@ -24,7 +26,9 @@ interface UpkeepOptions {
   readonly reporter: Reporter;
   readonly reconciler: Reconciler;
   readonly follower: Follower;
+  readonly forced: ForcedReporter;
   readonly unservedNics: UnservedNics;
+  readonly log: Log;
   readonly state: () => HostState;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -51,6 +55,7 @@ export class Upkeep {
       const isDue = (record: VmRecord) =>
         reconciler.hasWork(record) || (record.isStopUnexplained === true && isHome(record.view, host));
       await reconciler.catchUp(records.all.filter(isDue).map(({ id }) => id));
+      await this.#options.forced.report().catch(() => undefined);
       const current = JSON.stringify(state());
       if (current === reported && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;
       await book.save();

@@ -32,6 +32,8 @@ const SENTENCES: Readonly<Record<string, (resource: string, details: Facts) => s
   host_removed: (name) => `Removed host ${name}`,
   fenced_group_set: (name) => `Set the fenced group ${name}`,
   fenced_group_removed: (name) => `Deleted the fenced group ${name}`,
+  start_forced: (name, details) =>
+    `Forced the start${text(' of ', nameOf(details))} on host ${name}${conflictsText(details)}`,
   recommendation_dismissed: (id, { reason }) => `Dismissed the recommendation ${id}${text(': ', reason)}`,
   plan_set: (plan, { name }) => `Made plan ${plan}${text(': ', name)}`,
   plan_applied: (plan) => `Applied plan ${plan}`,
@@ -94,6 +96,11 @@ export function auditText({ action, resource, details }: Pick<AuditEntry, 'actio
 /** The name of the owner of an address. */
 function nameOf({ hostname, vm_id }: Facts): unknown {
   return hostname ?? vm_id;
+}
+
+function conflictsText({ disputed, other_host }: Facts): string {
+  const addresses = Array.isArray(disputed) ? disputed.join(', ') : '';
+  return `${text('; it belongs to host ', other_host)}${text('; another owner has ', addresses)}`;
 }
 
 function callText({ operation, provider }: Facts): string {

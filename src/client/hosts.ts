@@ -1,3 +1,4 @@
+import type { ForcedStartConflicts, ForcedStartReport } from '../api/schemas/forced-starts.ts';
 import type { GuestReport } from '../api/schemas/guests.ts';
 import type {
   Host,
@@ -97,6 +98,14 @@ export class HostsClient {
 
   async reportGuests(host: string, report: GuestReport): Promise<void> {
     await this.#transport.json('POST /api/v1/hosts/{host}/guests', {
+      params: { host },
+      body: report,
+      headers: this.#headers,
+    });
+  }
+
+  reportForcedStart(host: string, report: ForcedStartReport): Promise<ForcedStartConflicts> {
+    return this.#transport.json('POST /api/v1/hosts/{host}/forced-starts', {
       params: { host },
       body: report,
       headers: this.#headers,

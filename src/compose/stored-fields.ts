@@ -13,6 +13,7 @@ import type { DomainEvent } from '../store/reducers.ts';
 import type { SystemEvent } from '../system/events.ts';
 import type { HostEvent } from '../system/hosts/events.ts';
 import type { FencedGroupEvent } from '../system/hosts/fenced-groups.ts';
+import type { StartForced } from '../system/hosts/forced-start.ts';
 import type { GuestsReported } from '../system/hosts/guests.ts';
 
 type Table<Event extends DomainEvent> = { readonly [Each in Event as Each['type']]: Entry<Each> };
@@ -96,7 +97,7 @@ const POOL: Table<PoolEvent> = {
   time_told: fields('addresses', 'type at'),
 };
 
-const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported> = {
+const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced> = {
   host_reported: event('hosts', 'name networks named_by_cidr addresses problems restored_at version machine seen_at', {
     reports_guests: 'hosts',
     peers: 'kinds',
@@ -112,6 +113,7 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported> = {
   host_removed: event('hosts', 'name'),
   fenced_group_set: event('kinds', 'name hosts vms'),
   fenced_group_removed: event('kinds', 'name'),
+  start_forced: event('kinds', 'name vm_id hostname started_at addresses disputed other_host'),
   guests_reported: event('guests', 'name', {
     addresses: fields('guests', 'vrf ip mac guest lease answer', { name_fault: fields('guests', 'name kind') }),
     gone: fields('guests', 'vrf ip'),

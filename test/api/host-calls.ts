@@ -16,6 +16,7 @@ const declared = (reason: string) => ({ reason, nics: [{ mac: '52:54:00:00:77:01
 const CLONE = { 'X-Machine': 'dmi:22222222' };
 const seen = [{ vrf: 'default', ip: '10.230.0.5', mac: '52:54:00:00:77:05', source: 'neighbor', age: 0 }];
 const refusals = [{ vm_id: 'guest', macs: [], text: 'dnsmasq is not running', age: 0 }];
+const forced = { vm_id: 'guest', macs: [], addresses: [{ vrf: 'default', ip: '10.230.0.6' }], age: 60 };
 const guest = { network: 'net-dhcp', ip: '10.230.0.6', vm_id: 'resident', nic: '', host: 'hv-7' };
 
 export const HOST_STATE: readonly (HostEvent | FencedGroupEvent | PoolEvent)[] = [
@@ -61,6 +62,9 @@ export const HOST_CALLS: readonly Call[] = [
   [`post ${HOST}/guests`, 204, '', { refusals }],
   [`post ${HOST}/guests`, 404, 'nobody', {}],
   [`post ${HOST}/guests`, 409, '', {}, CLONE],
+  [`post ${HOST}/forced-starts`, 200, '', forced],
+  [`post ${HOST}/forced-starts`, 404, 'nobody', forced],
+  [`post ${HOST}/forced-starts`, 409, '', forced, CLONE],
   [`put ${HOST}`, 409, '', { bindings }, CLONE],
   [`get ${VM}`, 409, 'guest', undefined, CLONE],
   [`patch ${VM}`, 409, 'guest', {}, CLONE],
@@ -81,6 +85,7 @@ export const HOST_CALLS_WHEN_FULL: readonly Call[] = [
   [`put ${HOST}`, 507, 'hv-10', { bindings }],
   [`post ${HOST}/sightings`, 507, '', { seen }],
   [`post ${HOST}/guests`, 507, '', { refusals }],
+  [`post ${HOST}/forced-starts`, 507, '', forced],
   [`put ${VM}`, 507, 'guest', declared('start')],
   [`patch ${VM}`, 507, 'resident', { hostname: 'other' }],
   [`delete ${VM}`, 507, 'resident'],

@@ -1,3 +1,4 @@
+import type { Log } from '../../dnsmasq/keeper.ts';
 import type { AddressBook } from '../address-book.ts';
 import type { Records } from '../records.ts';
 import type { Folder } from '../state-folder.ts';
@@ -7,6 +8,7 @@ interface NotesOptions {
   readonly folder: Folder;
   readonly book: AddressBook;
   readonly records: Records;
+  readonly log: Log;
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
@@ -17,7 +19,7 @@ interface NotesOptions {
  *
  * @throws PoolError `data_io`; the note then stays
  */
-export async function takeForcedNotes({ folder, book, records, now }: NotesOptions): Promise<void> {
+export async function takeForcedNotes({ folder, book, records, log, now }: NotesOptions): Promise<void> {
   for (const { id, at } of folder.readForced()) {
     await records.lock(id, (record) => {
       const running = records.follow(record, runningOnRecord(record, book, now()));
@@ -25,5 +27,6 @@ export async function takeForcedNotes({ folder, book, records, now }: NotesOptio
       return records.put(withForcedStart(running, at, macs));
     });
     await folder.removeForced(id);
+    log.warn(`VM ${id} was started by force at ${new Date(at).toISOString()}, without the agent`);
   }
 }

@@ -1,5 +1,6 @@
 import { invalid } from '../fields.ts';
 import { HOST_RULE } from '../schema.ts';
+import { ForcedStartConflicts, ForcedStartReport } from '../schemas/forced-starts.ts';
 import { GuestReport } from '../schemas/guests.ts';
 import {
   Host,
@@ -131,6 +132,16 @@ export const HOST_OPERATIONS = {
       body: GuestReport,
       bodyLimit: 2 ** 18,
       responses: { 204: null },
+      errors: [400, 404, 409, 413, 415, ...CHANGE],
+    },
+  },
+  '/api/v1/hosts/{host}/forced-starts': {
+    post: {
+      summary: 'For agents: record a forced start in the audit log, and get its conflicts; no address changes',
+      ...FOR_AGENTS,
+      parameters: [host, ...AGENT, ACTOR],
+      body: ForcedStartReport,
+      responses: { 200: ForcedStartConflicts },
       errors: [400, 404, 409, 413, 415, ...CHANGE],
     },
   },

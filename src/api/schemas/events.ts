@@ -33,6 +33,7 @@ export const EVENT_TYPES = [
   'account_removed',
   'host_declared_dead',
   'host_removed',
+  'start_forced',
   'fenced_group_set',
   'fenced_group_removed',
   'recommendation_dismissed',

@@ -15,7 +15,7 @@ import { HostVmViews, viewBinding, viewHost } from '../views/host-view.ts';
 
 /** The handlers of hosts and their agents. */
 export function hostHandlers(
-  { hosts, hostVms, fencedGroups, hostFeeds, guestReports }: HostUseCases,
+  { hosts, hostVms, fencedGroups, hostFeeds, guestReports, forcedStarts }: HostUseCases,
   health: Pick<Health, 'phase'>,
 ): Handlers<typeof HOST_OPERATIONS> {
   const view = new HostVmViews();
@@ -92,6 +92,16 @@ export function hostHandlers(
       for (const [index, { ip }] of body.addresses?.entries() ?? []) addressField(`addresses[${index}].ip`, ip);
       await guestReports.record(scopeOf(ctx), agentOf(ctx, params.host), body);
       respondEmpty(ctx);
+    },
+
+    'POST /api/v1/hosts/{host}/forced-starts': async (ctx, { params, body: { age, ...body } }) => {
+      for (const [index, { ip }] of body.addresses.entries()) addressField(`addresses[${index}].ip`, ip);
+      const guest = { ...body, macs: body.macs.map((mac, index) => macField(`macs[${index}]`, mac)) };
+      const [scope, agent] = [scopeOf(ctx), agentOf(ctx, params.host)];
+      const { disputed, other_host = null } = await (age === undefined
+        ? forcedStarts.check(scope, agent, guest)
+        : forcedStarts.record(scope, agent, guest, age));
+      respondJson(ctx, 200, { disputed, other_host });
     },
 
     'GET /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params }) => {

@@ -71,6 +71,7 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   host_removed: ['name'],
   fenced_group_set: ['name', 'hosts', 'vms'],
   fenced_group_removed: ['name'],
+  start_forced: ['name', 'vm_id', 'hostname', 'started_at', 'addresses', 'disputed', 'other_host'],
   recommendation_dismissed: ['recommendation', 'reason'],
   plan_set: ['plan', 'name', 'description', 'inside', 'strategy'],
   plan_applied: ['plan'],
@@ -115,7 +116,14 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   member_removed: ['name', 'address'],
   leader_changed: ['name'],
 };
-const TIMES: ReadonlySet<string> = new Set(['allocated_at', 'expires_at', 'cooling_until', 'release_at', 'until']);
+const TIMES: ReadonlySet<string> = new Set([
+  'allocated_at',
+  'expires_at',
+  'cooling_until',
+  'release_at',
+  'started_at',
+  'until',
+]);
 /** Without one, they are active. */
 const WITH_STATUS: ReadonlySet<string> = new Set([
   ...['network_added', 'network_updated', 'container_added', 'container_updated'],

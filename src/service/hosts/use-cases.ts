@@ -1,5 +1,6 @@
 import { HostFeeds, type HostFeedOptions } from './feed/host-feeds.ts';
 import { FencedGroups } from './fenced-groups.ts';
+import { ForcedStarts } from './forced-starts.ts';
 import { GuestReports, type GuestReportsOptions } from './guest-reports.ts';
 import { HostVms, type HostVmsOptions } from './host-vms.ts';
 import { Hosts, type HostsOptions } from './hosts.ts';
@@ -10,6 +11,7 @@ export interface HostUseCases {
   readonly hostVms: HostVms;
   readonly hostFeeds: HostFeeds;
   readonly guestReports: GuestReports;
+  readonly forcedStarts: ForcedStarts;
 }
 
 export function hostUseCases(
@@ -21,6 +23,7 @@ export function hostUseCases(
     fencedGroups: new FencedGroups(options),
     hostVms: new HostVms(options, guestReports),
     guestReports,
+    forcedStarts: new ForcedStarts(options),
     hostFeeds: new HostFeeds(options),
   };
 }

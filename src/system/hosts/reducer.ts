@@ -1,10 +1,11 @@
 import { NOTHING_CLAIMED, type Requirements } from '../../claim.ts';
 import type { HostEvent } from './events.ts';
 import { FENCED_GROUP_TYPES, type FencedGroupEvent, isFencedGroupEvent } from './fenced-groups.ts';
+import type { StartForced } from './forced-start.ts';
 import type { GuestsReported } from './guests.ts';
 import { HostTable } from './table.ts';
 
-type FamilyEvent = HostEvent | FencedGroupEvent | GuestsReported;
+type FamilyEvent = HostEvent | FencedGroupEvent | GuestsReported | StartForced;
 
 const TYPES: readonly HostEvent['type'][] = ['host_reported', 'host_declared_dead', 'host_removed'];
 
@@ -16,7 +17,7 @@ export function isHostEvent(event: { readonly type: string }): event is HostEven
 /** The event family of hosts; see {@link ../../store/reducers.ts}. */
 export class HostReducer {
   readonly name = 'hosts';
-  readonly types: readonly FamilyEvent['type'][] = [...TYPES, ...FENCED_GROUP_TYPES, 'guests_reported'];
+  readonly types: readonly FamilyEvent['type'][] = [...TYPES, ...FENCED_GROUP_TYPES, 'guests_reported', 'start_forced'];
   readonly claimed = NOTHING_CLAIMED;
   readonly #hosts: HostTable;
 
@@ -39,7 +40,7 @@ export class HostReducer {
   apply(event: FamilyEvent): void {
     if (event.type === 'guests_reported') this.#hosts.applyGuests(event);
     else if (isFencedGroupEvent(event)) this.#hosts.groups.apply(event);
-    else this.#hosts.apply(event);
+    else if (event.type !== 'start_forced') this.#hosts.apply(event);
   }
 
   snapshot(): Iterable<FamilyEvent> {
@@ -77,6 +78,7 @@ export class HostReducer {
 function movedBack(event: FamilyEvent, time: number): FamilyEvent {
   if (event.type === 'guests_reported' && event.refusals)
     return { ...event, at: time, refusals: event.refusals.map((each) => ({ ...each, at: Math.min(each.at, time) })) };
+  if (event.type === 'start_forced') return { ...event, at: time, started_at: Math.min(event.started_at, time) };
   if (event.type !== 'host_reported') return { ...event, at: time };
   const { seen_at, refused } = event;
   return {

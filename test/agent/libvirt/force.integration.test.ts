@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { auditText } from '../../../src/api/audit-text.ts';
 import { startLan } from '../service.ts';
 import { eventually, Hypervisor } from '../site.ts';
 import { LibvirtHost } from './stand-in.ts';
@@ -18,7 +19,15 @@ async function start(t: TestContext) {
   assert.equal(await hv1.start(1), IP);
   await hv1.destroy(1);
   await hv1.reconciled();
-  return { ...site, hv1, hv2 };
+  const audited = (...expected: string[]) =>
+    eventually(async () => {
+      const texts = [];
+      for await (const entry of site.admin.audit({ action: 'start_forced' })) texts.push(auditText(entry));
+      assert.deepEqual(texts, expected);
+    });
+  const reported = (host: string, pattern: RegExp) =>
+    eventually(async () => assert.match((await site.admin.hosts.get(host)).problems.join(), pattern));
+  return { ...site, hv1, hv2, audited, reported };
 }
 
 async function forceStart(host: LibvirtHost, number: number): Promise<string | undefined> {
@@ -90,6 +99,55 @@ describe('a forced start', () => {
     hv1.startLibvirtd();
     await hv1.reconciled();
     assert.equal(await hv2.start(2), '10.9.0.3');
+  });
+});
+
+describe('the report of a forced start', () => {
+  it('reaches the audit log once for a guest that resumes', async (t) => {
+    const { hv1, audited } = await start(t);
+    await hv1.start(1);
+    await hv1.managedSave(1);
+    await forceStart(hv1, 1);
+    await hv1.startAgent();
+    await audited('Forced the start of vm1 on host hv1');
+  });
+
+  it('outlives the guest and a restart of the agent', async (t) => {
+    const { hv2, audited } = await start(t);
+    await hv2.startAgent('unreachable');
+    await forceStart(hv2, 2);
+    await hv2.reconciled();
+    await hv2.destroy(2);
+    await hv2.startAgent();
+    await audited('Forced the start of vm2 on host hv2');
+  });
+
+  it('names the other host of the VM, and a remedy that gives the guest its address', async (t) => {
+    const { admin, hv2, audited, reported } = await start(t);
+    await hv2.startAgent('unreachable');
+    await forceStart(hv2, 1);
+    await hv2.startAgent();
+    await audited('Forced the start of vm1 on host hv2; it belongs to host hv1');
+    await reported('hv2', new RegExp(`host hv1.*ippool vm move ${uuidOf(1)} --to hv2 --force`));
+    assert.equal((await admin.vms.get(uuidOf(1))).host, 'hv1');
+    await admin.vms.move(uuidOf(1), { host: 'hv2', force: true });
+    await reported('hv2', /^$/);
+    assert.deepEqual(servedBy(hv2), [IP]);
+  });
+
+  it('takes no address from another VM, and names the conflict until the guest restarts', async (t) => {
+    const { admin, hv1, hv2, audited, reported } = await start(t);
+    await hv1.startAgent('unreachable');
+    await admin.hosts.declareDead('hv1', { force: true });
+    await admin.vms.delete(uuidOf(1));
+    assert.deepEqual([await hv2.start(2), await forceStart(hv1, 1)], [IP, IP]);
+    await hv1.startAgent();
+    await audited(`Forced the start of vm1 on host hv1; another owner has ${IP}`);
+    await reported('hv1', /started by force, but it may use 10\.9\.0\.2/);
+    assert.equal((await admin.vms.get(uuidOf(2))).nics[0]?.addresses[0]?.ip, IP);
+    await hv1.destroy(1);
+    assert.equal(await hv1.start(1), '10.9.0.3');
+    await reported('hv1', /^$/);
   });
 });
 

@@ -280,6 +280,9 @@ function hostSamples(part: Part, makeNetwork: MakeNetwork): Samples {
     'DELETE /api/v1/fenced-groups/{group}': [{ prepare: fenced }],
     'PUT /api/v1/hosts/{host}': [{ prepare: unknown, body: bindings }],
     'POST /api/v1/hosts/{host}/sightings': [{ prepare: observing, body: () => ({ seen: strangers }) }],
+    'POST /api/v1/hosts/{host}/forced-starts': [
+      { prepare: registered, body: () => ({ vm_id: 'guest', macs: [], addresses: [], age: 0 }) },
+    ],
     'POST /api/v1/hosts/{host}/guests': [
       {
         prepare: observing,

@@ -397,6 +397,12 @@ export const SCOPED_REQUESTS: Table = {
   'DELETE /api/v1/hosts/{host}': one('/hosts/hv'),
   'POST /api/v1/hosts/{host}/declare-dead': one('/hosts/hv/declare-dead'),
   'POST /api/v1/hosts/{host}/replace': one('/hosts/hv/replace'),
+  'POST /api/v1/hosts/{host}/forced-starts': one('/hosts/hv/forced-starts', {
+    vm_id: 'guest',
+    macs: [],
+    addresses: [],
+    age: 0,
+  }),
   'POST /api/v1/hosts/{host}/guests': one('/hosts/hv/guests', {}),
   'POST /api/v1/hosts/{host}/sightings': one('/hosts/hv/sightings', {}),
   'GET /api/v1/hosts/{host}/feed': one('/hosts/hv/feed'),

@@ -175,6 +175,11 @@ export const HOSTS: readonly Operation[] = [
     const addresses = [{ vrf: network.vrf, ip: draw.ip(network), mac: draw.mac(vm_id), guest: 'stopped' }];
     return { path: [host], token: host, body: { addresses, refusals: [{ vm_id, macs: [], text: 'refused', age: 1 }] } };
   }),
+  api('POST /hosts/{host}/forced-starts', 1, (draw) => {
+    const [host, network, vm_id] = [draw.host(), draw.network(), draw.vm()];
+    const addresses = [{ vrf: network.vrf, ip: draw.ip(network) }];
+    return { path: [host], token: host, body: { vm_id, macs: [draw.mac(vm_id)], addresses, age: 60 } };
+  }),
   api('POST /hosts/{host}/declare-dead', 0.7, (draw) => ({ path: [draw.host()], query: { force: draw.chance(0.8) } })),
   api('POST /hosts/{host}/replace', 2, async (draw) => {
     const cloned = await draw.listed('/api/v1/hosts', ({ problems }) => problems.length > 0);

@@ -1,0 +1,96 @@
+import { type ForcedStartConflicts, MAX_LISTED } from '../../api/schemas/forced-starts.ts';
+import { ApiError } from '../../client/client.ts';
+import type { HostsClient } from '../../client/hosts.ts';
+import { shellWord } from '../../shell-quote.ts';
+import { isProtected } from '../memory.ts';
+import type { Reconciler } from '../reconciler.ts';
+import { type ForcedStart, isHome, type VmRecord } from '../record.ts';
+import type { Records } from '../records.ts';
+import type { UnservedNics } from '../unserved-nics.ts';
+import { addressesInUse } from './records.ts';
+
+interface ForcedReporterOptions {
+  readonly hosts: HostsClient;
+  readonly host: string;
+  readonly records: Records;
+  readonly reconciler: Reconciler;
+  readonly unservedNics: UnservedNics;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+}
+
+/** Tells the service of forced starts, and watches their guests for conflicts. */
+export class ForcedReporter {
+  readonly #options: ForcedReporterOptions;
+  #problems: readonly string[] = [];
+
+  constructor(options: ForcedReporterOptions) {
+    this.#options = options;
+  }
+
+  /** The conflicts of the forced guests that still run, each with its remedy. */
+  get problems(): readonly string[] {
+    return this.#problems;
+  }
+
+  /** @throws ApiError, Unreachable, PoolError; the next call repeats what is left */
+  async report(): Promise<void> {
+    const { records } = this.#options;
+    // Until then, it is unknown which guests run, and with which NICs.
+    if (!records.areChecked) return;
+    // This comes first because it needs no write, which a full store or a cluster with an older node refuses.
+    const problems = await Promise.all(records.all.map((record) => this.#problemsOf(record)));
+    this.#problems = problems.flat();
+    for (const record of records.all) for (const start of record.forcedStarts ?? []) await this.#record(record, start);
+  }
+
+  async #problemsOf(record: VmRecord): Promise<string[]> {
+    const { host } = this.#options;
+    const { id, isForced, state, view, dhcp } = record;
+    if (!isForced || state !== 'running') return [];
+    const addresses = addressesInUse(record);
+    if (isHome(view, host) && addresses.every((place) => isProtected(record, place))) return [];
+    const { disputed, other_host } = await this.#send(record, { addresses, macs: dhcp.map(({ mac }) => mac) });
+    const conflicts = disputed.map(
+      (ip) =>
+        `it may use ${ip}, which belongs to another owner (see ippool search ${ip}). Restart VM ${id} from the hypervisor, without any saved state`,
+    );
+    if (other_host !== null) {
+      const move = `ippool vm move ${shellWord(id)} --to ${shellWord(host)} --force`;
+      conflicts.push(
+        `its addresses belong to host ${other_host}. If it runs there too, stop it on ${host}; otherwise run ${move}`,
+      );
+    }
+    return conflicts.map((text) => `VM ${id} was started by force, but ${text}`);
+  }
+
+  async #record(record: VmRecord, start: ForcedStart): Promise<void> {
+    const { records, reconciler, now } = this.#options;
+    await this.#send(record, start, Math.max(0, now() - start.at) / 1000);
+    await records.change(record.id, ({ forcedStarts = [] }) => {
+      const rest = forcedStarts.filter((each) => each !== start);
+      return { forcedStarts: rest.length > 0 ? rest : undefined };
+    });
+    // The start may have dropped floating addresses that the VM still has.
+    await reconciler.reconcile(record.id);
+  }
+
+  async #send({ id, hostname }: VmRecord, guest: Omit<ForcedStart, 'at'>, age?: number): Promise<ForcedStartConflicts> {
+    const { hosts, host, unservedNics } = this.#options;
+    const unserved = unservedNics.all?.flatMap(({ vm_id, mac }) => (vm_id === id ? mac : [])) ?? [];
+    try {
+      return await hosts.reportForcedStart(host, {
+        vm_id: id,
+        ...(hostname !== undefined && { hostname }),
+        macs: [...new Set([...guest.macs, ...unserved])].slice(0, MAX_LISTED),
+        addresses: guest.addresses.slice(0, MAX_LISTED),
+        ...(age !== undefined && { age }),
+      });
+    } catch (error) {
+      // An older service lacks the route. Only the agent's log has the start then.
+      if (error instanceof ApiError && error.status === 404 && error.code !== 'host_not_found')
+        return { disputed: [], other_host: null };
+      throw error;
+    }
+  }
+}

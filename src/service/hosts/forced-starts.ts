@@ -1,0 +1,84 @@
+import { isOnHost } from '../../pool/decide/host.ts';
+import { guestIdOf } from '../../pool/link.ts';
+import type { Network } from '../../pool/network.ts';
+import { isSameVm } from '../../pool/normalize.ts';
+import { foldVm } from '../../pool/uuid.ts';
+import type { StartForced } from '../../system/hosts/forced-start.ts';
+import type { Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+import { heldAt } from '../holds/held-addresses.ts';
+import { requireRegistered } from './access.ts';
+import { networksOf } from './bindings.ts';
+import type { Agent, IdentityOptions } from './identity.ts';
+
+/** A guest whose start was forced, as its host knows it. */
+interface ForcedGuest {
+  readonly vm_id: string;
+  readonly hostname?: string;
+  readonly macs: readonly string[];
+  readonly addresses: readonly { readonly vrf: string; readonly ip: string }[];
+}
+
+type Conflicts = Pick<StartForced, 'disputed' | 'other_host'>;
+
+interface ForcedStartsOptions extends IdentityOptions {
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+}
+
+/** Takes the reports of forced starts. A report may be days late, so it never moves an address. All throw as {@link requireRegistered}. */
+export class ForcedStarts {
+  readonly #options: ForcedStartsOptions;
+
+  constructor(options: ForcedStartsOptions) {
+    this.#options = options;
+  }
+
+  async check(scope: Scope, agent: Agent, guest: ForcedGuest): Promise<Conflicts> {
+    const { hosts, transactions, visibility } = this.#options;
+    await transactions.latest();
+    const networks = networksOf(visibility, scope, requireRegistered(hosts, scope, agent));
+    const disputed = guest.addresses
+      .filter(({ vrf, ip }) =>
+        networks.some((network) => network.vrf === vrf && hasOtherOwner(network, ip, guest.vm_id)),
+      )
+      .map(({ ip }) => ip);
+    // As with a start, a host learns where a VM is only if it knows both the ID and a MAC.
+    const other_host = networks
+      .flatMap((network) => guest.macs.flatMap((mac) => network.byMac(mac)))
+      .filter(
+        (allocation) => isSameVm(guestIdOf(allocation), guest.vm_id) && !isOnHost(allocation.attributes, agent.host),
+      )
+      .flatMap(({ attributes }) => attributes.host ?? [])
+      .at(0);
+    return { disputed, ...(other_host !== undefined && { other_host }) };
+  }
+
+  /** Writes a start into the audit log, with its conflicts. @param age the seconds since the start */
+  async record(scope: Scope, agent: Agent, guest: ForcedGuest, age: number): Promise<Conflicts> {
+    const { vm_id, hostname, addresses } = guest;
+    const conflicts = await this.check(scope, agent, guest);
+    await this.#options.changes.runUnordered(scope, (origin): StartForced[] => [
+      {
+        type: 'start_forced',
+        name: agent.host,
+        vm_id: foldVm(vm_id),
+        ...(hostname !== undefined && { hostname }),
+        started_at: Math.max(0, origin.at - Math.round(age * 1000)),
+        addresses: addresses.map(({ ip }) => ip),
+        ...conflicts,
+        ...origin,
+      },
+    ]);
+    return conflicts;
+  }
+}
+
+function hasOtherOwner(network: Network, ip: string, vmId: string): boolean {
+  const offset = network.offsetOf(ip);
+  if (offset === undefined) return false;
+  const allocation = network.within({ first: offset, last: offset });
+  const owner = allocation ? guestIdOf(allocation) : heldAt(network, offset)?.owner.vm_id;
+  return owner !== undefined && !isSameVm(owner, vmId);
+}

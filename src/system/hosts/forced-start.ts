@@ -1,0 +1,18 @@
+import type { Origin } from '../events.ts';
+
+/** An operator has forced the start of a VM. The event changes no state: it is for the audit log. */
+export interface StartForced extends Origin {
+  readonly type: 'start_forced';
+  /** The host. */
+  readonly name: string;
+  readonly vm_id: string;
+  readonly hostname?: string;
+  /** Milliseconds since 1970. After an outage, this is long before the event. */
+  readonly started_at: number;
+  /** The addresses that the guest got, or may have had in its memory. */
+  readonly addresses: readonly string[];
+  /** Those of them that belong to another owner. */
+  readonly disputed: readonly string[];
+  /** The host on which the pool places the VM, if that is another one. */
+  readonly other_host?: string;
+}
