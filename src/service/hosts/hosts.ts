@@ -9,7 +9,7 @@ import { TimeSlicer } from '../../time-slicer.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
 import { withoutDisputed } from '../holds/disputed-addresses.ts';
 import type { GrowthGuard } from '../holds/growth-guard.ts';
-import { heldFor } from '../holds/held-addresses.ts';
+import { heldFor, holdOf } from '../holds/held-addresses.ts';
 import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '../holds/host-addresses.ts';
 import { ALL } from '../core/inflight.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
@@ -242,7 +242,10 @@ export class Hosts {
   async #confirm(scope: Scope, agent: Agent, ids: readonly string[]): Promise<void> {
     const { hosts, pool, transactions, visibility } = this.#options;
     const { host: name } = agent;
-    const confirmed = (network: Network) => heldFor(name, network).filter(({ id }) => ids.includes(id));
+    const confirmed = (network: Network) =>
+      [...new Set(ids)]
+        .flatMap((id) => holdOf(network, network.reservations.get(id)) ?? [])
+        .filter((held) => held.hosts.includes(name));
     for (const network of guardedNetworksOf(visibility, scope, requireHost(hosts, scope, name))) {
       if (confirmed(network).length === 0) continue;
       await transactions.commitExclusive(
