@@ -13,6 +13,7 @@ export const RULE_SEVERITIES = {
   special_use: 'warning',
   undersized: 'warning',
   long_drain: 'warning',
+  former_address: 'warning',
   guest_settings: 'info',
   overlap: 'info',
   fragmentation: 'info',

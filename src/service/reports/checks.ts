@@ -6,6 +6,7 @@ import { shortageOf, undersized } from '../../plan/check/fill.ts';
 import { type Finding, SEVERITIES, type Severity } from '../../plan/check/finding.ts';
 import { NameHashes } from '../../plan/check/name-hashes.ts';
 import { NameCheck } from '../../plan/check/names.ts';
+import { checkFormerAddresses } from '../../plan/check/former-addresses.ts';
 import { checkBlock } from '../../plan/check/networks.ts';
 import { byAddress, checkOverlaps } from '../../plan/check/overlaps.ts';
 import { type Part, Surveys } from '../../plan/check/survey.ts';
@@ -97,6 +98,10 @@ export class Checks {
       found.add(checkBlock(block, this.#settings.names, transactions.now()), tenant);
       if (block.kind !== 'network') continue;
       found.add(checkGuestSettings(block), tenant);
+      found.add(
+        checkFormerAddresses(block, (vmId) => this.#hasAddress(scope, tenant, vmId)),
+        tenant,
+      );
       networks.push(block);
       const group = groups.get(tenant);
       if (group) group.push(block);
@@ -122,6 +127,13 @@ export class Checks {
     let allocations = 0;
     await slicer.each(counts, (count) => (allocations += count));
     return { findings: found.sorted(), counts: found.counts, networks: networks.length, allocations };
+  }
+
+  /** A VM of another tenant is another VM, even if it has the same ID. */
+  #hasAddress(scope: Scope, tenant: string | undefined, vmId: string): boolean {
+    const { transactions, visibility, tenants } = this.#options;
+    const found = transactions.local().ofVm(vmId);
+    return found.some(({ network }) => tenants.nameOf(network) === tenant && visibility.canSee(scope, network));
   }
 
   /** The state, ready to be asked for room next to a network; undefined for a caller that does not see the whole VRF. */

@@ -19,6 +19,17 @@ async function check(site: Site, query = ''): Promise<CheckReport> {
   return response.body;
 }
 
+/** Moves the VM `moved` from 172.16.0.210 to another address. */
+async function replaceAddress({ api }: Site, network = 'default', ip = '172.16.0.211'): Promise<void> {
+  for (const nic of [
+    { networks: ['default'], ips: ['172.16.0.210'] },
+    { networks: [network], ips: [ip] },
+  ]) {
+    const response = await api.put('/api/v1/vms/moved').send({ nics: [{ name: 'eth0', ...nic }], replace: true });
+    assert.ok(response.ok, response.text);
+  }
+}
+
 /** What a site without problems needs for each rule to find something: the VRF or network that shows it is named after the rule. */
 const CAUSES: Readonly<Record<(typeof RULE_NAMES)[number], (site: Site) => Promise<unknown>>> = {
   // No request causes a dispute: only the correction of an earlier release's journal does.
@@ -63,6 +74,10 @@ const CAUSES: Readonly<Record<(typeof RULE_NAMES)[number], (site: Site) => Promi
     for (const [n, ttl] of [1e7, 1e7, undefined].entries())
       await give({ network: 'leases', vm_id: `lease-${ttl}`, nic: `eth${n}`, ttl });
   },
+  former_address: async (site) => {
+    await replaceAddress(site);
+    await site.remove('/vms/moved');
+  },
   old_reservation: ({ post }) =>
     post('/networks/default/reservations', { range: '172.16.0.9', vm_id: 'late', reason: 'soon' }),
 };
@@ -95,6 +110,19 @@ describe('GET /check', () => {
     assert.equal(new Set(findings.map(({ id }) => id)).size, findings.length);
     const again = await check(site);
     assert.deepEqual(again.findings, findings);
+  });
+
+  it('lists a former address as soon as its VM is gone from all networks', async () => {
+    const site = await start();
+    const listed = async () => (await check(site, '?severity=warning')).findings.flatMap(({ objects }) => objects);
+    await site.add('10.7.0.0/24', { name: 'other' });
+    await replaceAddress(site, 'other', '10.7.0.9');
+    assert.deepEqual(await listed(), []);
+    await site.remove('/vms/moved');
+    const [former] = await listed();
+    assert.equal(former?.at, '172.16.0.210');
+    await site.remove(`/networks/default/reservations/${former.id}`);
+    assert.deepEqual(await listed(), []);
   });
 
   it('says how a network grows, shrinks, and how scattered the free space is', async () => {
