@@ -55,6 +55,7 @@ const NETWORK_SETTINGS = {
   ...BLOCK_SETTINGS,
   ...fields('addresses', 'cidr gateway excluded strategy ranges cooldown_seconds sticky_seconds cooldown_policy'),
   ...fields('metadata', 'expires_at unique_mac max_addresses max_prefixes flags'),
+  retired: fields('kinds', 'ip at'),
   pools: fields('metadata', 'name range purpose strategy ttl min_ttl max_ttl cooldown_seconds max_addresses'),
 };
 const ATTRIBUTES = fields('addresses', 'hostname mac description tags expires_at ttl prefix_length missing_since', {

@@ -108,7 +108,8 @@ export function notAfter(event: PoolEvent, time: number, settings: Cooling = {})
       const { updated_at = at } = again;
       if (updated_at <= time) return again;
       const { updated_at: _, ...added } = again;
-      return { ...added, at: Math.min(at, time), ...(at < time && { updated_at: time }) };
+      const retired = 'retired' in added && added.retired.map((each) => ({ ...each, at: Math.min(each.at, time) }));
+      return { ...added, ...(retired && { retired }), at: Math.min(at, time), ...(at < time && { updated_at: time }) };
     }
     default:
       return at > time ? { ...again, at: time } : again;

@@ -75,7 +75,7 @@ function* records<E>(
 
 function networkRecord(event: NetworkAdded): object {
   const { network: id, vrf, cidr, gateway, at, updated_at = at } = event;
-  const { flags: _, meta, expires_at, ...settings } = settingsOf(event); // the flags belong to the installation
+  const { flags: _, meta, expires_at, retired, ...settings } = settingsOf(event); // the flags belong to the installation
   return defined({
     id,
     vrf,
@@ -83,6 +83,7 @@ function networkRecord(event: NetworkAdded): object {
     gateway,
     ...settings,
     ...meta,
+    retired: retired?.map((each) => ({ ip: each.ip, at: timeText(each.at) })),
     expires_at: timeText(expires_at),
     created_at: timeText(at),
     updated_at: timeText(updated_at),

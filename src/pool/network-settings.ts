@@ -1,6 +1,7 @@
 import type { Metadata } from './metadata.ts';
 import type { Lifecycle } from './network-status.ts';
 import type { PoolSettings } from './pool-settings.ts';
+import type { Retired } from './space/retired.ts';
 import type { StrategyName } from './space/strategy.ts';
 
 export const COOLDOWN_POLICIES = ['refuse', 'oldest'] as const;
@@ -34,6 +35,8 @@ export interface NetworkSettings extends Lifecycle {
   readonly pools?: readonly PoolSettings[];
   /** Of the network `default`: the settings of `serve` that it last had, by name; see compose/start-settings.ts. */
   readonly flags?: Readonly<Record<string, string>>;
+  /** Addresses that are allocated only on request while older allocations remain. Users do not set it; see decide/retire.ts. */
+  readonly retired?: readonly Retired[];
   readonly meta?: Metadata;
 }
 
@@ -56,6 +59,7 @@ const SETTINGS = [
   'max_prefixes',
   'pools',
   'flags',
+  'retired',
   'meta',
 ] as const satisfies readonly (keyof NetworkSettings)[];
 

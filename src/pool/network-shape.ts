@@ -44,6 +44,7 @@ export function hasSameAssignable(a: NetworkShape, b: NetworkShape): boolean {
   const { ranges = [], excluded, meta } = a.settings;
   return (
     a.gateway === b.gateway &&
+    JSON.stringify(a.settings.retired) === JSON.stringify(b.settings.retired) &&
     isSameList(ranges, b.settings.ranges ?? []) &&
     isSameList(excluded, b.settings.excluded) &&
     isSameList(announcedBy(meta), announcedBy(b.settings.meta))

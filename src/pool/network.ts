@@ -22,6 +22,7 @@ import type { Span } from '../collections/span.ts';
 import type { Steps } from '../collections/steps.ts';
 import { FreeSpace } from './space/free-space.ts';
 import { type NetworkPools, poolsOf } from './space/network-pools.ts';
+import { type Retired, RetiredAddresses } from './space/retired.ts';
 
 /** The cost of discarding an allocation; see {@link Steps}. */
 const DISCARD = 10;
@@ -65,6 +66,7 @@ export class Network {
   readonly #seed: number;
   #reservations: Map<string, Reservation> | undefined;
   #reservationIndex: ReservationIndex | undefined;
+  #retired: RetiredAddresses | undefined;
 
   /** @param records the allocations of all networks @param seed of the hashes; if it is secret, clients cannot make owners collide */
   constructor(id: string, shape: NetworkShape, records: AllocationRecords, seed: number, vrf = DEFAULT_VRF) {
@@ -79,6 +81,7 @@ export class Network {
     const assignable = this.#makeAssignable();
     this.#allocations = new AllocationTable(records, assignable.space, seed, id);
     this.freeSpace = new FreeSpace(assignable, this.#allocations, () => this.released);
+    this.#trackRetired();
     this.#allocations.pools = poolsOf(this);
   }
 
@@ -104,6 +107,11 @@ export class Network {
 
   get reservationIndex(): Omit<ReservationIndex, 'add' | 'delete'> {
     return this.#reservationIndex ?? EMPTY_INDEX;
+  }
+
+  /** The retired addresses that older allocations may still rely on. */
+  get retired(): readonly Retired[] {
+    return this.#retired?.inEffect ?? [];
   }
 
   /** The free offsets. Read only. */
@@ -245,6 +253,7 @@ export class Network {
     const isNew = this.#allocations.put(allocation);
     this.freeSpace.take(allocation);
     if (isNew) this.released?.allocated(allocation);
+    if (this.#retired?.noteAdded(allocation)) this.freeSpace.setAssignable(this.#makeAssignable());
   }
 
   /** Removes an allocation. @param cooling its addresses, if they cool or are sticky */
@@ -252,6 +261,7 @@ export class Network {
     this.#allocations.delete(allocation);
     if (cooling) this.cooldown.add(cooling);
     this.freeSpace.release(allocation);
+    if (this.#retired?.noteRemoved(allocation)) this.freeSpace.setAssignable(this.#makeAssignable());
   }
 
   /** See {@link AllocationTable.indexIn}. */
@@ -295,6 +305,7 @@ export class Network {
     this.#shape = shape;
     this.updated_at = updated_at;
     this.gatewayText = formatGateway(shape);
+    this.#trackRetired();
     const cidrText = formatCidr(shape.cidr);
     if (cidrText !== this.cidrText) this.#resize(cidrText);
     else if (!hasSameAssignable(before, shape)) this.freeSpace.setAssignable(this.#makeAssignable());
@@ -335,7 +346,13 @@ export class Network {
     this.freeSpace.setAssignable(isUpdated ? this.assignable : this.#makeAssignable(), [reservation]);
   }
 
+  #trackRetired(): void {
+    const { retired } = this.settings;
+    this.#retired = retired && new RetiredAddresses(retired, (from) => this.allocations(from), this.#retired);
+  }
+
   #makeAssignable(): Assignable {
-    return new Assignable(this.cidr, this.gateway, this.settings, this.reservations.values(), this.origin);
+    const retired = this.retired.map(({ ip }) => ip);
+    return new Assignable(this.cidr, this.gateway, this.settings, this.reservations.values(), this.origin, retired);
   }
 }

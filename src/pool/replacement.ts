@@ -54,6 +54,7 @@ export class Replacement {
   }
 }
 
+/** It leaves out the retired addresses, because those of a merge have the time of the event. */
 function outcomeOf({ network, vrf, to_vrf, merged, parts }: NetworksReshaped): string {
-  return JSON.stringify([network, vrf, to_vrf, merged, parts]);
+  return JSON.stringify([network, vrf, to_vrf, merged, parts.map(({ retired: _, ...part }) => part)]);
 }

@@ -217,7 +217,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const guarded = { pool, hosts, realms: new Realms(tokens.tenants) };
   const agents = new AgentGuard({ ...guarded, store });
   const { heapShare, onCommit, localDhcp, applier, log } = options;
-  const growth = new GrowthGuard({ pool, hosts, localDhcp });
+  const growth = new GrowthGuard({ pool, hosts, store, localDhcp });
   const gate = new Gate({ store: options.store, reducers, applier, log });
   const vmFinder = new VmFinder({ pool, visibility, renumberings, realms: new Realms(tokens.tenants) });
   const guestWarnings = new GuestWarnings({

@@ -77,6 +77,11 @@ export const NetworkRecord = record(
     max_prefixes: Type.Optional(Type.Integer({ minimum: 0, description: 'a whole number, or absent' })),
     ...METADATA,
     pools: Type.Optional(Type.Array(Pool, { description: 'a list of pools, or absent' })),
+    retired: Type.Optional(
+      Type.Array(record({ ip: Text, at: Time }, 'an object with ip and at'), {
+        description: 'a list of retired addresses, or absent',
+      }),
+    ),
     created_at: Time,
     updated_at: Time,
     deleted_at: Type.Optional(Time),

@@ -64,8 +64,12 @@ export const ListedAddress = Type.Object({
         Type.Literal('outside_the_ranges'),
         Type.Literal('excluded'),
         Type.Literal('announced'),
+        Type.Literal('retired'),
       ],
-      { description: 'why the addresses are excluded; announced is a router or DNS server of the network' },
+      {
+        description:
+          'why the addresses are excluded; announced is a router or DNS server of the network, and retired a former gateway, server, or broadcast address',
+      },
     ),
   ),
 });

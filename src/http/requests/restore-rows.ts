@@ -1,11 +1,12 @@
 import { AllocationRecord, NetworkRecord, ReleasedRecord, ReservationRecord } from '../../api/schemas/exports.ts';
 import { checker } from '../../api/validate.ts';
+import { formatAddress } from '../../net/address.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { RestoreRow } from '../../service/transfer/imports.ts';
 import { changeMetadata, lifecycleOf } from '../../service/networks/networks.ts';
 import { takeMetadata } from './metadata.ts';
 import { readRow } from './import-row.ts';
-import { timeField } from '../../api/fields.ts';
+import { addressField, timeField } from '../../api/fields.ts';
 
 const checkNetwork = checker(NetworkRecord);
 const checkReservation = checker(ReservationRecord);
@@ -37,7 +38,7 @@ export function* restoreRowsOf(lists: RestoreLists): Generator<RestoreRow> {
   }
 }
 
-function networkOf({ vrf = DEFAULT_VRF, gateway, status, drain, reservations, ...row }: NetworkRecord) {
+function networkOf({ vrf = DEFAULT_VRF, gateway, status, drain, reservations, retired, ...row }: NetworkRecord) {
   const { meta: change, rest } = takeMetadata(row);
   const meta = changeMetadata(undefined, change);
   return {
@@ -45,9 +46,15 @@ function networkOf({ vrf = DEFAULT_VRF, gateway, status, drain, reservations, ..
     vrf,
     gateway,
     reservations: reservations?.map(reservationOf),
+    ...(retired && { retired: retired.map(retiredOf) }),
     ...(meta && { meta }),
     ...lifecycleOf({ status, drain }, {}),
   };
+}
+
+function retiredOf({ ip, at }: { readonly ip: string; readonly at: string }) {
+  const { family, value } = addressField('retired', ip);
+  return { ip: formatAddress(family, value), at: timeField('retired', at) };
 }
 
 function reservationOf({ vm_id, nic = '', owner: responsible, ...row }: ReservationRecord) {

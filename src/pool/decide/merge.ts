@@ -30,6 +30,7 @@ const OWN: ReadonlySet<string> = new Set([
   'description',
   'tags',
   'flags',
+  'retired',
   'excluded',
   'ranges',
   'pools',

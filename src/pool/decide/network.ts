@@ -250,6 +250,7 @@ function settingsOf(
     ...(max_prefixes === undefined ? {} : { max_prefixes }),
     ...(pools.length > 0 ? { pools } : {}),
     ...(flags ? { flags } : {}),
+    ...(before.retired && { retired: before.retired }),
     ...(meta ? { meta } : {}),
   };
 }

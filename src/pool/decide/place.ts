@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 import { countOf } from '../../net/count.ts';
 import type { Owner } from '../events.ts';
 import { addedRangeAdvice } from '../growth.ts';
-import type { AssignableTo } from '../space/assignable.ts';
+import { type AssignableTo, isOnRequest } from '../space/assignable.ts';
 import type { CoolingSpan } from '../space/cooling-span.ts';
 import type { Network } from '../network.ts';
 import { isSameVm } from '../normalize.ts';
@@ -237,7 +237,7 @@ function refuseBorder(network: Network, span: Span, pool: NetworkPool | undefine
 function refuseUnassignable(network: Network, assignable: AssignableTo, span: Span, isPrefix: boolean): void {
   let at = assignable.firstUnassignable(span, isPrefix);
   // A DNS server may be a VM, too: it gets its address by name.
-  while (at !== undefined && assignable.unassignableAt(at) === 'announced') {
+  while (at !== undefined && isOnRequest(assignable.unassignableAt(at))) {
     at = at === span.last ? undefined : assignable.firstUnassignable({ first: at + 1n, last: span.last }, false);
   }
   if (at === undefined) return;
@@ -335,6 +335,19 @@ function oldestCooling(
   return cooling && firstAssignableIn(cooling);
 }
 
+function retiredAdvice(network: Network, size: bigint, pool: NetworkPool | undefined): string | undefined {
+  if (size > 1n) return undefined;
+  const spare = network.retired.find(({ ip }) => {
+    const first = network.offsetOf(ip);
+    if (first === undefined || network.assignable.unassignableAt(first) !== 'retired') return false;
+    return isIn(pool, { first, last: first }) && !isClaimed(network, { first, last: first });
+  });
+  return (
+    spare &&
+    `${spare.ip} is allocated only on request, because older VMs may still use it as their gateway, server, or broadcast address`
+  );
+}
+
 /** The message begins as that of other products, whose clients compare it. */
 function exhausted(
   network: Network,
@@ -349,7 +362,7 @@ function exhausted(
   const hasRoom = (findObstacle?: FindObstacle) =>
     size === 1n &&
     pick(network, skipping(network.free, findObstacle), { size, isPrefix }, lowest, region) !== undefined;
-  const waiting = addedRangeAdvice(network.reservationIndex.fromGrowth);
+  const waiting = addedRangeAdvice(network.reservationIndex.fromGrowth) ?? retiredAdvice(network, size, pool);
   let advice = waiting === undefined ? '' : `: ${waiting}`;
   if (strangers && hasRoom(macChoice?.findObstacle))
     advice = ': unknown devices use the free addresses; see ippool drift list';

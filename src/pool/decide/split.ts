@@ -117,7 +117,10 @@ function gatewayOf({ gateway, gatewayText = '', settings }: Network, part: Cidr,
 }
 
 /** The settings of a network as they are for a part of it, without the metadata. */
-function settingsIn({ ranges, excluded, pools = [], meta: _, ...rest }: NetworkSettings, part: Cidr): NetworkSettings {
+function settingsIn(
+  { ranges, excluded, pools = [], retired = [], meta: _, ...rest }: NetworkSettings,
+  part: Cidr,
+): NetworkSettings {
   const whole = { family: part.family, first: part.base, last: lastAddress(part) };
   const inPart = (texts: readonly string[]) =>
     texts.flatMap((text) => {
@@ -127,6 +130,7 @@ function settingsIn({ ranges, excluded, pools = [], meta: _, ...rest }: NetworkS
       return formatRange({ ...whole, first, last: range.last < whole.last ? range.last : whole.last });
     });
   const rangesOfPart = inPart(ranges ?? []);
+  const retiredOfPart = retired.filter(({ ip }) => isInside(part, ip));
   const poolsOfPart = pools.filter(({ range }) => inPart([range]).length > 0);
   return {
     ...rest,
@@ -134,6 +138,7 @@ function settingsIn({ ranges, excluded, pools = [], meta: _, ...rest }: NetworkS
     excluded: ranges && rangesOfPart.length === 0 ? [formatRange(whole)] : inPart(excluded),
     ...(rangesOfPart.length > 0 && { ranges: rangesOfPart }),
     ...(poolsOfPart.length > 0 && { pools: poolsOfPart }),
+    ...(retiredOfPart.length > 0 && { retired: retiredOfPart }),
   };
 }
 

@@ -10,7 +10,19 @@ import { clipSpans, joinSpans, replaceSpans, type Span, spanAt, subtractSpans } 
 
 /** Why an address is not assignable to every owner, whether or not it is allocated. */
 export type Unassignable =
-  'network address' | 'broadcast address' | 'gateway' | 'outside the ranges' | 'excluded' | 'announced' | Reservation;
+  | 'network address'
+  | 'broadcast address'
+  | 'gateway'
+  | 'outside the ranges'
+  | 'excluded'
+  | 'announced'
+  | 'retired'
+  | Reservation;
+
+/** Whether an address is never chosen, but is allocated to an owner that asks for it. */
+export function isOnRequest(reason: Unassignable | undefined): boolean {
+  return reason === 'announced' || reason === 'retired';
+}
 
 type Settings = Pick<NetworkSettings, 'ranges' | 'excluded' | 'meta'>;
 
@@ -31,6 +43,8 @@ export type AssignableTo = Pick<Assignable, 'space' | 'firstUnassignable' | 'nex
 export class Assignable {
   /** All offsets of the network. */
   readonly space: Span;
+  /** See {@link ./retired.ts}. Like announced addresses, they are allocated only on request. */
+  readonly retired: readonly Span[];
   readonly #spans: Span[];
   readonly #hosts: Span;
   readonly #gateway: bigint | undefined;
@@ -54,6 +68,7 @@ export class Assignable {
     settings: Settings,
     reservations: Iterable<Reservation>,
     origin: bigint,
+    retired: readonly string[] = NONE,
   ) {
     const { ranges, excluded, meta } = settings;
     const spansOf = (texts: readonly string[]) => {
@@ -69,6 +84,7 @@ export class Assignable {
     this.#ranges = ranges && ranges.length > 0 ? spansOf(ranges) : [this.space];
     this.#excluded = spansOf(excluded);
     this.#announced = meta ? spansOf(announcedBy(meta)) : NONE;
+    this.retired = retired.length > 0 ? spansOf(retired) : NONE;
     this.#reservations = reservedSpansOf(reservations);
     this.#isDisjoint = areDisjoint(this.#reservations);
     this.#cidr = cidr;
@@ -117,7 +133,13 @@ export class Assignable {
       ...clipSpans(this.#ranges, hosts.first, hosts.last),
     ]);
     const gateway = this.#gateway === undefined ? [] : [{ first: this.#gateway, last: this.#gateway }];
-    const closed = [...clipSpans(this.#excluded, first, last), ...this.#announced, ...gateway, ...reserved];
+    const closed = [
+      ...clipSpans(this.#excluded, first, last),
+      ...this.#announced,
+      ...this.retired,
+      ...gateway,
+      ...reserved,
+    ];
     return subtractSpans(allowed, joinSpans(closed));
   }
 
@@ -217,14 +239,22 @@ export class Assignable {
     if (offset > this.#hosts.last) return 'broadcast address';
     if (spanAt(this.#excluded, offset)) return 'excluded';
     if (!spanAt(this.#ranges, offset)) return 'outside the ranges';
-    return this.reservedAt(offset)?.reservation ?? 'announced';
+    return this.reservedAt(offset)?.reservation ?? (spanAt(this.retired, offset) ? 'retired' : 'announced');
   }
 
   /** The last offset up to which {@link unassignableAt} is sure to give the same answer as for this one. */
   lastAlike(offset: bigint): bigint {
     const gateway = this.#gateway === undefined ? NONE : [{ first: this.#gateway, last: this.#gateway }];
     let { last } = this.space;
-    for (const spans of [[this.#hosts], gateway, this.#ranges, this.#excluded, this.#announced, this.#reservations]) {
+    for (const spans of [
+      [this.#hosts],
+      gateway,
+      this.#ranges,
+      this.#excluded,
+      this.#announced,
+      this.retired,
+      this.#reservations,
+    ]) {
       const [next] = clipSpans(spans, offset, last);
       if (next) last = next.first > offset ? next.first - 1n : next.last;
     }

@@ -104,11 +104,16 @@ export class NetworkPools {
 
   /**
    * Where an allocation without a pool gets its address: outside all pools, or in the first one if nothing is outside. The addresses
-   * that a resize has added do not count while they are reserved, or no new VM could start until all hosts serve them.
+   * that a resize has added do not count while they are reserved, or no new VM could start until all hosts serve them. Neither do
+   * retired addresses.
    */
   get usual(): Region {
     const { fromGrowth } = this.#network.reservationIndex;
-    const open = fromGrowth.length > 0 ? subtractSpans(this.#usable, joinSpans(fromGrowth)) : this.#usable;
+    const { retired } = this.#network.assignable;
+    const open =
+      fromGrowth.length + retired.length > 0
+        ? subtractSpans(this.#usable, joinSpans([...fromGrowth, ...retired]))
+        : this.#usable;
     return open.length > 0 ? this.remainder : (this.all[0] ?? this.remainder);
   }
 

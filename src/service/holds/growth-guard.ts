@@ -1,24 +1,37 @@
 import { clipSpans, joinSpans, type Span, subtractSpans } from '../../collections/span.ts';
 import { dhcpObstacleOf } from '../../guest/dhcp.ts';
+import { formatAddress } from '../../net/address.ts';
 import { type Cidr, contains, firstHost, lastAddress, lastHost, parseCidr } from '../../net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
-import type { NetworkAdded, NetworksReshaped, NetworkUpdated, Origin, PoolEvent } from '../../pool/events.ts';
+import { withRetired } from '../../pool/decide/retire.ts';
+import type {
+  NetworkAdded,
+  NetworkPart,
+  NetworksReshaped,
+  NetworkUpdated,
+  Origin,
+  PoolEvent,
+} from '../../pool/events.ts';
 import { isAddedRange } from '../../pool/growth.ts';
 import type { Network } from '../../pool/network.ts';
 import { REASONS } from '../../pool/reservation-kind.ts';
+import { supports } from '../../store/formats.ts';
+import type { Store } from '../../store/store.ts';
 import { dhcpServersOf, type DhcpServersOptions, isReady } from './dhcp-servers.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 
 interface GrowthGuardOptions extends DhcpServersOptions {
   readonly pool: AddressSpace;
+  readonly store: Pick<Store, 'sharedFormat'>;
 }
 
 /**
  * When a served network grows, its bridges, dnsmasq processes, and guests still have the old netmask. This guard sees every change of
- * the pool, and keeps VMs from the addresses that would not work yet; see {@link ../../pool/growth.ts}.
+ * the pool, and keeps VMs from the addresses that would not work yet; see {@link ../../pool/growth.ts}. In any network, it also retires the
+ * addresses that older guests still know, such as a former gateway.
  */
 export class GrowthGuard {
   readonly #options: GrowthGuardOptions;
@@ -27,18 +40,26 @@ export class GrowthGuard {
     this.#options = options;
   }
 
-  /** The events, with the reservations that each resize needs, and the exclusions of a merge. */
+  /** The events, with the reservations that each resize needs, the exclusions of a merge, and the retired addresses. */
   protect(events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
     let cidrs: Map<string, string> | undefined;
     for (const event of events) {
       // This is always the only event of its commit.
-      if (event.type === 'networks_reshaped' && event.merged) return [this.#protectMerge(event)];
+      if (event.type === 'networks_reshaped' && event.merged) {
+        const { parts } = this.#protectMerge(event);
+        const before = this.#networksOf(event);
+        return [{ ...event, parts: parts.map((part) => this.#retire(before, part, origin)) }];
+      }
       if (event.type === 'network_removed') cidrs?.delete(event.network);
       if (event.type === 'network_updated' && event.cidr !== undefined)
         (cidrs ??= new Map()).set(event.network, event.cidr);
     }
     if (!cidrs) return events;
-    const own = events.map((event) => (event.type === 'network_updated' ? this.#excludeTakenEnds(event) : event));
+    const own = events.map((event) =>
+      event.type === 'network_updated'
+        ? this.#retire(this.#networksOf(event), this.#excludeTakenEnds(event), origin)
+        : event,
+    );
     return [...own, ...[...cidrs].flatMap(([id, cidr]) => this.#decideResized(id, cidr, events, origin))];
   }
 
@@ -83,6 +104,17 @@ export class GrowthGuard {
     return [...reserve(REASONS.added_range, added), ...reserve(REASONS.former_end, ends)];
   }
 
+  /** The former ends of a served network are left out, because they are reserved or excluded. */
+  #retire<After extends NetworkUpdated | NetworkPart>(before: readonly Network[], after: After, { at }: Origin): After {
+    const cidr = parseCidr(after.cidr ?? '');
+    if (!cidr || !supports(this.#options.store, 'kinds')) return after;
+    const ends = before
+      .filter((network) => network.cidrText !== after.cidr && this.#namesOf(network).length === 0)
+      .flatMap((network) => [...clipSpans(endsOf(network.cidr), firstHost(cidr), lastHost(cidr))])
+      .map(({ first }) => formatAddress(cidr.family, first));
+    return withRetired(after, { before, cidr, ends, at });
+  }
+
   /** A merge cannot add reservations, so the ends of its networks become exclusions. */
   #protectMerge(event: NetworksReshaped): NetworksReshaped {
     const networks = this.#networksOf(event);
@@ -114,7 +146,7 @@ export class GrowthGuard {
     return new Set(this.#networksOf(event).map((network) => this.#namesOf(network).join())).size > 1;
   }
 
-  #networksOf({ network, merged = [] }: NetworksReshaped): Network[] {
+  #networksOf({ network, merged = [] }: Pick<NetworksReshaped, 'network' | 'merged'>): Network[] {
     return [network, ...merged].flatMap((id) => this.#options.pool.find(id) ?? []);
   }
 }

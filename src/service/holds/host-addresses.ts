@@ -7,7 +7,7 @@ import type { NetworkUpdated, Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Reservation } from '../../pool/reservation.ts';
 import { REASONS } from '../../pool/reservation-kind.ts';
-import { Assignable } from '../../pool/space/assignable.ts';
+import { Assignable, isOnRequest } from '../../pool/space/assignable.ts';
 import { heldAt } from './held-addresses.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 
@@ -120,7 +120,7 @@ function wantedOf(present: readonly bigint[], own: readonly Reservation[], assig
 /** Whether the settings of a network let a VM have an address. Those of the gateway and of an exclusion need no reservation. */
 function isExposed(assignable: Assignable, offset: bigint): boolean {
   const reason = assignable.unassignableAt(offset);
-  return typeof reason !== 'string' || reason === 'announced';
+  return typeof reason !== 'string' || isOnRequest(reason);
 }
 
 function limitIn({ space: { first, last } }: Assignable): number {

@@ -74,6 +74,8 @@ const REASONS = {
   'outside the ranges': 'it is outside the ranges of the network',
   excluded: 'the network excludes it',
   announced: 'it is a router or DNS server of the network, and is allocated only if requested explicitly',
+  retired:
+    'it is a former gateway, server, or broadcast address, and is allocated only on request while older VMs remain',
 } as const;
 
 function alternativesTo(network: Network, offset: bigint, strangers: Strangers | undefined): string[] {

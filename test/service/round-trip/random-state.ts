@@ -14,8 +14,10 @@ import {
 } from '../../../src/pool/decide/network.ts';
 import { decideRelease } from '../../../src/pool/decide/release.ts';
 import { decideReserve } from '../../../src/pool/decide/reservation.ts';
+import { withRetired } from '../../../src/pool/decide/retire.ts';
 import { decideUpdate } from '../../../src/pool/decide/update.ts';
 import type { Origin, PoolEvent } from '../../../src/pool/events.ts';
+import { REASONS } from '../../../src/pool/reservation-kind.ts';
 import { admit } from '../../../src/pool/rules/invariants.ts';
 import type { MetadataChange } from '../../../src/pool/metadata.ts';
 import type { Network } from '../../../src/pool/network.ts';
@@ -99,7 +101,12 @@ class World implements RandomState {
         return;
       }
       case 'change': {
-        this.#do(() => decideUpdateNetwork(this.pool, network, this.#settings(network.cidr), this.#origin()));
+        const change = { before: [network], cidr: network.cidr, ends: [], at: this.now };
+        this.#do(() =>
+          decideUpdateNetwork(this.pool, network, this.#settings(network.cidr), this.#origin()).map((event) =>
+            event.type === 'network_updated' ? withRetired(event, change) : event,
+          ),
+        );
         return;
       }
       case 'contain': {
@@ -221,7 +228,7 @@ class World implements RandomState {
     const dice = this.#dice;
     const spec = {
       range: this.#range(network.cidr),
-      reason: dice.pick(DESCRIPTIONS),
+      reason: dice.pick([...DESCRIPTIONS, REASONS.former_address, REASONS.added_range]),
       responsible: this.#count % 2 === 0 ? 'Platform team' : undefined,
       owner: dice.maybe(() => ({ vm_id: dice.pick(VMS), nic: dice.pick(['', 'eth1']) })),
       expires_at: dice.maybe(() => this.now + dice.pick([500, 1_000_000])),

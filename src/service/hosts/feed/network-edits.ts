@@ -59,5 +59,6 @@ function essentialsOf({
     ...settingsOf({ ...settings, meta }),
     description: undefined,
     tags: undefined,
+    retired: undefined,
   });
 }

@@ -23,6 +23,7 @@ const EXCLUSIONS = {
   outside_the_ranges: 'Outside the ranges of the network',
   excluded: 'Not managed by ippool',
   announced: 'Router or DNS server',
+  retired: 'Former gateway, server, or broadcast address',
 } as const satisfies Record<NonNullable<ListedAddress['exclusion']>, string>;
 
 /** `10.1.0.7`, or `10.1.0.8-10.1.0.11`. */

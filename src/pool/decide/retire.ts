@@ -1,0 +1,33 @@
+import type { Cidr } from '../../net/cidr.ts';
+import type { NetworkPart, NetworkUpdated } from '../events.ts';
+import { announcedBy } from '../metadata.ts';
+import type { Network } from '../network.ts';
+import { isInside } from './announced.ts';
+
+interface Change {
+  /** The network that changes, or the networks that merge. */
+  readonly before: readonly Network[];
+  /** The CIDR afterwards. */
+  readonly cidr: Cidr;
+  /** The network and broadcast addresses that become host addresses. */
+  readonly ends: readonly string[];
+  /** Milliseconds since 1970. */
+  readonly at: number;
+}
+
+/** Retires the ends, gateways, next hops, and servers that new settings give up, and drops the retirements that have ended. */
+export function withRetired<After extends NetworkUpdated | NetworkPart>(
+  after: After,
+  { before, cidr, ends, at }: Change,
+): After {
+  const known = before.flatMap(({ gatewayText, settings }) => [gatewayText ?? [], announcedBy(settings.meta)].flat());
+  const times = new Map(before.flatMap(({ retired }) => retired.map((each) => [each.ip, each.at])));
+  if (before.some(({ count }) => count > 0)) for (const ip of [...ends, ...known]) times.set(ip, at);
+  const current = [after.gateway, ...announcedBy(after.meta)];
+  const retired = Array.from(times, ([ip, time]) => ({ ip, at: time })).filter(
+    ({ ip }) => isInside(cidr, ip) && !current.includes(ip),
+  );
+  const changed: After = { ...after, retired };
+  if (retired.length === 0) Reflect.deleteProperty(changed, 'retired');
+  return changed;
+}

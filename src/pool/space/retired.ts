@@ -1,0 +1,61 @@
+import type { Allocation } from '../allocation.ts';
+
+/** An address that a network no longer announces to guests, such as its former gateway. Older guests may still send to it. */
+export interface Retired {
+  readonly ip: string;
+  /** The time of the change; milliseconds since 1970. */
+  readonly at: number;
+}
+
+/** The allocations of the network in the order of their addresses, from an offset on. */
+type AllocationsFrom = (offset?: bigint) => Iterable<Allocation>;
+
+/**
+ * Tracks which retired addresses are in effect, because an allocation from before their retirement remains. It remembers only the lowest
+ * such allocation, and searches on from there when that one is released.
+ */
+export class RetiredAddresses {
+  readonly #all: readonly Retired[];
+  readonly #allocationsFrom: AllocationsFrom;
+  /** By the time of a retirement, the offset of the lowest allocation that is at least as old. */
+  readonly #lowest = new Map<number, bigint | undefined>();
+
+  /** @param previous the object that this one replaces, whose results save a search */
+  constructor(all: readonly Retired[], allocationsFrom: AllocationsFrom, previous?: RetiredAddresses) {
+    this.#all = all;
+    this.#allocationsFrom = allocationsFrom;
+    for (const { at } of all) this.#lowest.set(at, this.#search(at, previous && previous.#lowest.get(at)));
+  }
+
+  get inEffect(): Retired[] {
+    return this.#all.filter(({ at }) => this.#lowest.get(at) !== undefined);
+  }
+
+  /** A snapshot or an import adds old allocations. @returns whether {@link inEffect} has changed */
+  noteAdded({ offset, allocated_at }: Allocation): boolean {
+    let hasChanged = false;
+    for (const [at, lowest] of this.#lowest) {
+      if (allocated_at > at || (lowest !== undefined && lowest <= offset)) continue;
+      this.#lowest.set(at, offset);
+      hasChanged ||= lowest === undefined;
+    }
+    return hasChanged;
+  }
+
+  /** @returns whether {@link inEffect} has changed */
+  noteRemoved({ offset }: Allocation): boolean {
+    let hasChanged = false;
+    for (const [at, lowest] of this.#lowest) {
+      if (lowest !== offset) continue;
+      const next = this.#search(at, offset);
+      this.#lowest.set(at, next);
+      hasChanged ||= next === undefined;
+    }
+    return hasChanged;
+  }
+
+  #search(at: number, from: bigint | undefined): bigint | undefined {
+    for (const { offset, allocated_at } of this.#allocationsFrom(from)) if (allocated_at <= at) return offset;
+    return undefined;
+  }
+}
