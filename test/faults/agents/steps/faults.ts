@@ -1,4 +1,5 @@
 // What goes wrong. Most faults end by themselves after a while.
+import { runNewHardware } from '../host/hook.ts';
 import type { Machine } from '../host/machine.ts';
 import type { Weather } from '../service/link.ts';
 import type { Site } from '../site.ts';
@@ -59,6 +60,24 @@ function powerCut(machine: Machine, site: Site, whileOff?: () => void): Action {
     whileOff?.();
   };
   return outage(site, machine.name, cut, `${machine.name} boots`, () => machine.boot());
+}
+
+/** The DMI UUID stays. When the agent is up again, the operator accepts the hardware on the host, and not in the service. */
+function replaceNetworkCard(machine: Machine, site: Site): Action {
+  const { text, run } = powerCut(machine, site, () => machine.replaceNetworkCard());
+  const accept = async () => {
+    await site.stage.until(() => machine.run?.routes !== undefined, 45_000);
+    if (!machine.isOn) return;
+    const answer = await runNewHardware(machine);
+    site.stage.note('step', `${machine.name}: ippool force --new-hardware: ${answer.text}`);
+  };
+  return {
+    text,
+    run: async () => {
+      await run();
+      site.stage.spawn(accept());
+    },
+  };
 }
 
 function loseCache(machine: Machine, site: Site): Action {
@@ -176,6 +195,7 @@ export const FAULTS: readonly Step[] = [
   step('replace the hardware', 0.2, originals, (machine, site) =>
     powerCut(machine, site, () => machine.replaceHardware()),
   ),
+  step('replace the network card', 0.5, originals, replaceNetworkCard),
   step('lose the cache', 1.2, on, loseCache),
   step('unmount the definitions', 1, on, unmount),
   step('clone', 0.6, originals, clone),
