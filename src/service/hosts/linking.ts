@@ -7,11 +7,11 @@ import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import { isUuid } from '../../pool/uuid.ts';
 import type { History } from '../../store/history.ts';
+import { command, vrfFlagOf } from '../core/remedy.ts';
 import { heldAt, heldOfVm } from '../holds/held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import { livingRivalOf } from '../vms/placement.ts';
 import { isLinked, isSameAllocation } from '../vms/vm.ts';
-import { command, vrfFlagOf } from '../why/finding.ts';
 import type { Domain } from './domain.ts';
 import type { LocalVmsOptions } from './local-vm.ts';
 

@@ -1,22 +1,12 @@
 import type { AgentSighting } from '../../drift/observed/observed.ts';
 import type { Network } from '../../pool/network.ts';
 import { isUuid } from '../../pool/uuid.ts';
+import { command, vrfFlagOf } from '../core/remedy.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import { epochOf, type Vm, type VmFinder, type VmReference } from '../vms/vm.ts';
 import { followDelivery, serverOf } from './delivery.ts';
-import {
-  ago,
-  broken,
-  command,
-  type Finding,
-  type Findings,
-  vrfFlagOf,
-  type LinkName,
-  LINKS,
-  ok,
-  unknown,
-} from './finding.ts';
+import { ago, broken, type Finding, type Findings, type LinkName, LINKS, ok, unknown } from './finding.ts';
 import { nameLink } from './name.ts';
 import { hostLink, macLink } from './placement.ts';
 import { latestRefusal, type Refusal, refusalNamed, refusedLink } from './refusals.ts';

@@ -3,22 +3,12 @@ import { dhcpObstacleOf } from '../../guest/dhcp.ts';
 import { guestIdOf } from '../../pool/link.ts';
 import { foldVm } from '../../pool/uuid.ts';
 import type { Host } from '../../system/hosts/table.ts';
+import { command } from '../core/remedy.ts';
 import type { LocalDhcp } from '../holds/dhcp-servers.ts';
 import { isLimited } from '../core/scope.ts';
 import type { HostStatus } from '../hosts/status.ts';
 import { guestNetworkOf } from '../vms/guest-settings.ts';
-import {
-  ago,
-  ASK_OPERATOR,
-  broken,
-  brokenBy,
-  command,
-  type Finding,
-  type Findings,
-  ok,
-  skipped,
-  unknown,
-} from './finding.ts';
+import { ago, ASK_OPERATOR, broken, brokenBy, type Finding, type Findings, ok, skipped, unknown } from './finding.ts';
 import { leaseLink, startLink } from './lease.ts';
 import { hostLink, macLink } from './placement.ts';
 import type { Sources, Subject } from './subject.ts';

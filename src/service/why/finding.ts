@@ -1,5 +1,3 @@
-import { DEFAULT_VRF } from '../../net/vrf.ts';
-import { shellWord } from '../../shell-quote.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
 /** The links of the chain, in their order. */
@@ -31,16 +29,6 @@ export function brokenBy(scope: Scope, message: string, summary: string): Findin
   if (isLimited(scope)) return broken(summary, ASK_OPERATOR);
   const [cause = '', ...rest] = message.split('. ');
   return rest.length > 0 ? broken(cause, rest.join('. ')) : broken(summary, message);
-}
-
-/** A command for a remedy. A shell would expand an ID such as `web{1..3}`. */
-export function command(name: string, ...words: string[]): string {
-  return `ippool ${name} ${words.map(shellWord).join(' ')}`;
-}
-
-/** The flag that keeps a {@link command} from the same address or ID in another VRF. */
-export function vrfFlagOf(vrf = DEFAULT_VRF): string[] {
-  return vrf === DEFAULT_VRF ? [] : ['--vrf', vrf];
 }
 
 /** Such as `12 s ago`. Both times are in milliseconds. */

@@ -2,9 +2,10 @@
 import { parseAddress } from '../../net/address.ts';
 import { Domains, isInDomain } from '../../net/host-name.ts';
 import type { GuestAddress } from '../../system/hosts/guests.ts';
+import { command, vrfFlagOf } from '../core/remedy.ts';
 import { isLimited } from '../core/scope.ts';
 import { serverOf } from './delivery.ts';
-import { broken, brokenBy, command, type Finding, type Findings, vrfFlagOf, ok, skipped, unknown } from './finding.ts';
+import { broken, brokenBy, type Finding, type Findings, ok, skipped, unknown } from './finding.ts';
 import { type SiteDnsStatus, type Sources, type Subject, subjectsOf } from './subject.ts';
 
 /** An update that takes longer is stuck; seconds. */

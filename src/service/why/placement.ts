@@ -1,8 +1,9 @@
 // The links that follow from the pool alone: whether an address has a MAC, and a host whose agent serves it.
 import { isWithinEdits } from '../../api/edit-distance.ts';
+import { command, vrfFlagOf } from '../core/remedy.ts';
 import { isLimited } from '../core/scope.ts';
 import { isSharedMac, ServedNetworks } from '../hosts/served.ts';
-import { broken, command, type Finding, vrfFlagOf, ok, skipped } from './finding.ts';
+import { broken, type Finding, ok, skipped } from './finding.ts';
 import type { Sources, Subject } from './subject.ts';
 
 /** For an address in a network that DHCP serves. */
