@@ -114,6 +114,29 @@ function assertFormat8({ pool, reducers }: State): void {
   );
 }
 
+/**
+ * Two of a user's reservations are worded like ippool's own, and the token `ci` has caused a hold. The network of the VM `old` has grown,
+ * and has a new gateway. `hv7` has left a network, `pve1` has peers and is in a fenced group, and `hv1` has forced a start.
+ */
+function assertFormat9({ pool, reducers }: State): void {
+  const { reservationIndex } = pool.network('default');
+  assert.deepEqual(
+    [9n, 20n, 21n, 22n].map((offset) => reservationIndex.at(offset)[0]?.kind),
+    ['host', 'user', 'user', 'user'],
+  );
+  assert.deepEqual(
+    pool.ofVm('old')[0]?.network.retired.map(({ ip }) => ip),
+    ['10.2.0.7', '10.2.0.1'],
+  );
+  assert.equal(reservationIndex.holdAt(30n)?.charged_to, 'ci');
+  const stored = (type: string, name: string) =>
+    [...reducers.snapshot().events].find((event) => event.type === type && event.name === name);
+  assert.equal(stored('host_reported', 'hv7').former_networks.length, 1);
+  assert.deepEqual(stored('host_reported', 'pve1').peers, ['pve1', 'pve2']);
+  assert.deepEqual(stored('fenced_group_set', 'ha').hosts, ['hv1', 'pve1']);
+  assert.equal(stored('fenced_group_set', 'gone'), undefined);
+}
+
 describe('stored hosts and their held addresses', () => {
   it('are read from a journal of format 5', async (t) => assertFormat5(await fromJournal(t, 'fixture-v5-hosts')));
   it('are read from a backup of format 5', async () => assertFormat5(await fromBackup('fixture-v1-hosts.gz')));
@@ -123,4 +146,6 @@ describe('stored hosts and their held addresses', () => {
   it('are read from a backup of format 7', async () => assertFormat7(await fromBackup('fixture-v7.gz')));
   it('are read from a journal of format 8', async (t) => assertFormat8(await fromJournal(t, 'fixture-v8')));
   it('are read from a backup of format 8', async () => assertFormat8(await fromBackup('fixture-v8.gz')));
+  it('are read from a journal of format 9', async (t) => assertFormat9(await fromJournal(t, 'fixture-v9')));
+  it('are read from a backup of format 9', async () => assertFormat9(await fromBackup('fixture-v9.gz')));
 });

@@ -86,11 +86,11 @@ const EXPECTED: Readonly<Record<string, Readonly<Record<keyof typeof TYPES | 'hi
     reservations: 'cd3a343d30410aa43b1ce419996c770c2a700a7ba3123cfde7dac9ae9042133e',
   },
   'fixture-v9': {
-    networks: '0e00b6ffbfc1c047637fe634a242098f6ff464a05a1bb1d077c88146f51c81ca',
-    reservations: 'd520cf0a03e854e87821f775795deacfc11b91b7af8144223de2cbd17243549e',
-    allocations: '0f6a10958345a65fd1f3f43c06fba22b4ba5d8184b89f69a5314f9c6455f714c',
-    cooling: NOTHING,
-    history: 'c7bee528b27e0293fdb26d9a170d5e1c60aa7198397a4aca30452a44f24dd0e7',
+    networks: 'a38867f648181eadf003fa31ff1465651861e06785da1e8f416a007aeb0e1ab8',
+    reservations: '39d97428c23a3c461f8fa652858f3b1f18621f83a92c21c24d4646d62a27bcde',
+    allocations: 'b92e648966187245d41687e903dad4a26f67619815387195fb78c7a33e576ab1',
+    cooling: '113d6e2229e80a6ec7ee339f6c39b2a59a199a97a77bf5fce450964b25b5286b',
+    history: '404828a08ac8f28c36b09fe9a04a6f1dd5316a653e9939513b3eb3c35c764ba6',
   },
 };
 

@@ -70,6 +70,14 @@ for (let format = 1; format <= FORMAT; format++) {
       assert.deepEqual([kinds(true), kinds(false)], [all, all]);
     });
 
+    if (format === 10) {
+      it('has a reservation with a kind, and a retired address', () => {
+        const events = unitsOf(true).flatMap((unit) => unit.events);
+        assert.ok(events.some((event) => event.type === 'reservation_added' && event.kind === 'user'));
+        assert.ok(events.some((event) => 'retired' in event));
+      });
+    }
+
     if (format < 6) return;
     it('has every event of hosts, admitted and refused', () => {
       const types = (isAdmitted: boolean) =>

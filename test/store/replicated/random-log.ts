@@ -3,6 +3,7 @@ import { decideRemoveTenant, decideSetTenant } from '../../../src/access/decide-
 import type { TokenTable } from '../../../src/access/token-table.ts';
 import type { ProviderEvent } from '../../../src/drift/observed/events.ts';
 import { PoolError } from '../../../src/errors.ts';
+import type { PoolEvent } from '../../../src/pool/events.ts';
 import { decideAddWebhook, decideRemoveWebhook, decideSeen } from '../../../src/system/decide.ts';
 import type { HostEvent } from '../../../src/system/hosts/events.ts';
 import type { SystemState } from '../../../src/system/state.ts';
@@ -16,6 +17,18 @@ import { decideAny } from '../../pool/any-change.ts';
 import { Reader } from './reader.ts';
 
 const EPOCH = 1_767_225_600_000;
+
+/** Gives each new network a retired address, and a reservation with a stored kind. */
+function withFieldsOf10(event: PoolEvent): PoolEvent[] {
+  if (event.type !== 'network_added') return [event];
+  const { network, vrf, cidr, at, actor, request_id } = event;
+  const ip = cidr.split('/')[0]!;
+  const reservation = { reservation: `r${request_id}`, range: ip, reason: 'In use by the host itself: hv1' };
+  return [
+    { ...event, retired: [{ ip, at }] },
+    { type: 'reservation_added', network, vrf, ...reservation, kind: 'user', charged_to: 'ci', at, actor, request_id },
+  ];
+}
 
 /** A log as several nodes write it that are behind it: their changes are late, contradict each other, or come twice. */
 export class RandomLog {
@@ -60,7 +73,8 @@ export class RandomLog {
       if (this.#format > 3 && this.#random.below(6) === 0) return this.#decideProvider(at);
       if (this.#format > 5 && this.#random.below(4) === 0) return this.#decideHost(at);
       node.reducer.pool.advance(at);
-      return decideAny(node.reducer.pool, this.#random, { at, actor: 'test', request_id: `q${this.#steps}` });
+      const events = decideAny(node.reducer.pool, this.#random, { at, actor: 'test', request_id: `q${this.#steps}` });
+      return this.#format > 9 ? events.flatMap(withFieldsOf10) : events;
     } catch (error) {
       if (error instanceof PoolError) return [];
       throw error;
@@ -110,9 +124,21 @@ export class RandomLog {
     ];
   }
 
-  #decideHost(at: number): HostEvent[] {
+  #decideHost(at: number): DomainEvent[] {
     const origin = { name: this.#random.pick(['hv1', 'hv2']), at, actor: 'test', request_id: `q${this.#steps}` };
     const report = { type: 'host_reported', networks: ['n0'], problems: [], ...origin } as const;
+    if (this.#format > 9 && this.#random.below(3) === 0) {
+      const [vm_id, ip] = ['web', '10.0.0.2'];
+      const disputed = [{ vm_id, vrf: 'default', ip, mac: '52:54:00:00:00:01' }];
+      return [
+        { ...report, peers: ['hv1', 'hv2'], former_networks: ['n1'], disputed },
+        { type: 'start_forced', vm_id, started_at: at, addresses: [ip], disputed: [ip], ...origin },
+        this.#random.pick([
+          { type: 'fenced_group_set', hosts: ['hv1', 'hv2'], vms: [vm_id], ...origin },
+          { type: 'fenced_group_removed', ...origin },
+        ]),
+      ];
+    }
     return [
       this.#random.pick<HostEvent>([
         report,
