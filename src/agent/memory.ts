@@ -133,7 +133,8 @@ export function needlessHolds(record: VmRecord): string[] {
  */
 function foreignHolds(before: VmRecord, { view }: VmRecord): Remembered[] {
   // A backup also has holds that have ended since. Keeping one would stop another VM from registering that address.
-  if (view.awaited === 'this_host' && before.state !== 'unknown') return [];
+  const isFromBackup = view.awaited === 'this_host' && before.view.awaited !== 'this_host';
+  if (isFromBackup && before.state !== 'unknown') return [];
   const isNew = (id: string) => !before.view.held.some((held) => held.id === id);
   const foreign = view.held.filter(({ id }) => isNew(id)).map(({ vrf, ip }) => ({ vrf, ip }));
   const own = before.dhcp.filter((entry) => !entry.isTaken);

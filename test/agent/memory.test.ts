@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { describe, it } from 'node:test';
 import { withMemory } from '../../src/agent/memory.ts';
 import { newRecord } from '../../src/agent/record.ts';
 
@@ -17,4 +17,14 @@ it('remembers the address of a NIC that returns before the hypervisor has confir
   const unplugged = withMemory(booted, { ...booted, dhcp: [], news: { removedMacs: ['a'] } }, true);
   const returned = withMemory(unplugged, { ...unplugged, dhcp: [entry('10.9.0.3', 'a')], news: {} }, true);
   assert.deepEqual(returned.retired, [{ vrf: 'default', ip: '10.9.0.2', mac: 'a' }]);
+});
+
+describe('an unknown hold after a restore', () => {
+  it('is ignored if it comes with the backup, but kept if it follows the guest during a dispute', () => {
+    const running = { ...newRecord('vm'), state: 'running' as const };
+    const awaited = { ...running, view: { ...running.view, awaited: 'this_host' as const } };
+    const held = { ...awaited, view: { ...awaited.view, held: [{ id: 'res', vrf: 'default', ip: '10.0.0.3' }] } };
+    assert.deepEqual(withMemory(running, held, true).retired, []);
+    assert.deepEqual(withMemory(awaited, held, true).retired, [{ vrf: 'default', ip: '10.0.0.3' }]);
+  });
 });
