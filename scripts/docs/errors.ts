@@ -91,7 +91,8 @@ const API_ERRORS: Readonly<Record<Exclude<ErrorCode, keyof typeof LOCAL_ERRORS>,
   internal: 'This is a bug. The log has the details under the request ID.',
   pool_exhausted: 'No address or block is free. Try again later, or enlarge the network.',
   loading: 'The service is starting. Try again.',
-  agents_pending: 'A backup was restored, and an agent has not registered its VMs again. See `ippool host list`.',
+  agents_pending:
+    'A backup was restored, and an agent has not registered its VMs again, or disputes an address of this VM. See `ippool host list`.',
   overloaded: 'The service has too many requests. Try again.',
   store_unavailable:
     'The database is unreachable. The change may have taken effect; see [Retries](api-conventions.md#retries-and-idempotency).',

@@ -153,6 +153,21 @@ for (const writer of ['serve --dnsmasq', 'agent']) {
       assert.deepEqual(await offerTo('0010'), ['ipxe.efi', '']);
     });
 
+    if (isAgent) {
+      it('gets its own host and another one as resolvers', async () => {
+        await site.api('PUT', 'hosts/hv2', {
+          bindings: [{ networks: ['default', 'v6'] }],
+          addresses: ['10.88.0.250', 'fd88::250'],
+        });
+        await declare(27, [{ networks: ['default', 'v6'] }]);
+        // A change of the network makes the agent report at once.
+        await site.api('PATCH', 'networks/default', { mtu: 1500 });
+        await served(`grep -r ${macOf(27)} dhcp && grep -r 10.88.0.250 options && grep -r fd88::250 options`);
+        assert.equal((await site.lease(macOf(27))).dns, '10.88.0.1 10.88.0.250');
+        assert.equal((await site.host.solicit(macOf(27))).new_dhcp6_name_servers, 'fd88::1 fd88::250');
+      });
+    }
+
     it('gets routes that are too long for a line of dnsmasq as text', async () => {
       const routes = Array.from({ length: 33 }, (_, index) => ({
         to: `100.${100 + index}.0.0/16`,
