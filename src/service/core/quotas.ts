@@ -9,7 +9,7 @@ import { Amount } from '../../pool/table/amount.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { countHolds, type Hold } from './hold-count.ts';
+import { hasMoreHolds, type HoldFilter } from './hold-count.ts';
 import type { LockKey } from './inflight.ts';
 import type { Scope } from './scope.ts';
 
@@ -92,20 +92,19 @@ export class Quotas {
    * so that a caller at its quota can still replace an address. A change that only releases is never refused.
    */
   #refuseExcessHolds(token: Token | undefined, events: readonly PoolEvent[]): void {
-    // Only a network with unique MACs can have agents.
-    const all = events.flatMap((event) =>
-      event.type === 'ip_allocated' && this.#pool.find(event.network)?.settings.unique_mac
-        ? [...(token ? [this.#ofToken(token)] : []), ...this.#limitedIn(event.network, event.vrf, event.ip)]
-        : [],
-    );
-    for (const [subject, { kind, name, quota }] of new Map(all.map((each) => [subjectOf(each), each]))) {
-      const counts = ({ network, ip, chargedTo }: Hold) =>
-        kind === 'token'
-          ? chargedTo === name
-          : this.#limitedIn(network.id, network.vrf, ip).some((each) => subjectOf(each) === subject);
-      if (quota.addresses === undefined || countHolds(this.#pool, events, counts) <= quota.addresses) continue;
-      const text = `The ${kind} ${name} would have more held addresses than its quota allows: stop or restart the guests that may still use a released address, or ask for a larger quota`;
-      throw new PoolError('quota_exceeded', text, { [kind]: name });
+    const checked = new Set<string>();
+    for (const event of events) {
+      if (event.type !== 'ip_allocated') continue;
+      const network = this.#pool.find(event.network);
+      // Only a network with unique MACs can have agents.
+      if (!network?.settings.unique_mac) continue;
+      for (const limited of this.#limitedIn(network.id, network.vrf, event.ip).concat(
+        token ? this.#ofToken(token) : [],
+      )) {
+        const key = `${network.id}${subjectOf(limited)}`;
+        if (!checked.has(key)) refuseExcessHoldsIn(network, limited, events);
+        checked.add(key);
+      }
     }
   }
 
@@ -209,4 +208,16 @@ function refuseExcess(scope: Scope, { kind, name, network, quota, amount }: Limi
       ...(isCounted && { quota: most, allocated: Number(has) }),
     });
   }
+}
+
+function refuseExcessHoldsIn(network: Network, { kind, name, quota }: Limited, events: readonly PoolEvent[]): void {
+  const counts: HoldFilter = (offset, chargedTo) => {
+    if (kind === 'token') return chargedTo === name;
+    return kind !== 'pool' || network.pools?.at(offset)?.settings.name === name;
+  };
+  if (!hasMoreHolds(network, events, quota.addresses ?? Infinity, counts)) return;
+  const text =
+    `The ${kind} ${name} would have more held addresses in ${network.cidrText} than its quota allows: ` +
+    'stop or restart the guests that may still use a released address, or ask for a larger quota';
+  throw new PoolError('quota_exceeded', text, { [kind]: name, network: network.id });
 }
