@@ -146,9 +146,9 @@ export class AgentGuard {
     throw new PoolError('address_reserved', text, { ip, network: network.id, host });
   }
 
-  /** A user may remove only a hold that no agent would ever confirm, such as an imported one. */
+  /** A user may remove only a hold whose hosts do not serve its network, such as an imported one. */
   #refuseRemoval(held: HeldAddress | undefined): void {
-    const host = held?.hosts.find((name) => this.#hosts.guards(name, held.network.id));
+    const host = held?.hosts.find((name) => this.#hosts.serves(name, held.network.id));
     if (!held || host === undefined) return;
     const ip = held.network.ipAt(held.offset);
     const text =
