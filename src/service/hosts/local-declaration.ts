@@ -27,8 +27,7 @@ export function declarationFor(
   request: LocalRequest,
 ): Declaration {
   const { hostname, reason } = request;
-  const { local, nics } = domain;
-  const lax = networksOfNics(nics).find((network) => !hasUniqueMacs(network));
+  const lax = networksOfNics(domain.nics).find((network) => !hasUniqueMacs(network));
   if (lax) throw sharedMacsError(lax);
   if (reason !== 'recover' && !request.force) refuseAwaited(options.hosts, domain);
   if (reason === 'link') return declarationOfLink(domain, vmOf(options, scope, domain));
