@@ -6,6 +6,7 @@ import type { Routes } from './service/routes.ts';
 import { Site } from './site.ts';
 import { Stage, START as START_TIME } from './stage.ts';
 import { FAULTS } from './steps/faults.ts';
+import { fencedMix } from './steps/fenced.ts';
 import { drawMix } from './steps/mix.ts';
 import { perform, type Step } from './steps/step.ts';
 import { resume, START } from './steps/users.ts';
@@ -55,7 +56,12 @@ function anyOf(signals: readonly AbortSignal[]): AbortSignal {
   return any.signal;
 }
 
-async function playLibvirt(stage: Stage, routes: Routes): Promise<void> {
+export function playFenced(stage: Stage, routes: Routes): Promise<void> {
+  return playLibvirt(stage, routes, fencedMix);
+}
+
+/** @param prepare returns the only steps of the seed */
+async function playLibvirt(stage: Stage, routes: Routes, prepare?: (site: Site) => Promise<Step[]>): Promise<void> {
   const site = new Site(stage, routes);
   const { service, profile } = site;
   const checks = new Checks(site);
@@ -63,10 +69,11 @@ async function playLibvirt(stage: Stage, routes: Routes): Promise<void> {
   await site.open();
   service.onCommit = () => checks.run();
   stage.spawn(runGuests(site, checks));
-  const mix = drawMix(stage);
+  const mix = prepare ? await prepare(site) : drawMix(stage);
+  const opening = prepare ? mix : [START];
   const longPauseAt = stage.chance(0.01) ? stage.random.below(profile.steps) : undefined;
   for (let index = 0; index < profile.steps; index++) {
-    if (!probe(site, checks)) takeStep(site, index < profile.vms.length - 1 ? [START] : mix);
+    if (!probe(site, checks)) takeStep(site, index < profile.vms.length - 1 ? opening : mix);
     await stage.wait(stage.between(1, stage.random.pick([30, 300, 1500, 1500, 5000])));
     if (index === longPauseAt) await pauseLong(site);
     checks.run();

@@ -1,0 +1,12 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { sized } from '../../support/size.ts';
+import { playFenced } from './run.ts';
+import { assertSeedsPass } from './suite.ts';
+
+const SEEDS = sized(40, 400);
+
+it(`keeps the rule in ${SEEDS} seeds in which a cluster manager fences hosts and moves their VMs`, async () => {
+  const counts = await assertSeedsPass(1, SEEDS, playFenced);
+  assert.ok(counts.has('fenced failover: done'));
+});
