@@ -86,17 +86,23 @@ export class Cluster {
     for (const node of this.nodes)
       if (!node.hooks || !node.link.isWorking || !node.replica.isQuorate) node.disturbedAt = now;
     for (const vm of this.vms) {
-      const { name, uuid, ip } = vm;
-      const isProtected = [...ledger.grantsOf(uuid), ...ledger.holds].some(
-        (each) => each.ip === ip && each.vmId === uuid,
-      );
-      if (ip !== undefined && !isProtected) stage.fail('unprotected address', `${name} runs with ${ip}`, name, ip);
+      const { name, uuid } = vm;
+      const own = [...ledger.grantsOf(uuid), ...ledger.holds].filter(({ vmId }) => vmId === uuid);
+      for (const ip of this.#offered(vm).concat(vm.ip ?? []))
+        if (!own.some((each) => each.ip === ip))
+          stage.fail('unprotected address', `${name} has ${ip}, or can start with it`, name, ip);
       const [grant] = ledger.grantsOf(uuid);
       const holder = this.nodes.find((node) => node.name === grant?.host && !ledger.isDead(node.name));
       const text = `${grant?.ip} ${holder?.name}`;
       if (vm.grant?.text !== text) vm.grant = { text, since: now };
       if (holder && this.#isSteady(holder) && now - vm.grant.since > FOLLOW_MS) vm.grant.isOffered = true;
     }
+  }
+
+  #offered({ uuid }: Vm): string[] {
+    const { files } = this.history.at(-1)!;
+    const texts = this.nodes.flatMap(({ name }) => files.get(`${name}/offer/${uuid}`) ?? []);
+    return texts.flatMap((text) => JSON.parse(text).view.dhcp.map(({ ip }: { ip: string }) => ip));
   }
 
   #isSteady({ disturbedAt }: Node): boolean {
