@@ -119,7 +119,8 @@ load_settings() {
     esac
     text=$text$line$newline
   done <"$settings"
-  eval "$text"
+  # Without `command`, a syntax error would end the shell before a permit could override it.
+  command eval "$text$newline:" || fail "$settings has a syntax error. Correct it, or run ippool setup again"
 }
 
 # post SECONDS: sets $status and $body. Returns the exit code of curl.

@@ -221,6 +221,14 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.equal(await codeOf('prepare'), 0);
     });
 
+    it('overrides a syntax error in the settings', async () => {
+      await force();
+      appendFileSync(join(folder, 'hook.conf'), "IPPOOL_HOOK_WAIT='1\n");
+      assert.equal(await codeOf('prepare'), 0);
+      await call('started', BOUND);
+      assert.match((await call('prepare', BOUND)).stderr, /has a syntax error.*ippool force/);
+    });
+
     it('refuses again after five minutes', async () => {
       await force();
       const past = new Date(Date.now() - 301_000);
