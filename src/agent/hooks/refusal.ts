@@ -38,7 +38,7 @@ export function refusalOf(error: unknown, { vm, remove }: Terms, hint?: string):
       `If the VM starts anyway, ${RISKS[code] ?? GENERAL_RISK}`,
       `To accept that, run: ippool force ${vm}`,
     );
-  return new Error(sentences.join('. '), { cause: error });
+  return Object.assign(new Error(sentences.join('. '), { cause: error }), { code });
 }
 
 /** The user sees only the message, and cannot set the fields of a request. */
