@@ -27,7 +27,7 @@ const DEFAULT_LIMIT = 100;
 /** What only the plan itself shows: it may have thousands of networks. */
 const OF_PLANS = ['blocks', 'unplaced', 'shortages', 'request'] as const;
 const TIMES: ReadonlySet<string> = new Set([
-  ...['expires_at', 'created_at', 'updated_at', 'allocated_at'],
+  ...['expires_at', 'created_at', 'updated_at', 'allocated_at', 'started_at'],
   ...['cooling_until', 'sticky_until', 'missing_since', 'release_at'],
 ]);
 

@@ -22,7 +22,10 @@ async function start(t: TestContext) {
   const audited = (...expected: string[]) =>
     eventually(async () => {
       const texts = [];
-      for await (const entry of site.admin.audit({ action: 'start_forced' })) texts.push(auditText(entry));
+      for await (const entry of site.admin.audit({ action: 'start_forced' })) {
+        assert.match(String(entry.details.started_at), /^\d{4}-.*Z$/);
+        texts.push(auditText(entry));
+      }
       assert.deepEqual(texts, expected);
     });
   const reported = (host: string, pattern: RegExp) =>
