@@ -1,0 +1,63 @@
+// Debian's VirtualDomain resource agent with real libvirt, called as Pacemaker calls it. Each test continues from the one before.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { cached } from '../support/programs/cache.ts';
+import { missingHypervisor } from '../support/programs/hypervisor.ts';
+import { missingProgram } from '../support/programs/tools.ts';
+import { brokenLinks } from './checks.ts';
+import { domainOf, macOf, refusal, Site, uuidOf } from './site.ts';
+
+const IP = '10.50.0.100';
+const skip = missingHypervisor() || missingProgram(() => ['resource-agents', 'release-8ca1b2e1'].map(cached));
+
+function virtualDomain(action: 'start' | 'stop' | 'monitor'): string {
+  const root = `${cached('resource-agents')}/usr/lib/ocf`;
+  const parameters = ['config=$PWD/vm1.xml', 'hypervisor=qemu:///system', 'force_stop=true', 'CRM_meta_timeout=90000'];
+  const environment = `OCF_ROOT=${root} OCF_RESOURCE_INSTANCE=vm1 ${parameters.map((each) => `OCF_RESKEY_${each}`).join(' ')}`;
+  return `mkdir -p /run/resource-agents; ${environment} ${root}/resource.d/heartbeat/VirtualDomain ${action}`;
+}
+
+describe('a VM of a fenced group', { skip }, () => {
+  let site: Site;
+  let isFenced = false;
+  before(async () => {
+    site = await Site.make();
+    await site.serve();
+    await site.setUp(`${IP}-10.50.0.199`);
+    for (const host of site.hosts) {
+      await host.define(domainOf(1));
+      await host.run('virsh dumpxml vm1 > vm1.xml');
+    }
+    await site.hv1.run(virtualDomain('start'));
+    await site.ippool('fenced-group set ha --hosts hv1,hv2 --vms vm1');
+  });
+  after(() => (isFenced ? site.hv1.stop() : site.stop()));
+
+  it('is reported by doctor if it has autostart', async () => {
+    await site.hv2.run('virsh autostart vm1');
+    assert.match((await brokenLinks(site.hv2)).join('\n'), /^Failover: vm1 is in a fenced group and has autostart/m);
+    await site.hv2.run('virsh autostart --disable vm1');
+  });
+
+  it('does not start a second time, even if the agent of its host is of an earlier release', async () => {
+    await site.hv1.install(cached('release-8ca1b2e1'));
+    await site.hv1.run('systemctl restart ippool-agent');
+    assert.match(await refusal(site.hv2, virtualDomain('start')), /host hv1, where it is still running/);
+  });
+
+  it('keeps its address while the cluster manager has stopped it, and starts on the other host', async () => {
+    await site.hv1.run(virtualDomain('stop'));
+    await site.until(`vms/${uuidOf(1)}`, '.host == null');
+    assert.deepEqual(await site.addressesOf(1), [IP]);
+    await site.hv2.run(virtualDomain('start'));
+    await site.settledOn(1, 'hv2');
+  });
+
+  it('starts with its address after its host has been fenced', async () => {
+    await site.hv2.stop();
+    isFenced = true;
+    await site.hv1.run(`${virtualDomain('start')}; ${virtualDomain('monitor')}`);
+    await site.settledOn(1, 'hv1');
+    assert.equal(await site.hv1.lease('br0', macOf(1)), IP);
+  });
+});

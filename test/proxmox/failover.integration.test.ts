@@ -1,0 +1,91 @@
+// Two replayed Proxmox nodes with real dnsmasq, and with this release and release 8ca1b2e1. Each test continues from the one before.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { cached } from '../support/programs/cache.ts';
+import { Hypervisor, missingHypervisor, PACKAGE } from '../support/programs/hypervisor.ts';
+import { missingProgram } from '../support/programs/tools.ts';
+import { create, macOf, makeNode, reconciled } from './node.ts';
+
+const SERVER = 'http://10.1.0.11:8080';
+const IPPOOL = `IPPOOL_SERVER=${SERVER} ippool`;
+const IP = '10.1.0.100';
+const UUID = 'abcdef00-0000-4000-8000-000000000001';
+const earlier = () => cached('release-8ca1b2e1');
+
+describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missingProgram(earlier) }, () => {
+  let pve1: Hypervisor;
+  let pve2: Hypervisor;
+  const serve = async (release: string, data = 'data') => {
+    const command = `/usr/local/lib/node ${release}/dist/main.js serve --host 10.1.0.11 --insecure-no-auth --data ${data}`;
+    await pve1.machine.start(`sh -c 'echo $$ > service.pid; exec ${command}'`, 'service.log');
+    await pve2.machine.until(`curl --silent --fail ${SERVER}/readyz`);
+  };
+  const stopService = async () => {
+    await pve1.run('kill $(cat service.pid)');
+    await pve1.machine.until('! kill -0 $(cat service.pid)');
+  };
+  const settledOn = (host: string) =>
+    pve1.machine.until(
+      `curl -sS ${SERVER}/api/v1/vms/${UUID} | jq -e '.host == "${host}" and [.nics[].addresses[].ip] == ["${IP}"]'`,
+    );
+  /** Waits until the only shared file is an offer of this node, or until there is none. */
+  const offeredBy = (node?: string) =>
+    pve1.machine.until(
+      `test "$(find /etc/pve/nodes/ -path '*/ippool/*')" = "${node ? `/etc/pve/nodes/${node}/ippool/${UUID}.offer` : ''}"`,
+    );
+
+  before(async () => {
+    pve1 = await makeNode('pve1');
+    pve2 = await makeNode('pve2', pve1);
+    await Hypervisor.connect([pve1, pve2], ['10.1.0.11/24', '10.1.0.12/24'], 'vmbr0');
+    await serve(earlier());
+    for (const node of [pve1, pve2])
+      await node.run(`${IPPOOL} setup proxmox --bridge vmbr0 --range ${IP}-10.1.0.109 --gateway 10.1.0.1`);
+    await pve1.run(`${IPPOOL} backup before.gz`);
+  });
+  after(() => Promise.all([pve1.stop(), pve2.stop()]));
+
+  it('works through the earlier service, and offers addresses once that is upgraded', async () => {
+    await pve2.run(`${create(100)} --smbios1 uuid=${UUID}; qm start 100; qm stop 100; qm migrate 100 pve1`);
+    await pve1.run('qm start 100');
+    assert.equal(await reconciled(pve1), null);
+    await offeredBy();
+    await stopService();
+    await serve(PACKAGE);
+    await offeredBy('pve1');
+    assert.ok(Number(await pve1.run('cat /etc/pve/nodes/pve1/ippool/* | wc -c')) < 1200);
+  });
+
+  it('starts a VM with its address after the node with the service has died', async () => {
+    await stopService();
+    await pve1.run('systemctl stop ippool-agent; qm migrate 100 pve2; ip link set eth0 down');
+    assert.match(await pve2.run('qm start 100'), /VM 100 has 10\.1\.0\.100/);
+    assert.equal(await pve2.lease('vmbr0', macOf(100)), IP);
+  });
+
+  it('keeps that address when a backup is restored that lacks the VM', async () => {
+    await pve1.run('ip link set eth0 up; ippool restore before.gz --db restored');
+    await serve(PACKAGE, 'restored');
+    await pve1.run('systemctl start ippool-agent');
+    await pve1.machine.until(`curl -sS ${SERVER}/api/v1/hosts | jq -e 'all(.in_step and .held_addresses == 0)'`);
+    await settledOn('pve2');
+    await offeredBy('pve2');
+  });
+
+  it('passes the VM to and from an earlier agent, and leaves no outdated offer', async () => {
+    await pve1.install(earlier());
+    await pve1.run('systemctl restart ippool-agent');
+    await pve2.run('qm stop 100; qm migrate 100 pve1');
+    await pve1.run('qm start 100');
+    await settledOn('pve1');
+    await offeredBy();
+    await pve1.run('qm stop 100; qm migrate 100 pve2');
+    await pve2.run('qm start 100');
+    await settledOn('pve2');
+    await offeredBy('pve2');
+  });
+
+  it('removes the files of a node whose setup is undone', async () => {
+    await pve2.run(`qm stop 100; ${IPPOOL} setup proxmox --undo; test ! -e /etc/pve/nodes/pve2/ippool`);
+  });
+});
