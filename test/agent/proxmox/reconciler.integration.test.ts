@@ -218,7 +218,7 @@ describe('a Proxmox VM with a new UUID', () => {
     const { pve1, addresses } = await start(t);
     pve1.root.define(100, `${configOf({ uuid: 2 })}\n[before]\n${configOf()}`);
     await pve1.pass();
-    await assert.rejects(pve1.ipconfig('100'), { code: 'mac_taken' });
+    await assert.rejects(pve1.ipconfig('100'), /is already used by/);
     pve1.root.define(100, configOf({ uuid: 2 }));
     await pve1.pass();
     await pve1.ipconfig('100');
