@@ -62,6 +62,25 @@ export function hostsNamedIn(kind: 'hold' | 'host', reason: string): string[] {
   return reason.slice(REASONS[kind].length).split(' ');
 }
 
+/** The old DHCP server may renew a lease until the site has moved, so the end in its file says little. */
+const PREEXISTING_SECONDS = 7 * 86_400;
+const SETUP_EVIDENCE = /^(guest agent|neighbor|ipconfig|lease|static host) of ([\da-f:]+|an unknown client) /;
+
+/** The request with which `ippool setup` reserves an address that it has found in use. */
+export function setupRequestFor(ip: string, source: string, mac = 'an unknown client') {
+  const reason = `${source} of ${mac} ${REASONS.preexisting}`;
+  return { range: ip, reason, ...(source !== 'static host' && { ttl: PREEXISTING_SECONDS }) };
+}
+
+/** Setup cannot state a kind, because older services refuse unknown fields. Its request is therefore recognized as a whole. */
+export function isFromSetup(request: Readonly<{ range?: string; reason?: string; ttl?: number }>): boolean {
+  const { range = '', reason = '', ttl, ...others } = request;
+  const [, source, mac] = SETUP_EVIDENCE.exec(reason) ?? [];
+  if (source === undefined || !isOneAddress(range) || Object.keys(others).length > 0) return false;
+  const expected = setupRequestFor(range, source, mac);
+  return reason === expected.reason && ttl === expected.ttl;
+}
+
 function isOneAddress(text: string): boolean {
   const range = parseRange(text);
   return range !== undefined && range.first === range.last;

@@ -365,7 +365,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     renumberings: new Renumberings(renumbering),
     renumberingJob: new RenumberingJob(renumbering, batch),
     reshaping: new Reshaping({ ...renumbering, checks, growth, hosts, localDhcp, defaultGateway }),
-    reservations: new Reservations({ transactions, visibility, random }),
+    reservations: new Reservations({ transactions, visibility, store, random }),
     history: new HistoryService({ pool, history: store.history, listing, transactions, visibility }),
     usage,
     forecasts: new CapacityForecasts({ usage, tenants: tokens.tenants, now: () => transactions.now() }),

@@ -29,7 +29,7 @@ export const FORMATS = {
   links: { journal: 7, log: 8 },
   /** Reports about guests, routed addresses, and more settings for guests. Agents follow a resize. */
   guests: { journal: 8, log: 9 },
-  /** The kind of a reservation. */
+  /** Kinds of reservations, retired addresses, forced starts, fenced groups, and more details of hosts and holds. */
   kinds: { journal: 9, log: 10 },
 } as const;
 

@@ -42,11 +42,6 @@ export const ReservationRequest = Type.Object(
     ),
     ttl: Type.Optional(Seconds),
     ttl_hours: Type.Optional(TtlHours),
-    preexisting: Type.Optional(
-      Type.Boolean({
-        description: 'true or false: whether ippool setup may give the address to a VM that is already using it',
-      }),
-    ),
     ...ALIASES,
   },
   { description: 'a JSON object such as {"range":"10.1.0.10-10.1.0.20","reason":"printers"}' },

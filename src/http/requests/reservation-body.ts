@@ -1,6 +1,7 @@
 import { invalid, rangeField, timeField } from '../../api/fields.ts';
 import type { ReservationRequest as ReservationBody } from '../../api/schemas/reservations.ts';
 import { PoolError } from '../../errors.ts';
+import { isFromSetup } from '../../pool/reservation-kind.ts';
 import type { ReservationRequest } from '../../service/allocations/reservations.ts';
 import { ttlOf } from './allocation-body.ts';
 
@@ -13,7 +14,6 @@ export function reservationOf(body: ReservationBody): ReservationRequest {
   if (reason === undefined) throw missing('reason', 'say why the addresses are reserved');
   const vm_id = body.vm_id ?? body.reserved_for;
   if (nic && !vm_id) throw missing('vm_id', 'nic requires it');
-  if (body.preexisting && vm_id) throw invalid('preexisting', 'it cannot be combined with vm_id');
   const seconds = ttlOf({
     ...(ttl === undefined ? {} : { ttl }),
     ...(ttl_hours === undefined ? {} : { ttl_hours }),
@@ -21,7 +21,7 @@ export function reservationOf(body: ReservationBody): ReservationRequest {
   });
   if (seconds !== undefined && expires_at) throw invalid('expires_at', 'it cannot be combined with a duration');
   return {
-    kind: body.preexisting ? 'preexisting' : 'user',
+    kind: isFromSetup(body) ? 'preexisting' : 'user',
     range: rangeField(field, range),
     // It has no effect: reservations never overlap. It is for people.
     reason: priority === 0 ? reason : `${reason} (priority ${priority})`.trimStart(),

@@ -117,7 +117,7 @@ export function restoreReservation(
     ...origin,
   };
   const kind = stated ?? kindOf(event);
-  if (kind !== kindOf(event) && kind !== 'user' && kind !== 'preexisting')
+  if (kind !== kindOf(event) && kind !== 'user')
     throw invalid('kind', `only ippool makes reservations of the kind ${kind}. Leave the kind out, or use user`);
   const sameId = network.reservations.get(id);
   for (const other of sameId ? [sameId] : network.reservationIndex.overlapping({ first, last })) {

@@ -4,10 +4,14 @@ import {
   resolveReservation,
   type ReservationSpec,
 } from '../../pool/decide/reservation.ts';
-import { PoolError } from '../../errors.ts';
+import { invalid, PoolError } from '../../errors.ts';
+import type { ReservationAdded } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import { reservationOf } from '../../pool/event-records.ts';
 import type { Reservation } from '../../pool/reservation.ts';
+import { kindOf } from '../../pool/reservation-kind.ts';
+import { supports } from '../../store/formats.ts';
+import type { Store } from '../../store/store.ts';
 import { newId } from '../core/id.ts';
 import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
@@ -31,6 +35,7 @@ export interface LocatedReservation {
 export interface ReservationsOptions {
   readonly transactions: Transactions;
   readonly visibility: Visibility;
+  readonly store: Pick<Store, 'sharedFormat'>;
   /** Uniform in [0, 1). */
   readonly random: () => number;
 }
@@ -39,11 +44,13 @@ export interface ReservationsOptions {
 export class Reservations {
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
+  readonly #store: ReservationsOptions['store'];
   readonly #random: () => number;
 
-  constructor({ transactions, visibility, random }: ReservationsOptions) {
+  constructor({ transactions, visibility, store, random }: ReservationsOptions) {
     this.#transactions = transactions;
     this.#visibility = visibility;
+    this.#store = store;
     this.#random = random;
   }
 
@@ -60,7 +67,7 @@ export class Reservations {
     return this.#resolve(scope, text, id, vrf);
   }
 
-  /** Reserves addresses. @throws PoolError as {@link decideReserve} */
+  /** Reserves addresses. @throws PoolError as {@link decideReserve} and {@link forOlderNodes} */
   add(scope: Scope, text: string, { ttl, ...spec }: ReservationRequest, vrf?: string): Promise<LocatedReservation> {
     const id = newId('res', this.#random);
     return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
@@ -71,8 +78,9 @@ export class Reservations {
         });
       }
       const network = this.#visibility.resolveNetwork(scope, text, vrf);
-      const events = decideReserve(network, id, { ...spec, expires_at }, origin);
-      return { events, result: { network, reservation: reservationOf(network, events[0]) } };
+      const [decided] = decideReserve(network, id, { ...spec, expires_at }, origin);
+      const event = supports(this.#store, 'kinds') ? decided : forOlderNodes(decided);
+      return { events: [event], result: { network, reservation: reservationOf(network, event) } };
     });
   }
 
@@ -99,4 +107,14 @@ export class Reservations {
   #idOf(scope: Scope, text: string, vrf: string | undefined): () => string {
     return () => this.#visibility.resolveNetwork(scope, text, vrf).id;
   }
+}
+
+/**
+ * Older nodes of a cluster store no kind, and go by the wording. This accepts and refuses what they would.
+ *
+ * @throws PoolError `invalid_request`
+ */
+function forOlderNodes({ kind: _, ...event }: ReservationAdded): ReservationAdded {
+  if (!['hold', 'added_range', 'former_end'].includes(kindOf(event))) return event;
+  throw invalid('reason', "older nodes of this cluster would mistake it for one of ippool's own. Use other words");
 }

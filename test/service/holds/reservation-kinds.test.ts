@@ -4,6 +4,7 @@ import { json } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import type { Client } from '../../../src/client/client.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
+import { MemoryStore } from '../../../src/store/memory.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { startSite } from '../hosts/site.ts';
 
@@ -71,11 +72,32 @@ describe('the kind of a reservation', () => {
     }
   });
 
-  it('is preexisting on request, unless it is for a VM', async (t) => {
-    const { admin } = await startSite(t);
-    const request = { range, reason: 'seen on the wire', preexisting: true };
-    await assert.rejects(admin.networks.reserve('lan', { ...request, vm_id: 'web' }), { code: 'invalid_request' });
-    await admin.networks.reserve('lan', request);
-    assert.deepEqual(await kindsIn(admin), ['preexisting']);
+  it('is preexisting for exactly the requests that setup sends', async (t) => {
+    const { networks } = (await startSite(t)).admin;
+    const lease = { range, ...WORDINGS.preexisting, ttl: 604_800 };
+    for (const [kind, request] of [
+      ['preexisting', lease],
+      ['preexisting', { range, reason: 'static host of an unknown client before ippool served the network' }],
+      ['user', { ...lease, reason: 'printer of the office before ippool served the network' }],
+      ['user', { ...lease, range: '10.9.0.2-10.9.0.3' }],
+      ['user', { ...lease, vm_id: 'web' }],
+      ['user', { ...lease, owner: 'Platform team' }],
+    ] as const) {
+      const added = await networks.reserve('lan', request);
+      assert.equal(added.kind, kind, JSON.stringify(request));
+      await networks.unreserve('lan', added.id);
+    }
+  });
+
+  it('is what an older node would decide, while a cluster has one', async (t) => {
+    const { admin } = await startSite(t, { store: Object.assign(new MemoryStore(), { sharedFormat: 9 }) });
+    const { hold, added_range, former_end, ...accepted } = WORDINGS;
+    for (const wording of [hold, added_range, former_end])
+      await assert.rejects(admin.networks.reserve('lan', { range, ...wording }), { details: { field: 'reason' } });
+    for (const [kind, wording] of Object.entries({ ...accepted, user: { reason: 'printer' } })) {
+      const added = await admin.networks.reserve('lan', { range, ...wording });
+      assert.equal(added.kind, kind);
+      await admin.networks.unreserve('lan', added.id);
+    }
   });
 });

@@ -6,11 +6,8 @@ import type { Step } from '../steps.ts';
 import { ownerOf } from './conflicts.ts';
 import type { Clue } from './evidence.ts';
 import type { Finding } from './findings.ts';
-import { REASONS } from '../../../pool/reservation-kind.ts';
+import { setupRequestFor } from '../../../pool/reservation-kind.ts';
 import type { Site, Subnet } from './subnet.ts';
-
-/** The old server may renew a lease until the site has moved, so the end in its file says little. */
-const LEASE_SECONDS = 7 * 86_400;
 
 /** Makes room for the addresses outside the range for new VMs. */
 export function rangeSteps(subnet: Subnet, findings: readonly Finding[], { client }: Site): Step[] {
@@ -49,11 +46,10 @@ export function reservationSteps(subnet: Subnet, others: readonly Clue[], { clie
   return others
     .filter(({ ip }) => subnet.isOffered(ip))
     .filter(({ ip }, index, all) => all.findIndex((each) => each.ip === ip) === index)
-    .map(({ ip, mac = 'an unknown client', source }) => {
-      const reason = `${source} of ${mac} ${REASONS.preexisting}`;
-      const request = { range: ip, reason, preexisting: true, ...(source !== 'static host' && { ttl: LEASE_SECONDS }) };
+    .map(({ ip, mac, source }) => {
+      const request = setupRequestFor(ip, source, mac);
       const run = () => client.networks.reserve(subnet.cidr, request, { vrf: subnet.vrf });
-      return { text: `Reserve ${ip}: ${reason}`, run };
+      return { text: `Reserve ${ip}: ${request.reason}`, run };
     });
 }
 
