@@ -326,10 +326,12 @@ export class AddressSpace {
     const replacement = prepared ?? this.#replacementFor(event);
     if (!prepared) finish(replacement.fill());
     const { before, parts } = replacement;
-    // A merge that was prepared earlier has an earlier time in its retired addresses.
-    const [[first], [stated]] = [parts, event.parts];
-    if (stated?.retired)
-      first?.reshape({ cidr: first.cidr, gateway: first.gateway, settings: settingsOf(stated) }, event.at);
+    // Parts that were prepared in advance lack the addresses that this event retires.
+    for (const [index, stated] of event.parts.entries()) {
+      const part = parts[index];
+      if (part && (stated.retired ?? part.settings.retired))
+        part.reshape({ cidr: part.cidr, gateway: part.gateway, settings: settingsOf(stated) }, event.at);
+    }
     for (const each of before) {
       copyCursors(each, parts);
       this.#prepared?.noteChange(each);

@@ -54,7 +54,7 @@ export class Replacement {
   }
 }
 
-/** It leaves out the retired addresses, because those of a merge have the time of the event. */
+/** It leaves out the retired addresses, which are decided only with the event itself. */
 function outcomeOf({ network, vrf, to_vrf, merged, parts }: NetworksReshaped): string {
   return JSON.stringify([network, vrf, to_vrf, merged, parts.map(({ retired: _, ...part }) => part)]);
 }

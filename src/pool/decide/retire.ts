@@ -5,7 +5,7 @@ import type { Network } from '../network.ts';
 import { isInside } from './announced.ts';
 
 interface Change {
-  /** The network that changes, or the networks that merge. */
+  /** The network that changes or splits, or the networks that merge. */
   readonly before: readonly Network[];
   /** The CIDR afterwards. */
   readonly cidr: Cidr;

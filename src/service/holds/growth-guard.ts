@@ -30,8 +30,10 @@ interface GrowthGuardOptions extends DhcpServersOptions {
 
 /**
  * When a served network grows, its bridges, dnsmasq processes, and guests still have the old netmask. This guard sees every change of
- * the pool, and keeps VMs from the addresses that would not work yet; see {@link ../../pool/growth.ts}. In any network, it also retires the
- * addresses that older guests still know, such as a former gateway.
+ * the pool, and keeps VMs from the addresses that would not work yet; see {@link ../../pool/growth.ts}. It reserves the added range in the
+ * commit that grows the network. The report of the last host to serve that range removes the reservation.
+ *
+ * In any network, it also retires the addresses that older guests still know, such as a former gateway.
  */
 export class GrowthGuard {
   readonly #options: GrowthGuardOptions;
@@ -45,8 +47,8 @@ export class GrowthGuard {
     let cidrs: Map<string, string> | undefined;
     for (const event of events) {
       // This is always the only event of its commit.
-      if (event.type === 'networks_reshaped' && event.merged) {
-        const { parts } = this.#protectMerge(event);
+      if (event.type === 'networks_reshaped') {
+        const { parts } = event.merged ? this.#protectMerge(event) : event;
         const before = this.#networksOf(event);
         return [{ ...event, parts: parts.map((part) => this.#retire(before, part, origin)) }];
       }

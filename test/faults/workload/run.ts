@@ -7,6 +7,7 @@ import { checkAnswers, checkGate, checkVerify } from './checks/answers.ts';
 import { checkGrowth } from './checks/growth.ts';
 import { Holds } from './checks/holds.ts';
 import { checkPromises } from './checks/promises.ts';
+import { checkRetired } from './checks/retired.ts';
 import { checkRouted } from './checks/routed.ts';
 import { checkClaims, checkContinues, checkReplay, readStored, type Stored } from './checks/stored.ts';
 import { Client } from './client.ts';
@@ -105,6 +106,7 @@ class Run {
     this.#failures.push(...checkPromises(this.#history.exchanges, stored));
     this.#failures.push(...new Holds(stored.log).failures, ...checkClaims(stored), ...checkRouted(stored));
     this.#failures.push(...checkGrowth(stored.log));
+    if (this.#nodes.length === 1) this.#failures.push(...checkRetired(stored));
     await this.#stop();
     await this.#start();
     await this.#check('after the restart');

@@ -72,6 +72,14 @@ describe('a former gateway', () => {
     assert.deepEqual(await target.fill(), [5]);
   });
 
+  it('is retired when a split replaces it', async (t) => {
+    const { networks, allocate, fill } = await setUp(t);
+    await networks.add({ name: 'wide', cidr: '10.8.0.0/28', gateway: '10.8.0.9', strategy: 'lowest' });
+    await allocate('a', { network: 'wide', ip: '10.8.0.10' });
+    await networks.split('wide', { prefix_length: 29, gateways: ['10.8.0.6', '10.8.0.14'] });
+    assert.deepEqual(await fill('10.8.0.8/29'), [11, 12, 13]);
+  });
+
   it('does not keep VMs from a pool that has all other addresses', async (t) => {
     const { networks, allocate } = await setUp(t);
     await networks.update('lan', { pools: [{ name: 'all', range: '10.9.0.2-10.9.0.6' }] });
