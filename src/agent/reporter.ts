@@ -147,7 +147,7 @@ export class Reporter {
   async #put([report, ...older]: readonly [HostReport, ...HostReport[]]): Promise<RegisteredHost> {
     const { hosts, host } = this.#options;
     try {
-      return await hosts.report(host, report);
+      return await hosts.report(host, report, { listHolds: false });
     } catch (error) {
       const isRefused = error instanceof ApiError && (error.status === 400 || error.status === 413);
       const [next, ...rest] = older.filter((each) => Object.keys(each).length < Object.keys(report).length);

@@ -29,6 +29,11 @@ interface Ordered {
   readonly epoch?: number | undefined;
 }
 
+interface ReportOptions {
+  /** False leaves `holds` out of the response. The list is costly for a host that confirms thousands of holds, a few at a time. */
+  readonly listHolds?: boolean;
+}
+
 /** Hypervisors that run `ippool agent`. The methods after {@link remove} are those of the agent. */
 export class HostsClient {
   readonly #transport: Transport;
@@ -72,12 +77,12 @@ export class HostsClient {
   }
 
   /** A host that was declared dead returns only with a second request, which shows that the first one was not merely delayed. */
-  async report(host: string, report: HostReport): Promise<RegisteredHost> {
+  async report(host: string, report: HostReport, { listHolds = true }: ReportOptions = {}): Promise<RegisteredHost> {
     const send = (order?: Ordered): Promise<RegisteredHost> =>
       this.#transport.json('PUT /api/v1/hosts/{host}', {
         params: { host },
         body: report,
-        headers: this.#headersOf(order),
+        headers: { ...this.#headersOf(order), ...(!listHolds && { 'X-List-Holds': 'false' }) },
       });
     try {
       return await send();

@@ -20,6 +20,12 @@ export class SetMap<Key, Value extends string | object> {
     return stored instanceof Set ? [...stored] : [stored];
   }
 
+  count(key: Key): number {
+    const stored = this.#values.get(key);
+    if (stored === undefined) return 0;
+    return stored instanceof Set ? stored.size : 1;
+  }
+
   add(key: Key, value: Value): void {
     const stored = this.#values.get(key);
     if (stored instanceof Set) stored.add(value);

@@ -38,6 +38,7 @@ const RETURN_EPOCH = header(
   'X-Epoch',
   'for a host that was declared dead: the epoch that the 409 of its previous report has named',
 );
+const LIST_HOLDS = header('X-List-Holds', 'false leaves holds out of the response; default: true');
 const EPOCH = header(
   'X-Epoch',
   "the VM's epoch as the agent has seen it last; if it is out of date, respond with 409 and change nothing",
@@ -69,7 +70,7 @@ export const HOST_OPERATIONS = {
     put: {
       summary: 'For agents: register a host, report its state, and confirm removals',
       ...FOR_AGENTS,
-      parameters: [host, ...AGENT, RETURN_EPOCH, ACTOR],
+      parameters: [host, ...AGENT, RETURN_EPOCH, LIST_HOLDS, ACTOR],
       body: HostReport,
       bodyLimit: 2 ** 20,
       responses: { 200: RegisteredHost },

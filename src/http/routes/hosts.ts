@@ -42,6 +42,7 @@ export function hostHandlers(
         problems,
         addresses: body.addresses?.map((ip, index) => ipField(`addresses[${index}]`, ip)),
         confirmed,
+        listHolds: ctx.get('X-List-Holds') !== 'false',
         kept,
         missing,
         unserved: body.unserved?.map(({ mac, ...nic }, index) => ({

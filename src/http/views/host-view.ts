@@ -18,17 +18,19 @@ export function viewHost(host: HostStatus): Host {
     in_step: isInStep,
     problems: [...problems],
     networks: networks.map(({ id, cidrText, vrf }) => ({ id, cidr: cidrText, vrf })),
-    held_addresses: holds.length,
+    held_addresses: host.holdCount,
     restored_at: timeOf(restoredAt),
     agent_version: version ?? null,
-    holds: holds.map(({ id, network, offset, owner, kept }) => ({
-      id,
-      vrf: network.vrf,
-      ip: network.ipAt(offset),
-      vm_id: owner.vm_id,
-      kept_by: kept?.by ?? null,
-      snapshot: kept?.name ?? null,
-    })),
+    ...(holds && {
+      holds: holds.map(({ id, network, offset, owner, kept }) => ({
+        id,
+        vrf: network.vrf,
+        ip: network.ipAt(offset),
+        vm_id: owner.vm_id,
+        kept_by: kept?.by ?? null,
+        snapshot: kept?.name ?? null,
+      })),
+    }),
     missing_vms: [...missing],
   };
 }

@@ -46,6 +46,10 @@ export class ReservationIndex {
     return this.#holdsByHost.get(host);
   }
 
+  countHoldsFor(host: string): number {
+    return this.#holdsByHost.count(host);
+  }
+
   holdsWithMac(mac: string): readonly Reservation[] {
     return this.#holdsByMac.get(mac);
   }

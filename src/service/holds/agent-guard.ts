@@ -12,7 +12,7 @@ import type { HostTable } from '../../system/hosts/table.ts';
 import { CommitHolds } from './commit-holds.ts';
 import type { Assurances } from '../core/decision.ts';
 import { refuseDisputed } from './disputed-addresses.ts';
-import { type HeldAddress, heldFor, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
+import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
 import { decideExposed, withoutExposed } from './host-addresses.ts';
 import { withInheritedLinks } from './inherited-links.ts';
 import { isHostless, ServingHosts, type ServingHostsOptions } from './serving-hosts.ts';
@@ -73,7 +73,7 @@ export class AgentGuard {
 
   /** Whether an address of a network is held for a host, or would be if it were released. */
   protectsAnyFor(host: string, network: Network): boolean {
-    if (heldFor(host, network).length > 0) return true;
+    if (network.reservationIndex.countHoldsFor(host) > 0) return true;
     for (const allocation of network.allocations())
       if (this.#serving.of(network, allocation).includes(host)) return true;
     return false;

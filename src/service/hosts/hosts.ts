@@ -96,7 +96,7 @@ export class Hosts {
       const resolversOf = (network: Network) => otherResolversOf(hosts, agent.host, network);
       // For the agent, a restore lasts until its last dispute has ended.
       return {
-        host: { ...this.statusOf(scope, host), restoredAt: host.report.restored_at },
+        host: { ...this.statusOf(scope, host, report.listHolds), restoredAt: host.report.restored_at },
         bindings,
         resolversOf,
         peers: peerStatesOf(hosts, agent.host),
@@ -270,8 +270,8 @@ export class Hosts {
   }
 
   /** It does not check whether the scope may see the host. */
-  statusOf(scope: Scope, host: Host): HostStatus {
-    return statusOf(this.#options, scope, host, this.#seen.get(host.report.name));
+  statusOf(scope: Scope, host: Host, listHolds?: boolean): HostStatus {
+    return statusOf(this.#options, scope, host, this.#seen.get(host.report.name), listHolds);
   }
 }
 

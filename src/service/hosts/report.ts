@@ -33,6 +33,8 @@ export interface AgentReport {
     readonly { readonly vrf: string; readonly cidr: string; readonly needs: readonly SubnetNeed[] }[] | undefined;
   /** The IDs of the holds that the host does not need. */
   readonly confirmed: readonly string[];
+  /** Whether the response lists the remaining holds. The default is true. */
+  readonly listHolds?: boolean;
   readonly kept: readonly KeptHold[];
   readonly missing: readonly MissingVm[];
   /** Each NIC with the index of its binding. Undefined: unchanged. */

@@ -28,8 +28,10 @@ export interface HostStatus {
   readonly isInStep: boolean;
   /** When a backup was restored, while the networks of this host wait for its report; milliseconds since 1970. */
   readonly restoredAt: number | undefined;
-  /** The holds that wait for the agent's confirmation, each with the reason if the agent has reported one. */
-  readonly holds: readonly (HeldAddress & { readonly kept: KeptHold | undefined })[];
+  /** The number of holds that wait for the agent's confirmation. */
+  readonly holdCount: number;
+  /** Those holds, each with the reason if the agent has reported one. Undefined if the caller has asked for no list. */
+  readonly holds: readonly (HeldAddress & { readonly kept: KeptHold | undefined })[] | undefined;
   readonly missing: readonly MissingVm[];
 }
 
@@ -47,6 +49,7 @@ export function statusOf(
   scope: Scope,
   host: Host,
   heardAt = 0,
+  listHolds = true,
 ): HostStatus {
   const { report, death } = host;
   const { name, seen_at = report.at, version, restored_at, kept = [], missing = [] } = report;
@@ -63,9 +66,11 @@ export function statusOf(
     ...report.problems,
   ];
   const reasons = new Map(kept.map((each) => [each.id, each]));
-  const held = guardedNetworksOf(visibility, scope, host).flatMap((network) =>
-    heldFor(name, network).sort((a, b) => Number(a.offset - b.offset)),
-  );
+  const guarded = guardedNetworksOf(visibility, scope, host);
+  const holdsIn = (network: Network) =>
+    heldFor(name, network)
+      .sort((a, b) => Number(a.offset - b.offset))
+      .map((each) => ({ ...each, kept: reasons.get(each.id) }));
   return {
     name,
     status: death ? 'dead' : isOnline ? 'online' : 'offline',
@@ -75,7 +80,8 @@ export function statusOf(
     problems,
     isInStep: !death && isOnline && problems.length === 0 && restored_at === undefined,
     restoredAt: hosts.isAwaited(name) ? restored_at : undefined,
-    holds: held.map((each) => ({ ...each, kept: reasons.get(each.id) })),
+    holdCount: guarded.reduce((sum, { reservationIndex }) => sum + reservationIndex.countHoldsFor(name), 0),
+    holds: listHolds ? guarded.flatMap(holdsIn) : undefined,
     missing: death ? [] : missing,
   };
 }

@@ -10,7 +10,9 @@ import type { Suite } from '../suite.ts';
 
 /** It answers each message with the server's CPU time. */
 const PROBE = fileURLToPath(new URL('../sightings/fast-clock.mjs', import.meta.url));
-const VMS_PER_HOST = 100;
+const HOST = 'hv1';
+/** The most holds that one report can confirm. */
+const BATCH = 100;
 const REPORT = { bindings: [{ networks: ['default'] }] };
 const STEPS = ['add', 'restart', 'remove'] as const;
 
@@ -39,9 +41,7 @@ export const holds: Suite<readonly [Row, Row]> = {
         formatNumber(many[step], 0),
         formatNumber(many[step] / few[step], 1),
       ]),
-      notes: [
-        `Each host has ${VMS_PER_HOST} VMs. Fixed costs, such as starting Node, keep a linear step's ratio below 10.`,
-      ],
+      notes: ["One host has all VMs. Fixed costs, such as starting Node, keep a linear step's ratio below 10."],
     },
   ],
   plots: () => [],
@@ -54,14 +54,12 @@ async function measure(servers: Servers, count: number): Promise<Row> {
   let client = new Client({ server: server.url, fetch: nodeFetch() });
   const cpu = () => server.ask('0');
 
-  const hosts = hostsOf(count);
+  const batches = batchesOf(count);
   await client.networks.update('default', { unique_mac: true });
-  for (const { host, requests } of hosts) {
-    await client.hosts.report(host, REPORT);
-    await client.allocations.bulk({ atomic: true, requests });
-  }
+  await client.hosts.report(HOST, REPORT);
+  for (const requests of batches) await client.allocations.bulk({ atomic: true, requests });
   const populated = await cpu();
-  for (const { requests } of hosts) for (const { vm_id } of requests) await client.vms.delete(vm_id);
+  for (const { vm_id } of batches.flat()) await client.vms.delete(vm_id);
   const add = (await cpu()) - populated;
 
   await server.kill();
@@ -69,26 +67,29 @@ async function measure(servers: Servers, count: number): Promise<Row> {
   client = new Client({ server: server.url, fetch: nodeFetch() });
   const restart = await cpu();
 
-  for (const { host } of hosts) {
-    const confirmed = (await client.hosts.get(host)).holds?.map(({ id }) => id) ?? [];
-    assert.equal(confirmed.length, VMS_PER_HOST);
-    await client.hosts.report(host, { ...REPORT, confirmed });
-  }
+  const ids = (await client.hosts.get(HOST)).holds?.map(({ id }) => id) ?? [];
+  assert.equal(ids.length, count);
+  while (ids.length > 0)
+    await client.hosts.report(HOST, { ...REPORT, confirmed: ids.splice(0, BATCH) }, { listHolds: false });
   const remove = (await cpu()) - restart;
   assert.deepEqual(await client.networks.reservations('default'), []);
   await server.stop();
   return { count, add, restart, remove };
 }
 
-/** The addresses of the hosts' VMs are interleaved and never adjacent, so that each hold divides the free space. */
-function hostsOf(vms: number) {
-  const length = vms / VMS_PER_HOST;
-  return Array.from({ length }, (_, index) => {
-    const host = `hv${index}`;
-    const requests = Array.from({ length: VMS_PER_HOST }, (_, number) => {
+/** The addresses of the batches are interleaved and never adjacent, so that each hold divides the free space. */
+function batchesOf(vms: number) {
+  const length = vms / BATCH;
+  return Array.from({ length }, (_, index) =>
+    Array.from({ length: BATCH }, (_, number) => {
       const value = BigInt(0x0a000002 + 2 * (number * length + index));
-      return { network: 'default', vm_id: `vm${value}`, ip: formatAddress(4, value), mac: macOf(4, value, 0), host };
-    });
-    return { host, requests };
-  });
+      return {
+        network: 'default',
+        vm_id: `vm${value}`,
+        ip: formatAddress(4, value),
+        mac: macOf(4, value, 0),
+        host: HOST,
+      };
+    }),
+  );
 }
