@@ -62,7 +62,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
     ...(db === undefined ? serviceFacts(service.server, health, summary?.cluster) : []),
     ...(summary ? networkFacts(summary) : [['Networks', `not shown (${whyHidden(refusal)})`] as const]),
   ]);
-  if (summary && !out.isJson) {
+  if (summary && !out.isJson && (ready || attention.length > 0)) {
     await out.line(attention.length === 0 ? '\nNothing needs attention.' : '\nNeeds attention:');
     for (const { problem, command } of attention) await out.line(`  ${printable(problem)}\n    → ${command}`);
   }

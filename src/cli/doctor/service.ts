@@ -27,7 +27,9 @@ export async function checkService({ client, dir, hasHandshake, now }: Installat
     const { status, reason = '', version } = await client.health();
     const text = `${client.server}, version ${version}`;
     const service =
-      status === 'healthy' ? ok(about, text) : problem(about, `${text}: ${status} ${reason}`.trim(), 'see its log');
+      status === 'healthy'
+        ? ok(about, text)
+        : problem(about, [text, status, reason].filter(Boolean).join(': '), 'see its log');
     return [service, ...(await checkTokens(client, now))];
   } catch (error) {
     if (error instanceof ApiError && error.code === 'unknown') {
