@@ -11,7 +11,7 @@ const allocate = ({ url }: Server, vm_id: string) => call(url, 'POST', '/ip/allo
 
 it('a server whose folder was deleted confirms no change, is not ready, and gives a backup that restores its state', async (t) => {
   const root = mkdtempSync(join(tmpdir(), 'ippool-deleted-'));
-  const [data, file] = [join(root, 'data'), join(root, 'rescue.gz')];
+  const [data, file] = [join(root, 'd'), join(root, 'rescue.gz')];
   let server = await startServer({ args: ['--data', data], skipReplay: 'the test deletes the folder' });
   t.after(() => server.stop().finally(() => rmSync(root, { recursive: true })));
   const { ip } = (await allocate(server, 'a')).body;
@@ -25,9 +25,13 @@ it('a server whose folder was deleted confirms no change, is not ready, and give
   assert.equal((await fetch(`${server.url}/readyz`)).status, 503);
   assert.equal((await fetch(`${server.url}/livez`)).status, 200);
   assert.equal((await allocate(server, 'a')).body.ip, ip, 'a VM that has an address still starts');
+  const status = await runCli(['status', '--server', server.url]);
+  assert.match(status.stdout, /not ready .*ippool backup/);
+  assert.doesNotMatch(status.stdout, /Nothing needs attention/);
   assert.equal((await server.stop()).code, 0);
 
-  const restore = await runCli(['restore', file, '--db', data, '--replace']);
+  // The path has one letter, like its parent ".", so a walk up to the parent cannot stop by comparing their lengths.
+  const restore = await runCli(['restore', file, '--db', 'd', '--replace'], { cwd: root });
   assert.equal(restore.code, 0, restore.stderr);
   server = await startServer({ args: ['--data', data] });
   assert.equal((await allocate(server, 'c')).body.ip, '172.16.0.3');

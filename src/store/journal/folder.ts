@@ -1,6 +1,6 @@
 import { constants, type PathLike } from 'node:fs';
 import { mkdir, open, readdir, rename, unlink } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { PoolError } from '../../errors.ts';
 import { foreignFileAdvice, syncFolder as sync } from '../../host/folder.ts';
 
@@ -75,9 +75,10 @@ export function hasData({ journals, snapshots, isRepairing }: Contents): boolean
 /** Creates a folder and its parents durably, accessible to the owner only. @throws PoolError `data_io` */
 export async function makeFolder(dir: string): Promise<void> {
   try {
-    const made = await mkdir(dir, { recursive: true, mode: 0o700 });
+    const absolute = resolve(dir);
+    const made = await mkdir(absolute, { recursive: true, mode: 0o700 });
     if (made === undefined) return;
-    for (let path = dir; path.length >= made.length; path = dirname(path)) await syncFolder(dirname(path));
+    for (let path = absolute; path.length >= made.length; path = dirname(path)) await syncFolder(dirname(path));
   } catch (cause) {
     throw cause instanceof PoolError ? cause : ioError(`create folder ${dir}`, cause);
   }
