@@ -56,6 +56,11 @@ export function isOverride(name: string): boolean {
   return name === 'force';
 }
 
+/** Whether a name protects a VM from a late deletion. A deletion that ignored it would release the address of a running VM. */
+export function isDeletionGuard(name: string): boolean {
+  return name === 'instance';
+}
+
 /**
  * Whether a request presumably has the intended result without a name that its endpoint does not know. That is not so for a name
  * that has an effect on another endpoint, for what looks like a filter, a condition, or a lifetime, and for a list or an object.

@@ -1,7 +1,7 @@
 import type { Static, TSchema } from 'typebox';
 import { PoolError } from '../errors.ts';
 import { establishedNamesOf } from './established-names.ts';
-import { isHarmless, isOverride, isSetting, refuseDryRun } from './intent.ts';
+import { isDeletionGuard, isHarmless, isOverride, isSetting, refuseDryRun } from './intent.ts';
 import { canonicalValue } from './metadata-values.ts';
 import type { AddedMembers, Operation } from './operations/operation.ts';
 import type { Parameter } from './operations/parameter.ts';
@@ -186,7 +186,8 @@ export function parameterRule(
     if (members?.has(name) && isEstablished(name) && !toleratesMisplaced(operation, name))
       throw misplacedError(name, `write ${name} in the body, not in the URL`);
     refuseDryRun(name, text, operation);
-    refuseUnless(isLenient || ((isFrozen || isTolerant) && isHarmless(name, text, purpose)), name, name, names, values);
+    const isIgnorable = isHarmless(name, text, purpose) && !(method === 'delete' && isDeletionGuard(name));
+    refuseUnless(isLenient || ((isFrozen || isTolerant) && isIgnorable), name, name, names, values);
   };
 }
 

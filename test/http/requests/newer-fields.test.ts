@@ -44,6 +44,17 @@ describe('a newer field of a lenient call', () => {
     assertError(await strict.send({ network, ptr: true }), 400, 'invalid_request', 'ptr');
   });
 
+  it('is refused if it is a condition that a release would ignore', async () => {
+    const api = await start();
+    await api
+      .put('/api/v1/vms/web?instance=new')
+      .send({ nics: [{ name: 'eth0', networks: [network] }] })
+      .expect(201);
+    for (const path of ['release/web', 'release-by-ip/172.16.0.2'])
+      assertError(await api.delete(`/api/v1/ip/${path}?instance=old`), 400, 'invalid_request', 'instance');
+    await api.get('/api/v1/ip/allocations?instance=old').expect(200, /172\.16\.0\.2/);
+  });
+
   it('breaks no request, to whichever call it is added', () => {
     for (const [id, operation] of LENIENT) {
       const grown = {
