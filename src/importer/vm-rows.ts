@@ -16,6 +16,7 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
   const { allocations, withoutHostname, withHypervisor, hasLabelColumns } = rows;
   if (withoutHostname.size + withHypervisor.size === 0 && !hasLabelColumns) return;
   const all = await readKnown(rows, client);
+  const resendsMarks = hasLabelColumns && (await erasesMarks(client));
   for (const index of allocations.indexes()) {
     const [row, line] = [allocations.at(index), allocations.lineOf(index)];
     if (!isObject(row)) continue;
@@ -29,12 +30,18 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
       change.host = hypervisorOf(row, name, known, note);
     }
     if (known && row.ip !== undefined) {
-      if (hasLabelColumns && isObject(row.labels)) change.labels = { ...userLabelsOf(known), ...row.labels };
+      if (hasLabelColumns && isObject(row.labels))
+        change.labels = { ...(resendsMarks ? known.labels : userLabelsOf(known)), ...row.labels };
       // The NIC gets a name when the VM first starts.
       if (row.nic === undefined && known.vm_id === name && known.nic !== '') change.nic = known.nic;
     }
     allocations.replace(index, { ...row, ...change });
   }
+}
+
+/** A service before 0.3 erases the marks that a row omits. A newer one does not get them back, because they may have changed meanwhile. */
+async function erasesMarks(client: ImportClient): Promise<boolean> {
+  return /^0\.[0-2]\./.test((await client.health()).version);
 }
 
 /** Undefined leaves the host as it is. A sheet does not follow migrations, so it cannot move a VM that has been started or declared. */

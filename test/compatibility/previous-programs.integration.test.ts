@@ -5,7 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { Client } from '../../src/client/client.ts';
 import type * as Library from '../../src/library/open.ts';
+import { runCli } from '../support/cli.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { breaksOf } from './breaks.ts';
@@ -61,6 +63,18 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
     it('its client works with the current server', async () => {
       const exported = await importExport<typeof Library>(previous(), 'ippool/client');
       await withServer(CURRENT, ['--memory'], ({ url }) => provision(new exported.Client({ server: url }), exported));
+    });
+
+    it('its server keeps the marks when the current command line imports a column of labels', async () => {
+      await withServer(previous(), ['--memory'], async ({ url }) => {
+        const { allocations } = new Client({ server: url });
+        const labels = { 'ippool/nic': '0' };
+        const { id, ip } = await allocations.create({ network: 'default', vm_id: 'web', labels });
+        const stdin = `vm_id,ip,Team\nweb,${ip},qa\n`;
+        const { code, stderr } = await runCli(['import', '-', '--map', 'Team=label:team', '--server', url], { stdin });
+        assert.equal(code, 0, stderr);
+        assert.deepEqual((await allocations.get(id)).labels, { ...labels, team: 'qa' });
+      });
     });
 
     it('a program for its library works with the current one, which also opens its folder', async (t) => {

@@ -97,6 +97,7 @@ function importClientOf(client: Client): ImportClient {
   return {
     networks: client.networks,
     allocations: client.allocations,
+    health: () => client.health(),
     import: async (request, options) => {
       // The service may have closed an idle connection while a large file was prepared. Node notices that only after a poll
       // for I/O, which comes between two turns of the event loop.
