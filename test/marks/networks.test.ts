@@ -92,3 +92,17 @@ describe("the console's form", () => {
     assert.deepEqual(await save('local-to=\nteam=web'), TEAM);
   });
 });
+
+describe('a pool that an operator has named netbox-vms', () => {
+  it('cannot be deleted by a NetBox client, unlike the range of that client', async () => {
+    const site = await startMarkSite();
+    await site.patch('/networks/lan', { pools: [{ name: 'netbox-vms', range: '10.1.0.10-10.1.0.19' }] });
+    await site.netbox('post', 'ip-ranges/', { start_address: '10.1.0.20/24', end_address: '10.1.0.29/24' }).expect(201);
+    for (const { id } of (await site.netbox('get', 'ip-ranges/')).body.results)
+      await site.netbox('delete', `ip-ranges/${id}/`);
+    assert.deepEqual(
+      (await site.all('/networks/lan')).pools.map(({ name }) => name),
+      ['netbox-vms'],
+    );
+  });
+});

@@ -17,6 +17,8 @@ import { type Host, hostField, type PrefixBody, type PrefixChange, type RangeBod
 
 /** The start of the names of the pools that clients have posted. */
 const POOL_PREFIX = 'netbox-';
+/** Such a name ends in the range's first ID in base 36. The present ID may differ, because it changes with the network's ID. */
+const POSTED_POOL = new RegExp(`^${POOL_PREFIX}[12][0-9a-z]{10}$`);
 /** The limit of our own API. */
 const MAX_POOLS = 64;
 
@@ -194,7 +196,7 @@ export class Prefixes {
 
   /** Keeps a pool that an operator created. In a network that a client created, it still reports success, so that Proxmox can delete its subnet. */
   async removeRange(scope: Scope, { network, pool }: IpRange): Promise<void> {
-    if (!pool.settings.name.startsWith(POOL_PREFIX)) {
+    if (!POSTED_POOL.test(pool.settings.name)) {
       requirePosted(network, 'change its pools with ippool network update');
       return;
     }
