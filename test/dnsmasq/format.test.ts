@@ -43,6 +43,15 @@ describe('the files of dnsmasq', () => {
     assert.equal(lines, 'tag:ippool-10.0.0.0_24,option:router\ntag:ippool-10.0.0.0_24,option:dns-server,10.0.0.53\n');
   });
 
+  it('offer the vendor class HTTPClient only if the boot file that UEFI gets is a URL', () => {
+    const url = 'https://10.0.0.69/boot.efi';
+    const lines = optionLines({ ...SUBNET, boot_file: url });
+    assert.ok(lines.includes(`"${url}"`), lines);
+    assert.match(lines, /tag:ippool-http-boot,60,"HTTPClient"/);
+    assert.doesNotMatch(optionLines({ ...SUBNET, boot_file: url, boot_file_uefi: 'ipxe.efi' }), /HTTPClient/);
+    assert.doesNotMatch(optionLines({ ...SUBNET, boot_file: 'bios.0' }), /HTTPClient/);
+  });
+
   it('add no second default route', () => {
     const lines = optionLines({ ...SUBNET, gateway: '10.0.0.1', routes: [{ to: '0.0.0.0/0', via: '10.0.0.9' }] });
     assert.match(lines, /classless-static-route,0\.0\.0\.0\/0,10\.0\.0\.9\n/);
