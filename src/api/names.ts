@@ -323,7 +323,7 @@ function namesOf(all: readonly string[], isEstablished: (name: string) => boolea
 
 /** Makes a check of a single field, which returns the message that would refuse its value. */
 function problemFinder(name: string, schema: Described): Member['problemOf'] {
-  const check = checker({ type: 'object', properties: { [name]: schema } } as TSchema);
+  const check = checker({ type: 'object', properties: { [name]: schema } });
   return (value) => {
     const checked = check({ [name]: value });
     if ('problem' in checked) return checked.problem.message;
