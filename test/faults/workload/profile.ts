@@ -69,7 +69,7 @@ const THEMES: readonly Theme[] = [
     hasDomains: true,
     vms: VMS.filter((id) => id.toLowerCase() !== UUID),
     odds: { mac: 1, host: 0.1, lease: 0.1, ownerless: 0, token: 0 },
-    favorites: /(?:PUT|DELETE) .*vms|PUT .*hosts/,
+    favorites: /(?:PUT|DELETE) .*vms|PUT .*hosts|v1\/import/,
   },
   // Served networks grow and shrink while their hosts report and VMs ask for addresses.
   { hasAgents: true, favorites: /resize|PUT .*hosts|v1\/allocations$/ },

@@ -25,7 +25,20 @@ function nics(draw: Draw, vm: string) {
   });
 }
 
+/** The MACs of addresses that are imported without a VM. */
+const SHEET_MACS = ['52:54:00:00:09:01', '52:54:00:00:09:02'];
+
 export const VMS: readonly Operation[] = [
+  api('POST /import', 2, (draw) => {
+    const network = draw.world.networks[0]!;
+    const row = {
+      hostname: draw.vm(),
+      network: network.id,
+      ip: draw.ip(network, 2 + draw.below(12)),
+      mac: draw.pick(SHEET_MACS),
+    };
+    return { body: { allocations: [row] } };
+  }),
   api('PUT /vms/{vm_id}', 3, (draw) => {
     const vm = draw.vm();
     return {
@@ -96,11 +109,13 @@ async function headersOf(draw: Draw, host: string, vm: string): Promise<Record<s
   return { ...identity(draw), 'x-epoch': String(view?.epoch ?? 0) };
 }
 
+const domainId = (digit: number) => `d0000000-0000-4000-8000-00000000000${digit}`;
+
 /** The ID under which an agent reports a VM. If that is the UUID of a domain, the service may link the two. */
 function guestId(draw: Draw, vm = draw.vm()): string {
   const { vms, hasDomains } = draw.world.profile;
   if (!draw.chance(hasDomains ? 0.95 : 0.1)) return vm;
-  return `d0000000-0000-4000-8000-00000000000${draw.chance(0.9) ? vms.indexOf(vm) : 9}`;
+  return domainId(draw.chance(0.9) ? vms.indexOf(vm) : 9);
 }
 
 /** The NICs that a user has entered for a VM, or any if there are none. */
@@ -143,6 +158,15 @@ export const HOSTS: readonly Operation[] = [
       },
       granted: (body) => addressesOf(body.vm),
     };
+  }),
+  // A domain starts with the MAC of an address that has no VM.
+  api('PUT /hosts/{host}/vms/{vm_id}', 2, async (draw) => {
+    const [host, vm, { id }] = [draw.host(), domainId(draw.below(10)), draw.world.networks[0]!];
+    const mac = draw.pick(SHEET_MACS);
+    if (!(await draw.listed(`/api/v1/allocations?mac=${mac}`))) return undefined;
+    const body = { reason: 'start', nics: [{ mac, networks: [id] }] };
+    const headers = await headersOf(draw, host, vm);
+    return { path: [host, vm], token: draw.maybe(0.5, host), headers, body, granted: ({ vm }) => addressesOf(vm) };
   }),
   api('PATCH /hosts/{host}/vms/{vm_id}', 3, async (draw) => {
     const [host, vm] = [draw.host(), guestId(draw)];
