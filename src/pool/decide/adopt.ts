@@ -94,20 +94,12 @@ function refuseReserved(network: Network, allocation: Allocation, { vm_id }: Own
   }
 }
 
-/** Gives an allocation to another NIC of its VM, which must have none in this network. @throws PoolError `mac_taken` */
-export function decideRename(
-  network: Network,
-  allocation: Allocation,
-  nic: string,
-  change: AttributesSpec,
-  origin: Origin,
-): PoolEvent[] {
-  const owner = { vm_id: allocation.vm_id, nic };
-  return [adoptionOf(network, allocation, owner, merge(allocation.attributes, change), origin)];
-}
-
-/** Gives an allocation without an owner to a NIC, which must have none in this network. @throws PoolError `mac_taken` */
-export function decideClaim(
+/**
+ * Gives a NIC an allocation that has no owner, or that belongs to another NIC of its VM. The NIC must have none in this network.
+ *
+ * @throws PoolError `mac_taken`
+ */
+export function decideAssign(
   network: Network,
   allocation: Allocation,
   owner: Owner,

@@ -94,6 +94,8 @@ class Draft {
     if (isDeclared(event)) this.#change(`vm/${foldVm(event.vm_id)}`);
     // Two VMs must not be linked to one domain at the same time.
     if ('linked_uuid' in event) this.#change(`vm/${event.linked_uuid}`);
+    // Nor may two domains take the same new VM ID from the host names of their addresses.
+    if (event.type === 'ip_adopted' && 'linked_uuid' in event) this.#change(`vm/${foldVm(event.vm_id)}`);
     switch (event.type) {
       case 'ip_allocated':
         this.#allocate(event);

@@ -29,7 +29,7 @@ export function vmOf(options: LinkingOptions, scope: Scope, domain: Domain): Dom
   const joining = allocationsToLink(options, scope, domain, own);
   const allocations = [...own, ...joining];
   const claims = addressesToClaim(domain);
-  if (!domain.isRestored) refuseOtherHost(options, domain, claims, []);
+  if (!domain.isRestored) refuseOtherHost(options, domain, claims, claims);
   const vmId =
     (joining[0] ?? own.find(isLinked))?.allocation.vm_id ?? (claims[0] && vmIdFor(options, scope, claims[0]));
   if (vmId === undefined) return { subject: { vmId: domain.id }, allocations, joining, claims, entered: [] };

@@ -1,4 +1,5 @@
 import { DEFAULT_VRF } from '../../net/vrf.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Scope } from '../core/scope.ts';
 import { findResized } from './bindings.ts';
@@ -42,8 +43,18 @@ export interface Domain {
   readonly force: boolean;
   /** Whether the agent registers it again after a restore. The backup may then name any host. */
   readonly isRestored: boolean;
-  /** If the VM with its MAC has another domain, the host that had that domain last; see link-history.ts. */
-  readonly hostOfPredecessor?: string | undefined;
+  /** Undefined until link-history.ts has read it. */
+  readonly past?: DomainPast;
+}
+
+/** What only the history knows about a domain, and about the VM that has its MACs. */
+export interface DomainPast {
+  /** If that VM has another domain, the hosts that had the other domain last. */
+  readonly hostsOfPredecessor: readonly { readonly name: string; readonly isDeleted: boolean }[];
+  /** Whether the addresses with its MACs were linked to this domain until it lost their NICs. */
+  readonly wasLinked: boolean;
+  /** If its ID is a name, those addresses without an epoch that a host's token has allocated under it. */
+  readonly madeByHosts: readonly LocatedAllocation[];
 }
 
 /** @throws PoolError `network_not_found` */

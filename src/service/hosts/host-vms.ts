@@ -76,10 +76,10 @@ export class HostVms {
     const domainNow = () => domainOf(options, scope, this.#local(scope, agent), request);
     const prepare = async () => {
       const domain = domainNow();
-      const { checked, hostOfPredecessor } = await readLinkHistory(options, scope, domain);
-      const cleared = await this.#takeovers.clear(scope, { ...domain, hostOfPredecessor }, request);
+      const { checked, past } = await readLinkHistory(options, scope, domain);
+      const cleared = await this.#takeovers.clear(scope, { ...domain, past }, request);
       return () => {
-        const current = { ...domainNow(), hostOfPredecessor };
+        const current = { ...domainNow(), past };
         const decided = declarationFor(options, scope, current, cleared);
         refuseUnchecked(scope, current, checked);
         return decided;

@@ -2,29 +2,35 @@
 import { PoolError } from '../../errors.ts';
 import { mayBeDerived } from '../../net/mac.ts';
 import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
+import { hasStarted } from '../../pool/epoch.ts';
 import type { Attributes } from '../../pool/events.ts';
 import { guestIdOf } from '../../pool/link.ts';
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { isSameVm } from '../../pool/normalize.ts';
-import { foldVm } from '../../pool/uuid.ts';
+import { foldVm, isUuid } from '../../pool/uuid.ts';
 import type { Scope } from '../core/scope.ts';
 import { isSameAllocation } from '../vms/vm.ts';
-import type { Domain } from './domain.ts';
+import type { Domain, DomainPast } from './domain.ts';
 import { hasDomain, type LinkingOptions, linkRefusal, type Match, matchesOf } from './linking.ts';
 import { addressesToClaim } from './unowned.ts';
 
 interface LinkHistory {
   /** The matches of the domain when the history was read. */
   readonly checked: readonly Match[];
-  /** See {@link Domain.hostOfPredecessor}. */
-  readonly hostOfPredecessor: string | undefined;
+  readonly past: DomainPast;
 }
 
 /** @throws PoolError `mac_taken` */
 export async function readLinkHistory(options: LinkingOptions, scope: Scope, domain: Domain): Promise<LinkHistory> {
   const checked = candidatesOf(scope, domain);
   if (!domain.force && !domain.isRestored) for (const match of checked) await refuseReusedMac(options, domain, match);
-  const taken = checked.find(hasDomain);
-  return { checked, hostOfPredecessor: taken && (await lastHostOfDomain(options, taken)) };
+  const wereLinked = await Promise.all(matchesOf(scope, domain).map((match) => wasLinked(options, domain, match)));
+  const past = {
+    hostsOfPredecessor: await hostsOfPredecessor(options, checked.filter(hasDomain)),
+    wasLinked: wereLinked.length > 0 && wereLinked.every(Boolean),
+    madeByHosts: await madeByHosts(options, scope, domain),
+  };
+  return { checked, past };
 }
 
 /** @throws PoolError `conflict` if a VM has got a MAC of the domain, or has started, since the history was read */
@@ -66,6 +72,54 @@ async function refuseReusedMac({ history }: LinkingOptions, domain: Domain, matc
     match,
     `but this domain has had the VM ID ${formerId}: use another MAC, or force the start if this domain is that VM`,
   );
+}
+
+async function wasLinked({ history }: LinkingOptions, { id }: Domain, match: Match): Promise<boolean> {
+  const { network, allocation } = match;
+  if (hasDomain(match) || allocation.attributes.host !== undefined) return false;
+  const where = { network: network.id, ip: network.ipAt(allocation.offset), since: allocation.allocated_at };
+  for await (const { event } of history.search({ ...where, vm_id: allocation.vm_id })) {
+    if (event.linked_uuid !== undefined) return event.linked_uuid === foldVm(id);
+    if (event.type === 'ip_allocated') break;
+  }
+  return false;
+}
+
+/** A hook and an earlier release store no epoch, so their VMs look like those of a user. A host's token has the name of its host. */
+async function madeByHosts(
+  { finder, history }: LinkingOptions,
+  scope: Scope,
+  { id }: Domain,
+): Promise<LocatedAllocation[]> {
+  if (scope.host === undefined || isUuid(id)) return [];
+  const made = [];
+  for (const located of finder.ofGuest(scope, id).filter((each) => !hasStarted([each]))) {
+    const { network, allocation } = located;
+    const where = { network: network.id, ip: network.ipAt(allocation.offset), since: allocation.allocated_at };
+    for await (const { event } of history.search({ ...where, types: ['ip_allocated'] })) {
+      const { host, linked_uuid } = event as Attributes;
+      if (host !== undefined && host === event.actor && linked_uuid === undefined) made.push(located);
+      break;
+    }
+  }
+  return made;
+}
+
+async function hostsOfPredecessor(
+  options: LinkingOptions,
+  taken: readonly Match[],
+): Promise<DomainPast['hostsOfPredecessor']> {
+  const lastHosts = await Promise.all(taken.map((match) => lastHostOfDomain(options, match)));
+  const names = [...new Set(lastHosts)].filter((name) => name !== undefined);
+  return Promise.all(names.map(async (name) => ({ name, isDeleted: await isDeletedHost(options, name) })));
+}
+
+/** A host that never had an agent is not on the list either, but its domains may still exist. */
+async function isDeletedHost({ history, hosts }: LinkingOptions, name: string): Promise<boolean> {
+  if (hosts.all.has(name)) return false;
+  for await (const { event } of history.search({ types: ['host_removed'] }))
+    if ('name' in event && event.name === name) return true;
+  return false;
 }
 
 /** The host that a VM had after its last start, link, or migration. A user's move since then has not moved the domain. */

@@ -65,11 +65,12 @@ export function allocationsToLink(
   if (!match) return [];
   const vmId = match.allocation.vm_id;
   const tenants = new Set(matches.flatMap(({ network }) => realms.tenantOf(network) ?? []));
-  const second =
-    tenants.size > 1 ? matches.at(-1) : matches.find(({ allocation }) => !isSameVm(allocation.vm_id, vmId));
+  const isOtherVm = ({ allocation }: Match) =>
+    !isSameVm(allocation.vm_id, vmId) && !isOfGuest(allocation, guestIdOf(match.allocation));
+  const second = tenants.size > 1 ? matches.at(-1) : matches.find(isOtherVm);
   if (second) throw linkRefusal(match, `but ${describe(second)}: correct the MACs, or enter both addresses for one VM`);
-  if (own.length > 0 && !own.some(({ allocation }) => isSameVm(allocation.vm_id, vmId)))
-    throw otherIdError(match, own[0]?.allocation.vm_id ?? domain.id);
+  const hasOtherId = own.length > 0 && !own.some(({ allocation }) => isSameVm(allocation.vm_id, vmId));
+  if (hasOtherId && !domain.past?.wasLinked) throw otherIdError(match, own[0]?.allocation.vm_id ?? domain.id);
 
   const matched = realms.of(matches);
   const others = finder
@@ -78,7 +79,7 @@ export function allocationsToLink(
   // The NICs that a linked domain has lost stay unlinked until they return.
   const joining =
     own.length === 0 ? others : others.filter((each) => matches.some((one) => isSameAllocation(one, each)));
-  if (!isPredecessorGone(options, domain, match)) refuseOtherDomain(match, domain, own, joining);
+  if (!isPredecessorGone(options, domain, joining)) refuseOtherDomain(match, domain, own, joining);
   // In another VRF, the same ID may be another VM.
   const isFirst = matched.some((realm) => !realms.of(own).includes(realm));
   if (isFirst && !domain.isRestored) refuseOtherHost(options, domain, matches, joining);
@@ -113,18 +114,24 @@ function refuseOtherDomain(
 }
 
 /** Whether the VM's former domain was lost with its host, so that a new domain may take its place. */
-function isPredecessorGone({ hosts }: LinkingOptions, domain: Domain, { network, allocation }: Match): boolean {
-  const { local, force, hostOfPredecessor } = domain;
-  const { host } = allocation.attributes;
-  if (host === local.name) {
-    const guest = hosts.guests.get(host)?.at({ vrf: network.vrf, ip: network.ipAt(allocation.offset) })?.guest;
-    // A start from the agent's cache is not in the history.
-    if (guest !== undefined && guest !== 'unknown') return false;
-    if (guest === 'unknown' && force) return true;
-  }
-  if (hostOfPredecessor === undefined) return false;
-  const isDeleted = !hosts.all.has(hostOfPredecessor) && hostOfPredecessor !== host;
-  return isDeleted || hosts.isDead(hostOfPredecessor);
+function isPredecessorGone(
+  { hosts }: LinkingOptions,
+  { local, force, past }: Domain,
+  joining: readonly LocatedAllocation[],
+): boolean {
+  // The guest may have arrived before its source died.
+  if (joining.some(({ allocation }) => allocation.attributes.migrating_to !== undefined)) return false;
+  const guests = joining
+    .filter(({ allocation }) => allocation.attributes.host === local.name)
+    .flatMap(
+      ({ network, allocation }) =>
+        hosts.guests.get(local.name)?.at({ vrf: network.vrf, ip: network.ipAt(allocation.offset) }) ?? [],
+    );
+  // A start from the agent's cache is not in the history.
+  if (guests.some(({ guest }) => guest !== 'unknown')) return false;
+  if (guests.length > 0 && force) return true;
+  const lastHosts = past?.hostsOfPredecessor ?? [];
+  return lastHosts.length > 0 && lastHosts.every(({ name, isDeleted }) => isDeleted || hosts.isDead(name));
 }
 
 /** @throws PoolError `mac_taken` if the VM is entered for another host, or its MAC was last seen there */
@@ -135,13 +142,14 @@ export function refuseOtherHost(
   all: readonly LocatedAllocation[],
 ): void {
   const host = livingRivalOf(hosts, all, name);
-  // A host without an agent may be misspelled. One with an agent must first stop serving the VM under the user's ID.
-  const isOverruled = force && host !== undefined && !hosts.all.has(host);
   for (const match of matches) {
-    if (host !== undefined && !isOverruled) {
+    const hasVm = match.allocation.vm_id !== '';
+    // A host without an agent may be misspelled. One with an agent must first stop serving the VM under the user's ID.
+    if (host !== undefined && (!force || (hasVm && hosts.all.has(host)))) {
       const id = match.isIdSecret ? 'VM' : match.allocation.vm_id;
       const move = command('vm move', id, '--to', name, '--force', ...vrfFlagOf(match.network.vrf));
-      throw linkRefusal(match, `not on ${name}: if it is this domain, run ${move}`, { host });
+      const remedy = hasVm ? `run ${move}` : 'force the start';
+      throw linkRefusal(match, `not on ${name}: if it is this domain, ${remedy}`, { host });
     }
     const seen_on = force ? undefined : lastHostOf?.(match.network, match.mac);
     if (seen_on !== undefined && seen_on !== name && !hosts.isDead(seen_on))

@@ -8,7 +8,7 @@ import { command } from '../core/remedy.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Declaration } from '../vms/declaration.ts';
-import { epochOf } from '../vms/vm.ts';
+import { epochOf, isSameAllocation } from '../vms/vm.ts';
 import type { Domain, LocalRequest, ResolvedNic } from './domain.ts';
 import { type DomainVm, inRealmsOf, vmOf } from './domain-vm.ts';
 import type { LinkingOptions } from './linking.ts';
@@ -64,14 +64,15 @@ export function situationOf(options: LinkingOptions, scope: Scope, domain: Domai
  */
 function refuseStranger(
   hosts: HostTable,
-  { id, isRestored }: Domain,
+  { id, isRestored, past }: Domain,
   { local: { name }, nics, existing, holders, stored }: Situation,
 ): void {
   if (existing.length === 0 || (holders.length === 0 && belongsTo(name, existing))) return;
   const knowsMac = existing.some(
     ({ allocation: { attributes } }) => !isOnHost(attributes, name) && nics.some(({ mac }) => mac === attributes.mac),
   );
-  const isEntered = !isUuid(id) && stored !== undefined && !hasStarted(existing);
+  const isMadeByHost = existing.every((each) => past?.madeByHosts.some((one) => isSameAllocation(one, each)));
+  const isEntered = !isUuid(id) && stored !== undefined && !hasStarted(existing) && !isMadeByHost;
   // A restored backup may be older than the user's move of the VM to this host.
   if (knowsMac && (!isEntered || isRestored) && holders.every((holder) => hosts.all.has(holder))) return;
   const move = command('vm move', id, '--to', name, '--force');

@@ -12,15 +12,17 @@ export function addressesToClaim({ id, local, nics }: Domain): Match[] {
   if (!isUuid(id)) return [];
   return nics.flatMap((nic) =>
     nic.resolved.flatMap((network) => {
-      const allocation = local.served.all.includes(network) ? unownedOf(nic, network, local.name) : undefined;
+      const allocation = local.served.all.includes(network) ? unownedOf(nic, network) : undefined;
       return allocation ? { network, allocation, mac: nic.mac, isIdSecret: false } : [];
     }),
   );
 }
 
 /** The ID for a VM that has none but its UUID. Under the UUID, the user's address would be released with the domain. */
-export function vmIdFor({ finder }: LinkingOptions, scope: Scope, { allocation, mac }: Match): string {
-  const isUsable = (vmId: string) => isVmId(vmId) && !isUuid(vmId) && finder.onAnyHost(scope, { vmId }).length === 0;
+export function vmIdFor({ finder }: LinkingOptions, { actor, requestId }: Scope, { allocation, mac }: Match): string {
+  // A VM that the caller cannot see would share the ID, and thus the link and a later deletion.
+  const site = { actor, requestId };
+  const isUsable = (vmId: string) => isVmId(vmId) && !isUuid(vmId) && finder.onAnyHost(site, { vmId }).length === 0;
   const fromMac = `vm-${mac.replaceAll(':', '')}`;
   let vmId = [allocation.attributes.hostname ?? '', fromMac].find(isUsable) ?? fromMac;
   for (let number = 2; !isUsable(vmId); number++) vmId = `${fromMac}-${number}`;
@@ -28,11 +30,11 @@ export function vmIdFor({ finder }: LinkingOptions, scope: Scope, { allocation, 
 }
 
 /** The oldest one, which DHCP prefers too. A NIC that has an address of a VM in the network keeps that address instead. */
-function unownedOf({ mac, ips }: ResolvedNic, network: Network, host: string): Allocation | undefined {
+function unownedOf({ mac, ips }: ResolvedNic, network: Network): Allocation | undefined {
   const fixed = network.byMac(mac).filter(({ size, attributes }) => size === 1n && !attributes.floating);
   if (fixed.some(({ vm_id }) => vm_id !== '')) return undefined;
   return fixed
-    .filter((each) => ownerKey(each) === undefined && (each.attributes.host ?? host) === host)
+    .filter((each) => ownerKey(each) === undefined)
     .filter(({ offset }) => ips?.some((ip) => network.offsetOf(ip) === offset) ?? true)
     .sort((a, b) => a.allocated_at - b.allocated_at || Number(a.offset - b.offset))[0];
 }

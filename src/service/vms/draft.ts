@@ -2,13 +2,14 @@ import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { attachmentKeysOf } from '../../pool/attachment.ts';
-import { decideClaim, decideRename } from '../../pool/decide/adopt.ts';
+import { decideAssign } from '../../pool/decide/adopt.ts';
 import { decideAllocate, leaseOf, macFor } from '../../pool/decide/allocate.ts';
 import { fixedMacsFirst } from '../../pool/decide/fixed-macs.ts';
 import { leaseWithin } from '../../pool/decide/lease.ts';
 import { decideRelease } from '../../pool/decide/release.ts';
 import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
 import { instanceOf } from '../../pool/declaration.ts';
+import { hasStarted } from '../../pool/epoch.ts';
 import { allocationOf } from '../../pool/event-records.ts';
 import type { Attributes, Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import { isOfGuest } from '../../pool/link.ts';
@@ -87,12 +88,14 @@ export class Draft {
    */
   leave({ network, allocation }: LocatedAllocation): void {
     const { attributes } = allocation;
+    const { declaration, before } = this.#options;
+    // An address that has lost its host since the last start gets the new one. Its epoch would otherwise outweigh that host's holds.
+    const startsAgain = declaration.epoch !== undefined && hasStarted([{ network, allocation }]);
     const change = {
       ...this.#linkChange(allocation),
-      ...(attributes.host !== undefined && this.#hostChange()),
+      ...((attributes.host !== undefined || startsAgain) && this.#hostChange()),
       ...(instanceOf(attributes) !== undefined && this.#instanceChange()),
     };
-    const { declaration, before } = this.#options;
     if (declaration.names && sharesNames(attributes, before.hostname))
       change.meta = { ...change.meta, ...declaration.names };
     if (losesPrimary(allocation, declaration.nics)) change.meta = { ...change.meta, primary: false };
@@ -143,7 +146,7 @@ export class Draft {
   /** The address keeps the names and the labels that a user has entered. */
   #claim({ network, allocation }: LocatedAllocation, owner: Owner, attributes: AttributesSpec): AllocationResult {
     const change = { ...attributes, hostname: allocation.attributes.hostname ?? attributes.hostname, meta: undefined };
-    const [event] = this.#add(decideClaim(network, allocation, owner, change, this.#options.origin));
+    const [event] = this.#add(decideAssign(network, allocation, owner, change, this.#options.origin));
     return { network, allocation: allocationAfter(allocation, event), created: false };
   }
 
@@ -160,7 +163,7 @@ export class Draft {
     const [event] = this.#add(
       allocation.nic === slot.nic.name
         ? decideUpdate(network, allocation, change, origin)
-        : decideRename(network, allocation, slot.nic.name, change, origin),
+        : decideAssign(network, allocation, { vm_id: allocation.vm_id, nic: slot.nic.name }, change, origin),
     );
     return { network, allocation: allocationAfter(allocation, event), created: false };
   }

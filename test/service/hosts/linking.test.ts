@@ -164,6 +164,28 @@ describe('a VM that a user has entered', () => {
   });
 });
 
+describe("a VM that a host's token has declared under a name", () => {
+  it('migrates to another host although it has no epoch', async (t) => {
+    const { hv1, hv2 } = await start(t, []);
+    await hv1.client.vms.set('web1', { nics: [{ name: 'eth0', ...nicOf(1), ips: [IP] }] });
+    assert.deepEqual(ipsOf(await hv2.start({ reason: 'migrate' }, 'web1')), [IP]);
+  });
+});
+
+describe('an address that has lost its host', () => {
+  it('does not let a second guest have an address that is held for the first', async (t) => {
+    const { admin, hv1, hv2, register, list } = await start(t, []);
+    const hv3 = await register(3, {});
+    const nics = [nicOf(1), nicOf(2)];
+    await hv3.client.hosts.declareVm('hv3', UUID, { reason: 'start', nics });
+    await admin.hosts.declareDead('hv3', { force: true });
+    await admin.hosts.remove('hv3');
+    await hv1.start();
+    await admin.allocations.release((await list({ mac: macOf(1) }))[0].id);
+    await assert.rejects(hv2.start({ nics }), { code: 'host_mismatch', message: /runs on host hv1/ });
+  });
+});
+
 describe('deleting a linked domain', () => {
   it('releases only what the agent has added, and leaves the rest as a leak suspect', async (t) => {
     const { admin, hv1, list } = await start(t);
@@ -241,6 +263,32 @@ describe('a domain is not linked', () => {
     assert.deepEqual(ipsOf(await hv1.start({ reason: 'link' })), []);
     assert.deepEqual(ipsOf(await hv1.start({ hostname: 'web1', nics: [nicOf(2)] })), ['10.9.0.2']);
     assert.equal((await admin.vms.get('web1')).linked_uuid, undefined);
+  });
+
+  it('to a VM that is migrating to its host from a dead one', async (t) => {
+    const { admin, hv1, hv2 } = await start(t);
+    await hv1.start();
+    await hv2.start({ reason: 'migrate' });
+    await admin.hosts.declareDead('hv1', { force: true });
+    await assert.rejects(hv2.start({}, OTHER), REFUSED);
+  });
+
+  it('to a VM under another UUID that was moved from a host without an agent', async (t) => {
+    const { admin, hv2 } = await start(t, [{ ...ROW, vm_id: UUID, host: 'HV2' }]);
+    await admin.vms.move(UUID, { host: 'hv2', force: true });
+    await assert.rejects(hv2.start({}, OTHER), REFUSED);
+    assert.deepEqual(ipsOf(await hv2.start()), [IP]);
+  });
+
+  it('to a running VM that came from a dead host, by a NIC which that VM has lost', async (t) => {
+    const { admin, hv1, hv2 } = await start(t, [ROW, { ...ROW, nic: 'eth1', ip: '10.9.0.6', mac: macOf(2) }]);
+    const nics = [nicOf(1), nicOf(2)];
+    await hv1.start({ nics });
+    await hv1.remove(macOf(1));
+    await admin.hosts.declareDead('hv1', { force: true });
+    await admin.vms.move('web1', { host: 'hv2' });
+    await hv2.reportGuests({ addresses: [{ vrf: 'default', ip: '10.9.0.6', mac: macOf(2), guest: 'running' }] });
+    await assert.rejects(hv2.start({ nics }, OTHER), REFUSED);
   });
 
   it('if another domain is linked at the same time', async (t) => {

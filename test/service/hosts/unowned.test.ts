@@ -53,6 +53,65 @@ describe('an address that was entered with a MAC, but without a VM', () => {
     });
   }
 
+  it("does not join a VM of that name in a network that the host's token cannot see", async (t) => {
+    const { admin, clientWith } = await start(t, [ROW, { vm_id: 'www', ip: '10.8.0.9' }]);
+    const { secret } = await admin.tokens.create({ name: 'hv3', role: 'allocator', own: true, networks: ['lan'] });
+    const { hosts } = clientWith(secret);
+    await hosts.report('hv3', { bindings: [{ networks: ['lan'] }] });
+    await hosts.declareVm('hv3', UUID, { reason: 'start', nics: [nicOf(1)] });
+    assert.equal((await admin.vms.get(UUID)).vm_id, 'vm-525400000001');
+  });
+
+  it('does not join a domain that takes the same name at the same time', async (t) => {
+    const { app, register, list } = await start(t, [ROW, { ...ROW, ip: '10.8.0.9', mac: macOf(2) }]);
+    await register(3, { networks: ['lan', 'dmz'] });
+    // Without HTTP, both requests are decided before either is stored.
+    const boot = (vmId: string, nic: ReturnType<typeof nicOf>) =>
+      app.hostVms.declare(
+        { actor: 'admin', requestId: vmId },
+        { host: 'hv3' },
+        { vmId, reason: 'start', nics: [nic], force: false },
+      );
+    await Promise.all([boot(UUID, nicOf(1)), boot(OTHER, nicOf(2, 'dmz'))]);
+    assert.equal(new Set((await list()).map(({ vm_id }) => vm_id)).size, 2);
+  });
+
+  it('returns with its NIC to a domain whose other address was not entered', async (t) => {
+    const { hv1 } = await start(t, [SECOND]);
+    const nics = [nicOf(1), nicOf(2)];
+    await hv1.start();
+    const ips = ipsOf(await hv1.start({ nics }));
+    await hv1.remove(macOf(2));
+    await hv1.confirm();
+    await hv1.start({ nics: [nicOf(3)] }, OTHER);
+    await assert.rejects(hv1.start({ nics: [nicOf(3), nicOf(2)] }, OTHER), REFUSED);
+    assert.deepEqual(ipsOf(await hv1.start({ nics })), ips);
+  });
+
+  it("goes to a new domain together with such an address after their host's death", async (t) => {
+    const { admin, hv1, hv2 } = await start(t, [SECOND]);
+    const nics = [nicOf(1), nicOf(2)];
+    await hv1.start();
+    const ips = ipsOf(await hv1.start({ nics }));
+    await admin.hosts.declareDead('hv1', { force: true });
+    assert.deepEqual(ipsOf(await hv2.start({ nics }, OTHER)), ips);
+    assert.deepEqual(ipsOf(await hv2.start({ nics }, OTHER)), ips);
+  });
+
+  it('goes to a domain on another host if its own host is dead', async (t) => {
+    const { admin, hv2 } = await start(t, [{ ...ROW, host: 'hv1' }]);
+    await admin.hosts.declareDead('hv1', { force: true });
+    assert.deepEqual(ipsOf(await hv2.start()), [IP]);
+  });
+
+  for (const host of ['hv1', 'HV2']) {
+    it(`goes to a domain on hv2 only by force if it was entered for ${host}`, async (t) => {
+      const { hv2 } = await start(t, [{ ...ROW, host }]);
+      await assert.rejects(hv2.start(), { ...REFUSED, message: /not on hv2: if it is this domain, force the start/ });
+      assert.deepEqual(ipsOf(await hv2.start({ force: true })), [IP]);
+    });
+  }
+
   it('goes to the domain of a deleted VM only by force if its MAC is derived from the address', async (t) => {
     const mac = '02:69:0a:09:00:05';
     const { admin, hv1 } = await start(t, [{ ...ROW, mac }]);
