@@ -145,7 +145,8 @@ const CODECS: Readonly<{ [Name in keyof Marks]: Codec<Marks[Name]> }> = {
       });
       return references.length > 0 ? references : undefined;
     },
-    write: (references) => references.flatMap((each, at) => REFERENCES[at]?.write(referenceText(each)) ?? []),
+    write: (references) =>
+      REFERENCES.flatMap(({ write }, at) => (references[at] ? write(referenceText(references[at])) : [])),
   },
   ovnOwner: longText('ovn/owner'),
   ovnName: text('ovn/network'),

@@ -89,7 +89,7 @@ export const LAYERS = {
       ...['net/', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'errors.ts'],
       ...['store/backup/write.ts', 'store/store.ts', 'store/delivered.ts', 'store/reducers.ts', 'store/history.ts'],
       ...['store/position.ts', 'store/membership.ts', 'store/backlog.ts', 'claim.ts', 'retry.ts', 'time-slicer.ts'],
-      ...['api/limits.ts', 'api/machine.ts', 'api/name-blocks.ts', 'api/edit-distance.ts', 'guest/'],
+      ...['api/fields.ts', 'api/limits.ts', 'api/machine.ts', 'api/name-blocks.ts', 'api/edit-distance.ts', 'guest/'],
       'store/formats.ts',
       'shell-quote.ts',
       'marks.ts',
@@ -102,6 +102,7 @@ export const LAYERS = {
     imports: [
       ...['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'retry.ts', 'host/flock.ts'],
       ...['pool/allocation-id.ts', 'pool/located-allocation.ts', 'pool/decide/mac.ts', 'pool/uuid.ts', 'guest/'],
+      'pool/reservation-kind.ts',
       'time-slicer.ts',
       'marks.ts',
     ],
@@ -170,6 +171,7 @@ export const LAYERS = {
     imports: [
       ...['net/', 'errors.ts', 'retry.ts', 'api/', 'client/', 'dnsmasq/', 'guest/', 'host/', 'pool/uuid.ts'],
       ...['provider/libvirt/definition.ts', 'provider/libvirt/ticket.ts', 'provider/libvirt/virsh.ts'],
+      'pool/nic-name.ts',
       'provider/proxmox/properties.ts',
       'config/input-file.ts',
       'collections/keyed-hash.ts',
@@ -211,7 +213,14 @@ export const LAYERS = {
       ],
       // `ippool setup` and `ippool doctor` work with the libvirt and dnsmasq of their own host.
       ...['provider/libvirt/', 'provider/program.ts', 'provider/error.ts', 'dnsmasq/process.ts', 'dnsmasq/discover.ts'],
-      ...['dnsmasq/configuration.ts', 'dnsmasq/format.ts', 'dnsmasq/tags.ts', 'pool/reservation-kind.ts'],
+      ...[
+        'dnsmasq/configuration.ts',
+        'dnsmasq/format.ts',
+        'dnsmasq/tags.ts',
+        'pool/uuid.ts',
+        'pool/nic-name.ts',
+        'pool/reservation-kind.ts',
+      ],
       'marks.ts',
     ],
     packages: [

@@ -29,18 +29,29 @@ type ObjectsIn<Value> = Value extends readonly (infer Item)[] ? ObjectsIn<Item> 
 type NamesOf<Union> = Union extends unknown ? keyof Union : never;
 type ValueOf<Union, Name> = Union extends unknown ? Union[Name & keyof Union] : never;
 type Words<Text> = Text extends `${infer First} ${infer Rest}` ? First | Words<Rest> : Text & string;
+type Listed<Names, Others> = Record<Words<Names>, Format> & NoInfer<Others>;
 
 type AnyEntry = Format | { readonly [name: string]: AnyEntry };
 
+const SHARED = 'type at actor request_id';
+
 /** @param names separated by spaces @param others nested objects, and fields of other formats */
-function fields<Names extends string, const Others = unknown>(format: Format, names: Names, others?: Others) {
+function fields<Names extends string, const Others = unknown>(
+  format: Format,
+  names: Names,
+  others?: Others,
+): Listed<Names, Others> {
   const named = Object.fromEntries(names.split(' ').map((name) => [name, format]));
-  return { ...named, ...others } as Record<Words<Names>, Format> & NoInfer<Others>;
+  return { ...named, ...others } as Listed<Names, Others>;
 }
 
 /** Like {@link fields}, plus the fields that all events share. */
-function event<Names extends string, const Others = unknown>(format: Format, names: Names, others?: Others) {
-  return fields(format, 'type at actor request_id', fields(format, names, others));
+function event<Names extends string, const Others = unknown>(
+  format: Format,
+  names: Names,
+  others?: Others,
+): Listed<typeof SHARED, Listed<Names, Others>> {
+  return fields(format, SHARED, fields(format, names, others));
 }
 
 const BLOCK_SETTINGS = fields('addresses', 'name description tags drain status', {
@@ -57,7 +68,7 @@ const NETWORK_SETTINGS = {
   ...fields('metadata', 'expires_at unique_mac max_addresses max_prefixes flags'),
   retired: fields('kinds', 'ip at'),
   pools: fields('metadata', 'name range purpose strategy ttl min_ttl max_ttl cooldown_seconds max_addresses'),
-};
+} as const;
 const ATTRIBUTES = fields('addresses', 'hostname mac description tags expires_at ttl prefix_length missing_since', {
   ...fields('imports', 'host migrating_to'),
   ...fields('metadata', 'allocated_by floating'),

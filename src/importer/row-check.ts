@@ -14,7 +14,9 @@ import type { ImportPart } from './parts.ts';
 type Refusal = ImportResult['refused'][number];
 
 /** Files may have used these names for something else before ippool knew them, so an invalid value does not stop an import. */
-const NEWER_SETTINGS = Object.keys(METADATA_FIELDS).filter((name) => !establishedNamesOf('network row').has(name));
+const NEWER_SETTINGS: readonly string[] = Object.keys(METADATA_FIELDS).filter(
+  (name) => !establishedNamesOf('network row').has(name),
+);
 
 /** A row without one of these is still useful. */
 const OPTIONAL: ReadonlySet<string> = new Set([

@@ -1,8 +1,14 @@
 import type { Metadata } from './metadata.ts';
 import type { Lifecycle } from './network-status.ts';
 import type { PoolSettings } from './pool-settings.ts';
-import type { Retired } from './space/retired.ts';
 import type { StrategyName } from './space/strategy.ts';
+
+/** An address that a network no longer announces to guests, such as its former gateway. Older guests may still send to it. */
+export interface Retired {
+  readonly ip: string;
+  /** The time of the change; milliseconds since 1970. */
+  readonly at: number;
+}
 
 export const COOLDOWN_POLICIES = ['refuse', 'oldest'] as const;
 /** When only cooling addresses are left: allocate none, or the one that has been cooling longest. */

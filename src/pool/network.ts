@@ -6,7 +6,7 @@ import type { RecordPredicate } from './table/record-cursor.ts';
 import { AllocationTable } from './table/allocation-table.ts';
 import type { Contents } from './table/amount.ts';
 import type { Owner } from './events.ts';
-import type { NetworkSettings } from './network-settings.ts';
+import type { NetworkSettings, Retired } from './network-settings.ts';
 import { Assignable } from './space/assignable.ts';
 import { formatGateway, hasSameAssignable, type NetworkShape, offsetIn } from './network-shape.ts';
 import type { CoolingSpan } from './space/cooling-span.ts';
@@ -22,7 +22,7 @@ import type { Span } from '../collections/span.ts';
 import type { Steps } from '../collections/steps.ts';
 import { FreeSpace } from './space/free-space.ts';
 import { type NetworkPools, poolsOf } from './space/network-pools.ts';
-import { type Retired, RetiredAddresses } from './space/retired.ts';
+import { RetiredAddresses } from './space/retired.ts';
 
 /** The cost of discarding an allocation; see {@link Steps}. */
 const DISCARD = 10;

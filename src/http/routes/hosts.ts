@@ -2,7 +2,6 @@ import { addressField, macField, timeField } from '../../api/fields.ts';
 import type { HOST_OPERATIONS } from '../../api/operations/hosts.ts';
 import type { RegisteredHost } from '../../api/schemas/hosts.ts';
 import { formatAddress } from '../../net/address.ts';
-import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Health } from '../../service/core/health.ts';
 import type { HostUseCases } from '../../service/hosts/use-cases.ts';
 import { scopeOf } from '../access.ts';
@@ -52,7 +51,7 @@ export function hostHandlers(
         recoveredFrom,
         disputed: body.disputed && {
           restoredAt: timeField('disputed.restored_at', body.disputed.restored_at),
-          addresses: body.disputed.addresses.map(({ vm_id, vrf = DEFAULT_VRF, ip, mac }, index) => ({
+          addresses: body.disputed.addresses.map(({ vm_id, vrf, ip, mac }, index) => ({
             vm_id,
             vrf,
             ip: ipField(`disputed.addresses[${index}].ip`, ip),

@@ -1,5 +1,4 @@
 import type { Host, HostFeedMessage, HostVm, ServedNetwork } from '../../api/schemas/hosts.ts';
-import type { Network } from '../../pool/network.ts';
 import type { ResolvedBinding } from '../../service/hosts/bindings.ts';
 import type { FeedMessage } from '../../service/hosts/feed/message.ts';
 import type { LocalVm } from '../../service/hosts/local-vm.ts';
@@ -37,7 +36,7 @@ export function viewHost(host: HostStatus): Host {
 
 export function viewBinding(
   { networks, realms, problems }: ResolvedBinding,
-  resolversOf: (network: Network) => string[],
+  resolversOf: (network: ResolvedBinding['networks'][number]) => string[],
 ): {
   networks: ServedNetwork[];
   problems: string[];

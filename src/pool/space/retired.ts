@@ -1,11 +1,5 @@
 import type { Allocation } from '../allocation.ts';
-
-/** An address that a network no longer announces to guests, such as its former gateway. Older guests may still send to it. */
-export interface Retired {
-  readonly ip: string;
-  /** The time of the change; milliseconds since 1970. */
-  readonly at: number;
-}
+import type { Retired } from '../network-settings.ts';
 
 /** The allocations of the network in the order of their addresses, from an offset on. */
 type AllocationsFrom = (offset?: bigint) => Iterable<Allocation>;

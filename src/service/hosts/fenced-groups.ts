@@ -1,4 +1,3 @@
-import type { FencedGroup } from '../../api/schemas/fenced-groups.ts';
 import { invalid, PoolError } from '../../errors.ts';
 import { guestIdOf } from '../../pool/link.ts';
 import { foldVm, isUuid } from '../../pool/uuid.ts';
@@ -8,6 +7,12 @@ import type { Transactions } from '../core/transactions.ts';
 import type { VmFinder } from '../vms/vm.ts';
 import { requireHost } from './access.ts';
 import type { IdentityOptions } from './identity.ts';
+
+interface FencedGroup {
+  readonly name: string;
+  readonly hosts: string[];
+  readonly vms: string[];
+}
 
 type FencedGroupsOptions = IdentityOptions & { readonly finder: VmFinder; readonly transactions: Transactions };
 

@@ -1,5 +1,4 @@
 // The peers of a host are the nodes of its Proxmox cluster, which can start its VMs from shared files. See docs/concepts/failover.md.
-import type { PeerStates } from '../../api/schemas/hosts.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
@@ -7,6 +6,8 @@ import type { HostTable } from '../../system/hosts/table.ts';
 import { decideAddedHold } from '../holds/added-hold.ts';
 import { heldAt } from '../holds/held-addresses.ts';
 import { isGuardable } from '../holds/serving-hosts.ts';
+
+type PeerStates = Record<string, 'active' | 'inactive' | 'dead'>;
 
 /** Undefined if the host reports no peers. */
 export function peerStatesOf(hosts: HostTable, name: string): PeerStates | undefined {
