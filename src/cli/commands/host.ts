@@ -1,5 +1,6 @@
 import { describeHold } from '../../api/hold-words.ts';
 import type { Host } from '../../client/client.ts';
+import { shellWord } from '../../shell-quote.ts';
 import type { Command, Context } from '../command.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
@@ -65,6 +66,10 @@ const get: Command = {
   run: async (context) => {
     const host = await (await context.client()).hosts.get(context.input.operand ?? '');
     await show(context, host, `Host ${host.name}`);
+    if (host.status === 'offline' && context.out.isTable)
+      context.out.note(
+        `Start the agent on that host. If the host and its guests are off for good, run: ippool host declare-dead ${shellWord(host.name)}`,
+      );
     return 0;
   },
 };
