@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { sized } from '../../support/size.ts';
+import { summaryOf } from './refusals/summary.ts';
 import { STEPS } from './steps/mix.ts';
 import { assertSeedsPass } from './suite.ts';
 
 const SEEDS = sized(100, 1000);
 
-it(`keeps the rule in ${SEEDS} seeds of the simulation of agents, in which every kind of step succeeds`, async () => {
+it(`keeps the rule in ${SEEDS} seeds of the simulation of agents, in which every kind of step succeeds`, async (t) => {
   const counts = await assertSeedsPass(1, SEEDS);
+  for (const line of summaryOf(counts)) t.diagnostic(line);
   assert.ok(counts.has('link: made') && counts.has('link: ended'));
   assert.ok(counts.has('evacuate: moved'));
   assert.ok(counts.has('exception: ended'));

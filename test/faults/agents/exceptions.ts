@@ -3,7 +3,7 @@
  * the addresses that it affects. An excuse ends when its cause does.
  *
  * Never generated:
- *   - Floating addresses, the hook's `force`, a wrong `declare-dead`, and Proxmox.
+ *   - Floating addresses, a wrong `declare-dead`, and Proxmox.
  *   - A memory image that the agent cannot know: a save file other than the latest, one that is restored on another host or after its
  *     domain has run again, and the snapshots of a running domain whose definition vanishes.
  *   - The restore of a backup that is older than the first registration of a host.
@@ -11,6 +11,8 @@
  * Excused:
  *   - `force` in the API, which moves a VM to another host. That VM may run twice if a guest of it is running, or if it starts on a host
  *     that has not learned of the move. Until its next start, a restore may undo such a move.
+ *   - `ippool force`. The VM may run twice in the same way. Its guest may share an address that it had in its saved memory, or that it
+ *     leases from another host, but none that its own host gives it.
  *   - A restore that coincides with a lost cache: the addresses that the host's guests, images, and dnsmasq have.
  *   - A clone that loses its cache, or is made of a host that has lost it: the addresses in the files of its dnsmasq, which it cannot replace.
  *   - A restore that coincides with an unreachable service: a VM that starts on the cut-off host may run twice, and a hold that has
@@ -24,7 +26,7 @@
  *   - The source of a migration loses power between the switchover and the end of its hook `release`, and has not learned of the
  *     migration from the service: that VM may run twice.
  */
-import { hasExposedImage, isAstray, isExposed, isTraced } from './exposure.ts';
+import { hasExposedImage, isAstray, isExposed, isKeptFor, isTraced } from './exposure.ts';
 import type { Guest } from './guest.ts';
 import type { Machine } from './host/machine.ts';
 import type { Domain, Image } from './libvirt/domain.ts';
@@ -52,6 +54,8 @@ export class Exceptions {
   readonly #forgetful = new Set<Machine>();
   /** The guests of which a restore and a lost cache have left no trace. They can lease any address of their VM from another host. */
   readonly #untraced = new Set<Guest>();
+  /** The guests that were started by force, until the pool keeps their addresses for them. */
+  readonly #forcedGuests = new Set<Guest>();
   /** The save files that an agent has in its cache. */
   readonly #knownFiles = new Set<Image>();
   /** When each machine was last unable to report its NICs; milliseconds. */
@@ -92,6 +96,18 @@ export class Exceptions {
     this.#reassigned.add(vm);
     const isBusy = ({ domain }: Spot) => domain.vm === vm && (domain.qemu !== undefined || domain.jobs > 0);
     if (this.#site.spots.some(isBusy)) this.#excuseTwins(vm, 'force');
+  }
+
+  /** Call it before and after the hooks. */
+  startsByForce(spot: Spot): void {
+    const { vm, qemu } = spot.domain;
+    this.movedByForce(vm);
+    if (!qemu?.guest) return;
+    this.#forcedGuests.add(qemu.guest);
+    this.#excuse(
+      qemu.guest.addresses.filter((ip) => !isKeptFor(this.#site, spot, ip)),
+      'force',
+    );
   }
 
   /** Call it before the log is replaced. */
@@ -179,6 +195,7 @@ export class Exceptions {
     this.#endExcuses();
     this.#noteSilentMachines();
     this.#excuseUnknownLeases();
+    this.#excuseForcedLeases();
     for (const { guest } of this.#site.guests)
       if (this.#untraced.has(guest)) this.#excuse(guest.addresses, 'restore and lost cache');
     for (const machine of this.#forgetful) {
@@ -204,6 +221,15 @@ export class Exceptions {
     excused.delete(subject);
     this.#site.stage.note('step', `the exception for ${name} ends`);
     this.#site.stage.count('exception: ended');
+  }
+
+  #excuseForcedLeases(): void {
+    for (const spot of this.#site.guests.filter(({ guest }) => this.#forcedGuests.has(guest))) {
+      if (isTraced(this.#site, spot)) this.#forcedGuests.delete(spot.guest);
+      for (const lease of spot.guest.leases.values())
+        if (lease && lease.server !== spot.machine && !isKeptFor(this.#site, spot, lease.ip))
+          this.#excuse([lease.ip], 'force');
+    }
   }
 
   #excuseUnknownLeases(): void {

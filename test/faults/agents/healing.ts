@@ -1,14 +1,13 @@
 // The end of a seed: the faults stop, the operator applies the remedies that ippool names, and everything must come right.
 import { describe } from './checks.ts';
 import { entryAt } from './guest.ts';
-import { runHook } from './host/hook.ts';
 import type { Machine } from './host/machine.ts';
 import * as lifecycle from './libvirt/lifecycle.ts';
-import { enteredIdOf, type Vm } from './profile.ts';
+import type { Vm } from './profile.ts';
+import { attendToHosts, follow, isStranded } from './remedies.ts';
 import type { Site, Spot } from './site.ts';
-import { call, nicsOf } from './steps/operator.ts';
 import { type Action, perform } from './steps/step.ts';
-import { virsh } from './steps/users.ts';
+import { launch, virsh } from './steps/users.ts';
 
 /** Enough for a feed to time out, and for two full passes over the domains; milliseconds. */
 const LIMIT_MS = 200_000;
@@ -23,10 +22,10 @@ export async function heal(site: Site): Promise<void> {
   await repair(site);
   await settle(site);
   await startFromCache(site);
-  await clear(site);
+  await startAll(site);
+  await shutDown(site);
   await settle(site);
-  for (const vm of site.profile.vms) await startAnywhere(site, vm);
-  await settle(site);
+  await startAll(site);
   await startFromCache(site);
   await reconnect(site);
 }
@@ -52,12 +51,6 @@ async function repair(site: Site): Promise<void> {
   }
   await stage.until(() => spots.every(({ domain }) => domain.jobs === 0), LIMIT_MS);
   for (const { guest } of site.guests) guest.isPaused = false;
-  for (const { host } of machines.filter(({ isGone, isClone }) => isGone && !isClone))
-    await act(
-      site,
-      'remedy declare-dead',
-      call(host, () => site.admin.hosts.declareDead(host, { force: true })),
-    );
   // Of the guests of one VM, only that on the host which the pool names goes on.
   for (const spot of site.guests) {
     const { vm } = spot.domain;
@@ -73,7 +66,9 @@ async function settle(site: Site): Promise<void> {
     if (await stage.until(() => flawOf(site) === undefined, PATIENCE_MS)) return;
     const flaw = flawOf(site);
     if (flaw && stage.time.now > end) stage.fail(...flaw);
-    await applyRemedies(site);
+    await attendToHosts(site);
+    // Their former hosts can forget them only after they have moved.
+    for (const vm of site.profile.vms) if (isStranded(site, vm)) await start(site, vm);
   }
 }
 
@@ -167,59 +162,6 @@ function hasLearned({ guests }: Site, { host, run }: Machine, vmId: string, ip: 
   );
 }
 
-async function applyRemedies(site: Site): Promise<void> {
-  const { admin } = site;
-  for (const machine of living(site)) {
-    const { host, run } = machine;
-    const shown = await admin.hosts.get(host);
-    if (run?.agent?.status().problems.some((problem) => problem.includes('host replace')))
-      await act(
-        site,
-        'remedy host replace',
-        call(host, () => admin.hosts.replace(host, { force: true }), 'invalid_request'),
-      );
-    for (const { vm_id, remedy } of shown.missing_vms ?? []) {
-      if (machine.libvirt.domains.get(vm_id)?.file) continue;
-      if (remedy.includes(' forget ')) await forget(site, machine, vm_id);
-      else await deleteVm(site, vm_id);
-    }
-    for (const problem of shown.problems) await endDispute(site, machine, problem);
-  }
-}
-
-/** Follows the advice about an address that the pool does not accept from a host after a restore. */
-async function endDispute(site: Site, machine: Machine, problem: string): Promise<unknown> {
-  const { admin, service, spots } = site;
-  const { grants, holds } = service.ledger;
-  const [, id, ip = ''] = /VM ([\w-]+)(?: has|:) (10\.\S+) /.exec(problem) ?? [];
-  if (id === undefined) return;
-  const [, moved, host = ''] = /ippool vm move (\S+) --to (\S+) --force/.exec(problem) ?? [];
-  if (moved !== undefined)
-    return act(
-      site,
-      'remedy vm move',
-      call(site.nameOf(moved), () => admin.vms.move(moved, { host, force: true })),
-    );
-  const guest = site.guests.find((each) => each.machine === machine && each.domain.vm.uuid === id);
-  if (guest && problem.endsWith(`stop it on ${machine.host}`))
-    return act(site, 'remedy stop', virsh(guest, lifecycle.stop));
-  const held = holds.find((hold) => hold.ip === ip && hold.vmId !== id);
-  if (held)
-    return Promise.all(spots.filter(({ domain }) => domain.vm.uuid === held.vmId).map((spot) => clearSpot(site, spot)));
-  // The backup has another owner for the address, or another address for the NIC.
-  const [, other = ''] = /(?:: release |already used by \S+ \()(10[\d.]+)/.exec(problem) ?? [];
-  const sameMac = [...grants.values()].find(({ mac }) => problem.includes(`ippool search ${mac}`));
-  return deleteVm(site, (sameMac ?? grants.get(other) ?? grants.get(ip))?.vmId ?? id);
-}
-
-function deleteVm(site: Site, id: string): Promise<string> {
-  return act(
-    site,
-    'remedy vm delete',
-    call(site.nameOf(id), () => site.admin.vms.delete(id)),
-  );
-}
-
 /** Restarts the VMs that run where the pool has them, while the service is down. */
 async function startFromCache(site: Site): Promise<void> {
   const { stage, service } = site;
@@ -242,74 +184,50 @@ async function startFromCache(site: Site): Promise<void> {
   await service.start();
 }
 
-/** Stops all guests, deletes all images, and frees replaced addresses and those of outsiders. */
-async function clear(site: Site): Promise<void> {
-  const { service, admin } = site;
-  await Promise.all(site.spots.map((spot) => clearSpot(site, spot)));
-  for (const { name } of site.profile.networks)
-    for (const { id, range, reason } of await admin.networks.reservations(name))
-      if (reason.startsWith('Former address'))
-        await act(
-          site,
-          'remove a reservation',
-          call(range, () => admin.networks.unreserve(name, id)),
-        );
-  const outsiders = [...service.ledger.grants.values()]
-    .map(({ vmId }) => vmId)
-    .filter((id) => id.startsWith('outsider'));
-  for (const id of new Set(outsiders))
-    await act(
-      site,
-      'release',
-      call(id, () => admin.vms.delete(id)),
-    );
+/** The users stop their guests and discard their images, after which no hold has a reason left. */
+async function shutDown(site: Site): Promise<void> {
+  const end = async (spot: Spot) => {
+    const { domain } = spot;
+    if (domain.qemu) await act(site, 'stop', virsh(spot, lifecycle.stop));
+    if (domain.images.length > 0) site.stage.note('step', `the images of ${describe(spot)} are deleted`);
+    Object.assign(domain, { managed: undefined, file: undefined, snapshots: [] });
+  };
+  await Promise.all(site.spots.filter(({ machine }) => !machine.isGone).map(end));
 }
 
-async function clearSpot(site: Site, spot: Spot): Promise<void> {
+async function startAll(site: Site): Promise<void> {
+  for (const vm of site.profile.vms) await start(site, vm);
+  await settle(site);
+}
+
+/** Starts a VM unless it runs, and follows the advice of each refusal. */
+async function start(site: Site, vm: Vm): Promise<void> {
+  if (site.stage.failure || site.guests.some(({ guest }) => guest.vm === vm)) return;
+  const spot = placeOf(site, vm);
   const { machine, domain } = spot;
-  if (machine.isGone) return;
-  if (domain.qemu) await act(site, 'stop', virsh(spot, lifecycle.stop));
-  if (domain.images.length > 0) site.stage.note('step', `the images of ${describe(spot)} are deleted`);
-  Object.assign(domain, { managed: undefined, file: undefined, snapshots: [] });
-  // ippool assumes that a save file exists until its domain runs again or is deleted.
-  if (mayHaveFile(spot) && domain.persistent) await act(site, 'undefine', virsh(spot, lifecycle.undefine));
-  else if (mayHaveFile(spot)) await forget(site, machine, domain.vm.uuid);
-  domain.wasSaved = false;
-}
-
-/** On the host that the pool names, or on any if there is none. */
-async function startAnywhere(site: Site, vm: Vm): Promise<void> {
-  const { stage } = site;
+  if (!vm.isTransient && !domain.persistent) lifecycle.define(machine.libvirt.daemon!, domain, vm.nics);
   let outcome = '';
   const attempt = async () => {
-    const machine = homeOf(site, vm) ?? stage.random.pick(living(site));
-    const spot = { machine, domain: machine.libvirt.domainOf(vm) };
-    if (!vm.isTransient && !spot.domain.persistent) lifecycle.define(machine.libvirt.daemon!, spot.domain, vm.nics);
-    outcome = await act(site, 'start', virsh(spot, lifecycle.start));
-    // The definition on this host has none of the MACs that the VM has in the pool.
-    if (outcome.includes(`assign the VM to ${machine.host}`))
-      await act(
-        site,
-        'remedy assign',
-        call(vm.name, () => site.admin.vms.set(vm.uuid, { nics: nicsOf(vm), host: machine.host, force: true })),
-      );
-    // The sheet names another host, or was imported after the domain had run under its UUID.
-    if (/if it is this domain, run|remove the second entry/.test(outcome)) await deleteVm(site, enteredIdOf(vm));
-    return outcome === 'done';
+    outcome = await act(site, 'start', launch(site, spot, lifecycle.start));
+    if (outcome !== 'done') await follow(site, machine, outcome);
+    return domain.qemu?.guest !== undefined;
   };
-  if (!stage.failure && !(await stage.until(attempt, 70_000, 5000)))
-    stage.fail('cannot start', `${vm.name}: ${outcome}`, vm.name);
+  if (!(await site.stage.until(attempt, 30_000, 5000)))
+    site.stage.fail('cannot start', `${vm.name}: ${outcome}`, vm.name);
+}
+
+/** A host that has the VM's definition, or else any; preferably the one that the pool names. */
+function placeOf(site: Site, vm: Vm): Spot {
+  const all = site.spots.filter(({ machine, domain }) => domain.vm === vm && !machine.isGone);
+  const defined = all.filter(({ domain }) => domain.persistent);
+  const spots = defined.length > 0 ? defined : all;
+  return spots.find(({ machine }) => machine === homeOf(site, vm)) ?? site.stage.random.pick(spots);
 }
 
 /** Nobody can tell that a save file has been deleted. It counts until the agent sees the domain run again, which a crash can prevent. */
 function mayHaveFile({ machine, domain }: Spot): boolean {
   const isRemembered = machine.cache.recordOf(domain.vm.uuid)?.images.some(({ kind }) => kind === 'file') ?? false;
   return domain.wasSaved || (domain.wasEverSaved && isRemembered);
-}
-
-function forget(site: Site, machine: Machine, uuid: string): Promise<string> {
-  const run = async () => ((await runHook(machine, 'forget', uuid)).isOk ? 'done' : 'refused');
-  return act(site, 'remedy forget', { text: `${site.nameOf(uuid)} on ${machine.name}`, run });
 }
 
 function homeOf(site: Site, { uuid }: Vm): Machine | undefined {
@@ -322,6 +240,5 @@ function living({ machines }: Site): Machine[] {
 }
 
 function act(site: Site, name: string, action: Action): Promise<string> {
-  if (name.startsWith('remedy ')) site.stage.count(name.replace(' ', ': '));
   return perform(site, 'step', `healing, ${name}`, action);
 }

@@ -10,6 +10,7 @@ export interface Start extends Spot {
   readonly nics: readonly Nic[];
   /** The memory from which the guest resumes. */
   readonly image: Image | undefined;
+  readonly isForced: boolean;
 }
 
 type Cause = (start: Start, site: Site, past: Past) => boolean;
@@ -24,10 +25,18 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
     contact.isCutOff(start.machine) && !past.isKnown(start, start.nics),
   'a host has not reported since a restore': (start, site, past) =>
     awaitsReport(site, past) && !past.isKnown(start, start.nics),
+  'a backup and a host disagree about its address': isDisputed,
   'saved memory has a lost address': hasOutdatedImage,
   'two VMs have its MAC': hasSecondEntry,
   'the network is full': isNetworkFull,
 };
+
+/** With only these causes, the service must give a forced start its addresses. */
+export const YIELDING_TO_FORCE: readonly string[] = [
+  'the VM runs on another host',
+  'the VM belongs to another host',
+  'saved memory has a lost address',
+];
 
 function runsElsewhere({ domain }: Start, { guests }: Site): boolean {
   return guests.some((other) => other.domain.vm === domain.vm && other.domain !== domain);
@@ -54,6 +63,12 @@ function awaitsReport({ machines, service, contact }: Site, { restoredAt }: Past
   return machines.some(
     (each) => !each.isClone && awaited.includes(each.host) && !contact.hasCaughtUp(each, restoredAt),
   );
+}
+
+/** A dispute blocks only the VMs that claim or own its address. */
+function isDisputed({ domain: { vm } }: Start, { service: { ledger } }: Site): boolean {
+  const isOwn = (id: string | undefined) => id === vm.uuid || id === enteredIdOf(vm);
+  return ledger.disputes.some(({ vmId, ip }) => isOwn(vmId) || isOwn(ledger.grants.get(ip)?.vmId));
 }
 
 /** Every snapshot counts, because a hook cannot tell a revert from another start. */

@@ -1,11 +1,12 @@
 import type { Stage } from '../stage.ts';
 import { FAULTS } from './faults.ts';
+import { FORCE } from './force.ts';
 import { GROW } from './growth.ts';
 import { OPERATOR } from './operator.ts';
 import type { Step } from './step.ts';
 import { START, USERS } from './users.ts';
 
-export const STEPS: readonly Step[] = [...USERS, ...OPERATOR, GROW, ...FAULTS];
+export const STEPS: readonly Step[] = [...USERS, FORCE, ...OPERATOR, GROW, ...FAULTS];
 
 /** Some faults need six or more steps of certain kinds with one VM. A theme gives those steps their weights, by name. */
 const THEMES: readonly Readonly<Record<string, number>>[] = [

@@ -23,7 +23,10 @@ export function launch(site: Site, spot: Spot, work: Work, remark = '', image = 
   const starting: Work = async (daemon, domain) => {
     site.exceptions.starts(spot);
     const nics = image?.guest.nics ?? domain.persistent ?? domain.vm.nics;
-    const outcome = await site.judge.watch({ ...spot, nics, image }, () => work(daemon, domain));
+    const isForced = site.stage.time.now < (spot.machine.permits.get(domain.vm.uuid) ?? 0);
+    if (isForced) site.exceptions.startsByForce(spot);
+    const outcome = await site.judge.watch({ ...spot, nics, image, isForced }, () => work(daemon, domain));
+    if (isForced) site.exceptions.startsByForce(spot);
     site.exceptions.starts(spot);
     return outcome;
   };
@@ -48,7 +51,7 @@ export function resume(site: Site, spot: Spot, image: Image): Action | undefined
 const where = (test: (domain: Domain, site: Site) => unknown) => (site: Site) =>
   site.spots.filter((spot) => isIdle(spot) && test(spot.domain, site));
 const runsSomewhere = ({ vm }: Domain, { spots }: Site) => spots.some(({ domain }) => domain.vm === vm && domain.qemu);
-const isStartable = ({ qemu, persistent, vm }: Domain) => !qemu && (persistent !== undefined || vm.isTransient);
+export const isStartable = ({ qemu, persistent, vm }: Domain) => !qemu && (persistent !== undefined || vm.isTransient);
 const running = where(({ qemu }) => qemu);
 const runningDefined = where(({ qemu, persistent }) => qemu && persistent);
 

@@ -1,0 +1,120 @@
+// What the operator does about a message of ippool. Each remedy must be named by the message, and none deletes a user's VM.
+import { ippool } from './cli.ts';
+import { runHook } from './host/hook.ts';
+import type { Machine } from './host/machine.ts';
+import * as lifecycle from './libvirt/lifecycle.ts';
+import type { Vm } from './profile.ts';
+import type { Site, Spot } from './site.ts';
+import { force } from './steps/force.ts';
+import { type Action, perform } from './steps/step.ts';
+import { virsh } from './steps/users.ts';
+
+interface Remedy {
+  readonly name: string;
+  /** The words that name it. */
+  readonly words: RegExp;
+  /** Undefined if the operator knows that the advice does not apply. @param groups those of `words` */
+  readonly act: (site: Site, machine: Machine, groups: string[]) => Action | undefined;
+}
+
+/** If a message names several, the operator takes the first that applies. */
+const REMEDIES: readonly Remedy[] = [
+  {
+    name: 'host declare-dead',
+    words: /ippool (host declare-dead \w+)/,
+    act: (site, { isGone }, [line]) => (isGone ? command(site, line!) : undefined),
+  },
+  {
+    name: 'host replace',
+    words: /ippool (host replace \w+)/,
+    act: (site, machine, [line]) => (site.contact.isStranger(machine) ? command(site, line!) : undefined),
+  },
+  {
+    name: 'vm move',
+    words: /ippool (vm move (\S+) --to \w+(?: --force)?)/,
+    act: moveHere,
+  },
+  {
+    name: 'release an outdated address',
+    words: /\b(release ((?:\d+\.){3}\d+))/,
+    act: (site, _, [line, ip]) => (isInUse(site, ip!) ? undefined : command(site, line!)),
+  },
+  { name: 'stop the guest', words: /VM ([\da-f-]{36})\b.*\bstop it on/, act: stop },
+  { name: 'restart the guest', words: /[Rr]estart VM ([\da-f-]{36})/, act: stop },
+  { name: 'forget a deleted domain', words: /ippool forget ([\da-f-]{36})/, act: forget },
+  {
+    name: 'force',
+    words: /ippool force ([\da-f-]{36})/,
+    act: (site, machine, [uuid]) => force(site, spotOf(machine, uuid!)),
+  },
+];
+
+/** Follows the advice of `ippool host show` for every host. */
+export async function attendToHosts(site: Site): Promise<void> {
+  for (const machine of site.machines.filter(({ isClone }) => !isClone)) {
+    const { text } = await ippool(site, `host show ${machine.host}`);
+    // The problems of a host that is gone are those of its last report.
+    for (const message of machine.isGone ? [text.trim().split('\n').at(-1)!] : text.split('\n'))
+      await follow(site, machine, message);
+  }
+}
+
+/** @param machine the one that the message is about */
+export async function follow(site: Site, machine: Machine, message: string): Promise<void> {
+  for (const { name, words, act } of REMEDIES) {
+    const groups = words.exec(message)?.slice(1);
+    const action = groups && act(site, machine, groups);
+    if (!action) continue;
+    site.stage.count(`remedy: ${name}`);
+    await perform(site, 'step', `healing, ${name}`, action);
+    return;
+  }
+}
+
+function command(site: Site, line: string): Action {
+  const run = async () => {
+    let result = await ippool(site, line);
+    if (!result.isOk && result.text.includes('--force')) result = await ippool(site, `${line} --force`);
+    return result.isOk ? 'done' : `refused: ${result.text.trim()}`;
+  };
+  return { text: `(ippool ${line})`, run };
+}
+
+function moveHere(site: Site, machine: Machine, [line, id]: string[]): Action | undefined {
+  const runsElsewhere = site.guests.some((each) => each.machine !== machine && each.domain.vm.uuid === id);
+  return runsElsewhere ? undefined : command(site, line!);
+}
+
+/** The healing starts every stopped VM later. */
+function stop(_: Site, machine: Machine, [uuid]: string[]): Action | undefined {
+  const spot = spotOf(machine, uuid!);
+  return spot.domain.qemu && virsh(spot, lifecycle.stop);
+}
+
+/** Whether the pool assigns a VM to a host that has lost its domain, while another host has the domain or its save file. */
+export function isStranded({ spots, service }: Site, vm: Vm): boolean {
+  const hosts = spots.flatMap(({ machine, domain }) =>
+    !machine.isGone && domain.vm === vm && (domain.isListed || domain.file) ? [machine.host] : [],
+  );
+  return (
+    hosts.length > 0 && service.ledger.grantsOf(vm.uuid).some(({ host }) => host !== undefined && !hosts.includes(host))
+  );
+}
+
+/** It must not release the addresses of a VM that its user still has. */
+function forget(site: Site, machine: Machine, [uuid]: string[]): Action | undefined {
+  const { vm, file } = spotOf(machine, uuid!).domain;
+  if (file || isStranded(site, vm)) return undefined;
+  const run = async () => ((await runHook(machine, 'forget', vm.uuid)).isOk ? 'done' : 'refused');
+  return { text: `${vm.name} on ${machine.name}`, run };
+}
+
+/** Whether the owner that the pool names is using an address. */
+function isInUse({ service, guests, outsiders }: Site, ip: string): boolean {
+  const owner = service.ledger.grants.get(ip)?.vmId;
+  return outsiders.has(ip) || guests.some(({ guest }) => guest.vm.uuid === owner && guest.addresses.includes(ip));
+}
+
+function spotOf(machine: Machine, uuid: string): Spot {
+  return { machine, domain: machine.libvirt.domains.get(uuid)! };
+}
