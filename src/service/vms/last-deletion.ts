@@ -4,6 +4,7 @@ import { isPoolEvent } from '../../pool/reducer.ts';
 import { foldVm, isUuid } from '../../pool/uuid.ts';
 import type { History, HistoryQuery } from '../../store/history.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import type { VmReference } from './vm.ts';
@@ -13,6 +14,7 @@ const SAME_DELETION_MS = 60_000;
 
 export interface DeletionSource {
   readonly history: Pick<History, 'search'>;
+  readonly hosts: HostTable;
   readonly visibility: Visibility;
 }
 
@@ -49,6 +51,23 @@ async function search(
     releases.set(`${release.network} ${release.ip}`, release);
   }
   return [...releases.values()];
+}
+
+/** Takes releases off the hosts that have been deleted since, as the deletion of a host does with the VMs that exist. */
+export async function withoutDeletedHosts(
+  { history, hosts }: DeletionSource,
+  releases: readonly IpReleased[],
+): Promise<readonly IpReleased[]> {
+  const oldest = releases.findLast(({ host }) => host !== undefined && !hosts.all.has(host));
+  if (!oldest) return releases;
+  // A host that never had an agent is not on the list either, and keeps its VMs.
+  const deleted = new Set<unknown>();
+  for await (const { event } of history.search({ types: ['host_removed'], since: oldest.at }))
+    if ('name' in event) deleted.add(event.name);
+  return releases.map((release) => {
+    const { host, ...rest } = release;
+    return host !== undefined && deleted.has(host) && !hosts.all.has(host) ? rest : release;
+  });
 }
 
 /** An address that an earlier request released was no longer part of the VM. A reconciliation may take one request for each network. */

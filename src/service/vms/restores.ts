@@ -17,7 +17,7 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import { affectedOf } from './changes.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
-import { type DeletionSource, findLastDeletion, isSameDeletion } from './last-deletion.ts';
+import { type DeletionSource, findLastDeletion, isSameDeletion, withoutDeletedHosts } from './last-deletion.ts';
 import { decideReallocation } from './reallocation.ts';
 import type { Realms } from './realms.ts';
 import type { Vm, VmFinder, VmReference } from './vm.ts';
@@ -79,7 +79,7 @@ export class VmRestores {
     // The history must show that the VM has expired, or an earlier deletion would pass for its last one.
     for (const network of new Set(finder.visible(scope, reference).map((each) => each.network)))
       await transactions.settle(network);
-    const releases = await findLastDeletion(this.#options, scope, reference);
+    const releases = await withoutDeletedHosts(this.#options, await findLastDeletion(this.#options, scope, reference));
     const result = await commitOnLatest(
       transactions,
       scope,

@@ -135,6 +135,20 @@ describe('the deletion of a dead host', () => {
     });
   }
 
+  for (const [host, restoredOn] of [
+    ['hv1', null],
+    ['no-agent', 'no-agent'],
+  ] as const) {
+    it(`lets a deleted VM of ${host} be restored on ${restoredOn ?? 'no host'}`, async (t) => {
+      const { admin } = await start(t, [{ ...ROW, host }]);
+      await admin.vms.delete('web1');
+      await admin.hosts.declareDead('hv1', { force: true });
+      await admin.hosts.remove('hv1');
+      await admin.vms.restore('web1');
+      assert.equal((await admin.vms.get('web1')).host, restoredOn);
+    });
+  }
+
   it('leaves a VM that was migrating away to its target', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
     await hv1.start();
