@@ -11,6 +11,13 @@ export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): Kep
   return hosts.all.get(host)?.report.kept?.find((each) => each.id === id)?.by;
 }
 
+/** Whether a host has yet to say what keeps one of a VM's holds. */
+export function hasUnansweredHold(hosts: HostTable, host: string, vmId: string, networks: readonly Network[]): boolean {
+  return networks
+    .flatMap((network) => heldOfVm(vmId, network))
+    .some((held) => held.hosts.includes(host) && (keptBy(hosts, host, held) ?? 'unchecked') === 'unchecked');
+}
+
 /** The hosts of a hold on which its guest may be running: all except those that keep it only for an image or a missing domain. */
 export function possiblyRunningOn(hosts: HostTable, held: HeldAddress): string[] {
   return held.hosts.filter((host) => {

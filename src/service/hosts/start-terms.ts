@@ -8,7 +8,7 @@ import { placedOn } from '../holds/serving-hosts.ts';
 import { placementOf } from '../vms/placement.ts';
 import { type Domain, networksOfNics } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
-import { formerHostsOf } from './holds.ts';
+import { formerHostsOf, hasUnansweredHold } from './holds.ts';
 import type { LocalDeclarationOptions, Situation, Terms } from './situation.ts';
 
 export function termsOfStart(options: LocalDeclarationOptions, scope: Scope, situation: Situation): Terms {
@@ -87,7 +87,14 @@ function refuseSecondStart(hosts: HostTable, situation: Situation): void {
   );
   if (host === undefined) return;
   const text = `${request.vmId} may be running on host ${host}: wait until its agent has reported, or set force if the VM does not run there`;
-  throw new PoolError('host_mismatch', text, { field: 'host', vm_id: request.vmId, host });
+  // An agent answers a hold within seconds, and `awaited` makes the start wait for that.
+  const isAwaited = hasUnansweredHold(hosts, host, request.vmId, networksOfNics(situation.nics));
+  throw new PoolError('host_mismatch', text, {
+    field: 'host',
+    vm_id: request.vmId,
+    host,
+    ...(isAwaited && { awaited: [host] }),
+  });
 }
 
 /**

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import type { ApiError } from '../../../src/client/client.ts';
 import { macOf, startSite } from './site.ts';
 
 /** vm1 has started on hv1, whose agent is silent from then on. */
@@ -23,6 +24,15 @@ describe('a VM that was deleted while it may be running', () => {
     await hv1.confirm(1);
     assert.equal((await hv2.get(1)).vm.host, 'hv2');
     assert.equal((await hv2.declare(1)).dhcp.length, 1);
+  });
+
+  it('makes a start on another host wait only until its own host has answered', async (t) => {
+    const { admin, hv1, hv2 } = await startRunning(t);
+    const awaited = () => hv2.declare(1).catch(({ details }: ApiError) => details.awaited);
+    await admin.vms.delete('vm1');
+    assert.deepEqual(await awaited(), ['hv1']);
+    await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'running' as const })) });
+    assert.equal(await awaited(), undefined);
   });
 
   it("gets no address from another host's token", async (t) => {
