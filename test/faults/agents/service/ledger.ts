@@ -81,6 +81,11 @@ export class Ledger {
     );
   }
 
+  /** The hosts on the list, dead or alive. */
+  get hosts(): string[] {
+    return [...this.#states.hosts.all.keys()].sort();
+  }
+
   /** Whether a host was declared dead. Only a dead host can be deleted from the list. */
   isDead(host: string): boolean {
     const known = this.#states.hosts.all.get(host);

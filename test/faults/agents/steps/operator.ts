@@ -43,12 +43,12 @@ function readdress(vm: Vm, { stage, service, admin, profile, homes }: Site): Act
     await admin.vms.delete(vm.uuid);
     await stage.wait(stage.between(1, 1500));
     homes.delete(vm);
-    await admin.vms.set(vm.uuid, { nics, ...(host !== undefined && { host }) });
+    await admin.vms.set(vm.uuid, { nics, ...(host !== undefined && service.ledger.hosts.includes(host) && { host }) });
   });
 }
 
-function move(vm: Vm, { stage, admin, profile, exceptions, homes }: Site): Action {
-  const host = stage.random.pick(profile.hosts);
+function move(vm: Vm, { stage, admin, service, exceptions, homes }: Site): Action {
+  const host = stage.random.pick(service.ledger.hosts);
   return call(`${vm.name} to ${host}`, () => {
     exceptions.movedByForce(vm);
     homes.delete(vm);
@@ -120,7 +120,7 @@ export const OPERATOR: readonly Step[] = [
     3,
     ({ profile }) => profile.vms,
     (vm, site) => {
-      const host = site.stage.any([undefined, undefined, ...site.profile.hosts]);
+      const host = site.stage.any([undefined, undefined, ...site.service.ledger.hosts]);
       return call(`${vm.name} on ${host ?? 'no host'}`, () => site.enter(vm, host));
     },
   ),
