@@ -14,6 +14,8 @@ export class Contact {
   /** When each machine was last unable to report. */
   readonly #silentAt = new Map<Machine, number>();
   readonly #caughtUpAt = new Map<Machine, number>();
+  /** The hardware that an operator has accepted on each machine, until the service accepts it too. */
+  readonly #vouched = new Map<Machine, readonly string[]>();
 
   constructor(site: Site) {
     this.#site = site;
@@ -28,6 +30,20 @@ export class Contact {
     return this.#site.service.ledger.marksOf(host)?.some((mark) => !marks.includes(mark)) ?? false;
   }
 
+  /** Call it after `ippool force --new-hardware`. */
+  vouchFor(machine: Machine): void {
+    this.#vouched.set(machine, machine.marks);
+  }
+
+  isVouchedFor(machine: Machine): boolean {
+    return this.#vouched.get(machine) === machine.marks;
+  }
+
+  /** Whether the agent may have to decide a start without the service. */
+  isOnItsOwn(machine: Machine): boolean {
+    return this.isCutOff(machine) || (this.isStranger(machine) && this.isVouchedFor(machine));
+  }
+
   /** Whether the agent and the service have had time to tell each other everything that happened up to a moment. */
   hasCaughtUp(machine: Machine, moment: number): boolean {
     return (this.#caughtUpAt.get(machine) ?? -Infinity) >= moment + CATCH_UP_MS;
@@ -37,6 +53,7 @@ export class Contact {
     const { now } = this.#site.stage.time;
     for (const machine of this.#site.machines) {
       const { link, libvirt, run } = machine;
+      if (!this.isStranger(machine)) this.#vouched.delete(machine);
       if (!link.isWorking) this.#cutOffAt.set(machine, now);
       else if (!link.isBusy || now > (this.#cutOffAt.get(machine) ?? 0) + 2 * TIMEOUT_MS)
         this.#cutOffAt.delete(machine);

@@ -114,6 +114,7 @@ export class Exceptions {
   restores(): void {
     const { service, machines, spots } = this.#site;
     this.#mayHaveLostHolds = true;
+    for (const vm of this.#reassigned) this.movedByForce(vm);
     for (const { ip, vmId, hosts } of service.ledger.holds) {
       const knows = ({ cache }: Machine) => JSON.stringify(cache.recordOf(vmId) ?? {}).includes(`"${ip}"`);
       const holders = machines.filter(({ name }) => hosts.includes(name));
@@ -152,11 +153,11 @@ export class Exceptions {
 
   /** Call it before and after the hooks of a start. */
   starts({ machine, domain }: Spot): void {
-    if (machine.link.isWorking && domain.qemu?.guest) this.#reassigned.delete(domain.vm);
     const { contact } = this.#site;
+    if (!contact.isOnItsOwn(machine) && domain.qemu?.guest) this.#reassigned.delete(domain.vm);
     const hasMissed = (moment: number | undefined) => moment !== undefined && !contact.hasCaughtUp(machine, moment);
     if (hasMissed(this.#departed.get(domain))) this.#excuseTwins(domain.vm, 'power loss after a switchover');
-    if (machine.link.isWorking) return;
+    if (!contact.isOnItsOwn(machine)) return;
     if (hasMissed(this.#forced.get(domain.vm))) this.#excuseTwins(domain.vm, 'force');
     if (this.#site.service.ledger.awaited.includes(machine.host))
       this.#excuseTwins(domain.vm, 'restore and unreachable service');

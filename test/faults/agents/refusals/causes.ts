@@ -19,14 +19,15 @@ type Cause = (start: Start, site: Site, past: Past) => boolean;
 export const CAUSES: Readonly<Record<string, Cause>> = {
   'the VM runs on another host': runsElsewhere,
   'the agent is down': ({ machine }) => !machine.run?.routes,
-  'the machine may be a clone': ({ machine }, { contact }) => contact.isStranger(machine),
+  'the machine may be a clone': ({ machine }, { contact }) =>
+    contact.isStranger(machine) && !contact.isVouchedFor(machine),
   'the VM belongs to another host': belongsElsewhere,
-  'the service is needed and unreachable': (start, { contact }, past) =>
-    contact.isCutOff(start.machine) && !past.isKnown(start, start.nics),
+  'the service is needed and unavailable': (start, { contact }, past) =>
+    contact.isOnItsOwn(start.machine) && !past.isKnown(start, start.nics),
   'a host has not reported since a restore': (start, site, past) =>
     awaitsReport(site, past) && !past.isKnown(start, start.nics),
   'a backup and a host disagree about its address': isDisputed,
-  'saved memory has a lost address': hasOutdatedImage,
+  'saved memory may have a lost address': hasOutdatedImage,
   'two VMs have its MAC': hasSecondEntry,
   'the network is full': isNetworkFull,
 };
@@ -35,7 +36,7 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
 export const YIELDING_TO_FORCE: readonly string[] = [
   'the VM runs on another host',
   'the VM belongs to another host',
-  'saved memory has a lost address',
+  'saved memory may have a lost address',
 ];
 
 function runsElsewhere({ domain }: Start, { guests }: Site): boolean {
@@ -72,7 +73,8 @@ function isDisputed({ domain: { vm } }: Start, { service: { ledger } }: Site): b
 }
 
 /** Every snapshot counts, because a hook cannot tell a revert from another start. */
-function hasOutdatedImage(start: Start, site: Site): boolean {
+function hasOutdatedImage(start: Start, site: Site, past: Past): boolean {
+  if (start.image && past.ranUnserved(start)) return true;
   const images = [start.image ?? [], start.domain.snapshots].flat();
   return images.some(({ guest }) => guest.addresses.some((ip) => !isKeptFor(site, start, ip)));
 }

@@ -56,7 +56,7 @@ export class Judge {
     const site = this.#site;
     this.#past.update();
     for (const [start, evidence] of this.#starts) {
-      evidence.lackedService ||= site.contact.isCutOff(start.machine) || site.service.ledger.awaited.length > 0;
+      evidence.lackedService ||= site.contact.isOnItsOwn(start.machine) || site.service.ledger.awaited.length > 0;
       evidence.wasServed ||= start.nics.every((nic) => entryAt(start.machine, nic));
       for (const [cause, holds] of Object.entries(CAUSES))
         if (holds(start, site, this.#past)) evidence.causes.add(cause);

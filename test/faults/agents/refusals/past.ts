@@ -1,3 +1,4 @@
+import { entryAt } from '../guest.ts';
 import type { Cache } from '../host/cache.ts';
 import type { Domain } from '../libvirt/domain.ts';
 import { enteredIdOf, type Nic, type Vm } from '../profile.ts';
@@ -17,6 +18,7 @@ export class Past {
   /** For each VM, the hosts that have had it since it last started through the service, each with the last moment. */
   readonly #hosts = new Map<Vm, Map<string, number>>();
   readonly #admissions = new Map<Domain, Admission>();
+  readonly #unserved = new Set<Domain>();
   #ledger: Ledger;
 
   constructor(site: Site) {
@@ -32,6 +34,11 @@ export class Past {
   /** Whether a host knows, without the service, that a VM ran there last and which addresses these NICs have. */
   isKnown({ domain }: Spot, nics: readonly Nic[]): boolean {
     return nics.every((nic) => this.#admissions.get(domain)?.addresses.has(nic));
+  }
+
+  /** Whether the last guest of a domain had a NIC that its host did not serve, and so may have taken any address. */
+  ranUnserved({ domain }: Spot): boolean {
+    return this.#unserved.has(domain);
   }
 
   /** Call it after a start during which the service could decide. */
@@ -50,6 +57,7 @@ export class Past {
     if (this.#ledger !== service.ledger) [this.#ledger, this.restoredAt] = [service.ledger, stage.time.now];
     for (const spot of spots) {
       this.#noteHost(spot);
+      this.#noteUnserved(spot);
       this.#reviewAdmission(spot);
     }
   }
@@ -58,6 +66,12 @@ export class Past {
     const grants = [vm.uuid, enteredIdOf(vm)].flatMap((id) => this.#ledger.grantsOf(id));
     if (!qemu && !grants.some((grant) => grant.host === host || grant.migratingTo === host)) return;
     this.#hosts.set(vm, (this.#hosts.get(vm) ?? new Map<string, number>()).set(host, this.#site.stage.time.now));
+  }
+
+  #noteUnserved({ machine, domain }: Spot): void {
+    const nics = domain.qemu?.guest?.nics;
+    if (nics?.every((nic) => entryAt(machine, nic))) this.#unserved.delete(domain);
+    else if (nics) this.#unserved.add(domain);
   }
 
   #reviewAdmission({ machine, domain }: Spot): void {

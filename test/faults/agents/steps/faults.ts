@@ -69,6 +69,7 @@ function replaceNetworkCard(machine: Machine, site: Site): Action {
     await site.stage.until(() => machine.run?.routes !== undefined, 45_000);
     if (!machine.isOn) return;
     const answer = await runNewHardware(machine);
+    if (answer.isOk) site.contact.vouchFor(machine);
     site.stage.note('step', `${machine.name}: ippool force --new-hardware: ${answer.text}`);
   };
   return {
