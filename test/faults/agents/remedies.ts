@@ -109,10 +109,11 @@ function forget(site: Site, machine: Machine, [uuid]: string[]): Action | undefi
   return { text: `${vm.name} on ${machine.name}`, run };
 }
 
-/** Whether the owner that the pool names is using an address. */
+/** Whether the NIC or the outsider that the pool names is using an address. */
 function isInUse({ service, guests, outsiders }: Site, ip: string): boolean {
-  const owner = service.ledger.grants.get(ip)?.vmId;
-  return outsiders.has(ip) || guests.some(({ guest }) => guest.vm.uuid === owner && guest.addresses.includes(ip));
+  const { mac } = service.ledger.grants.get(ip) ?? {};
+  const leases = guests.flatMap(({ guest }) => [...guest.leases]);
+  return outsiders.has(ip) || leases.some(([nic, lease]) => nic.mac === mac && lease?.ip === ip);
 }
 
 function spotOf(machine: Machine, uuid: string): Spot {

@@ -21,14 +21,14 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
   'the agent is down': ({ machine }) => !machine.run?.routes,
   'the machine may be a clone': ({ machine }, { contact }) =>
     contact.isStranger(machine) && !contact.isVouchedFor(machine),
-  'the VM belongs to another host': belongsElsewhere,
+  'the VM belongs to another host': (start, site, past) => belongsElsewhere(start.domain.vm.uuid, start, site, past),
   'the service is needed and unavailable': (start, { contact }, past) =>
     contact.isOnItsOwn(start.machine) && !past.isKnown(start, start.nics),
   'a host has not reported since a restore': (start, site, past) =>
     awaitsReport(site, past) && !past.isKnown(start, start.nics),
   'a backup and a host disagree about its address': isDisputed,
   'saved memory may have a lost address': hasOutdatedImage,
-  'two VMs have its MAC': hasSecondEntry,
+  'its MAC is entered for another VM or host': hasRivalEntry,
   'the network is full': isNetworkFull,
 };
 
@@ -44,12 +44,12 @@ function runsElsewhere({ domain }: Start, { guests }: Site): boolean {
 }
 
 /** The VM is assigned to another host that was not declared dead, or that host has had no chance to say that the VM has left. */
-function belongsElsewhere({ machine, domain: { vm } }: Start, site: Site, past: Past): boolean {
+function belongsElsewhere(id: string, { machine, domain: { vm } }: Start, site: Site, past: Past): boolean {
   const { machines, service, contact } = site;
   return machines.some((other) => {
     if (other.host === machine.host || other.isClone || service.ledger.isDead(other.host)) return false;
     const { grants, holds } = service.ledger;
-    const isOwn = ({ vmId }: { readonly vmId: string }) => vmId === vm.uuid || vmId === enteredIdOf(vm);
+    const isOwn = ({ vmId }: { readonly vmId: string }) => vmId === id;
     if ([...grants.values()].some((grant) => isOwn(grant) && [grant.host, grant.migratingTo].includes(other.host)))
       return true;
     const leftAt = past.lastOn(vm, other.host);
@@ -79,10 +79,12 @@ function hasOutdatedImage(start: Start, site: Site, past: Past): boolean {
   return images.some(({ guest }) => guest.addresses.some((ip) => !isKeptFor(site, start, ip)));
 }
 
-/** An operator has imported the VM under a second ID while it has addresses under its UUID. */
-function hasSecondEntry({ domain: { vm }, nics }: Start, { service: { ledger } }: Site): boolean {
-  const isEntered = ledger.grantsOf(enteredIdOf(vm)).some(({ mac }) => nics.some((nic) => nic.mac === mac));
-  return isEntered && ledger.grantsOf(vm.uuid).length > 0;
+/** The VM was imported although it has addresses under its UUID, or for another host, which serves it under the imported ID. */
+function hasRivalEntry(start: Start, site: Site, past: Past): boolean {
+  const { vm } = start.domain;
+  const { ledger } = site.service;
+  const isEntered = ledger.grantsOf(enteredIdOf(vm)).some(({ mac }) => start.nics.some((nic) => nic.mac === mac));
+  return isEntered && (ledger.grantsOf(vm.uuid).length > 0 || belongsElsewhere(enteredIdOf(vm), start, site, past));
 }
 
 function isNetworkFull({ nics }: Start, { service: { ledger }, profile }: Site): boolean {
