@@ -42,6 +42,7 @@ const REMEDIES: readonly Remedy[] = [
   { name: 'stop the guest', words: /VM ([\da-f-]{36})\b.*\bstop it on/, act: stop },
   { name: 'restart the guest', words: /[Rr]estart VM ([\da-f-]{36})/, act: stop },
   { name: 'forget a deleted domain', words: /ippool forget ([\da-f-]{36})/, act: forget },
+  { name: 'release a deleted domain', words: /ippool (vm delete ([\da-f-]{36}))/, act: releaseDeleted },
   {
     name: 'force',
     words: /ippool force ([\da-f-]{36})/,
@@ -92,13 +93,10 @@ function stop(_: Site, machine: Machine, [uuid]: string[]): Action | undefined {
 }
 
 /** Whether the pool assigns a VM to a host that has lost its domain, while another host has the domain or its save file. */
-export function isStranded({ spots, service }: Site, vm: Vm): boolean {
-  const hosts = spots.flatMap(({ machine, domain }) =>
-    !machine.isGone && domain.vm === vm && (domain.isListed || domain.file) ? [machine.host] : [],
-  );
-  return (
-    hosts.length > 0 && service.ledger.grantsOf(vm.uuid).some(({ host }) => host !== undefined && !hosts.includes(host))
-  );
+export function isStranded(site: Site, { uuid }: Vm): boolean {
+  const hosts = hostsWith(site, uuid);
+  const grants = site.service.ledger.grantsOf(uuid);
+  return hosts.length > 0 && grants.some(({ host }) => host !== undefined && !hosts.includes(host));
 }
 
 /** It must not release the addresses of a VM that its user still has. */
@@ -107,6 +105,18 @@ function forget(site: Site, machine: Machine, [uuid]: string[]): Action | undefi
   if (file || isStranded(site, vm)) return undefined;
   const run = async () => ((await runHook(machine, 'forget', vm.uuid)).isOk ? 'done' : 'refused');
   return { text: `${vm.name} on ${machine.name}`, run };
+}
+
+/** Only if no host has the domain any more, and no user has entered the VM. */
+function releaseDeleted(site: Site, _: Machine, [line, uuid]: string[]): Action | undefined {
+  return hostsWith(site, uuid!).length > 0 || site.service.ledger.isLinked(uuid!) ? undefined : command(site, line!);
+}
+
+/** The hosts that have a domain or its save file. */
+function hostsWith({ spots }: Site, uuid: string): string[] {
+  return spots
+    .filter(({ machine, domain }) => !machine.isGone && domain.vm.uuid === uuid && (domain.isListed || domain.file))
+    .map(({ machine }) => machine.host);
 }
 
 /** Whether the NIC or the outsider that the pool names is using an address. */

@@ -97,6 +97,11 @@ export class Ledger {
     return this.#states.hosts.all.get(host)?.report.machine;
   }
 
+  /** Whether a domain is linked to a VM that a user has entered. */
+  isLinked(uuid: string): boolean {
+    return [...this.#pool.networks].some((network) => network.linkedTo(uuid).length > 0);
+  }
+
   freeIn(name: string): number {
     return Number([...this.#pool.networks].find(({ settings }) => settings.name === name)!.available);
   }
