@@ -12,7 +12,7 @@ const NEW_HARDWARE =
 /** Every start that a hook asks for passes through here. A forced one always succeeds, and every refusal names the override. */
 export class StartGate {
   readonly #agent: Agent;
-  /** By VM ID. */
+  /** By {@link Terms.vm}. On Proxmox that is the VMID, because copies of a VM can share a UUID. */
   readonly #forced = new Expiring<true>(FORCE_MINUTES * 60_000);
 
   constructor(agent: Agent) {
@@ -22,6 +22,10 @@ export class StartGate {
   /** Lets the next start of a VM succeed. */
   force(id: string): void {
     this.#forced.set(id, true);
+  }
+
+  endForce(id: string): void {
+    this.#forced.delete(id);
   }
 
   isForced(id: string): boolean {
@@ -34,8 +38,8 @@ export class StartGate {
     terms: Terms,
     serve: (force: boolean) => Promise<Served | undefined>,
   ): Promise<Served | undefined> {
-    const force = terms.vm !== undefined && this.isForced(vm.id);
-    if (force) this.#forced.delete(vm.id);
+    const force = terms.vm !== undefined && this.isForced(terms.vm);
+    if (force) this.endForce(terms.vm);
     const judge = (error: unknown) => (force ? this.#override(vm, error) : this.#refuse(vm, terms, error));
     try {
       const served = await serve(force);
@@ -74,7 +78,7 @@ export function forceText(agent: Agent, id: string, name: string): string {
 /** Answers `ippool force --new-hardware`. */
 export async function acceptHardware(agent: Agent): Promise<string> {
   const { host } = agent.settings;
-  if (!agent.isOtherMachine) return `Nothing was changed: the agent already takes this machine for ${host}.\n`;
+  if (!agent.isOtherMachine) return `Nothing was changed: the agent already accepts this machine as host ${host}.\n`;
   await agent.acceptHardware();
   return (
     `The VMs that ${host} has on record can start on this machine.\n` +

@@ -135,6 +135,12 @@ export class HookCalls {
     this.#gate.force(uuid);
   }
 
+  /** Forces one call of a hook that keeps the permit itself. A call that has nothing to serve must not leave it to the next start. */
+  whileForced<T>(uuid: string, call: () => Promise<T>): Promise<T> {
+    this.#gate.force(uuid);
+    return call().finally(() => this.#gate.endForce(uuid));
+  }
+
   /** Call it for a `Defined` event. Before a `prepare`, that is the end of an offline migration. */
   defined(name: string): void {
     for (const migration of this.#migrations.values()) migration.isOffline ||= migration.name === name;

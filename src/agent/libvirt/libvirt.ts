@@ -102,8 +102,8 @@ export function connectLibvirt(
     ): Handler =>
     (xml, hookVersion, isForced) => {
       const domain = domainIn(xml, parse);
-      if (isForced) hooks.force(domain.uuid);
-      return call(domain, xml, hookVersion);
+      const run = () => call(domain, xml, hookVersion);
+      return isForced ? hooks.whileForced(domain.uuid, run) : run();
     };
 
   const routes: Routes = {

@@ -114,8 +114,8 @@ export class HookCalls {
     return this.#starting.get(uuid) !== undefined;
   }
 
-  force({ id }: Guest): void {
-    this.#gate.force(id);
+  force({ config }: Guest): void {
+    this.#gate.force(config.vmid);
   }
 
   /**
@@ -152,7 +152,7 @@ export class HookCalls {
     const agent = this.#agent;
     if (agent.get(guest.id)?.state === 'incoming') await agent.stopped(guest.id);
     try {
-      return await agent.start(guest, { takesOver: this.#gate.isForced(guest.id), ...options });
+      return await agent.start(guest, { takesOver: this.#gate.isForced(guest.config.vmid), ...options });
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 'host_mismatch') throw error;
       if (!isQuorate || !nodes.some((each) => hostOf(each, cluster, agent.settings) === error.details.host))

@@ -52,6 +52,15 @@ describe('a forced start without the service', () => {
     await assert.rejects(hv1.start(1), /ippool force/);
   });
 
+  it('happens once for a domain whose last NIC is in an unbound network', async (t) => {
+    const { hv2 } = await start(t);
+    await hv2.startAgent('unreachable');
+    await forceStart(hv2, 1);
+    await hv2.hook('port-created', portXml(uuidOf(1), 'vm1', macOf(9), 'other', 'virbr9'), true);
+    await hv2.destroy(1);
+    await assert.rejects(hv2.start(1), /ippool force/);
+  });
+
   it('gets no address that the host has given up, and the command warns', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.vms.delete(uuidOf(1));

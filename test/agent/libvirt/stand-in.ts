@@ -78,8 +78,8 @@ export class LibvirtHost {
   }
 
   /** Sends what the hook sends. @returns what it prints */
-  async hook(operation: string, input: string): Promise<string> {
-    return (this.#routes[`POST /libvirt/${operation}`] ?? assert.fail(operation))(input, 2);
+  async hook(operation: string, input: string, isForced = false): Promise<string> {
+    return (this.#routes[`POST /libvirt/${operation}`] ?? assert.fail(operation))(input, 2, isForced);
   }
 
   async status() {

@@ -298,6 +298,20 @@ describe('a Proxmox VM that has moved to another node', () => {
   });
 });
 
+describe('a Proxmox VM that is forced to start', () => {
+  it('does not share its permit with a copy that has its UUID', async (t) => {
+    const { host, root } = await (await start(t)).nodeOf('pve2');
+    for (const vmid of [100, 110]) root.define(vmid, configOf());
+    root.setMembers(['pve2', 'pve3']);
+    const hooks = new HookCalls(host.agent, root.files);
+    const cluster = await root.files.cluster();
+    const [forced, copy] = cluster.vms.map((config) => hooks.guestOf(config, cluster) ?? assert.fail());
+    hooks.force(forced);
+    await assert.rejects(hooks.preStart(copy, cluster), /belong to host pve1/);
+    assert.equal((await hooks.preStart(forced, cluster))?.vm.host, 'pve2');
+  });
+});
+
 describe('a Proxmox VM that was resumed during its backup, without a hook', () => {
   it('is reported if it runs beside its copy', async (t) => {
     const { pve1 } = await start(t);
