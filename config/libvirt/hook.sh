@@ -24,7 +24,7 @@ IPPOOL_HOOK_STATE=/var/lib/ippool-agent
 settings=${IPPOOL_HOOK_SETTINGS:-/etc/ippool/hook.conf}
 # `force` leaves a permit here, which needs neither the settings nor a writable disk. A hook with other settings has its own permits.
 permits=${IPPOOL_HOOK_SETTINGS:-/run/ippool}.force
-is_start='' forced='' is_agent_down='' status='' body=''
+is_start='' forced='' status='' body=''
 newline='
 '
 IFS=$newline
@@ -33,8 +33,9 @@ IFS=$newline
 fail() {
   if [ -n "$forced" ]; then
     printf 'ippool: Starting by force, despite this problem: %s\n' "$1" >&2
-    [ -z "$is_agent_down" ] || withdraw_temporary "$input"
-    note forced
+    withdraw_temporary "$input"
+    # The agent would apply the marker of an earlier stop to this guest.
+    note forced && rm -f "$IPPOOL_HOOK_STATE/stopped/$uuid"
     exit 0
   fi
   if [ -n "$is_start" ]; then read_uuid; else uuid=''; fi
@@ -50,10 +51,14 @@ end_permits() {
   rmdir "$permits"
 } 2>/dev/null
 
-# Sets $forced if the VM has a permit, which must then last until the start has ended.
+# read_permit OPERATION: sets $forced if the domain has a permit. A start takes several calls, so `prepare` only marks the permit as used.
 read_permit() {
+  read_uuid
   end_permits
-  [ ! -f "$permits/$1" ] || { forced=yes && touch "$permits/$1"; }
+  [ -f "$permits/$uuid" ] || return 0
+  forced=yes
+  # Both branches renew the permit, so that it cannot expire in the middle of a start.
+  if [ "$1" = prepare ]; then echo used >"$permits/$uuid"; else touch "$permits/$uuid"; fi
 }
 
 # note FOLDER: leaves an empty file named $uuid for the agent.
@@ -62,8 +67,8 @@ note() {
   [ -n "$uuid" ] && mkdir -p "$folder" && touch "$folder/$uuid" && sync "$folder" "$IPPOOL_HOOK_STATE"
 }
 
-# withdraw_temporary DEFINITION: takes the VM's floating and expiring addresses from dnsmasq, because they may have moved since the agent
-# stopped. Their entries have a lease of 2m. The agent lists its servers in dhcp-servers, and repairs their files when it starts.
+# withdraw_temporary DEFINITION: takes the VM's floating and expiring addresses from dnsmasq, because they may have moved to another VM.
+# Their entries have a lease of 2m. The agent lists its servers in dhcp-servers, and repairs their files once it works again.
 withdraw_temporary() {
   entries=$(printf '%s\n' "$1" | grep -oiE '([0-9a-f]{2}:){5}[0-9a-f]{2}' | sed 's/.*/^&,.*,2m$/')
   [ -n "$entries" ] && [ -f "$IPPOOL_HOOK_STATE/dhcp-servers" ] || return 0
@@ -135,10 +140,8 @@ require() {
       28) fail 'The agent did not answer within 60 seconds. See: journalctl -u ippool-agent' ;;
       127) fail 'curl is not installed. Install it: the hook needs it to reach the agent' ;;
     esac
-    if ! [ "$waited" -lt "$IPPOOL_HOOK_WAIT" ]; then
-      is_agent_down=yes
+    [ "$waited" -lt "$IPPOOL_HOOK_WAIT" ] ||
       fail "The agent is not running: nothing answers at $IPPOOL_HOOK_SOCKET. Start it with: systemctl start ippool-agent"
-    fi
     sleep 1
     waited=$((waited + 1))
   done
@@ -207,8 +210,10 @@ input=$(cat) || fail 'Cannot read the XML from libvirt. Check that cat is instal
 case $2 in
   prepare | restore | port-created)
     is_start=yes
-    [ ! -d "$permits" ] || { read_uuid && read_permit "$uuid"; }
+    [ ! -d "$permits" ] || read_permit "$2"
     ;;
+  # A start that fails ends here instead of in `started`.
+  release) [ -d "$permits" ] && read_uuid && [ -s "$permits/$uuid" ] && end_permits "$uuid" ;;
   started)
     read_uuid
     end_permits "$uuid"

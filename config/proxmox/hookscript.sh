@@ -18,7 +18,7 @@ settings=${IPPOOL_HOOK_SETTINGS:-/etc/ippool/hook.conf}
 vmid=${1:-} action=${2:-}
 # `force` leaves a permit here, which needs neither the settings nor a writable disk. A hook with other settings has its own permits.
 permits=${IPPOOL_HOOK_SETTINGS:-/run/ippool}.force
-starting='' forced='' is_agent_down='' status='' body=''
+starting='' forced='' status='' body=''
 newline='
 '
 IFS=$newline
@@ -34,7 +34,7 @@ fail() {
     printf 'ippool: Starting by force, despite this problem: %s\n' "$1" >&2
     options=$(options_of "$vmid")
     uuid=$(printf '%s\n' "$options" | sed -n 's/^smbios1:.*uuid=\([0-9a-fA-F-]*\).*/\1/p' | tr A-F a-f)
-    [ -z "$is_agent_down" ] || withdraw_temporary "$options"
+    withdraw_temporary "$options"
     note forced
     exit 0
   fi
@@ -57,10 +57,10 @@ end_permits() {
   rmdir "$permits"
 } 2>/dev/null
 
-# Sets $forced if the VM has a permit, which must then last until the start has ended.
-read_permit() {
+# Sets $forced if the VM has a permit, and ends that permit.
+use_permit() {
   end_permits
-  [ ! -f "$permits/$1" ] || { forced=yes && touch "$permits/$1"; }
+  [ ! -f "$permits/$1" ] || { forced=yes && end_permits "$1"; }
 }
 
 # note FOLDER: leaves an empty file named $uuid for the agent.
@@ -69,8 +69,8 @@ note() {
   [ -n "$uuid" ] && mkdir -p "$folder" && touch "$folder/$uuid" && sync "$folder" "$IPPOOL_HOOK_STATE"
 }
 
-# withdraw_temporary DEFINITION: takes the VM's floating and expiring addresses from dnsmasq, because they may have moved since the agent
-# stopped. Their entries have a lease of 2m. The agent lists its servers in dhcp-servers, and repairs their files when it starts.
+# withdraw_temporary DEFINITION: takes the VM's floating and expiring addresses from dnsmasq, because they may have moved to another VM.
+# Their entries have a lease of 2m. The agent lists its servers in dhcp-servers, and repairs their files once it works again.
 withdraw_temporary() {
   entries=$(printf '%s\n' "$1" | grep -oiE '([0-9a-f]{2}:){5}[0-9a-f]{2}' | sed 's/.*/^&,.*,2m$/')
   [ -n "$entries" ] && [ -f "$IPPOOL_HOOK_STATE/dhcp-servers" ] || return 0
@@ -158,13 +158,12 @@ case $action in
   pre-start)
     # During an incoming migration, the source has the file.
     [ ! -e "/etc/pve/qemu-server/$vmid.conf" ] || starting=$vmid
-    [ ! -d "$permits" ] || read_permit "$starting"
+    [ ! -d "$permits" ] || use_permit "$starting"
     ;;
   show | ipconfig) ;;
   force) force; exit ;;
   # The agent also notices these by itself.
   post-start | post-stop)
-    if [ "$action" = post-start ] && [ -d "$permits" ]; then end_permits "$vmid"; fi
     (load_settings; post 5)
     exit 0
     ;;
@@ -179,10 +178,8 @@ until post 60; do
     28) fail 'The agent did not answer within 60 seconds. See: journalctl -u ippool-agent' ;;
     127) fail 'curl is not installed. Install it: the hookscript needs it to reach the agent' ;;
   esac
-  if ! [ "$waited" -lt "$IPPOOL_HOOK_WAIT" ]; then
-    is_agent_down=yes
+  [ "$waited" -lt "$IPPOOL_HOOK_WAIT" ] ||
     fail "The agent is not running: nothing answers at $IPPOOL_HOOK_SOCKET. Start it with: systemctl start ippool-agent"
-  fi
   sleep 1
   waited=$((waited + 1))
 done

@@ -39,6 +39,11 @@ describe('ippool force on Proxmox', { skip: missingHypervisor() }, () => {
     await refused(100);
   });
 
+  it('ends the permit with a start that fails after the hookscript', async () => {
+    await node.run('ippool force 100; /var/lib/vz/snippets/ippool 100 pre-start');
+    await refused(100);
+  });
+
   it('refuses a VM that is unknown or ambiguous', async () => {
     await assertFails(node, 'ippool force 999', /no VM 999/);
     await assertFails(node, "ippool force 'web.*'", /no VM named/);

@@ -37,11 +37,11 @@ describe('an installed hook.conf', () => {
 
 // Each hook is installed as a single file, so they cannot share these functions.
 describe('the hooks of libvirt and Proxmox', () => {
-  for (const name of ['decode_settings', 'load_settings'])
+  for (const name of ['decode_settings', 'load_settings', 'end_permits', 'note', 'withdraw_temporary', 'permit'])
     it(`have the same ${name}`, () => {
       const [libvirt, proxmox] = ['libvirt/hook.sh', 'proxmox/hookscript.sh'].map((file) => {
         const script = readFileSync(new URL(`../../../config/${file}`, import.meta.url), 'utf8');
-        return new RegExp(String.raw`^${name}\(\) \{$.*?^\}$`, 'ms').exec(script)?.[0];
+        return new RegExp(String.raw`^${name}\(\) \{$.*?^\}`, 'ms').exec(script)?.[0];
       });
       assert.ok(libvirt);
       assert.equal(proxmox, libvirt);

@@ -196,16 +196,42 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
       assert.equal(await codeOf('prepare'), 1);
     });
 
-    it('withdraws only the temporary addresses of that domain while the agent is down', async () => {
-      const dhcp = join(folder, 'my dnsmasq/dhcp');
-      mkdirSync(dhcp, { recursive: true });
-      for (const line of [`${macOf(1)},id:*,10.0.0.2`, `${macOf(1)},id:*,10.0.0.3,2m`, `${macOf(2)},id:*,10.0.0.4,2m`])
-        writeFileSync(join(dhcp, `ippool-${line.split(',')[2]}`), `${line}\n`);
-      listDhcpServers({ state_dir: state, bindings: [{ dnsmasq: join(dhcp, '..') }] }, { warn: assert.fail });
+    it('ends the permit with a start that fails, but not with the stop of an earlier guest', async () => {
       await force();
+      await call('release', BOUND);
       assert.equal(await codeOf('prepare'), 0);
-      assert.deepEqual(readdirSync(dhcp), ['ippool-10.0.0.2', 'ippool-10.0.0.4']);
+      await call('release', BOUND);
+      assert.equal(await codeOf('prepare'), 1);
     });
+
+    it('removes the marker of an earlier stop, which the agent would apply to the forced guest', async () => {
+      await call('release', BOUND);
+      await force();
+      await call('prepare', BOUND);
+      assert.deepEqual(missedStopsIn(state).list(), []);
+    });
+
+    for (const [trouble, arrange] of [
+      ['is down', () => undefined],
+      // curl exits with 28 at its time limit.
+      ['hangs', () => appendFileSync(join(folder, 'hook.conf'), 'curl() { return 28; }\n')],
+      ['refuses', () => serve(() => Promise.reject(new Error('The disk is full')))],
+    ] as const)
+      it(`withdraws only the temporary addresses of that domain while the agent ${trouble}`, async () => {
+        await arrange();
+        const dhcp = join(folder, 'my dnsmasq/dhcp');
+        mkdirSync(dhcp, { recursive: true });
+        for (const line of [
+          `${macOf(1)},id:*,10.0.0.2`,
+          `${macOf(1)},id:*,10.0.0.3,2m`,
+          `${macOf(2)},id:*,10.0.0.4,2m`,
+        ])
+          writeFileSync(join(dhcp, `ippool-${line.split(',')[2]}`), `${line}\n`);
+        listDhcpServers({ state_dir: state, bindings: [{ dnsmasq: join(dhcp, '..') }] }, { warn: assert.fail });
+        await force();
+        assert.equal(await codeOf('prepare'), 0);
+        assert.deepEqual(readdirSync(dhcp), ['ippool-10.0.0.2', 'ippool-10.0.0.4']);
+      });
 
     it('tells an agent that has started since', async () => {
       await force();

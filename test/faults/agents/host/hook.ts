@@ -17,17 +17,20 @@ export async function runHook(machine: Machine, operation: string, input: string
   const [, uuid = ''] = /<uuid>(.*?)<\/uuid>/.exec(input.split('<owner>').at(-1)!) ?? [];
   const isForced = stage.time.now < (permits.get(uuid) ?? 0);
   if (isForced) permits.set(uuid, stage.time.now + PERMIT_MS);
+  if (isForced && operation === 'prepare') machine.usedPermits.add(uuid);
   const result = await ask(machine, `libvirt/${operation}`, input, isForced);
   if (result.isOk) return result;
   if (isForced) {
     cache.forced.set(uuid, machine.now());
+    cache.stopped.delete(uuid);
     return { isOk: true, text: '' };
   }
   const override = `If the VM starts anyway, it may get no address, or use one that another guest has. To accept that, run: ippool force ${uuid}`;
   return result.text.includes('ippool force ') ? result : { isOk: false, text: `${result.text}. ${override}` };
 }
 
-export function runStartedHook({ permits }: Machine, uuid: string): void {
+export function runStartedHook({ permits, usedPermits }: Machine, uuid: string): void {
+  usedPermits.delete(uuid);
   permits.delete(uuid);
 }
 
@@ -52,6 +55,7 @@ async function ask(machine: Machine, path: string, input: string, isForced = fal
 }
 
 export async function runReleaseHook(machine: Machine, uuid: string, input: string): Promise<void> {
+  if (machine.usedPermits.delete(uuid)) machine.permits.delete(uuid);
   const result = await post(machine, 'libvirt/release', input, 5000);
   if (!result?.isOk && machine.cache.exists) machine.cache.stopped.add(uuid);
 }

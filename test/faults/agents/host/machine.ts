@@ -29,6 +29,8 @@ export class Machine {
   readonly dnsmasqs: ReadonlyMap<Network, Dnsmasq>;
   /** The permits of `ippool force` in /run: by UUID, when each ends on the clock of the stage. */
   readonly permits = new Map<string, number>();
+  /** The UUIDs whose permits have passed `prepare`. */
+  readonly usedPermits = new Set<string>();
   marks: readonly string[] = [];
   /** Its own addresses besides those of the gateways. */
   addresses: readonly string[] = [];
@@ -109,6 +111,7 @@ export class Machine {
   powerOff(): void {
     this.power.isKilled = true;
     this.permits.clear();
+    this.usedPermits.clear();
     this.crashAgent();
     this.libvirt.losePower();
   }
