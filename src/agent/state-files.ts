@@ -3,7 +3,10 @@ import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { isGuarded, type VmRecord } from './record.ts';
 
-/** 1: the first. 2: records know the memory of guests and the epoch; the folder knows its machine. */
+/**
+ * Version 2 has added the memory of guests, the epoch, and the machine. An agent discards the files of a version that it does not know,
+ * so a new field that older agents can safely ignore is optional and keeps the version.
+ */
 const VERSION = 2;
 
 /** Checks the content of a file, and converts it to the current version. */

@@ -43,6 +43,8 @@ export type Folder = Pick<StateFolder, keyof StateFolder>;
  *     DIR/networks.json
  *     DIR/vms/ID.json
  *     DIR/forced/UUID     an empty note of the hook, for a forced start that the agent has not served
+ *     DIR/stopped/UUID    see libvirt/missed-stops.ts
+ *     DIR/dhcp-servers    see hooks/dhcp-servers.ts
  */
 export class StateFolder {
   readonly #dir: string;

@@ -2,6 +2,9 @@
  * Each folder fixture-vN is a state folder that an agent wrote in version N of the format; the release 568267cc wrote version 1.
  * Never rewrite one. In each, vm1 is running, vm2 is stopped, and vm3 is running and has been moved from 10.9.0.4 to 10.9.0.6.
  * Version 2 also has vm4, which is saved and has a snapshot.
+ *
+ * fixture-v2-optional has the optional fields and files of version 2. An operator has accepted its machine, vm1 has started with the
+ * addresses of a peer, vm2 was forced to start, vm3 is transient and comes from a backup, and the hook has forced vm4 without the agent.
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
@@ -23,7 +26,7 @@ const FIXTURES = [
 ] as const;
 
 /** An agent on a copy of a fixture. Its service is unreachable. */
-async function open(t: TestContext, version: number, machine = MACHINE): Promise<Hypervisor> {
+async function open(t: TestContext, version: number | string, machine = MACHINE): Promise<Hypervisor> {
   const hv = new Hypervisor(t, 'hv1', 'http://127.0.0.1', { hasHypervisor: true, machine: [machine] });
   hv.copyState(fileURLToPath(new URL(`fixture-v${version}`, import.meta.url)));
   await hv.cutOff();
@@ -85,6 +88,28 @@ for (const { version, vms } of FIXTURES) {
     });
   });
 }
+
+describe('a state folder with the optional fields of version 2', () => {
+  it('keeps them all, and takes the note of the hook', async (t) => {
+    const hv = await open(t, '2-optional');
+    assert.equal(hv.lines('dhcp').length, 4);
+    await hv.inspect();
+    await hv.stop();
+    const folder = await StateFolder.open(hv.settings.state_dir, { info: assert.fail, warn: assert.fail });
+    t.after(() => folder.close());
+    const [vm1, vm2, vm3, vm4] = folder.readVms();
+    assert.equal(folder.readOwner()?.isVouched, true);
+    assert.deepEqual([vm1.isBorrowed, vm3.isFromBackup, vm3.transientInBoot], [true, true, 'boot-1']);
+    assert.deepEqual(
+      [vm2, vm4].map(({ state, isForced, forcedStarts }) => [state, isForced, forcedStarts?.[0]?.addresses[0]?.ip]),
+      [
+        ['running', true, '10.9.0.3'],
+        ['running', true, '10.9.0.5'],
+      ],
+    );
+    assert.deepEqual(folder.readForced(), []);
+  });
+});
 
 describe('a saved guest in a state folder', () => {
   it('resumes from version 1, which does not know that it is saved', async (t) => {
