@@ -326,7 +326,7 @@ export class AddressSpace {
     const replacement = prepared ?? this.#replacementFor(event);
     if (!prepared) finish(replacement.fill());
     const { before, parts } = replacement;
-    // Parts that were prepared in advance lack the addresses that this event retires.
+    // Parts that were prepared in advance have an earlier time in their retired addresses.
     for (const [index, stated] of event.parts.entries()) {
       const part = parts[index];
       if (part && (stated.retired ?? part.settings.retired))

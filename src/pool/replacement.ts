@@ -54,7 +54,7 @@ export class Replacement {
   }
 }
 
-/** It leaves out the retired addresses, which are decided only with the event itself. */
+/** It leaves out the retired addresses, because they carry the time of the event. */
 function outcomeOf({ network, vrf, to_vrf, merged, parts }: NetworksReshaped): string {
   return JSON.stringify([network, vrf, to_vrf, merged, parts.map(({ retired: _, ...part }) => part)]);
 }
