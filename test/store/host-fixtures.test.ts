@@ -132,6 +132,9 @@ function assertFormat9({ pool, reducers }: State): void {
   const stored = (type: string, name: string) =>
     [...reducers.snapshot().events].find((event) => event.type === type && event.name === name);
   assert.equal(stored('host_reported', 'hv7').former_networks.length, 1);
+  assert.deepEqual(stored('host_reported', 'hv9').disputed, [
+    { vm_id: 'claimant', vrf: 'default', ip: '10.9.0.2', mac: '52:54:00:00:09:02' },
+  ]);
   assert.deepEqual(stored('host_reported', 'pve1').peers, ['pve1', 'pve2']);
   assert.deepEqual(stored('fenced_group_set', 'ha').hosts, ['hv1', 'pve1']);
   assert.equal(stored('fenced_group_set', 'gone'), undefined);

@@ -86,11 +86,11 @@ const EXPECTED: Readonly<Record<string, Readonly<Record<keyof typeof TYPES | 'hi
     reservations: 'cd3a343d30410aa43b1ce419996c770c2a700a7ba3123cfde7dac9ae9042133e',
   },
   'fixture-v9': {
-    networks: 'a38867f648181eadf003fa31ff1465651861e06785da1e8f416a007aeb0e1ab8',
-    reservations: '39d97428c23a3c461f8fa652858f3b1f18621f83a92c21c24d4646d62a27bcde',
-    allocations: 'b92e648966187245d41687e903dad4a26f67619815387195fb78c7a33e576ab1',
-    cooling: '113d6e2229e80a6ec7ee339f6c39b2a59a199a97a77bf5fce450964b25b5286b',
-    history: '404828a08ac8f28c36b09fe9a04a6f1dd5316a653e9939513b3eb3c35c764ba6',
+    networks: '69e6cf1edfec6070e722fc0aa71a9692f117bdde01d635c9b89547f0afd1a67e',
+    reservations: 'f13210b1fcf8b1df461289819772a330474935ab814e756f9e0cec1c162fd746',
+    allocations: '1b77f48302a787d3c0f6a7ba11117a8cf43f1591c0183f923501f64034ccc8a6',
+    cooling: 'd8fedd5ddb2c26d54b012c21abb3db26d49cb390f82c6b210ee6cdae113bc284',
+    history: '26180e10d951b3ea4db87d00088cb4fee9ae009aa5ffa447bc6e7dc6f2d0805b',
   },
 };
 

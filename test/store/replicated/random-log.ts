@@ -132,7 +132,7 @@ export class RandomLog {
       const disputed = [{ vm_id, vrf: 'default', ip, mac: '52:54:00:00:00:01' }];
       return [
         { ...report, peers: ['hv1', 'hv2'], former_networks: ['n1'], disputed },
-        { type: 'start_forced', vm_id, started_at: at, addresses: [ip], disputed: [ip], ...origin },
+        { type: 'start_forced', vm_id, started_at: at, addresses: [ip], disputed: [ip], other_host: 'hv2', ...origin },
         this.#random.pick([
           { type: 'fenced_group_set', hosts: ['hv1', 'hv2'], vms: [vm_id], ...origin },
           { type: 'fenced_group_removed', ...origin },
