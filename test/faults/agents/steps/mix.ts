@@ -4,9 +4,10 @@ import { FORCE } from './force.ts';
 import { GROW } from './growth.ts';
 import { OPERATOR } from './operator.ts';
 import type { Step } from './step.ts';
+import { TRANSIENT } from './transient.ts';
 import { START, USERS } from './users.ts';
 
-export const STEPS: readonly Step[] = [...USERS, FORCE, ...OPERATOR, GROW, ...FAULTS];
+export const STEPS: readonly Step[] = [...USERS, ...TRANSIENT, FORCE, ...OPERATOR, GROW, ...FAULTS];
 
 /** Some faults need six or more steps of certain kinds with one VM. A theme gives those steps their weights, by name. */
 const THEMES: readonly Readonly<Record<string, number>>[] = [
@@ -21,6 +22,18 @@ const THEMES: readonly Readonly<Record<string, number>>[] = [
     'move by api': 20,
     'partition that refuses': 4,
     'restore a backup': 8,
+  },
+  // After a restore, the backup and a host give one address to different VMs.
+  { start: 25, stop: 15, undefine: 15, define: 8, 'back up': 5, 'restore a backup': 6 },
+  // Transient domains vanish, and some of them have been saved.
+  {
+    'create a transient domain': 25,
+    undefine: 10,
+    save: 6,
+    restore: 5,
+    migrate: 5,
+    'power cut': 6,
+    'delete a missing vm': 6,
   },
   // A guest leases an address that was entered for its MAC under another ID.
   {
