@@ -1,7 +1,7 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { parseConfig, type VmConfig } from './config.ts';
-import { ifPresent } from './if-present.ts';
+import { ifPresent, readToEnd } from './reads.ts';
 import { SharedFiles } from './shared-files.ts';
 
 export const NO_QUORUM = 'This node has no quorum. See: pvecm status';
@@ -98,13 +98,13 @@ export class ProxmoxFiles {
     for (const [vmid, { node, type, version }] of Object.entries((JSON.parse(list) as VmList).ids ?? {})) {
       if (type !== 'qemu') continue;
       const key = `${starttime} ${vmid} ${version}`;
-      const file = `nodes/${node}/qemu-server/${vmid}.conf`;
-      const vm = this.#cache.get(key) ?? { vmid, node, ...parseConfig(await read(file)) };
+      const file = join(this.#root, `etc/pve/nodes/${node}/qemu-server/${vmid}.conf`);
+      const vm = this.#cache.get(key) ?? { vmid, node, ...parseConfig(await readToEnd(file)) };
       this.#cache.set(key, vm);
       vms.set(key, vm);
     }
     const membership = await this.membership();
-    // For a moment, the list lacks a VM that moves to another node.
+    // For a moment, the list lacks a VM that moves to another node. The first read can also be a second old.
     if ((await read('.vmlist')) !== list) throw new Error('they keep changing');
     this.#cache = vms;
     return { ...membership, vms: [...vms.values()] };

@@ -1,6 +1,6 @@
-import { mkdir, readdir, readFile, rename, unlink, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, rename, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ifPresent } from './if-present.ts';
+import { ifPresent, readToEnd } from './reads.ts';
 
 export type Kind = 'offer' | 'claim';
 
@@ -29,7 +29,7 @@ export class SharedFiles {
   }
 
   read(node: string, kind: Kind, uuid: string): Promise<string | undefined> {
-    return ifPresent(readFile(this.#pathOf(node, kind, uuid), 'utf8'));
+    return ifPresent(readToEnd(this.#pathOf(node, kind, uuid)));
   }
 
   /** Only one call for a file may run at a time. @throws Error with the remedy */

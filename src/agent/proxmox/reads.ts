@@ -1,0 +1,20 @@
+import { createReadStream } from 'node:fs';
+import { text } from 'node:stream/consumers';
+
+/**
+ * Reads a file that another node may have replaced. `readFile` could return only its beginning: it stops at the size of the file, which the
+ * kernel caches for a second on pmxcfs.
+ */
+export function readToEnd(path: string): Promise<string> {
+  return text(createReadStream(path));
+}
+
+/** Undefined if the file or process does not exist. */
+export async function ifPresent<T>(read: Promise<T>): Promise<T | undefined> {
+  try {
+    return await read;
+  } catch (error) {
+    if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
+    throw error;
+  }
+}
