@@ -384,7 +384,7 @@ export class Agent {
   }
 
   /** Runs a task during which the record of a VM does not change, and none of its holds is confirmed. */
-  withRecord(id: string, task: (record: VmRecord) => Promise<void>): Promise<void> {
+  withRecord<T>(id: string, task: (record: VmRecord) => Promise<T>): Promise<T> {
     return this.#records.lock(id, task);
   }
 

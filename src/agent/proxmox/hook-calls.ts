@@ -5,11 +5,10 @@ import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { refusalOf } from '../hooks/refusal.ts';
 import { StartGate } from '../hooks/start-gate.ts';
-import type { Loan } from '../peers.ts';
 import { foreignAddress, ipconfigArguments } from './cloud-init.ts';
 import { type Cluster, hostOf, type ProxmoxFiles } from './cluster.ts';
 import { type BoundNic, boundNics, HOOKSCRIPT, uuidOf, type VmConfig } from './config.ts';
-import { Takeovers } from './takeovers.ts';
+import { type OfferedLoan, Takeovers } from './takeovers.ts';
 
 /*
  * When Proxmox calls a hookscript (QemuServer.pm and QemuMigrate.pm):
@@ -126,11 +125,9 @@ export class HookCalls {
   async start(guest: Guest, cluster: Cluster, resumes = false): Promise<Served> {
     const { takeovers } = this;
     const { id, config, twins } = guest;
-    await this.#refuseRival(guest, cluster);
+    if (twins.length > 0) refuseTwinAmong(guest, await takeovers.claimants(id, cluster));
     const served = await this.#take(guest, cluster, { resumes, loan: await takeovers.loanFor(id, config, cluster) });
-    if (twins.length > 0) await takeovers.withdrawFromTwins(id, config.vmid, cluster);
-    // A twin may have claimed its offer just before that was withdrawn.
-    await this.#refuseRival(guest, cluster);
+    if (twins.length > 0) refuseTwinAmong(guest, await takeovers.withdrawFromTwins(id, config.vmid, cluster));
     // This VM can run without an offer. The next pass tries again, and reports the error.
     await takeovers.update(id, config.vmid, cluster, true).catch(() => undefined);
     return served;
@@ -141,13 +138,11 @@ export class HookCalls {
     await this.#take(guest, cluster, { resumes: false });
   }
 
-  async #refuseRival(guest: Guest, cluster: Cluster): Promise<void> {
-    const vmids = guest.twins.length > 0 ? await this.takeovers.claimants(guest.id, cluster) : [];
-    const twin = guest.twins.find(({ vmid }) => vmids.includes(vmid));
-    if (twin) throw twinError(guest, twin);
-  }
-
-  async #take(guest: Guest, cluster: Cluster, options: { resumes: boolean; loan?: Loan | undefined }): Promise<Served> {
+  async #take(
+    guest: Guest,
+    cluster: Cluster,
+    options: { resumes: boolean; loan?: OfferedLoan | undefined },
+  ): Promise<Served> {
     const { node, nodes, isQuorate } = cluster;
     const agent = this.#agent;
     if (agent.get(guest.id)?.state === 'incoming') await agent.stopped(guest.id);
@@ -159,9 +154,12 @@ export class HookCalls {
         throw error;
       // #asStart has looked for the processes of the twins on this node.
       const twin = guest.twins.find((each) => each.node !== node);
-      // A claim has kept all twins from starting since this VM did.
-      if (twin && !(await this.takeovers.hasClaimed(guest.id, guest.config.vmid, cluster)))
-        throw twinError(guest, twin);
+      if (twin && !(await this.takeovers.hasClaimed(guest.id, guest.config.vmid, cluster))) {
+        // The holder's offer shows that this VM ran there last, and the claim keeps the twins from starting meanwhile.
+        const { loan } = options;
+        if (!loan || loan.lender !== error.details.host) throw twinError(guest, twin);
+        await agent.withRecord(guest.id, () => loan.claim());
+      }
       return agent.start(guest, { takesOver: true, ...options });
     }
   }
@@ -171,7 +169,9 @@ export class HookCalls {
       this.#starting.set(guest.id, guest.config.vmid);
       if (this.#agent.get(guest.id)?.state === 'incoming') await this.#agent.stopped(guest.id);
       const loan = await this.takeovers.loanFor(guest.id, guest.config, cluster);
-      return this.#agent.start(guest, { force: true, resumes, loan });
+      const served = await this.#agent.start(guest, { force: true, resumes, loan });
+      if (guest.twins.length > 0) await this.takeovers.withdrawFromTwins(guest.id, guest.config.vmid, cluster);
+      return served;
     });
   }
 
@@ -206,6 +206,11 @@ export class HookCalls {
       }
     });
   }
+}
+
+function refuseTwinAmong(guest: Guest, vmids: readonly string[]): void {
+  const twin = guest.twins.find(({ vmid }) => vmids.includes(vmid));
+  if (twin) throw twinError(guest, twin);
 }
 
 export function twinError({ config }: Guest, { vmid, node }: VmConfig): Error {

@@ -24,10 +24,18 @@ interface Found {
   readonly content: Offer | undefined;
 }
 
+export interface OfferedLoan extends Loan {
+  /** The host whose offer it is. */
+  readonly lender: string;
+}
+
 export class Takeovers implements Peers {
   names: readonly string[] = [];
   readonly #agent: Agent;
   readonly #files: ProxmoxFiles;
+  /** Whether the service has received {@link names}. Until then, its answers say nothing about the peers. */
+  #areNamesReported = false;
+  /** Undefined if the service does not keep track of peers. */
   #states: PeerStates | undefined;
   /** Whether the files of dead peers may have to be removed. That follows each report once, because a peer can return at any time. */
   #isCleanupDue = false;
@@ -50,9 +58,13 @@ export class Takeovers implements Peers {
     const { shared } = this.#files;
     const before = String(this.names);
     this.names = cluster.nodes.map((node) => this.#hostOf(node, cluster)).sort();
-    // The agent repeats a failed report by itself.
-    if (String(this.names) !== before && this.#agent.isConnected) await this.#agent.report().catch(() => undefined);
-    if (this.#isCleanupDue) {
+    if (String(this.names) !== before) this.#areNamesReported = false;
+    if (!this.#areNamesReported && this.#agent.isConnected)
+      this.#areNamesReported = await this.#agent.report().then(
+        () => true,
+        () => false,
+      );
+    if (this.#areNamesReported && this.#isCleanupDue) {
       this.#isCleanupDue = false;
       for (const { node, kind } of this.#abandoned(cluster))
         for (const id of await shared.list(node, kind)) await shared.remove(node, kind, id);
@@ -68,34 +80,33 @@ export class Takeovers implements Peers {
     await this.#agent.withRecord(id, async (record) => {
       // After the loss of the cache, only the files know what a running guest has.
       if (record.isBorrowed || (isRunning && record.state === 'unknown')) return;
-      if (this.#agent.isConnected) await this.#publish(record, vmid, cluster);
-      if (!this.#claims.has(id)) return;
+      const canPublish = this.#agent.isConnected && this.#areNamesReported;
+      if (canPublish) await this.#publish(record, vmid, cluster);
+      if (!this.#claims.has(id) || (isRunning && !canPublish)) return;
       await this.#agent.withdrawn();
       await this.#files.shared.remove(cluster.node, 'claim', id);
     });
   }
 
   /** The newest offer from which a VM of this node may start. */
-  async loanFor(id: string, config: VmConfig, cluster: Cluster): Promise<Loan | undefined> {
+  async loanFor(id: string, config: VmConfig, cluster: Cluster): Promise<OfferedLoan | undefined> {
     const { shared } = this.#files;
-    const offers = cluster.isQuorate ? await this.#find(cluster.nodes, 'offer', id) : [];
-    const epochOf = ({ content }: Found) => content?.view.epoch ?? -1;
+    // An unreadable offer must not stop a start that the service or the cache allows.
+    const offers = cluster.isQuorate ? await this.#find(cluster.nodes, 'offer', id).catch(() => []) : [];
     const [newest] = offers.sort((a, b) => epochOf(b) - epochOf(a));
     const offer = newest?.content;
     if (!offer || (offer.vmid !== config.vmid && this.#hasCopy(config, cluster))) return undefined;
     const claim = async () => {
       await shared.write(cluster.node, 'claim', id, formatOffer({ ...offer, vmid: config.vmid }));
       if (isSameOffer(offer, parseOffer(await shared.read(newest.node, 'offer', id)))) return;
-      throw new Error(
-        `The service is unreachable, and ${newest.node} has just changed the addresses of this VM. Start it again`,
-      );
+      throw new Error(`Node ${newest.node} has just changed the addresses of this VM. Start it again`);
     };
-    return { view: offer.view, claim };
+    return { view: offer.view, claim, lender: this.#hostOf(newest.node, cluster) };
   }
 
   /** The VMIDs with this UUID that have started from an offer on other nodes. The service may not know of those starts. */
   async claimants(id: string, cluster: Membership): Promise<string[]> {
-    return (await this.#find(othersOf(cluster), 'claim', id)).flatMap(({ content }) => content?.vmid ?? []);
+    return vmidsOf(await this.#find(othersOf(cluster), 'claim', id));
   }
 
   /** Whether a VM has started from an offer on this node. */
@@ -104,10 +115,20 @@ export class Takeovers implements Peers {
     return claim?.content?.vmid === vmid && this.#agent.get(id)?.isBorrowed === true;
   }
 
-  /** Keeps the other VMs with this UUID from starting from an offer. */
-  async withdrawFromTwins(id: string, vmid: string, { nodes }: Membership): Promise<void> {
-    for (const { node, content } of await this.#find(nodes, 'offer', id))
-      if (content?.vmid !== vmid) await this.#files.shared.remove(node, 'offer', id);
+  /**
+   * Keeps the other VMs with this UUID from starting from an offer.
+   *
+   * @returns the VMIDs that may have started on other nodes already
+   */
+  async withdrawFromTwins(id: string, vmid: string, cluster: Membership): Promise<string[]> {
+    return this.#agent.withRecord(id, async ({ epoch }) => {
+      const isNewer = (offer: Found) => offer.node !== cluster.node && epochOf(offer) > epoch;
+      for (const offer of await this.#find(cluster.nodes, 'offer', id))
+        if (offer.content?.vmid !== vmid && !isNewer(offer)) await this.#files.shared.remove(offer.node, 'offer', id);
+      // A node writes its own offer before it removes its claim, so reading in this order finds at least one of them.
+      const claimants = await this.claimants(id, cluster);
+      return [...claimants, ...vmidsOf((await this.#find(cluster.nodes, 'offer', id)).filter(isNewer))];
+    });
   }
 
   async withdraw(id: string, lost: readonly Place[]): Promise<void> {
@@ -153,9 +174,10 @@ export class Takeovers implements Peers {
   /** The files that no agent maintains. A claim stays until its node is declared dead, because the guest may be running. */
   #abandoned(cluster: Membership): { node: string; kind: Kind }[] {
     const kinds = { active: [], inactive: ['offer'], dead: ['offer', 'claim'] } as const;
-    return othersOf(cluster).flatMap((node) =>
-      kinds[this.#states?.[this.#hostOf(node, cluster)] ?? 'active'].map((kind) => ({ node, kind })),
-    );
+    // A service that does not keep track of peers protects no offer.
+    const stateOf = (node: string) =>
+      this.#states ? (this.#states[this.#hostOf(node, cluster)] ?? 'active') : 'inactive';
+    return othersOf(cluster).flatMap((node) => kinds[stateOf(node)].map((kind) => ({ node, kind })));
   }
 
   async #find(nodes: readonly string[], kind: Kind, id: string): Promise<Found[]> {
@@ -181,6 +203,14 @@ export class Takeovers implements Peers {
   #hostOf(node: string, cluster: Membership): string {
     return hostOf(node, cluster, this.#agent.settings);
   }
+}
+
+function epochOf({ content }: Found): number {
+  return content?.view.epoch ?? -1;
+}
+
+function vmidsOf(files: readonly Found[]): string[] {
+  return files.flatMap(({ content }) => content?.vmid ?? []);
 }
 
 function othersOf({ node, nodes }: Membership): string[] {

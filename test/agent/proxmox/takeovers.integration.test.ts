@@ -1,5 +1,6 @@
 // The agents of three Proxmox nodes in this process, with a real service and shared files. The tests run each pass themselves.
 import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
 import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
@@ -34,12 +35,13 @@ class Node {
   }
 
   /** Starts a VM as Proxmox does. @returns the addresses that dnsmasq serves then */
-  async start(vmid = 100): Promise<string[]> {
+  async start(vmid = 100, { force = false } = {}): Promise<string[]> {
     const cluster = await this.root.files.cluster();
     const guest = this.hooks.guestOf(
       cluster.vms.find((vm) => vm.vmid === String(vmid))!,
       cluster,
     )!;
+    if (force) this.hooks.force(guest);
     await this.hooks.preStart(guest, cluster);
     this.root.run(vmid, `uuid=${guest.id}`);
     await this.hooks.settle(guest);
@@ -195,7 +197,89 @@ describe('a Proxmox node without the service', () => {
   });
 });
 
+describe('a Proxmox VM with a restored copy', () => {
+  it('is recovered while the service is up, unlike the copy', async (t) => {
+    const { pve1, pve2, pve3, admin, place } = await startCluster(t);
+    await pve1.host.stop();
+    place('pve3', 110);
+    place('pve2');
+    await assert.rejects(pve3.start(110), /VM 100 on pve2 has the same UUID/);
+    assert.deepEqual(await pve2.start(), [IP]);
+    await pve2.pass();
+    assert.deepEqual([(await admin.vms.get(UUID)).host, await pve2.has('claim')], ['pve2', false]);
+  });
+
+  it("keeps the copy from starting from its former node's outdated cache", async (t) => {
+    const { pve1, pve2, place } = await startCluster(t);
+    pve1.root.stop(100);
+    await pve1.restart('cutOff');
+    place('pve2');
+    await pve2.start();
+    place('pve1', 110);
+    await assert.rejects(pve1.start(110), /VM 100 on pve2 has the same UUID/);
+    assert.equal(await pve2.has('offer'), true);
+  });
+
+  it('does not start from its offer after the copy was forced to start', async (t) => {
+    const { pve1, pve2, place } = await startCluster(t);
+    pve1.root.stop(100);
+    for (const node of [pve1, pve2]) await node.restart('cutOff');
+    place('pve1', 110);
+    assert.deepEqual(await pve1.start(110, { force: true }), [IP]);
+    place('pve2');
+    await assert.rejects(pve2.start(), NEEDS_SERVICE);
+  });
+});
+
+describe('the shared files of version 1', () => {
+  const copyFixture = ({ root }: Node, node: string) =>
+    cpSync(`test/agent/proxmox/fixture-v1/${node}`, root.pathOf(`etc/pve/nodes/${node}`), { recursive: true });
+
+  it('let a VM start from an offer', async (t) => {
+    const { pve1, pve2, fail } = await startCluster(t);
+    await fail();
+    pve1.root.remove(`etc/pve/nodes/pve1/ippool/${UUID}.offer`);
+    copyFixture(pve1, 'pve1');
+    assert.deepEqual(await pve2.start(), [IP]);
+  });
+
+  it('keep a copy from starting beside a claim', async (t) => {
+    const { pve1, place } = await startCluster(t);
+    pve1.root.stop(100);
+    place('pve2');
+    place('pve1', 110);
+    copyFixture(pve1, 'pve2');
+    await assert.rejects(pve1.start(110), /VM 100 on pve2 has the same UUID/);
+  });
+});
+
 describe('an offered address', () => {
+  it('stays offered if the first report about the peers fails', async (t) => {
+    const { pve1 } = await startCluster(t);
+    await pve1.host.reconnect();
+    pve1.hooks = new HookCalls(pve1.host.agent, pve1.root.files);
+    const report = t.mock.method(pve1.host.agent, 'report', () => Promise.reject(new Error('timed out')));
+    await pve1.pass();
+    await pve1.pass();
+    assert.deepEqual([await pve1.has('offer'), report.mock.callCount()], [true, 2]);
+  });
+
+  it('is withdrawn by a peer if the service goes back to a version that does not protect it', async (t) => {
+    const { pve1, pve2 } = await startCluster(t);
+    await pve1.host.stop();
+    const { takeovers } = pve2.hooks;
+    const membership = await pve2.root.files.membership();
+    takeovers.onReport(undefined);
+    await takeovers.refresh(membership);
+    assert.equal(await pve1.has('offer'), false);
+  });
+
+  it('does not keep its VM from starting if it cannot be read', async (t) => {
+    const { pve1 } = await startCluster(t);
+    pve1.root.write(`etc/pve/nodes/pve3/ippool/${UUID}.offer/obstacle`, '');
+    assert.deepEqual(await pve1.start(), [IP]);
+  });
+
   it('is not written again at a restart of its VM or its agent', async (t) => {
     const { pve1 } = await startCluster(t);
     const write = t.mock.method(pve1.root.files.shared, 'write');
