@@ -1,5 +1,3 @@
-import { PoolError } from './errors.ts';
-
 /*
  * A mark is a fact that ippool records about an allocation or a network for its own decisions. Marks are stored, exported, and
  * shown among the labels and tags of users, and only this file knows under which names.
@@ -177,15 +175,11 @@ export function userLabelsOf(labeled: Labeled): Labels {
   return Object.fromEntries(Object.entries(labeled?.labels ?? {}).filter(([label]) => !isMarkLabel(label)));
 }
 
-/** The stored labels after a change. @throws PoolError `invalid_request` if it adds too many marks */
+/** The stored labels after a change. */
 export function changeLabels(before: Labeled, { labels, marks = {} }: LabelsChange): Labels {
   const stored: Label[] = Object.entries(before?.labels ?? {});
   let after = labels === undefined ? stored : withRequested(stored, labels ?? {});
   for (const name of Object.keys(marks) as (keyof Marks)[]) after = withMark(after, name, marks[name]);
-  if (after.length > MAX_MARK_LABELS && countMarks(after) > Math.max(MAX_MARK_LABELS, countMarks(stored))) {
-    const message = `This change would exceed the limit of ${MAX_MARK_LABELS} marks, the labels that ippool sets itself: remove an unused mark by giving its label an empty value`;
-    throw new PoolError('invalid_request', message, { field: 'labels' });
-  }
   return Object.fromEntries(after);
 }
 
@@ -207,8 +201,8 @@ function withMark<Name extends keyof Marks>(
   return [...labels.filter(([label]) => !owns(label)), ...(value === null ? [] : write(value))];
 }
 
-function countMarks(labels: readonly Label[]): number {
-  return labels.filter(([label]) => isMarkLabel(label)).length;
+export function countMarks(labeled: Labeled): number {
+  return Object.keys(labeled?.labels ?? {}).filter(isMarkLabel).length;
 }
 
 /** The filter that lists the allocations of a CNI attachment. */
@@ -242,7 +236,7 @@ export function ovnClustersOf({ tags = [] }: Tagged): string[] {
   return tags.filter((tag) => tag.startsWith(CLUSTER_TAG)).map((tag) => tag.slice(CLUSTER_TAG.length));
 }
 
-/** The stored tags of a network after a change. @throws PoolError `invalid_request` if they leave no room for its clusters */
+/** The stored tags of a network after a change. */
 export function changeTags(
   vrf: string,
   before: Tagged,
@@ -251,8 +245,5 @@ export function changeTags(
   if (!vrf.startsWith(OVN_VRF_PREFIX)) return tags;
   const marks = (ovnClusters ?? ovnClustersOf(before)).map((cluster) => CLUSTER_TAG + cluster);
   const kept = (tags ?? []).filter((tag) => !ovnClusters || !tag.startsWith(CLUSTER_TAG) || marks.includes(tag));
-  const added = marks.filter((tag) => !kept.includes(tag));
-  if (added.length === 0 || kept.length + added.length <= MAX_TAGS) return [...kept, ...added];
-  const message = `A network has at most ${MAX_TAGS} tags, including those of its OVN clusters (${marks.join(', ')}): set fewer tags`;
-  throw new PoolError('invalid_request', message, { field: 'tags' });
+  return [...kept, ...marks.filter((tag) => !kept.includes(tag))];
 }

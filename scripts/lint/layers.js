@@ -10,7 +10,7 @@ export const LAYERS = {
   'net/': { imports: [] },
   'errors.ts': { imports: [] },
   'claim.ts': { imports: [] },
-  'marks.ts': { imports: ['errors.ts'] },
+  'marks.ts': { imports: [] },
   'retry.ts': { imports: [] },
   'shell-quote.ts': { imports: [] },
   'collections/': { imports: [], packages: ['flatqueue'] },

@@ -1,4 +1,5 @@
-import { changeLabels, type LabelsChange } from '../marks.ts';
+import { PoolError } from '../errors.ts';
+import { changeLabels, countMarks, type LabelsChange, MAX_MARK_LABELS } from '../marks.ts';
 
 /** What describes a network or container, and what its guests get. Absent: not set. The rules are in api/metadata-fields.ts. */
 export interface Metadata extends GuestMetadata {
@@ -103,9 +104,18 @@ export function changeMetadata(before: AnyMetadata | undefined, change?: Metadat
   const { labels, marks, ...others } = change ?? {};
   const after: Record<string, unknown> = { ...before };
   for (const [field, value] of Object.entries(others)) if (value !== undefined) after[field] = sorted(value);
-  if (labels !== undefined || marks) after.labels = sorted(changeLabels(before, { labels, marks }));
+  if (labels !== undefined || marks) after.labels = sorted(labelsAfter(before, { labels, marks }));
   const fields = Object.entries(after).filter(([, value]) => !isNothing(value));
   return fields.length === 0 ? undefined : Object.fromEntries(fields.sort(byName));
+}
+
+/** @throws PoolError `invalid_request` if the change adds too many marks */
+function labelsAfter(before: AnyMetadata | undefined, change: LabelsChange): Metadata['labels'] {
+  const labels = changeLabels(before, change);
+  const count = countMarks({ labels });
+  if (count <= MAX_MARK_LABELS || count <= countMarks(before)) return labels;
+  const message = `This change would exceed the limit of ${MAX_MARK_LABELS} marks, the labels that ippool sets itself: remove an unused mark by giving its label an empty value`;
+  throw new PoolError('invalid_request', message, { field: 'labels' });
 }
 
 function sorted(value: unknown): unknown {

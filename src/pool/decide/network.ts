@@ -1,4 +1,4 @@
-import { changeTags, type TagsChange } from '../../marks.ts';
+import { changeTags, MAX_TAGS, type TagsChange } from '../../marks.ts';
 import { type Address, BITS, formatAddress } from '../../net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost } from '../../net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../net/range.ts';
@@ -217,6 +217,10 @@ function settingsOf(
   const name = either(spec.name, before.name);
   const description = either(spec.description, before.description);
   const tags = changeTags(spec.vrf ?? DEFAULT_VRF, before, spec);
+  if (tags && spec.tags && tags.length > Math.max(MAX_TAGS, spec.tags.length)) {
+    const message = `A network has at most ${MAX_TAGS} tags, including one for each of its OVN clusters: set fewer tags`;
+    throw new PoolError('invalid_request', message, { field: 'tags' });
+  }
   const cooldown_seconds = spec.cooldown_seconds ?? before.cooldown_seconds;
   const sticky_seconds = spec.sticky_seconds ?? before.sticky_seconds;
   const cooldown_policy = spec.cooldown_policy ?? before.cooldown_policy;
