@@ -17,6 +17,7 @@ export interface ModelNetwork extends Place {
   readonly gateway: number | undefined;
   readonly nextHops: readonly number[];
   readonly dnsServers: readonly number[];
+  readonly retired: readonly { readonly n: number; readonly at: number }[];
   readonly excluded: readonly Block[];
   readonly pools: readonly (Block & { readonly name: string })[];
   readonly cooldownMs: number;
@@ -90,6 +91,7 @@ export class CombinedModel {
       gateway: gatewayText === undefined ? undefined : space.number(gatewayText),
       nextHops: (settings.meta?.routes ?? []).map(({ via }) => space.number(via)),
       dnsServers: (settings.meta?.dns_servers ?? []).map((ip) => space.number(ip)),
+      retired: (settings.retired ?? []).map(({ ip, at }) => ({ n: space.number(ip), at })),
       excluded: settings.excluded.map((text) => space.block(text)),
       pools: (settings.pools ?? []).map(({ name, range }) => ({ ...space.block(range), name })),
       cooldownMs: (settings.cooldown_seconds ?? 0) * 1000,
@@ -195,7 +197,16 @@ export class CombinedModel {
 
   /** The addresses that any owner can get without naming them. */
   free(network: ModelNetwork): number[] {
-    return this.available(network).filter((n) => !network.nextHops.includes(n) && !network.dnsServers.includes(n));
+    const onRequest = this.#onRequest(network);
+    return this.available(network).filter((n) => !onRequest.includes(n));
+  }
+
+  /** The addresses that an owner gets only by naming them. An address is retired while an allocation from that time remains. */
+  #onRequest(network: ModelNetwork): number[] {
+    const retired = network.retired.filter(({ at }) =>
+      this.holdings.some((each) => meet(each, network) && each.allocatedAt <= at),
+    );
+    return [...network.nextHops, ...network.dnsServers, ...retired.map(({ n }) => n)];
   }
 
   /** The available addresses that are reserved for an owner. */
@@ -211,9 +222,10 @@ export class CombinedModel {
 
   /** The pool of a request that names none: the first, if the pools have every address that could ever be free. */
   usualPool(network: ModelNetwork): string | undefined {
-    const { gateway, nextHops, dnsServers, excluded, pools } = network;
+    const { gateway, excluded, pools } = network;
+    const onRequest = this.#onRequest(network);
     const isOutside = (n: number) =>
-      ![gateway, ...nextHops, ...dnsServers].includes(n) && ![...excluded, ...pools].some((block) => has(block, n));
+      ![gateway, ...onRequest].includes(n) && ![...excluded, ...pools].some((block) => has(block, n));
     return numbersIn(this.space.hosts(network)).some(isOutside) ? undefined : pools[0]?.name;
   }
 
