@@ -36,7 +36,7 @@ function assertRefuses(commit: string, ...args: string[]): void {
 
 /** Stores through a current node what an earlier release may not know. */
 async function fill(url: string, commit: string): Promise<void> {
-  const { networks, allocations, vms, hosts } = new Client({ server: url });
+  const { networks, allocations, vms, hosts, fencedGroups } = new Client({ server: url });
   const [agent, clone] = [hosts.as(machineOf(1)), hosts.as(machineOf(2))];
   const bindings = [{ networks: ['lan'] }];
   await networks.add({ name: 'lan', cidr: '10.9.0.0/24', gateway: '10.9.0.1', strategy: 'lowest', unique_mac: true });
@@ -55,10 +55,13 @@ async function fill(url: string, commit: string): Promise<void> {
   const kept = held.map(({ id }) => ({ id, by: 'saved' as const }));
   await agent.report('hv1', { bindings, kept, missing: [{ vm_id: 'db', remedy: 'Delete it' }] });
   await agent.declareVm('hv1', 'web', { reason: 'start', nics: [nicOf(3)] }, { epoch: 0 });
+  await hosts.as(machineOf(3)).report('hv2', { bindings });
+  // These would store a reservation's kind and a retired address, if all nodes knew them.
+  await networks.reserve('lan', { range: '10.9.0.99', reason: 'In use by the host itself: hv9' });
+  await networks.update('lan', { gateway: '10.9.0.254' });
   // The older node could not apply these.
   const tooEarly = { code: 'store_unavailable' };
-  const reason = 'In use by the host itself: hv1';
-  await assert.rejects(networks.reserve('lan', { range: '10.9.0.99', reason }), tooEarly);
+  await assert.rejects(fencedGroups.set('ha', { hosts: ['hv1', 'hv2'], vms: ['web'] }), tooEarly);
   if (commit === '8ca1b2e1') return;
   await assert.rejects(networks.update('lan', { gateway: '192.0.2.1', gateway_on_link: true }), tooEarly);
   await assert.rejects(vms.set('db', { nics: [{ name: 'eth0', networks: ['lan'] }], aliases: ['sql'] }), tooEarly);

@@ -29,7 +29,13 @@ describe('decideAddNetwork', () => {
   const refused: readonly [string, string, NetworkSpec, string, object][] = [
     ['the network address as gateway', cidr, gatewayOf('172.16.0.0'), 'invalid_request', { field: 'gateway' }],
     ['the broadcast address as gateway', cidr, gatewayOf('172.16.0.255'), 'invalid_request', { field: 'gateway' }],
-    ['a gateway behind it', cidr, gatewayOf('172.16.1.1'), 'invalid_request', { field: 'gateway' }],
+    [
+      'a gateway behind it',
+      cidr,
+      gatewayOf('172.16.1.1'),
+      'invalid_request',
+      { field: 'gateway', outside_gateway: '172.16.1.1' },
+    ],
     ['a gateway of the other family', cidr, gatewayOf('::ac10:1'), 'invalid_request', { field: 'gateway' }],
     ['an exclusion outside', cidr, { excluded: rangesOf(['172.16.1.1']) }, 'invalid_request', { field: 'excluded' }],
     [
@@ -139,7 +145,12 @@ describe('decideUpdateNetwork', () => {
   const refused: readonly [string, NetworkSpec, string, object][] = [
     ['an exclusion outside', { excluded: rangesOf(['10.0.1.0']) }, 'invalid_request', { field: 'excluded' }],
     ['another family', to('fd00::/64'), 'invalid_request', { field: 'cidr' }],
-    ['a CIDR without its gateway', to('10.0.0.68/30', { ranges: [] }), 'invalid_request', { field: 'gateway' }],
+    [
+      'a CIDR without its gateway',
+      to('10.0.0.68/30', { ranges: [] }),
+      'invalid_request',
+      { field: 'gateway', outside_gateway: '10.0.0.65' },
+    ],
     [
       'to grow over another',
       to('10.0.0.0/23'),

@@ -9,7 +9,7 @@ describe('errors of the operating system for a data folder', () => {
   it('include the remedy if an operator can fix them', () => {
     for (const code of ['EACCES', 'EPERM', 'EROFS', 'EEXIST', 'ENOTDIR']) {
       const { message, details } = failed(code);
-      assert.match(message, new RegExp(`^Cannot open /d/LOCK: .*--data \\(${code}\\)$`));
+      assert.match(message, new RegExp(`^Cannot open /d/LOCK: .*[Ss]elect another folder \\(${code}\\)$`));
       assert.deepEqual(details, { errno: code });
     }
   });
