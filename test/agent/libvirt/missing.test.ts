@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { KnownVm } from '../../../src/agent/agent.ts';
 import { Missing } from '../../../src/agent/libvirt/missing.ts';
 
-const vmOf = (id: string, ...images: object[]) => ({ id, images, needsCheck: false }) as unknown as KnownVm;
+const vmOf = (id: string, ...images: object[]) => ({ id, images, needsCheck: false, vm: {} }) as unknown as KnownVm;
 
 describe('a missing domain', () => {
   it('is released after ten minutes without a break, unless it has an image or most are missing', (t) => {
@@ -18,6 +18,12 @@ describe('a missing domain', () => {
     assert.deepEqual(due, ['plain']);
     assert.match(kept.map(({ remedy }) => remedy).join('\n'), /ippool forget saved\n.*ippool vm delete flaky$/);
     assert.deepEqual(missing.judge([plain, saved, flaky], 5).due, []);
+  });
+
+  it('is to be forgotten if it is linked, because vm delete would remove what a user has entered', (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const linked = { ...vmOf('uuid'), vm: { linked_uuid: 'uuid' } } as KnownVm;
+    assert.match(new Missing('boot').judge([linked], 6).kept[0]!.remedy, /ippool forget uuid$/);
   });
 
   it('is released after ten minutes even if most are missing, once its VM is deleted', (t) => {
