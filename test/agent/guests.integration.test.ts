@@ -112,13 +112,17 @@ describe('the address of a running guest', () => {
 
   it('follows it to the target of a migration', async (t) => {
     const { admin, hv, hostOf, keptBy } = await start(t);
-    await admin.vms.delete('vm1');
-    await admin.vms.set('vm1', { host: 'hv1', nics: [{ ...ETH0, ips: ['10.9.0.5'] }] });
+    // Hypervisors report UUIDs. The token of hv2 could not take a VM that a user has entered under a name.
+    const id = '0b2f4a0e-1c5d-4e7a-9f3b-6d8c2e1a7b90';
+    await hv.agent.start({ ...hv.vm(2), id });
+    await hv.inspect();
+    await admin.vms.delete(id);
+    await admin.vms.set(id, { host: 'hv1', nics: [{ ...ETH0, mac: macOf(2), ips: ['10.9.0.5'] }] });
     const target = await hostOf('hv2', 'dmi:00000002').start();
-    await target.agent.receive(target.vm(1));
-    await target.agent.running('vm1');
+    await target.agent.receive({ ...target.vm(2), id });
+    await target.agent.running(id);
     await target.inspect();
-    await hv.agent.stopped('vm1');
+    await hv.agent.stopped(id);
     await hv.inspect();
     await keptBy([]);
     await keptBy(['running'], 'hv2');
