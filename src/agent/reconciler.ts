@@ -114,7 +114,7 @@ export class Reconciler {
       if (this.#isClosed) return;
       const isKnown = hint !== undefined && JSON.stringify(hint) === JSON.stringify(record.view);
       const disagreement =
-        isKnown && !this.hasWork(record)
+        isKnown && hint.awaited !== 'this_host' && !this.hasWork(record)
           ? undefined
           : await this.#settle(record).catch((error: unknown) => ({
               problem: `VM ${id}: ${(error as Error).message}`,
@@ -134,10 +134,10 @@ export class Reconciler {
   /** Whether the service has something to learn from a record. */
   hasWork(record: VmRecord): boolean {
     const { state, news } = record;
-    const { records, now } = this.#options;
+    const { book, records, now } = this.#options;
     const hasNews = 'hasArrived' in news || 'isRenamed' in news || this.outcomeOf(record) !== undefined;
-    if (hasNews || isRenewalDue(record, now()) || lostOf(record).length + this.#lostHolds(record).length > 0)
-      return true;
+    const hasLoss = lostOf(record).length > 0 || lostHoldsOf(record).some((place) => book.includes(place));
+    if (hasNews || hasLoss || isRenewalDue(record, now())) return true;
     return records.areChecked && (state === 'deleted' || 'removedMacs' in news || needlessHolds(record).length > 0);
   }
 
@@ -158,10 +158,14 @@ export class Reconciler {
     const recovery = await this.#recover(hasStayed ? { ...told, isStopUnexplained: undefined } : told);
     let record = await records.put(recovery.record);
     let { problem } = recovery;
-    for (const place of this.#lostHolds(record)) {
+    const refused: Remembered[] = [];
+    for (const place of lostHoldsOf(record)) {
       const { view, refusal } = await this.#requestHold(record, place);
-      if (refusal) problem ??= `VM ${record.id}: ${place.ip} cannot be held for it: ${causeOf(refusal, place)}`;
       record = await records.put({ ...record, view });
+      // A network that this host has left may have been deleted, and an older service holds nothing in it.
+      if (!refusal || (refusal.code === 'network_not_found' && !book.includes(place))) continue;
+      refused.push(place);
+      problem ??= `VM ${record.id}: ${place.ip} cannot be held for it: ${causeOf(refusal, place)}`;
     }
     const holds = records.areChecked ? needlessHolds(record) : [];
     if (holds.length > 0) {
@@ -172,7 +176,7 @@ export class Reconciler {
       const held = record.view.held.filter(({ id }) => !holds.includes(id));
       await records.put({ ...record, view: { ...record.view, held } });
     }
-    return problem === undefined ? undefined : { problem, disputed: [...lostOf(record), ...this.#lostHolds(record)] };
+    return problem === undefined ? undefined : { problem, disputed: [...lostOf(record), ...refused] };
   }
 
   /**
@@ -219,12 +223,6 @@ export class Reconciler {
       record = { ...record, view: await hosts.releaseVm(host, id, mac, { epoch: record.view.epoch }) };
     }
     return { ...record, news: {} };
-  }
-
-  /** The addresses whose holds a restore has lost. */
-  #lostHolds(record: VmRecord): Remembered[] {
-    if (record.view.awaited !== 'this_host') return [];
-    return unprotectedOf(record).filter((place) => this.#options.book.includes(place));
   }
 
   /** Asks for a hold that a restored backup lacks. The service refuses if the address has another owner. */
@@ -309,6 +307,11 @@ export class Reconciler {
     if (!isComplete) throw new Error('The agent has not read all VMs of this host from the service yet');
     await Promise.all(segments.map((segment) => segment.withdraw()));
   }
+}
+
+/** The addresses whose holds a restore has lost. */
+function lostHoldsOf(record: VmRecord): Remembered[] {
+  return record.view.awaited === 'this_host' ? unprotectedOf(record) : [];
 }
 
 function isRefusal(error: unknown): error is ApiError {

@@ -5,7 +5,7 @@ import { eventually, Hypervisor } from './site.ts';
 
 /** `vm1` runs at 10.9.0.2. */
 async function start(t: TestContext) {
-  const { admin, url, tokenOf } = await startLan(t);
+  const { app, admin, url, tokenOf } = await startLan(t);
   await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });
   const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
   await hv.boot(1);
@@ -22,7 +22,7 @@ async function start(t: TestContext) {
       ),
     );
   const allocate = async (vm_id: string) => (await admin.allocations.create({ network: 'lan', vm_id })).ip;
-  return { admin, hv, rebind, keptBy, allocate };
+  return { app, admin, hv, rebind, keptBy, allocate };
 }
 
 describe('a bridge that is bound to another network while a guest runs', () => {
@@ -39,6 +39,34 @@ describe('a bridge that is bound to another network while a guest runs', () => {
       assert.equal(await allocate('third'), '10.9.0.2');
     });
   }
+
+  for (const when of ['before', 'during']) {
+    it(`keeps an address that a backup lacks from other VMs, if it is bound ${when} the restore`, async (t) => {
+      const { app, admin, hv, rebind, allocate } = await start(t);
+      const restored = [...app.reducers.afterRestore(app.clock.now)];
+      if (when === 'before') await rebind();
+      await hv.stop();
+      await admin.hosts.declareDead('hv1', { force: true });
+      await admin.vms.delete('vm1');
+      for (const event of restored) app.reducers.apply(event);
+      await rebind();
+      await eventually(async () => assert.equal((await admin.hosts.get('hv1')).restored_at, null));
+      // The agent registers an address that it was still serving, and only holds any other.
+      if (when === 'during') await admin.vms.delete('vm1');
+      assert.equal(await allocate('second'), '10.9.0.3');
+      await hv.agent.stopped('vm1');
+      assert.match((await hv.boot(1)) ?? '', /^10\.8\./);
+      await eventually(() => admin.allocations.create({ network: 'lan', vm_id: 'third', ip: '10.9.0.2' }));
+    });
+  }
+
+  it('makes the former network wait for the host after a restore', async (t) => {
+    const { app, hv, rebind, allocate } = await start(t);
+    await rebind();
+    await hv.stop();
+    for (const event of app.reducers.afterRestore(app.clock.now)) app.reducers.apply(event);
+    await assert.rejects(allocate('second'), { code: 'agents_pending' });
+  });
 
   it('lets an operator delete the former network', async (t) => {
     const { admin, rebind, keptBy } = await start(t);

@@ -22,10 +22,10 @@ interface Place {
   readonly mac: string | undefined;
 }
 
-/** Finds the addresses in the host's networks, each once. @throws PoolError `network_not_found` */
-function resolvePlaces({ name, served }: LocalVms, requested: readonly RequestedAddress[]): Place[] {
+/** Finds the addresses in the host's current and former networks, each once. @throws PoolError `network_not_found` */
+function resolvePlaces({ name, guarded }: LocalVms, requested: readonly RequestedAddress[]): Place[] {
   const places = requested.map(({ vrf = DEFAULT_VRF, ip, mac }, index): [string, Place] => {
-    for (const network of served.all) {
+    for (const network of guarded) {
       const offset = network.vrf === vrf ? network.offsetOf(ip) : undefined;
       if (offset !== undefined) return [`${network.id} ${offset}`, { network, offset, mac }];
     }
@@ -66,11 +66,11 @@ function decideLostHold({ network, offset, mac }: Place, vm_id: string, host: st
     const text = `${ip} cannot be held for ${vm_id}, because it is held for another VM: stop one of the two guests`;
     throw new PoolError('address_reserved', text, details);
   }
-  const { hosts = [], macs = [], id } = held ?? {};
+  const { hosts = [], macs = [] } = held ?? {};
   if (hosts.includes(host) && (mac === undefined || macs.includes(mac))) return [];
   const owner = held?.owner ?? storedOwner(network, { vm_id, nic: allocation?.nic ?? '' });
   return decideHold(
-    { network, offset, owner, macs: macs.concat(mac ?? []), id },
+    { ...held, network, offset, owner, macs: macs.concat(mac ?? []) },
     [...new Set([...hosts, host])],
     origin,
   );

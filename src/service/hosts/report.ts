@@ -85,7 +85,7 @@ export function decideReport(
   const machine = before?.machine ?? marks;
   const refused = known && refusedMachineOf(known, origin.at);
   const networks = [...new Set([...current, ...former])].sort();
-  const former_networks = before ? formerNetworksOf(options, before, networks) : [];
+  const former_networks = before ? formerNetworksOf(options, before, networks, restored_at !== undefined) : [];
   const isServed = (ip: string) => networks.some((id) => pool.find(id)?.offsetOf(ip) !== undefined);
   const addresses = [...new Set(sent ?? before?.addresses)].filter(isServed);
   const subnets = networks.flatMap((id) => grownSubnetOf(pool.find(id), coverage) ?? []);
@@ -119,12 +119,22 @@ export function decideReport(
   return isRecent && contentOf(before) === contentOf(event) ? [] : [event];
 }
 
-/** A guest keeps its address when its bridge is bound to another network. @param current the IDs of the networks that are served now */
-function formerNetworksOf({ pool, agents }: ReportOptions, before: HostReported, current: readonly string[]): string[] {
+/**
+ * A guest keeps its address when its bridge is bound to another network.
+ *
+ * @param current the IDs of the networks that are served now
+ * @param isRecovering whether guests of the host may have addresses that a restored backup lacks
+ */
+function formerNetworksOf(
+  { pool, agents }: ReportOptions,
+  before: HostReported,
+  current: readonly string[],
+  isRecovering: boolean,
+): string[] {
   if (!agents.guardsUnserved) return [];
   return [...(before.former_networks ?? []), ...before.networks].filter((id) => {
     const network = current.includes(id) ? undefined : pool.find(id);
-    return network !== undefined && agents.protectsAnyFor(before.name, network);
+    return network !== undefined && (isRecovering || agents.protectsAnyFor(before.name, network));
   });
 }
 

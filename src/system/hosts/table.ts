@@ -14,7 +14,7 @@ export class HostTable {
   readonly groups = new FencedGroupTable();
   readonly #hosts = new Map<string, Host>();
   readonly #guests = new Map<string, Guests>();
-  /** The names of the hosts that serve each network, and of those among them that are awaited. */
+  /** For each network, the names of the hosts that serve it, that it awaits, and that have left it. */
   readonly #serving = new SetMap<string, string>();
   readonly #awaited = new SetMap<string, string>();
   readonly #formerlyServing = new SetMap<string, string>();
@@ -73,7 +73,7 @@ export class HostTable {
 
   /** The hosts of a network that report disputed addresses, in any of their networks. */
   namesDisputing(network: string): string[] {
-    return [...this.#disputing].filter((name) => this.serves(name, network)).sort();
+    return [...this.#disputing].filter((name) => this.guards(name, network)).sort();
   }
 
   /** Whether a host of one of these networks is awaited, and may be using addresses that a restored backup lacks. */
@@ -100,12 +100,11 @@ export class HostTable {
 
   #index(method: 'add' | 'delete', host: Host | undefined): void {
     if (!host || host.death) return;
-    const { name, networks, restored_at, disputed } = host.report;
+    const { name, networks, former_networks = [], restored_at, disputed } = host.report;
     if (disputed) this.#disputing[method](name);
-    for (const network of host.report.former_networks ?? []) this.#formerlyServing[method](network, name);
-    for (const network of networks) {
-      this.#serving[method](network, name);
-      if (restored_at !== undefined && !disputed) this.#awaited[method](network, name);
-    }
+    for (const network of former_networks) this.#formerlyServing[method](network, name);
+    for (const network of networks) this.#serving[method](network, name);
+    if (restored_at === undefined || disputed) return;
+    for (const network of [...networks, ...former_networks]) this.#awaited[method](network, name);
   }
 }

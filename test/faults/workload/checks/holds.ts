@@ -11,7 +11,7 @@ export class Holds {
   /** How many leases have expired while an agent served them. */
   expiries = 0;
   readonly #log: readonly Json[];
-  /** For each host, the networks that it serves, each with the index in the log since which it has done so. */
+  /** For each host, the networks that it serves or still has guests in, each with the index in the log since which it has done so. */
   readonly #served = new Map<string, Map<string, number>>();
   /** The index of the last event about each address. */
   readonly #changed = new Map<string, number>();
@@ -33,7 +33,8 @@ export class Holds {
     if (event.ip) this.#changed.set(`${network} ${event.ip}`, index);
     if (type === 'host_reported') {
       const before = this.#served.get(name);
-      this.#served.set(name, new Map(event.networks.map((id: string) => [id, before?.get(id) ?? index])));
+      const networks: string[] = [...event.networks, ...(event.former_networks ?? [])];
+      this.#served.set(name, new Map(networks.map((id) => [id, before?.get(id) ?? index])));
     }
     if (type === 'host_declared_dead' || type === 'host_removed') this.#served.delete(name);
     if (type === 'reservation_added' && event.held_for) this.#open.push(event);
