@@ -65,7 +65,7 @@ export class Policies implements DecisionChecks {
     events = agents.protect(events, origin, decision.assurances);
     events = growth.protect(events, origin);
     events = visibility.requireAccounts(scope, events);
-    events = quotas.charge(scope, events);
+    events = quotas.charge(scope, events, decision.assurances);
     if (heapShare) {
       refuseGrowth(events, heapShare);
       refuseFirstUse(pool, events, heapShare);

@@ -9,6 +9,8 @@ import { foldVm } from '../uuid.ts';
 export class ReservationIndex {
   readonly #all = new OverlappingSpans<Reservation>();
   readonly #expiring = new Set<Reservation>();
+  readonly #holds = new Set<Reservation>();
+  readonly #holdsByToken = new SetMap<string, Reservation>();
   readonly #holdsByOffset = new SetMap<bigint, Reservation>();
   readonly #holdsByVm = new SetMap<string, Reservation>();
   readonly #holdsByHost = new SetMap<string, Reservation>();
@@ -32,6 +34,14 @@ export class ReservationIndex {
 
   at(offset: bigint): Reservation[] {
     return this.overlapping({ first: offset, last: offset });
+  }
+
+  get holds(): Iterable<Reservation> {
+    return this.#holds;
+  }
+
+  holdsChargedTo(token: string): readonly Reservation[] {
+    return this.#holdsByToken.get(token);
   }
 
   holdAt(offset: bigint): Reservation | undefined {
@@ -70,12 +80,14 @@ export class ReservationIndex {
   }
 
   #change(method: 'add' | 'delete', reservation: Reservation): void {
-    const { first, owner, held_for, held_macs = [] } = reservation;
+    const { first, owner, held_for, held_macs = [], charged_to } = reservation;
     this.#all[method](reservation);
     if (reservation.expires_at !== undefined) this.#expiring[method](reservation);
     const host = hostOf(reservation);
     if (host !== undefined) this.#addressesByHost[method](host, reservation);
     if (!held_for || !owner) return;
+    this.#holds[method](reservation);
+    if (charged_to !== undefined) this.#holdsByToken[method](charged_to, reservation);
     this.#holdsByOffset[method](first, reservation);
     this.#holdsByVm[method](foldVm(owner.vm_id), reservation);
     for (const name of held_for) this.#holdsByHost[method](name, reservation);

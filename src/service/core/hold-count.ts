@@ -1,20 +1,21 @@
 import type { PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
+import type { Reservation } from '../../pool/reservation.ts';
 
 /** @param chargedTo the name of a token */
 export type HoldFilter = (offset: bigint, chargedTo: string | undefined) => boolean;
 
-/** Whether more than `limit` addresses of a network are held, but not allocated, after some events. */
+/** Whether more than `limit` addresses of a network are held, but not allocated, after some events. @param holds those that may count */
 export function hasMoreHolds(
   network: Network,
+  holds: Iterable<Reservation>,
   events: readonly PoolEvent[],
   limit: number,
   counts: HoldFilter,
 ): boolean {
   if (network.reservations.size + events.length <= limit) return false;
   const held = new Set<bigint>();
-  for (const { held_for, first, charged_to } of network.reservations.values())
-    if (held_for && counts(first, charged_to)) held.add(first);
+  for (const { first, charged_to } of holds) if (counts(first, charged_to)) held.add(first);
   const isAllocated = new Map<string, boolean>();
   for (const event of events) {
     if (!('network' in event) || event.network !== network.id) continue;

@@ -9,6 +9,7 @@ import { Amount } from '../../pool/table/amount.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import type { Assurances } from './decision.ts';
 import { hasMoreHolds, type HoldFilter } from './hold-count.ts';
 import type { LockKey } from './inflight.ts';
 import type { Scope } from './scope.ts';
@@ -56,7 +57,7 @@ export class Quotas {
   }
 
   /** The events as they are stored: each allocation names the token whose quota it counts against. @throws PoolError `quota_exceeded` */
-  charge(scope: Scope, events: readonly PoolEvent[]): readonly PoolEvent[] {
+  charge(scope: Scope, events: readonly PoolEvent[], assurances?: Assurances): readonly PoolEvent[] {
     const token = this.#tokenOf(scope);
     let changes: Map<LockKey, { readonly limited: Limited; readonly added: Amount }> | undefined;
     const count = (limited: Limited, event: IpAllocated | IpReleased) => {
@@ -76,7 +77,7 @@ export class Quotas {
       }
     }
     for (const { limited, added } of changes?.values() ?? []) refuseExcess(scope, limited, added);
-    if (changes) this.#refuseExcessHolds(token, events);
+    if (changes && !assurances?.isRecovery) this.#refuseExcessHolds(token, events);
     if (!token || token.own) return events; // the allocations of a hypervisor name it as their host
     return events.map((event) => (event.type === 'ip_allocated' ? { ...event, allocated_by: token.name } : event));
   }
@@ -88,8 +89,8 @@ export class Quotas {
   }
 
   /**
-   * Held addresses are not allocated, so repeated replacements or releases could otherwise take a whole network. They are counted apart,
-   * so that a caller at its quota can still replace an address. A change that only releases is never refused.
+   * Held addresses are not allocated, so repeated replacements or releases could otherwise take a whole network. They are counted separately,
+   * so that a caller at its quota can still replace an address. Releasing an address, or taking back a held one, is never refused.
    */
   #refuseExcessHolds(token: Token | undefined, events: readonly PoolEvent[]): void {
     const checked = new Set<string>();
@@ -98,6 +99,8 @@ export class Quotas {
       const network = this.#pool.find(event.network);
       // Only a network with unique MACs can have agents.
       if (!network?.settings.unique_mac) continue;
+      const offset = network.offsetOf(event.ip);
+      if (offset !== undefined && network.reservationIndex.holdAt(offset)) continue;
       for (const limited of this.#limitedIn(network.id, network.vrf, event.ip).concat(
         token ? this.#ofToken(token) : [],
       )) {
@@ -215,7 +218,9 @@ function refuseExcessHoldsIn(network: Network, { kind, name, quota }: Limited, e
     if (kind === 'token') return chargedTo === name;
     return kind !== 'pool' || network.pools?.at(offset)?.settings.name === name;
   };
-  if (!hasMoreHolds(network, events, quota.addresses ?? Infinity, counts)) return;
+  const { reservationIndex: index } = network;
+  const holds = kind === 'token' ? index.holdsChargedTo(name) : index.holds;
+  if (!hasMoreHolds(network, holds, events, quota.addresses ?? Infinity, counts)) return;
   const text =
     `The ${kind} ${name} would have more held addresses in ${network.cidrText} than its quota allows: ` +
     'stop or restart the guests that may still use a released address, or ask for a larger quota';

@@ -1,12 +1,25 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { macOf, startSite } from '../hosts/site.ts';
+import { macOf, nicOf, startSite } from '../hosts/site.ts';
 
-/** `vm1` runs on `hv1`. The token or the network has a quota of 3. */
+/** `vm1` runs on `hv1`. @param limited what has a quota of 3 */
 async function start(t: TestContext, limited: string) {
   const site = await startSite(t);
   const { admin } = site;
   await admin.networks.update('lan', { cidr: '10.9.0.0/24', ...(limited === 'network' && { max_addresses: 3 }) });
+  if (limited === 'pool')
+    await admin.networks.update('lan', { pools: [{ name: 'vms', range: '10.9.0.2-10.9.0.254', max_addresses: 3 }] });
+  if (limited === 'tenant') {
+    const origin = { at: site.app.clock.now, actor: 'test', request_id: 'tenant' };
+    site.app.reducers.apply({
+      type: 'tenant_set',
+      name: 'acme',
+      vrfs: [],
+      networks: [['default', 0]],
+      addresses: 3,
+      ...origin,
+    });
+  }
   const hv1 = await site.register(1);
   await hv1.declare(1);
   const { secret } = await admin.tokens.create({
@@ -17,7 +30,7 @@ async function start(t: TestContext, limited: string) {
   return { ...site, hv1, caller: site.clientWith(secret) };
 }
 
-for (const limited of ['token', 'network']) {
+for (const limited of ['token', 'tenant', 'network', 'pool']) {
   describe(`the quota of a ${limited}`, () => {
     it('limits the holds of replacements until the host confirms them, and allows a way back', async (t) => {
       const { hv1, caller } = await start(t, limited);
@@ -30,7 +43,7 @@ for (const limited of ['token', 'network']) {
       await replace(14);
     });
 
-    it('limits the holds of releases, and refuses only the next allocation', async (t) => {
+    it('limits the holds of releases, and refuses only addresses that no guest has yet', async (t) => {
       const { hv1, caller } = await start(t, limited);
       const create = (vm: number) =>
         caller.allocations.create({ network: 'lan', vm_id: `vm${vm}`, mac: macOf(vm), host: 'hv1' });
@@ -40,6 +53,9 @@ for (const limited of ['token', 'network']) {
       }
       await assert.rejects(create(6), { code: 'quota_exceeded' });
       if (limited === 'token') await hv1.declare(7);
+      await hv1.declare(8, { reason: 'recover', nics: [{ ...nicOf(8), ips: ['10.9.0.80'] }] });
+      await caller.vms.delete('vm8');
+      assert.equal((await create(2)).ip, '10.9.0.3');
     });
   });
 }
