@@ -23,7 +23,8 @@ export interface AgentGuardOptions extends ServingHostsOptions {
 
 /**
  * Agents keep serving addresses, and start VMs, while they cannot reach the service. This guard sees every change of the pool, and
- * makes sure that what they may be serving goes to no other VM.
+ * makes sure that what they may be serving goes to no other VM. Even an agent's own release makes a hold, which the agent then
+ * confirms by its ID, so a late request frees nothing.
  */
 export class AgentGuard {
   readonly #pool: AddressSpace;
