@@ -220,6 +220,14 @@ describe('a transient domain that vanishes while the agent is down', () => {
     assert.equal(await hv2.start(6), '10.9.0.4');
   });
 
+  it('cannot resume after its release, if the agent has missed its save', async (t) => {
+    const { hv1, missing, keptBy } = await vanish(t, 'second');
+    await missing(1, 2);
+    await keptBy();
+    hv1.domains.set(3, { xml: xmlOf(3), state: 'managed', snapshots: [] });
+    await assert.rejects(hv1.start(3), /would resume with/);
+  });
+
   it('keeps its address in the same boot, until its VM is deleted', async (t) => {
     const { admin, hv2, missing } = await vanish(t, 'first');
     await missing(1, 2, 3, 4, 5);

@@ -332,3 +332,22 @@ describe('a Proxmox VM that was resumed during its backup, without a hook', () =
     assert.match((await pve1.pass()).join(), /^VM 101: ipconfig0 sets 10\.9\.0\.2, .* 101 ipconfig/);
   });
 });
+
+describe('a destroyed Proxmox VM that a restored backup brings back', () => {
+  it('is reported as missing, and deleting it frees its address', async (t) => {
+    const { pve1, app, admin } = await start(t);
+    const { host, root } = pve1;
+    const backup = [...app.reducers.snapshot().events].filter(({ type }) => type === 'ip_allocated');
+    root.define(100, configOf({ uuid: 2, mac: 2 }));
+    await pve1.pass();
+    await eventually(() => assert.deepEqual(host.agent.list(), []));
+    await host.stop();
+    for (const event of [...backup, ...app.reducers.afterRestore(app.clock.now)]) app.reducers.apply(event);
+    const { agent } = await host.start();
+    const reconciler = new Reconciler(agent, new HookCalls(agent, root.files), root.files);
+    const status = () => reconciler.pass().then(() => admin.hosts.get('pve1'));
+    await eventually(async () => assert.match((await status()).missing_vms?.[0]?.remedy ?? '', /backup.*vm delete/));
+    await admin.vms.delete(uuidOf(1));
+    await eventually(async () => assert.equal((await status()).held_addresses, 0));
+  });
+});
