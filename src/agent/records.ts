@@ -19,6 +19,8 @@ interface RecordsOptions {
 export class Records {
   readonly #records = new Map<string, VmRecord>();
   readonly #mutexes = new Map<string, Mutex>();
+  /** The IDs of the records that are newer than their files. */
+  readonly #unsaved = new Set<string>();
   readonly #folder: Folder;
   readonly #book: AddressBook;
   readonly #hasHypervisor: boolean;
@@ -86,10 +88,19 @@ export class Records {
     const record = this.follow(from ?? before ?? newRecord(changed.id), changed);
     const after = isEmpty(record) ? undefined : record;
     const isChanged = JSON.stringify(before) !== JSON.stringify(after);
-    if (isChanged) await this.#folder.writeVm(record.id, after);
+    if (isChanged || this.#unsaved.has(record.id)) await this.#folder.writeVm(record.id, after);
+    this.#unsaved.delete(record.id);
     if (after) this.#records.set(record.id, after);
     else this.#records.delete(record.id);
     if (isChanged) this.#book.changeVm(before, record);
+    return record;
+  }
+
+  /** Hands a record to dnsmasq although it cannot be written; the next {@link put} writes it. It must not add an address. */
+  putUnsaved(record: VmRecord): VmRecord {
+    this.#book.changeVm(this.#records.get(record.id), record);
+    this.#records.set(record.id, record);
+    this.#unsaved.add(record.id);
     return record;
   }
 

@@ -161,20 +161,26 @@ export class Starts {
     intent: Intent,
   ): Promise<{ record: VmRecord; isCached: boolean }> {
     const { book, records, log, now } = this.#options;
-    let outcome;
-    try {
-      outcome = await this.#obtain(before, vm, intent);
-      this.#refuseUsed(outcome.record);
-    } catch (error) {
-      log.warn(`VM ${vm.id} starts by force, with only its addresses on record: ${(error as Error).message}`);
-      outcome = { record: runningOnRecord(before, book, now()), isCached: true };
-    }
-    const running = records.follow(before, { ...outcome.record, isForced: true });
     // libvirt announces a guest that resumes twice.
     const isRepeated = stored.isForced && stored.state === 'running';
     const macs = vm.nics.map(({ mac }) => mac);
-    const record = await records.put(isRepeated ? running : withForcedStart(running, now(), macs), before);
-    return { ...outcome, record };
+    const asForced = (record: VmRecord) => {
+      const running = records.follow(before, { ...record, isForced: true });
+      return isRepeated ? running : withForcedStart(running, now(), macs);
+    };
+    try {
+      const { record, isCached } = await this.#obtain(before, vm, intent);
+      this.#refuseUsed(record);
+      return { record: await records.put(asForced(record), before), isCached };
+    } catch (error) {
+      log.warn(`VM ${vm.id} starts by force, with only its addresses on record: ${(error as Error).message}`);
+    }
+    const fallback = asForced(runningOnRecord(before, book, now()));
+    const record = await records.put(fallback, before).catch((error: unknown) => {
+      log.warn(`The forced start of VM ${vm.id} is not saved yet: ${(error as Error).message}`);
+      return records.putUnsaved(fallback);
+    });
+    return { record, isCached: true };
   }
 
   /** Waits for dnsmasq. @returns why it will not answer a NIC */

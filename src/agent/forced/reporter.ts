@@ -66,6 +66,8 @@ export class ForcedReporter {
 
   async #record(record: VmRecord, start: ForcedStart): Promise<void> {
     const { records, reconciler, now } = this.#options;
+    // A start that the state folder lacks is saved first. Otherwise it would be reported again at each attempt.
+    await records.change(record.id, () => ({}));
     await this.#send(record, start, Math.max(0, now() - start.at) / 1000);
     await records.change(record.id, ({ forcedStarts = [] }) => {
       const rest = forcedStarts.filter((each) => each !== start);

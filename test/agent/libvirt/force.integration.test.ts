@@ -1,6 +1,6 @@
 // `ippool force`. The agents and the service are real; see stand-in.ts for libvirt.
 import assert from 'node:assert/strict';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { auditText } from '../../../src/api/audit-text.ts';
@@ -90,6 +90,23 @@ describe('a forced start without the service', () => {
 });
 
 describe('a forced start', () => {
+  it('gets no floating address if the state folder cannot be written, and is reported later', async (t) => {
+    const { admin, hv1, audited } = await start(t);
+    const floating = { floating: true, ip: '10.9.0.3', nic: 'vip', mac: macOf(2) };
+    await admin.allocations.create({ network: 'lan', vm_id: uuidOf(1), host: 'hv1', ...floating });
+    await eventually(() => assert.deepEqual(servedBy(hv1), [IP, floating.ip]));
+    const folder = join(hv1.hv.settings.state_dir, 'vms');
+    renameSync(folder, `${folder}.away`);
+    writeFileSync(folder, '');
+    await forceStart(hv1, 1);
+    assert.deepEqual(servedBy(hv1), [IP]);
+    rmSync(folder);
+    renameSync(`${folder}.away`, folder);
+    await hv1.hv.agent.reconcile(uuidOf(1));
+    await hv1.startAgent();
+    await audited('Forced the start of vm1 on host hv1');
+  });
+
   it('succeeds in a full network', async (t) => {
     const { hv2 } = await start(t);
     for (const number of [2, 3, 4, 5]) await hv2.start(number);
