@@ -183,7 +183,8 @@ export class Agent {
     this.#reporter = reporter;
     this.#reconciler = reconciler;
     this.#follower = follower;
-    this.#starts = new Starts({ ...shared, reporter, reconciler, follower });
+    this.#guests = new GuestReporter(shared);
+    this.#starts = new Starts({ ...shared, reporter, reconciler, follower, guests: this.#guests });
     this.#unserved = new UnservedNics(records, book.segments);
     this.#forced = new ForcedReporter({ ...shared, reconciler, unservedNics: this.#unserved });
     this.#upkeep = new Upkeep({
@@ -194,7 +195,6 @@ export class Agent {
       follower,
       unservedNics: this.#unserved,
     });
-    this.#guests = new GuestReporter(shared);
     this.#observer = new Observer({ ...shared, segments: book.segments.filter(({ binding }) => binding.observe) });
   }
 

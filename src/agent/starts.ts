@@ -11,6 +11,7 @@ import type { AddressBook } from './address-book.ts';
 import { onlyGuarded, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
 import { runningOnRecord, withForcedStart } from './forced/records.ts';
+import type { GuestReporter } from './guests/guest-reporter.ts';
 import { withResumedImage } from './memory.ts';
 import type { Ownership } from './ownership.ts';
 import { type Loan, withLoan } from './peers.ts';
@@ -85,6 +86,7 @@ interface StartsOptions {
   readonly reporter: Reporter;
   readonly reconciler: Reconciler;
   readonly follower: Follower;
+  readonly guests: GuestReporter;
   readonly log: Log;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -257,12 +259,21 @@ export class Starts {
       return 0;
     };
     await reporter.reportNewAddresses();
+    // The service may link a clone unless it knows that the original is here, which may have started from the cache.
+    if (this.#isClone(before, request)) await this.#options.guests.reportNow();
     const view = await retry(() => reporter.registered(declare), catchUp);
     const isServed = ({ mac }: { readonly mac: string }) =>
       view.dhcp.some((entry) => entry.mac === mac && book.includes(entry));
     if (request.nics.every(isServed)) return view;
     await reporter.report(); // a network is new to this host
     return hosts.getVm(host, before.id);
+  }
+
+  /** Whether a VM without addresses asks for a MAC that another domain of this host has. */
+  #isClone({ dhcp }: VmRecord, { nics }: HostVmRequest): boolean {
+    const isRequested = (entry: DhcpEntry) => nics.some(({ mac }) => mac === entry.mac);
+    const isOriginal = (other: VmRecord) => other.state !== 'unknown' && other.dhcp.some(isRequested);
+    return dhcp.length === 0 && this.#options.records.all.some(isOriginal);
   }
 
   /** The VM with the addresses that cannot have gone to another one; undefined unless each of its NICs has such an address. */

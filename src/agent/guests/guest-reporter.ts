@@ -1,3 +1,4 @@
+import { Mutex } from 'async-mutex';
 import { type DhcpFault, GUEST_LIMITS, type GuestAddress, type RefusedStart } from '../../api/schemas/guests.ts';
 import type { HostsClient } from '../../client/hosts.ts';
 import type { Log } from '../../dnsmasq/keeper.ts';
@@ -30,10 +31,11 @@ interface GuestReporterOptions {
   readonly now: () => number;
 }
 
-/** Tells the service what `ippool why` needs: which guests run and have leases, and which starts were refused. No start waits for it. */
+/** Tells the service what `ippool why` needs: which guests run and have leases, and which starts were refused. */
 export class GuestReporter {
   readonly #options: GuestReporterOptions;
   readonly #states = new GuestStates();
+  readonly #rounds = new Mutex();
   readonly #answers: Answers;
   #refusals: readonly (Omit<RefusedStart, 'age'> & { readonly at: number })[] = [];
   /** What the service knows, as JSON, and when it last got everything. */
@@ -71,21 +73,31 @@ export class GuestReporter {
 
   /** Resolves when the signal is aborted and the last round has ended. */
   async run(isConnected: () => boolean, signal: AbortSignal): Promise<void> {
-    const { book, records, log, now } = this.#options;
+    const { records } = this.#options;
     const pause = (ms: number) => sleep(ms, signal).then(() => !signal.aborted);
     const backoff = () => (this.isWorking ? 0 : backoffMs(this.#failures, ROUND_MS, MAX_BACKOFF_MS));
     while (await pause(Math.max(ROUND_MS, records.all.length * ROUND_MS_PER_VM, backoff()))) {
-      try {
-        const expiries = new Map(book.segments.flatMap((segment) => segment.expiries()));
-        const addresses = this.#states.read(records.all, expiries, now()).map((each) => withNameFault(book, each));
-        if (isConnected()) await this.#report(await this.#answers.complete(addresses, now()));
-        else this.#sent = undefined;
-      } catch (error) {
-        const { message } = error as Error;
-        if (this.isWorking) log.info(`Cannot report the leases, so ippool why shows them as unknown: ${message}`);
-        this.#failures++;
-        this.#sent = undefined;
-      }
+      await this.#rounds.runExclusive(() => this.#round(isConnected()));
+    }
+  }
+
+  /** Reports without waiting for the next round. A failure is only logged. */
+  reportNow(): Promise<void> {
+    return this.#rounds.runExclusive(() => this.#round(true));
+  }
+
+  async #round(isConnected: boolean): Promise<void> {
+    const { book, records, log, now } = this.#options;
+    try {
+      const expiries = new Map(book.segments.flatMap((segment) => segment.expiries()));
+      const addresses = this.#states.read(records.all, expiries, now()).map((each) => withNameFault(book, each));
+      if (isConnected) await this.#report(await this.#answers.complete(addresses, now()));
+      else this.#sent = undefined;
+    } catch (error) {
+      const { message } = error as Error;
+      if (this.isWorking) log.info(`Cannot report the leases, so ippool why shows them as unknown: ${message}`);
+      this.#failures++;
+      this.#sent = undefined;
     }
   }
 
