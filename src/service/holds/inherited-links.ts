@@ -8,6 +8,7 @@ export function withInheritedLinks(
   events: readonly PoolEvent[],
 ): readonly PoolEvent[] {
   if (!pool.mayHaveLinks) return events;
+  const ended = new Set(events.map(endedLinkOf));
   return events.map((event) => {
     if (event.type !== 'ip_allocated' && event.type !== 'ip_adopted') return event;
     const network = pool.find(event.network);
@@ -17,6 +18,10 @@ export function withInheritedLinks(
       .filter((each) => isSameVm(each.allocation.vm_id, event.vm_id))
       .filter((each) => realms.keyOf(each.network) === realms.keyOf(network))
       .flatMap(({ allocation }) => allocation.attributes.linked_uuid ?? []);
-    return linked_uuid === undefined ? event : { ...event, linked_uuid };
+    return linked_uuid === undefined || ended.has(linked_uuid) ? event : { ...event, linked_uuid };
   });
+}
+
+function endedLinkOf(event: PoolEvent): string | null | undefined {
+  return event.type === 'ip_updated' && event.linked_uuid === undefined ? event.before?.linked_uuid : undefined;
 }

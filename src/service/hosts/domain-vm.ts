@@ -2,12 +2,13 @@
 import { PoolError } from '../../errors.ts';
 import { isOfGuest } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { isSameVm } from '../../pool/normalize.ts';
 import { foldVm } from '../../pool/uuid.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { isLinked } from '../vms/vm.ts';
 import { type Domain, networksOfNics } from './domain.ts';
-import { allocationsToLink, type LinkingOptions, type Match, refuseOtherHost } from './linking.ts';
+import { allocationsToLink, type LinkingOptions, type Match, matchesOf, refuseOtherHost } from './linking.ts';
 import { addressesToClaim, vmIdFor } from './unowned.ts';
 
 export interface DomainVm {
@@ -57,7 +58,9 @@ function ownAllocationsOf(options: LinkingOptions, scope: Scope, domain: Domain)
   const found = finder
     .onAnyHost(scope, { vmId: id })
     .filter(({ network }) => tenants.includes(realms.tenantOf(network)));
-  refuseUserId(domain, inRealmsOf(options, domain, found));
+  // The domain under whose UUID a VM is stored can take the link back by force, on the same terms as any other domain.
+  const isReturning = domain.force && matchesOf(scope, domain).some(({ allocation }) => isSameVm(allocation.vm_id, id));
+  if (!isReturning) refuseUserId(domain, inRealmsOf(options, domain, found));
   return found.filter(({ allocation }) => isOfGuest(allocation, id));
 }
 

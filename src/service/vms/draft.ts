@@ -14,7 +14,7 @@ import { allocationOf } from '../../pool/event-records.ts';
 import type { Attributes, Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import { isOfGuest } from '../../pool/link.ts';
 import type { MetadataChange } from '../../pool/metadata.ts';
-import { storedOwner } from '../../pool/normalize.ts';
+import { isSameVm, storedOwner } from '../../pool/normalize.ts';
 import { strategyIn } from '../../pool/space/network-pools.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
 import { allocationAfter, type AllocationResult } from '../allocations/allocation-request.ts';
@@ -108,7 +108,7 @@ export class Draft {
     const { pool, random, origin, declaration, before, placement } = this.#options;
     const { link, ttl } = declaration;
     const { hostname = before.hostname } = link && before.hostname !== undefined ? before : declaration;
-    const linked_uuid = link?.uuid ?? before.linkedUuid;
+    const linked_uuid = link ? this.#storedLink(link.uuid) : before.linkedUuid;
     const meta: MetadataChange = link
       ? { marks: { addedByAgent: true } }
       : this.#metaOf(undefined, nic.position ?? position);
@@ -217,7 +217,14 @@ export class Draft {
 
   #linkChange(allocation: Allocation): AttributesSpec {
     const { link } = this.#options.declaration;
-    return link && !isOfGuest(allocation, link.uuid) ? { linked_uuid: link.uuid, missing_since: null } : {};
+    return link && !isOfGuest(allocation, link.uuid)
+      ? { linked_uuid: this.#storedLink(link.uuid) ?? null, missing_since: null }
+      : {};
+  }
+
+  /** A VM that is stored under the UUID of its domain has no link. */
+  #storedLink(uuid: string): string | undefined {
+    return isSameVm(uuid, this.#options.declaration.vmId) ? undefined : uuid;
   }
 
   #hostChange(): AttributesSpec {

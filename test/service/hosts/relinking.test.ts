@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { IP, ipsOf, OTHER, REFUSED, ROW, start, UUID } from './entered.ts';
-import { macOf } from './site.ts';
+import { macOf, nicOf } from './site.ts';
 
 /** What `mac: auto` derives from {@link IP}. */
 const DERIVED = '02:69:0a:09:00:05';
@@ -64,6 +64,25 @@ describe('a new domain with the MAC of a VM', () => {
       });
     }
   }
+
+  it('gives way to the original UUID by force once its own host is dead', async (t) => {
+    const { admin, hv1, hv2, list } = await start(t, []);
+    const ips = ipsOf(await hv1.start());
+    await admin.hosts.declareDead('hv1', { force: true });
+    await hv2.start({}, OTHER);
+    await hv1.report();
+    await assert.rejects(hv1.start({ force: true }), { status: 409 });
+    await admin.hosts.declareDead('hv2', { force: true });
+    await assert.rejects(hv1.start({ force: true, nics: [nicOf(2)] }), { code: 'host_mismatch' });
+    const nics = [nicOf(1), nicOf(2, 'dmz')];
+    for (const force of [true, false]) assert.deepEqual(ipsOf(await hv1.start({ force, nics })), ['10.8.0.1', ...ips]);
+    assert.deepEqual(
+      (await list()).flatMap(({ linked_uuid }) => linked_uuid ?? []),
+      [],
+    );
+    await hv2.report();
+    await assert.rejects(hv2.start({}, OTHER), REFUSED);
+  });
 
   it('is refused if the VM was moved from a living host', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
