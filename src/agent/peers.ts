@@ -5,8 +5,10 @@ import { newRecord, type Place, type VmRecord } from './record.ts';
 export interface Peers {
   /** The hosts of the cluster, including this one. Empty while they are not known. */
   readonly names: readonly string[];
+  /** The restore after which the files of dead peers were removed, and the VMs that have started from them were reconciled. */
+  readonly cleanedAfter: string | undefined;
   /** Called after each report. @param states undefined if the service does not keep track of peers */
-  onReport(states: PeerStates | undefined): void;
+  onReport(states: PeerStates | undefined, restoredAt?: string): void;
   /**
    * Called with the VM's lock before any of its holds is confirmed.
    *

@@ -42,6 +42,7 @@ export class Reporter {
   #last: Promise<unknown> = Promise.resolve();
   #next: Promise<RegisteredHost> | undefined;
   #restoredAt: string | undefined;
+  #hasDeadPeer = false;
   /** The host's own addresses in the last report that has arrived. */
   #addresses: readonly string[] = [];
 
@@ -128,7 +129,8 @@ export class Reporter {
     });
     await ownership.decide({ isRefused: false });
     this.#addresses = addresses;
-    this.#options.peers()?.onReport(response.peers);
+    this.#options.peers()?.onReport(response.peers, response.restored_at ?? undefined);
+    this.#hasDeadPeer = Object.values(response.peers ?? {}).includes('dead');
     for (const id of confirmed) this.#confirmed.delete(id);
     const isRestored = response.restored_at !== null && response.restored_at !== this.#restoredAt;
     this.#restoredAt = response.restored_at ?? undefined;
@@ -140,6 +142,8 @@ export class Reporter {
   #recovery(): Pick<HostReport, 'recovered_from' | 'disputed'> {
     const [restored_at, addresses] = [this.#options.checkedAfter(), this.#options.disputed()];
     if (restored_at === undefined || !addresses || addresses.length > MAX_KEPT) return {};
+    // A dead peer may have left offers of addresses that the backup lacks.
+    if (this.#hasDeadPeer && this.#options.peers()?.cleanedAfter !== restored_at) return {};
     return addresses.length === 0 ? { recovered_from: restored_at } : { disputed: { restored_at, addresses } };
   }
 

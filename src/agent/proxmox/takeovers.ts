@@ -31,6 +31,7 @@ export interface OfferedLoan extends Loan {
 
 export class Takeovers implements Peers {
   names: readonly string[] = [];
+  cleanedAfter: string | undefined;
   readonly #agent: Agent;
   readonly #files: ProxmoxFiles;
   /** Whether the service has received {@link names}. Until then, its answers say nothing about the peers. */
@@ -39,6 +40,7 @@ export class Takeovers implements Peers {
   #states: PeerStates | undefined;
   /** Whether the files of dead peers may have to be removed. That follows each report once, because a peer can return at any time. */
   #isCleanupDue = false;
+  #restoredAt: string | undefined;
   /** This node's offers by UUID; undefined for one that has not been read yet. It only saves reads, and no safety check relies on it. */
   #offers = new Map<string, Offer | undefined>();
   #claims = new Set<string>();
@@ -48,7 +50,8 @@ export class Takeovers implements Peers {
     this.#files = files;
   }
 
-  onReport(states: PeerStates | undefined): void {
+  onReport(states: PeerStates | undefined, restoredAt?: string): void {
+    this.#restoredAt = restoredAt;
     this.#states = states;
     this.#isCleanupDue = true;
   }
@@ -64,11 +67,7 @@ export class Takeovers implements Peers {
         () => true,
         () => false,
       );
-    if (this.#areNamesReported && this.#isCleanupDue) {
-      this.#isCleanupDue = false;
-      for (const { node, kind } of this.#abandoned(cluster))
-        for (const id of await shared.list(node, kind)) await shared.remove(node, kind, id);
-    }
+    if (this.#areNamesReported && this.#isCleanupDue) await this.#cleanUp(cluster);
     this.#offers = new Map((await shared.list(cluster.node, 'offer')).map((id) => [id, this.#offers.get(id)]));
     this.#claims = new Set(await shared.list(cluster.node, 'claim'));
     return [...this.#offers.keys(), ...this.#claims];
@@ -169,6 +168,17 @@ export class Takeovers implements Peers {
       if (!isSameOffer(offer, before)) await shared.write(node, 'offer', id, formatOffer(offer));
       this.#offers.set(id, offer);
     } else if (this.#offers.delete(id)) await shared.remove(node, 'offer', id);
+  }
+
+  async #cleanUp(cluster: Membership): Promise<void> {
+    const { shared } = this.#files;
+    const restoredAt = this.#restoredAt;
+    this.#isCleanupDue = false;
+    for (const { node, kind } of this.#abandoned(cluster))
+      for (const id of await shared.list(node, kind)) await shared.remove(node, kind, id);
+    if (restoredAt === undefined || restoredAt === this.cleanedAfter) return;
+    for (const id of await shared.list(cluster.node, 'claim')) await this.#agent.reconcile(id);
+    this.cleanedAfter = restoredAt;
   }
 
   /** The files that no agent maintains. A claim stays until its node is declared dead, because the guest may be running. */

@@ -29,7 +29,7 @@ import {
   recordingConflicts,
   refuseOtherMachine,
 } from './identity.ts';
-import { decideInheritance, peerStatesOf } from './peers.ts';
+import { decideAwaitedHeirs, decideInheritance, peerStatesOf } from './peers.ts';
 import { type AgentReport, decideReport, refuseLateReport } from './report.ts';
 import { otherResolversOf } from './resolvers.ts';
 import { type HostStatus, statusOf, type StatusOptions } from './status.ts';
@@ -156,7 +156,8 @@ export class Hosts {
         ]),
       ];
       const death: HostEvent = { type: 'host_declared_dead', name, ...origin };
-      return { events, also: [death], assurances: { withdrawnOn: name }, result: undefined };
+      const awaited = decideAwaitedHeirs(hosts, name, networksOf(visibility, scope, host), origin);
+      return { events, also: [...awaited, death], assurances: { withdrawnOn: name }, result: undefined };
     };
     await changes.exclusively(() => transactions.commitExclusive(scope, () => ALL, decide));
     await this.#openAddedRanges(scope, name);

@@ -2,6 +2,7 @@
 import { isOnHost } from '../../pool/decide/host.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
+import type { HostReported } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { decideAddedHold } from '../holds/added-hold.ts';
 import { heldAt } from '../holds/held-addresses.ts';
@@ -12,7 +13,35 @@ type PeerStates = Record<string, 'active' | 'inactive' | 'dead'>;
 /** Undefined if the host reports no peers. */
 export function peerStatesOf(hosts: HostTable, name: string): PeerStates | undefined {
   const peers = hosts.all.get(name)?.report.peers;
-  return peers && Object.fromEntries(peers.map((peer) => [peer, stateOf(hosts, peer)]));
+  if (!peers) return undefined;
+  // A misnamed peer may be alive, so its claims stay. It would inherit no holds, so this host must offer nothing.
+  const misnamed = peers.filter((peer) => otherNameOf(hosts, name, peer) !== undefined);
+  const inactive = misnamed.length > 0 ? [name, ...misnamed] : [];
+  return Object.fromEntries(peers.map((peer) => [peer, inactive.includes(peer) ? 'inactive' : stateOf(hosts, peer)]));
+}
+
+export function peerProblems(hosts: HostTable, { name, peers = [] }: HostReported): string[] {
+  return peers.flatMap((peer) => {
+    const other = otherNameOf(hosts, name, peer);
+    if (other === undefined) return [];
+    return (
+      `Node ${nodeOf(peer)} of this cluster seems to be registered as ${other} instead of ${peer}, so failover does not work. ` +
+      'Give the agents of all nodes host names with the same domain'
+    );
+  });
+}
+
+/** The name of a peer that has registered with another domain. Such a peer also misses this host, unlike a namesake in another cluster. */
+function otherNameOf(hosts: HostTable, name: string, peer: string): string | undefined {
+  if (hosts.all.has(peer)) return undefined;
+  const isThisHost = (each: string) => nodeOf(each) === nodeOf(name) && !hosts.all.has(each);
+  for (const [other, { report, death }] of hosts.all)
+    if (!death && nodeOf(other) === nodeOf(peer) && report.peers?.some(isThisHost)) return other;
+  return undefined;
+}
+
+function nodeOf(host: string): string {
+  return host.replace(/\..*/, '');
 }
 
 function stateOf(hosts: HostTable, name: string): PeerStates[string] {
@@ -25,6 +54,26 @@ function stateOf(hosts: HostTable, name: string): PeerStates[string] {
 export function heirsOf(hosts: HostTable, name: string, { id }: Network): string[] {
   const peers = hosts.all.get(name)?.report.peers ?? [];
   return peers.filter((peer) => peer !== name && stateOf(hosts, peer) === 'active' && hosts.serves(peer, id));
+}
+
+/**
+ * A host that dies before it has reported after a restore may have offers that the backup lacks, and that no hold can protect. So its
+ * heirs are awaited again, until they have removed those offers and registered the VMs that have started from them.
+ */
+export function decideAwaitedHeirs(
+  hosts: HostTable,
+  name: string,
+  networks: readonly Network[],
+  origin: Origin,
+): HostReported[] {
+  const restoredAt = hosts.all.get(name)?.report.restored_at;
+  if (restoredAt === undefined || !hosts.isAwaited(name)) return [];
+  const heirs = new Set(networks.flatMap((network) => heirsOf(hosts, name, network)));
+  // An agent recovers once for each time, so the time must be new. It stays close, because it also dates the backup's allocations.
+  const restored_at = restoredAt + 1 + [...hosts.all.values()].filter(({ death }) => death).length;
+  return [...heirs]
+    .flatMap((heir) => hosts.all.get(heir)?.report ?? [])
+    .map(({ disputed: _, ...report }) => ({ ...report, seen_at: report.seen_at ?? report.at, restored_at, ...origin }));
 }
 
 /** Holds the allocated addresses of a dying host for its heirs, because a later release makes no hold for a dead host. */

@@ -9,6 +9,7 @@ import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { guardedNetworksOf, networksOf } from './bindings.ts';
 import { conflictProblem, refusedMachineOf } from './identity.ts';
+import { peerProblems } from './peers.ts';
 
 /** An agent reports every 30 s. Milliseconds. */
 const SILENCE_MS = 90_000;
@@ -63,6 +64,7 @@ export function statusOf(
     ...(refusedMachineOf(host, now) ? [conflictProblem(name)] : []),
     ...active.flatMap((network) => hostAddressProblems(network, report, scope.host === undefined)),
     ...(death ? [] : networks.flatMap((network) => growthProblems(network, report))),
+    ...(death ? [] : peerProblems(hosts, report)),
     ...report.problems,
   ];
   const reasons = new Map(kept.map((each) => [each.id, each]));

@@ -5,7 +5,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
 import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
 import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
-import { startLan } from '../service.ts';
+import { startSite } from '../../service/hosts/site.ts';
 import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
 import { Root } from './root.ts';
 
@@ -59,7 +59,7 @@ class Node {
 
 /** VM 100 runs on pve1 with {@link IP}. */
 async function startCluster(t: TestContext) {
-  const { url, admin, tokenOf } = await startLan(t);
+  const { url, admin, tokenOf, restore } = await startSite(t);
   const nodes: Node[] = [];
   for (const name of ['pve1', 'pve2', 'pve3']) {
     const host = new Hypervisor(t, name, url, {
@@ -86,7 +86,7 @@ async function startCluster(t: TestContext) {
     place('pve2');
   };
   const takeAddress = () => admin.allocations.create({ network: 'lan', vm_id: 'other', ip: IP });
-  return { pve1, pve2, pve3, admin, place, fail, takeAddress };
+  return { pve1, pve2, pve3, admin, place, fail, takeAddress, restore };
 }
 
 describe('a Proxmox node without the service', () => {
@@ -336,6 +336,37 @@ describe('an offered address', () => {
         await takeAddress();
       });
       assert.equal(await pve1.has('offer'), false);
+    });
+  }
+
+  for (const isClaimed of [false, true]) {
+    it(`that a backup lacks is ${isClaimed ? 'registered if it was claimed' : 'withdrawn'} before the death of its node frees it`, async (t) => {
+      const { pve1, pve2, pve3, admin, fail, takeAddress, restore } = await startCluster(t);
+      await pve1.host.stop();
+      // A release without an epoch leaves no hold, so the pool looks like an older backup.
+      await admin.hosts.releaseVm('pve1', UUID);
+      restore();
+      const isAwaited = async ({ host }: Node) => {
+        await host.agent.report();
+        return (await admin.hosts.get(host.settings.host)).restored_at !== null;
+      };
+      const recover = async (node: Node) => {
+        await node.restart('reconnect');
+        await eventually(async () => {
+          await node.pass();
+          assert.equal(await isAwaited(node), false);
+        });
+      };
+      for (const node of [pve2, pve3]) await recover(node);
+      await fail();
+      if (isClaimed) await pve2.start();
+      await admin.hosts.declareDead('pve1', { force: true });
+      await assert.rejects(takeAddress(), { code: 'agents_pending' });
+      await pve3.host.reconnect();
+      assert.equal(await isAwaited(pve3), true);
+      for (const node of [pve3, pve2]) await recover(node);
+      assert.equal(await pve1.has('offer'), false);
+      await (isClaimed ? assert.rejects(takeAddress(), { code: 'address_taken' }) : takeAddress());
     });
   }
 
