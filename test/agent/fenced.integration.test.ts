@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { startLan } from './service.ts';
-import { eventually, Hypervisor } from './site.ts';
+import { eventually, Hypervisor, macOf } from './site.ts';
 
 const IP = '10.9.0.2';
 const isRunning = ({ details }: { details: { is_running?: boolean } }) => details.is_running === true;
@@ -24,6 +24,15 @@ describe('a start within a fenced group', () => {
     await hv1.stop();
     assert.equal(await hv2.boot(1), IP);
     assert.equal((await admin.hosts.get('hv1')).held_addresses, 1);
+  });
+
+  it('is refused for a running VM that was entered with only a floating address', async (t) => {
+    const { hv1, hv2, admin } = await start(t);
+    const floating = { floating: true, ip: '10.9.0.6', nic: 'vip', mac: macOf(3) };
+    await admin.allocations.create({ network: 'lan', vm_id: 'vm3', host: 'hv1', ...floating });
+    await admin.fencedGroups.set('ha', { hosts: ['hv1', 'hv2'], vms: ['vm3'] });
+    await hv1.boot(3);
+    await assert.rejects(hv2.boot(3), isRunning);
   });
 
   it('takes over a VM that has just stopped', async (t) => {
