@@ -39,6 +39,7 @@ const REMEDIES: readonly Remedy[] = [
     words: /\b(release ((?:\d+\.){3}\d+))/,
     act: (site, _, [line, ip]) => (isInUse(site, ip!) ? undefined : command(site, line!)),
   },
+  { name: 'stop using an address', words: /release (\S+) once the guest has stopped using it/, act: stopUserOf },
   { name: 'stop the guest', words: /VM ([\da-f-]{36})\b.*\bstop it on/, act: stop },
   { name: 'restart the guest', words: /[Rr]estart VM ([\da-f-]{36})/, act: stop },
   { name: 'forget a deleted domain', words: /ippool forget ([\da-f-]{36})/, act: forget },
@@ -90,6 +91,11 @@ function moveHere(site: Site, machine: Machine, [line, id]: string[]): Action | 
 function stop(_: Site, machine: Machine, [uuid]: string[]): Action | undefined {
   const spot = spotOf(machine, uuid!);
   return spot.domain.qemu && virsh(spot, lifecycle.stop);
+}
+
+function stopUserOf({ guests }: Site, _: Machine, [ip]: string[]): Action | undefined {
+  const spot = guests.find(({ guest }) => guest.addresses.includes(ip!));
+  return spot && virsh(spot, lifecycle.stop);
 }
 
 /** Whether the pool assigns a VM to a host that has lost its domain, while another host has the domain or its save file. */
