@@ -1,4 +1,4 @@
-import { type BigIntStats, close, constants, fdatasync, fstatSync, ftruncate, lstatSync, open, write } from 'node:fs';
+import { close, constants, fdatasync, fstatSync, ftruncate, lstatSync, open, write } from 'node:fs';
 import { ioError } from './folder.ts';
 
 const { O_APPEND, O_CREAT, O_DSYNC, O_NOFOLLOW, O_RDWR, O_TRUNC } = constants;
@@ -9,6 +9,17 @@ const { O_APPEND, O_CREAT, O_DSYNC, O_NOFOLLOW, O_RDWR, O_TRUNC } = constants;
  */
 export const REPLACING = O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW;
 export const LOCKING = O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW;
+
+interface Identity {
+  readonly dev: number | bigint;
+  readonly ino: number | bigint;
+}
+
+/** Numbers are cheaper to read than BigInts, but overlay file systems can have inode numbers above 2^53. */
+function identityOf(fd: number): Identity {
+  const stats = fstatSync(fd);
+  return Number.isSafeInteger(stats.ino) ? stats : fstatSync(fd, { bigint: true });
+}
 
 /**
  * A file that is appended to. It uses callbacks because fs/promises costs several times as much CPU per call, and never writes
@@ -21,7 +32,7 @@ export class AppendFile {
   /** Where the next start looks for this file. Update it after a rename. */
   path: string;
   readonly #fd: number;
-  #opened: BigIntStats | undefined;
+  #identity: Identity | undefined;
   /** Where the next byte goes. */
   position: number;
 
@@ -46,13 +57,12 @@ export class AppendFile {
   /**
    * Whether the path still leads to this file, and the file ends at the position. Do not call it during a write.
    *
-   * The call is synchronous, because the kernel answers from its cache for an open file. It uses BigInt, because overlay file systems
-   * have inode numbers above 2^53.
+   * The call is synchronous, because the kernel answers from its cache for an open file.
    */
   isInPlace(): boolean {
     try {
-      const opened = (this.#opened ??= fstatSync(this.#fd, { bigint: true }));
-      const { dev, ino, size } = lstatSync(this.path, { bigint: true });
+      const opened = (this.#identity ??= identityOf(this.#fd));
+      const { dev, ino, size } = lstatSync(this.path, { bigint: typeof opened.ino === 'bigint' });
       return dev === opened.dev && ino === opened.ino && Number(size) === this.position;
     } catch {
       return false; // The next start could not reach the file either.
