@@ -11,7 +11,6 @@ import type { AddressBook } from './address-book.ts';
 import { onlyGuarded, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
 import { runningOnRecord, withForcedStart } from './forced/records.ts';
-import type { GuestReporter } from './guests/guest-reporter.ts';
 import { withResumedImage } from './memory.ts';
 import type { Ownership } from './ownership.ts';
 import { type Loan, withLoan } from './peers.ts';
@@ -86,7 +85,7 @@ interface StartsOptions {
   readonly reporter: Reporter;
   readonly reconciler: Reconciler;
   readonly follower: Follower;
-  readonly guests: GuestReporter;
+  readonly guests: { reportNow(): Promise<void> };
   readonly log: Log;
   /** Milliseconds since 1970. */
   readonly now: () => number;
