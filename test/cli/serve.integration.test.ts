@@ -173,13 +173,13 @@ describe('ippool serve', () => {
     assert.match(stderr, /^ippool: [^\n]*203\.0\.113\.1[^\n]*--host[^\n]*\n$/);
   });
 
-  it('ends with 74 and names the flag when the data folder is something else than a folder', async () => {
+  it('ends with 74 and names the remedy when the data folder is a file', async () => {
     const file = join(dir, 'a-file');
     writeFileSync(file, '');
     for (const path of [file, join(file, 'below')]) {
       const { code, stderr } = await runCli(['--data', path, '--port', '0']);
       assert.equal(code, 74);
-      assert.match(stderr, /^ippool: [^\n]*a-file[^\n]* a file [^\n]*--data[^\n]*\n$/);
+      assert.match(stderr, /^ippool: [^\n]*a-file[^\n]* a file [^\n]*another folder[^\n]*\n$/);
     }
   });
 

@@ -42,7 +42,11 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
     for (const operation of ['migrate', 'prepare', 'start', 'started']) {
       assert.deepEqual(await libvirt('b', operation, 'begin'), silent);
     }
-    for (const operation of ['stopped', 'release']) assert.deepEqual(await libvirt('a', operation, 'end'), silent);
+    assert.deepEqual(await libvirt('a', 'stopped', 'end'), silent);
+    // The hook cannot tell a migration from a host that was renamed.
+    const { code, stdout, stderr } = await libvirt('a', 'release', 'end');
+    assert.deepEqual([code, stdout], [0, '']);
+    assert.match(stderr, /^ippool: warning: .* normal after a migration/);
     assert.deepEqual(await found(), ['My-VM', '52:54:00:00:00:09', 'b']);
     for (const operation of ['stopped', 'release']) assert.deepEqual(await libvirt('b', operation, 'end'), silent);
     assert.equal(await found(), undefined);

@@ -7,6 +7,7 @@ export const EXTENDED: readonly string[] = [
   'test/api/responses.',
   'test/cli/account.',
   'test/cli/advice.',
+  'test/cli/advised-commands.',
   'test/cli/cluster.',
   'test/cli/drift.',
   'test/cli/exchange/',
