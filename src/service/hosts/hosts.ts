@@ -7,7 +7,7 @@ import type { HostEvent } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
-import { withoutDisputed } from '../holds/disputed-addresses.ts';
+import { type Dispute, disputesIn, withoutDisputed } from '../holds/disputed-addresses.ts';
 import type { GrowthGuard } from '../holds/growth-guard.ts';
 import { heldFor, holdOf } from '../holds/held-addresses.ts';
 import { decideHostAddresses, decideLostAddresses, type HostAddresses } from '../holds/host-addresses.ts';
@@ -29,8 +29,9 @@ import {
   recordingConflicts,
   refuseOtherMachine,
 } from './identity.ts';
+import { decideHoldsAfterDisputes } from './lost-holds.ts';
 import { decideAwaitedHeirs, decideInheritance, peerStatesOf } from './peers.ts';
-import { type AgentReport, decideReport, refuseLateReport } from './report.ts';
+import { type AgentReport, decideReport, recoveryAfter, refuseLateReport } from './report.ts';
 import { otherResolversOf } from './resolvers.ts';
 import { type HostStatus, statusOf, type StatusOptions } from './status.ts';
 
@@ -76,6 +77,7 @@ export class Hosts {
     const peers = agents.guardsUnserved ? report.peers : undefined;
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
+      await this.#holdAfterDisputes(scope, agent, { ...report, disputed });
       let bindings: ResolvedBinding[] = [];
       let former: readonly string[] = [];
       await changes.run(scope, (origin) => {
@@ -194,6 +196,21 @@ export class Hosts {
       decideHostAddresses(network, host, origin),
     );
     await this.#openAddedRanges(scope, host.name, ids);
+  }
+
+  /** Call it before the report is stored, so that each address has a dispute or a hold at every moment. */
+  async #holdAfterDisputes(scope: Scope, agent: Agent, report: AgentReport): Promise<void> {
+    const { hosts, visibility } = this.#options;
+    const host = hosts.all.get(agent.host);
+    if (!host?.report.disputed) return;
+    refuseOtherMachine(host, agent);
+    const remaining = new Set(recoveryAfter(host.report, report)?.disputed?.map(({ vrf, ip }) => `${vrf} ${ip}`));
+    const hasEnded = (dispute: Dispute) =>
+      dispute.host === agent.host && !remaining.has(`${dispute.vrf} ${dispute.ip}`);
+    const ids = guardedNetworksOf(visibility, scope, host).map(({ id }) => id);
+    await this.#changeReservations(scope, agent.host, ids, (network, origin) =>
+      decideHoldsAfterDisputes(disputesIn(hosts, network).filter(hasEnded), origin),
+    );
   }
 
   /** Ends the wait of the grown networks for which a host was the last. @param others IDs besides those in its report */

@@ -4,7 +4,9 @@ import type { Origin, PoolEvent } from '../../pool/events.ts';
 import { isOfGuest } from '../../pool/link.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm, storedOwner } from '../../pool/normalize.ts';
+import type { Dispute } from '../holds/disputed-addresses.ts';
 import { decideHold, heldAt } from '../holds/held-addresses.ts';
+import { placedOn } from '../holds/serving-hosts.ts';
 import type { LocalVms } from './local-vm.ts';
 
 // A restored backup lacks the holds that were made after it. The agents know which addresses their guests may still use.
@@ -19,7 +21,7 @@ export interface RequestedAddress {
 interface Place {
   readonly network: Network;
   readonly offset: bigint;
-  readonly mac: string | undefined;
+  readonly mac?: string | undefined;
 }
 
 /** Finds the addresses in the host's current and former networks, each once. @throws PoolError `network_not_found` */
@@ -50,22 +52,50 @@ export function decideLostHolds(
     const text = `Nothing was changed: a host can add holds only until it has registered its VMs after a restore, and ${local.name} is not awaited`;
     throw new PoolError('stale_request', text, { field: 'hold', host: local.name });
   }
-  return resolvePlaces(local, addresses).flatMap((place) => decideLostHold(place, vmId, local.name, origin));
+  return resolvePlaces(local, addresses).flatMap((place) => {
+    const conflict = conflictAt(place, vmId);
+    if (conflict) throw conflict;
+    return decideLostHold(place, vmId, local.name, origin);
+  });
 }
 
-function decideLostHold({ network, offset, mac }: Place, vm_id: string, host: string, origin: Origin): PoolEvent[] {
+/**
+ * Holds the addresses that a host has stopped disputing without having registered them. Its agent may only have lost its cache, so it
+ * must confirm that no guest has them. An address that belongs to another VM cannot be held.
+ *
+ * @param ended the disputes of one host in one network
+ */
+export function decideHoldsAfterDisputes(ended: readonly Dispute[], origin: Origin): PoolEvent[] {
+  const unprotected = ended.filter((dispute) => !isRegistered(dispute) && !conflictAt(dispute, dispute.vm_id));
+  const byOffset = new Map(unprotected.map((dispute) => [dispute.offset, dispute]));
+  return [...byOffset.values()].flatMap((dispute) => decideLostHold(dispute, dispute.vm_id, dispute.host, origin));
+}
+
+function isRegistered({ network, offset, host }: Dispute): boolean {
+  const allocation = network.byOffset(offset);
+  const holders = heldAt(network, offset)?.hosts ?? [];
+  return holders.includes(host) || (allocation !== undefined && placedOn(allocation.attributes).includes(host));
+}
+
+/** Why an address cannot be held for a VM. */
+function conflictAt({ network, offset }: Place, vm_id: string): PoolError | undefined {
   const ip = network.ipAt(offset);
   const details = { field: 'hold', ip, network: network.id };
   const allocation = network.within({ first: offset, last: offset });
   if (allocation && (allocation.size > 1n || !isOfGuest(allocation, vm_id))) {
     const text = `${ip} cannot be held for ${vm_id}, because it is allocated to another owner: release that allocation if it is outdated, or else stop one of the two guests`;
-    throw new PoolError('address_taken', text, details);
+    return new PoolError('address_taken', text, details);
   }
   const held = heldAt(network, offset);
   if (held && !isSameVm(held.owner.vm_id, vm_id)) {
     const text = `${ip} cannot be held for ${vm_id}, because it is held for another VM: stop one of the two guests`;
-    throw new PoolError('address_reserved', text, details);
+    return new PoolError('address_reserved', text, details);
   }
+  return undefined;
+}
+
+function decideLostHold({ network, offset, mac }: Place, vm_id: string, host: string, origin: Origin): PoolEvent[] {
+  const [allocation, held] = [network.byOffset(offset), heldAt(network, offset)];
   const { hosts = [], macs = [] } = held ?? {};
   if (hosts.includes(host) && (mac === undefined || macs.includes(mac))) return [];
   const owner = held?.owner ?? storedOwner(network, { vm_id, nic: allocation?.nic ?? '' });

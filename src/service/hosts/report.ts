@@ -63,6 +63,17 @@ export function refuseLateReport(host: Host | undefined, agent: Agent, { epoch }
   throw new PoolError('stale_request', text, { host: agent.host, epoch: host.death.at });
 }
 
+/** What remains of a restore for a host after a report; undefined if the host has recovered. */
+export function recoveryAfter(
+  before: HostReported | undefined,
+  report: AgentReport,
+): Pick<HostReported, 'restored_at' | 'disputed'> | undefined {
+  const restored_at = before?.restored_at;
+  if (restored_at === undefined || restored_at === report.recoveredFrom) return undefined;
+  const disputed = report.disputed?.restoredAt === restored_at ? report.disputed.addresses : before?.disputed;
+  return { restored_at, ...(disputed && { disputed }) };
+}
+
 /** Stores a report if it has news, or if the last stored one is too old to be a sign of life. */
 export function decideReport(
   options: ReportOptions,
@@ -71,7 +82,7 @@ export function decideReport(
   bindings: readonly ResolvedBinding[],
   origin: Origin,
 ): HostReported[] {
-  const { problems, addresses: sent, subnets: coverage, kept, missing, recoveredFrom, reportsGuests } = report;
+  const { problems, addresses: sent, subnets: coverage, kept, missing, reportsGuests } = report;
   const { hosts, pool } = options;
   const known = hosts.all.get(name);
   const before = known?.death ? undefined : known?.report;
@@ -80,12 +91,11 @@ export function decideReport(
   const former = unresolved.length > 0 ? (before?.networks ?? []).filter((id) => pool.find(id)) : [];
   const current = bindings.flatMap(({ networks }) => networks.map(({ id }) => id));
   const named_by_cidr = [...new Set(bindings.flatMap(({ namedByCidr }) => namedByCidr))].sort();
-  const restored_at = before?.restored_at === recoveredFrom ? undefined : before?.restored_at;
-  const disputed = report.disputed?.restoredAt === restored_at ? report.disputed?.addresses : before?.disputed;
+  const recovery = recoveryAfter(before, report);
   const machine = before?.machine ?? marks;
   const refused = known && refusedMachineOf(known, origin.at);
   const networks = [...new Set([...current, ...former])].sort();
-  const former_networks = before ? formerNetworksOf(options, before, networks, restored_at !== undefined) : [];
+  const former_networks = before ? formerNetworksOf(options, before, networks, recovery !== undefined) : [];
   const isServed = (ip: string) => networks.some((id) => pool.find(id)?.offsetOf(ip) !== undefined);
   const addresses = [...new Set(sent ?? before?.addresses)].filter(isServed);
   const subnets = networks.flatMap((id) => grownSubnetOf(pool.find(id), coverage) ?? []);
@@ -104,7 +114,7 @@ export function decideReport(
     ...(subnets.length > 0 && { subnets }),
     ...(addresses.length > 0 && { addresses }),
     problems: [...new Set([...unresolved, ...problems])],
-    ...(restored_at !== undefined && { restored_at, ...(disputed && { disputed }) }),
+    ...recovery,
     ...(version !== undefined && { version }),
     ...(machine && { machine }),
     ...(refused && { refused }),

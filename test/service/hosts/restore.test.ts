@@ -127,6 +127,38 @@ describe('a report with a disputed address', () => {
     await ask();
   });
 
+  it('leaves a hold when the host stops reporting it, because its agent may have lost its cache', async (t) => {
+    const { hv1, hv2, holds, done } = await start(t);
+    const allocated = { vm_id: 'vm1', vrf: 'default', ip: '10.9.0.2' };
+    const free = { vm_id: 'vm3', vrf: 'default', ip: '10.9.0.3' };
+    await hv1.report(done);
+    await hv2.report({ disputed: { restored_at: done.recovered_from, addresses: [allocated, free, free] } });
+    await hv2.report();
+    assert.deepEqual(await holds(), []);
+    await hv2.report({ disputed: { restored_at: done.recovered_from, addresses: [allocated] } });
+    assert.deepEqual(await holds(), ['10.9.0.3 hv2']);
+    await hv2.report(done);
+    assert.deepEqual(await holds(), ['10.9.0.2 hv2', '10.9.0.3 hv2']);
+    await hv2.confirm(1);
+    await hv2.confirm(3);
+    assert.deepEqual(await holds(), []);
+  });
+
+  it('leaves no hold if the address stays with the other VM', async (t) => {
+    const { hv2, holds, done } = await disputing(t);
+    await hv2.report(done);
+    assert.deepEqual(await holds(), []);
+  });
+
+  it('leaves no hold if the host has registered the address', async (t) => {
+    const { admin, hv1, hv2, holds, done } = await disputing(t);
+    await admin.vms.delete('vm1');
+    await hv1.confirm(1);
+    await hv2.declare(3, RECOVERY);
+    await hv2.report(done);
+    assert.deepEqual(await holds(), []);
+  });
+
   it('does not count for a later restore', async (t) => {
     const { app, hv2, disputed } = await disputing(t);
     for (const event of app.reducers.afterRestore(app.clock.now + 1)) app.reducers.apply(event);
