@@ -97,6 +97,22 @@ describe('a save file that the agent has never seen', () => {
     await eventually(() => assert.deepEqual(hv1.hv.lines('dhcp'), [`${macOf(1)},id:*,10.9.0.3`]));
     await assert.rejects(hv1.hook('restore', xmlOf(1)), /cannot tell which one that was.*ippool force/);
   });
+
+  for (const fate of ['allocated', 'held'])
+    it(`is refused after the loss of the cache, when the address that is ${fate} may be a later one`, async (t) => {
+      const { admin, hv1, hv2, loseCache, keptBy } = await save(t);
+      await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.3'] });
+      await keptBy();
+      assert.equal(await hv2.start(2), IP);
+      await loseCache();
+      if (fate === 'held') {
+        await admin.vms.delete(uuidOf(1));
+        hv1.domains.clear();
+      }
+      await hv1.startAgent();
+      await eventually(() => assert.equal(hv1.hv.agent.get(uuidOf(1))?.state, 'stopped'));
+      await assert.rejects(hv1.hook('restore', xmlOf(1)), /cannot tell which one that was/);
+    });
 });
 
 describe('a running domain that is undefined and then saved at once', () => {
