@@ -172,12 +172,11 @@ export function metadataOf({
 
 function tagsOf(item: BulkItem): readonly string[] | undefined {
   const { tags } = tagsAndLabels(item.tags);
-  const added = Object.entries({
-    tenant: item.tenant_id,
-    type: item.allocation_type,
-    resource: item.assigned_resource_id,
-    'resource-type': item.assigned_resource_type,
-  }).flatMap(([key, value]) => (value ? [`${key}:${value}`] : []));
+  const added: string[] = [];
+  if (item.tenant_id) added.push(`tenant:${item.tenant_id}`);
+  if (item.allocation_type) added.push(`type:${item.allocation_type}`);
+  if (item.assigned_resource_id) added.push(`resource:${item.assigned_resource_id}`);
+  if (item.assigned_resource_type) added.push(`resource-type:${item.assigned_resource_type}`);
   return added.length === 0 ? (tags ?? undefined) : [...new Set([...(tags ?? []), ...added])];
 }
 
