@@ -101,6 +101,8 @@ export class VirtualTime implements Time {
     patches.add(globalThis, 'clearInterval', clear);
     patches.add(globalThis, 'setImmediate', () => (run: Callback, ...values: unknown[]) => {
       this.#after(1, () => run(...values));
+      // tsx calls this when it first caches a module, and a module that has failed to load stays broken for the whole process.
+      return { unref: () => undefined };
     });
     patches.add(timers, 'setTimeout', () => (ms: number) => new Promise((resolve) => setTimeout(resolve, ms)));
     patches.add(timers, 'setImmediate', () => () => new Promise<void>((resolve) => this.#after(1, resolve)));
