@@ -75,7 +75,6 @@ const OF_THE_WHOLE_SITE: readonly OperationId[] = [
   'POST /api/v1/hosts/{host}/replace',
   'GET /api/v1/hosts/{host}/feed',
   'POST /api/v1/hosts/{host}/sightings',
-  'POST /api/v1/hosts/{host}/forced-starts',
   'POST /api/v1/hosts/{host}/guests',
   'GET /api/v1/hosts/{host}/vms/{vm_id}',
   'PATCH /api/v1/hosts/{host}/vms/{vm_id}',
