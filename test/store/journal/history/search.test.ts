@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { appendFile, rename, rm, unlink, writeFile } from 'node:fs/promises';
+import { rename, rm, unlink, writeFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
+import { AppendFile } from '../../../../src/store/journal/file.ts';
 import type { HistoryQuery } from '../../../../src/store/history.ts';
 import { seal } from '../../../../src/store/journal/codec/format.ts';
 import { event, found } from '../../history.conformance.ts';
@@ -173,13 +174,15 @@ describe('history: a search', () => {
     const journal = place.journal({});
     await journal.open(() => undefined);
     await journal.commit([allocated(41)]);
-    const line = String(readFileSync(place.path('journal-40.jsonl')))
-      .trimEnd()
-      .split('\n')
-      .at(-1)!;
-    await appendFile(place.path('journal-40.jsonl'), `${line.replace('"seq":41', '"seq":42')}\n`);
-    assert.deepEqual(await found(journal.history, {}, 2), [41, 40]);
-    assert.deepEqual(await found(journal.history, { vm_id: 'vm41' }), [41]);
+    const { append } = AppendFile.prototype;
+    const seen: unknown[] = [];
+    t.mock.method(AppendFile.prototype, 'append', async function (this: AppendFile, bytes: Uint8Array) {
+      await append.call(this, bytes);
+      seen.push(await found(journal.history, {}, 2), await found(journal.history, { vm_id: 'vm42' }));
+    });
+    await journal.commit([allocated(42)]);
+    assert.deepEqual(seen, [[41, 40], []]);
+    assert.deepEqual(await found(journal.history, { vm_id: 'vm42' }), [42]);
   });
 
   it('is not affected by compactions that rename or delete its files', async (t) => {
