@@ -45,6 +45,8 @@ export type Folder = Pick<StateFolder, keyof StateFolder>;
  *     DIR/forced/UUID     an empty note of the hook, for a forced start that the agent has not served
  *     DIR/stopped/UUID    see libvirt/missed-stops.ts
  *     DIR/dhcp-servers    see hooks/dhcp-servers.ts
+ *
+ * cli/setup/undo.ts removes these by name.
  */
 export class StateFolder {
   readonly #dir: string;

@@ -80,7 +80,7 @@ async function agentRemovalSteps({ service, programs }: Setup): Promise<Step[]> 
 /** The user may have chosen a folder that has other content too. */
 function stateRemovalSteps(folder: string): Step[] {
   const run = () => {
-    for (const name of ['vms', 'stopped', 'networks.json', 'machine.json'])
+    for (const name of ['vms', 'stopped', 'forced', 'dhcp-servers', 'networks.json', 'machine.json'])
       rmSync(join(folder, name), { recursive: true, force: true });
     if (readdirSync(folder).length === 0) rmdirSync(folder);
   };
