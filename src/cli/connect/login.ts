@@ -1,0 +1,91 @@
+// The login that `ippool login` saves for one user. Its folder comes only from the environment, never from the user database, so a
+// command that runs without HOME has no login.
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { dirname, isAbsolute, join } from 'node:path';
+import { setIn } from '../../config/environment.ts';
+import { readSettingsText } from '../../config/input-file.ts';
+import { PoolError } from '../../errors.ts';
+import { jsonText, writeFile } from '../setup/files.ts';
+
+export interface Login {
+  /** A URL, or `unix:PATH`. */
+  readonly server: string;
+  /** Absent if the service requires no token. */
+  readonly token?: string | undefined;
+  /** The CA's certificate in PEM format. If it is absent, the system's CAs are trusted. */
+  readonly ca?: string | undefined;
+  /** The absolute paths of a client certificate and its key. They are not copied, because they are renewed often. */
+  readonly cert_file?: string | undefined;
+  readonly key_file?: string | undefined;
+}
+
+export interface SavedLogin extends Login {
+  readonly path: string;
+}
+
+const VERSION = 1;
+
+/** @returns undefined if the environment names no home folder */
+export function loginPath(env: NodeJS.ProcessEnv): string | undefined {
+  const folders = [setIn(env, 'XDG_CONFIG_HOME') ?? '', join(setIn(env, 'HOME') ?? '', '.config')];
+  const folder = folders.find((path) => isAbsolute(path));
+  return folder && join(folder, 'ippool', 'login.json');
+}
+
+/** @throws PoolError `usage` if the file is unreadable, damaged, or from a newer release */
+export function readLogin(env: NodeJS.ProcessEnv): SavedLogin | undefined {
+  const path = loginPath(env);
+  if (path === undefined || !existsSync(path)) return undefined;
+  const { version, ...login } = fieldsOf(readSettingsText(path, 'login'));
+  if (version === VERSION && isLogin(login)) return { ...login, path };
+  const problem = typeof version === 'number' && version > VERSION ? 'is from a newer ippool' : 'is damaged';
+  throw new PoolError('usage', `${path} ${problem}: run ippool login again, or ippool logout`, { path });
+}
+
+/** Replaces the login, in a file that only this user can read. @returns its path @throws PoolError `usage` */
+export function saveLogin({ server, token, ca, cert_file, key_file }: Login, env: NodeJS.ProcessEnv): string {
+  const path = loginPath(env);
+  if (path === undefined)
+    throw new PoolError('usage', 'There is no folder for the login: set HOME or XDG_CONFIG_HOME to an absolute path');
+  change(path, () => {
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    writeFile(path, jsonText({ version: VERSION, server, token, ca, cert_file, key_file }), 0o600);
+  });
+  return path;
+}
+
+/** @returns the path of the removed file, or undefined if there was no login @throws PoolError `usage` */
+export function removeLogin(env: NodeJS.ProcessEnv): string | undefined {
+  const path = loginPath(env);
+  if (path === undefined || !existsSync(path)) return undefined;
+  change(path, () => rmSync(path));
+  return path;
+}
+
+/** Compares the scheme, host, port, and path. Behind a proxy, another path may be another service. */
+export function isSameServer(one: string, other: string): boolean {
+  const canonical = (url: string) => (URL.canParse(url) ? new URL(url).href : url).replace(/\/+$/, '');
+  return canonical(one) === canonical(other);
+}
+
+function change(path: string, work: () => void): void {
+  try {
+    work();
+  } catch (cause) {
+    const text = `Cannot change ${path} (${(cause as Error).message}): make its folder writable, or set XDG_CONFIG_HOME`;
+    throw new PoolError('usage', text, { path }, cause);
+  }
+}
+
+/** Drops the parser's error, which could quote the token. */
+function fieldsOf(text: string): Readonly<Record<string, unknown>> {
+  try {
+    return { ...(JSON.parse(text) as object) };
+  } catch {
+    return {};
+  }
+}
+
+function isLogin(fields: object): fields is Login {
+  return 'server' in fields && Object.values(fields).every((value) => typeof value === 'string');
+}
