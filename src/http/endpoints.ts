@@ -8,16 +8,15 @@ import { PoolError } from '../errors.ts';
 import { type Ignored, stepwiseMemberRule, strayMemberRule, parameterRule } from '../api/names.ts';
 import { checker } from '../api/validate.ts';
 import { TimeSlicer } from '../time-slicer.ts';
-import { type Identify, scopeOf, untilAbandoned } from './access.ts';
+import { scopeOf, untilAbandoned } from './access.ts';
 import type { Published } from './app-options.ts';
+import { type AccessRules, Caller } from './caller.ts';
 import { bodyReader, hasBody, strayReader } from './requests/body.ts';
 import { acceptsVrfInBody, takeVrf } from './requests/body-vrf.ts';
 import type { AddNames, RequestedNames } from './dotmac-names.ts';
 import { handlingOf, type IgnoredNames } from './ignored-names.ts';
-import type { RateLimits } from './limits/rate-limits.ts';
 import { pathParser, queryParser } from './requests/parameters.ts';
 import { awaitRevision, type Revisions } from './revision.ts';
-import { endWhenRefused } from './revocation.ts';
 import { WAITS } from './wait.ts';
 import { addWarnings } from './warning.ts';
 
@@ -26,9 +25,7 @@ type Handler<Input> = (ctx: Context, input: Input & { readonly ignored: readonly
 /** One handler per endpoint of a table. The compiler reports a missing one. */
 export type Handlers<Table> = { readonly [Id in EndpointId<Table>]: Handler<InputOf<Table, Id>> };
 
-interface RouterOptions {
-  readonly identify: Identify;
-  readonly limits: RateLimits | undefined;
+interface RouterOptions extends AccessRules {
   readonly ignoredNames: IgnoredNames;
   readonly revisions?: Revisions | undefined;
   readonly published?: Published | undefined;
@@ -40,7 +37,7 @@ interface RouterOptions {
 export function routerOf<Table extends Operations>(
   table: Table,
   handlers: Handlers<Table>,
-  { identify, limits, ignoredNames, revisions, published, addNames }: RouterOptions,
+  { ignoredNames, revisions, published, addNames, ...rules }: RouterOptions,
 ): Router {
   const router = new Router({ sensitive: true });
   for (const { id, method, path, operation } of listEndpoints(table)) {
@@ -60,10 +57,9 @@ export function routerOf<Table extends Operations>(
         return;
       }
       if (!hasIfMatch) refuseIfMatch(ctx);
-      const scopeNow = () => identify(ctx.req, ctx.state.requestId as string, operationId);
+      const caller = new Caller(rules, ctx.req, ctx.state.requestId as string, operationId);
       if (needsCaller) {
-        const set = (headers: Record<string, string>) => ctx.set(headers);
-        const scope = await (limits ? limits.admit(ctx.req, operationId, scopeNow, set) : scopeNow());
+        const scope = await caller.admit((headers) => ctx.set(headers));
         ctx.state.scope = untilAbandoned(ctx, scope);
         if (revisions) await awaitRevision(ctx, scope, revisions);
       }
@@ -74,10 +70,10 @@ export function routerOf<Table extends Operations>(
       const ignored = unknown.map((name): Ignored => ({ path: name }));
       const input = { params, ignored, ...(await readBody(ctx, query, ignored)) };
       // While the body was on its way, a token may have been revoked, or the first one created.
-      if (hasBody(ctx) && needsCaller) ctx.state.scope = untilAbandoned(ctx, await scopeNow());
+      if (hasBody(ctx) && needsCaller) ctx.state.scope = untilAbandoned(ctx, await caller.identify());
       if (ignored.length > 0) ctx.set('Warning', ignoredNames.add(id, ignored));
       ctx.state.addNames = addNames?.(operationId, input, ctx);
-      const recheck = () => endWhenRefused(ctx.res, scopeOf(ctx), scopeNow);
+      const recheck = () => caller.watch(ctx.res, scopeOf(ctx));
       if (needsCaller) ctx.res.once(WAITS, recheck);
       await handle(ctx, input);
       if (published && needsCaller && method !== 'get' && !isDryRun(input.query)) {

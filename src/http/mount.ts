@@ -5,6 +5,7 @@ import type { Checked } from '../api/validate.ts';
 import type { Scope } from '../service/core/scope.ts';
 import { anonymous, untilAbandoned } from './access.ts';
 import type { AppOptions, MountedApi } from './app-options.ts';
+import { Caller } from './caller.ts';
 import { bodyReader, hasBody, strayReader } from './requests/body.ts';
 import { errorHead, toPoolError } from './errors.ts';
 import { prefixOf } from './prefix.ts';
@@ -27,27 +28,26 @@ export function mounted({ prefix, errorHandler, routes }: MountedApi, admit: Mid
 /** What a mounted API shares with ours: callers, limits, the reader of bodies, and the log of failures. */
 export function serverOf({ health, identify = anonymous, limits }: AppOptions, bodyLimit?: number) {
   const [read, readStray] = [bodyReader(bodyLimit), strayReader()];
-  const scopeNow = ({ req, state }: Context) =>
-    identify(req, state.requestId as string, state.operation as OperationId);
+  const callerOf = ({ req, state }: Context) =>
+    new Caller({ identify, limits }, req, state.requestId as string, state.operation as OperationId);
   return {
     health,
     prefixOf,
     admit: async (ctx: Context, operation: OperationId): Promise<Scope> => {
       ctx.state.operation = operation;
-      const set = (headers: Record<string, string>) => ctx.set(headers);
-      const scope = await (limits ? limits.admit(ctx.req, operation, () => scopeNow(ctx), set) : scopeNow(ctx));
+      const scope = await callerOf(ctx).admit((headers) => ctx.set(headers));
       ctx.state.scope = scope;
       refuseDryRuns(new URLSearchParams(ctx.querystring));
       if (ctx.method !== 'DELETE' || !hasBody(ctx)) return untilAbandoned(ctx, scope);
       refuseDryRuns(Object.entries(await readStray(ctx)));
-      return scopeNow(ctx); // the token may have been revoked while the body was on its way
+      return callerOf(ctx).identify(); // the token may have been revoked while the body was on its way
     },
     readBody: async <T>(ctx: Context, check: (value: unknown) => Checked<T>): Promise<T> => {
       const body = await read(ctx, (value) => {
         refuseDryRuns(Object.entries(value as object));
         return check(value);
       });
-      await scopeNow(ctx); // the token may have been revoked while the body was on its way
+      await callerOf(ctx).identify(); // the token may have been revoked while the body was on its way
       return body;
     },
     fail: (ctx: Context, thrown: unknown) => {

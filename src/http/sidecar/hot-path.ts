@@ -8,20 +8,20 @@ import { IP_OPERATIONS } from '../../api/operations/ip.ts';
 import { checker } from '../../api/validate.ts';
 import { DEFAULT_NETWORK_ID } from '../../service/networks/networks.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import { anonymous, type Identify } from '../access.ts';
+import { anonymous } from '../access.ts';
+import { admissionTest } from '../admission.ts';
 import type { AppOptions } from '../app-options.ts';
 import { browserHeaders } from '../browser.ts';
+import { Caller } from '../caller.ts';
 import { logFailure, traced } from '../error-handler.ts';
 import { errorBody, errorHead, toPoolError } from '../errors.ts';
 import { HookCalls, type Reply } from './hook-calls.ts';
 import { withWarnings } from './ignored-fields.ts';
 import { takeVrf } from '../requests/body-vrf.ts';
 import { type Body, checkedBody } from '../requests/json.ts';
-import { foreignRefusal } from '../origin.ts';
 import { hasPlainBody, readPlainBody, takePlainBody } from '../requests/plain-body.ts';
 import { REQUEST_ID_HEADER, RequestIds } from '../request-id.ts';
 import { REVISION_HEADER, revisionHeaders } from '../revision.ts';
-import { endWhenRefused } from '../revocation.ts';
 import { JSON_TYPE, sendJson } from '../send.ts';
 import { WAITS, waitOf } from '../wait.ts';
 import { warningOf } from '../warning.ts';
@@ -30,10 +30,9 @@ type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
 interface Call {
   readonly operation: OperationId;
-  /** @param scopeNow identifies the caller, who may have lost its rights since the last time */
   readonly reply: (
     request: IncomingMessage,
-    scopeNow: () => ReturnType<Identify>,
+    caller: Caller,
     headers: OutgoingHttpHeaders,
     response: ServerResponse,
   ) => Promise<Reply & { readonly usedScope?: Scope }>;
@@ -61,7 +60,6 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     ignoredNames,
     revisions,
     published,
-    allowedHosts,
     allowedOrigins = [],
     identify = anonymous,
     limits,
@@ -73,19 +71,21 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
   const calls = new HookCalls(useCases);
   const checkAllocate = checker(AllocateRequest);
   const ignoredIn = memberRule('POST /api/v1/ip/allocate', IP_OPERATIONS['/api/v1/ip/allocate'].post);
-  const refuseForeign = foreignRefusal(allowedHosts);
+  const isAdmitted = admissionTest(options);
+  const rules = { identify, limits };
 
-  const allocated: Call['reply'] = async (request, scopeNow, headers, response) => {
+  const allocated: Call['reply'] = async (request, caller, headers, response) => {
+    // Without rate limits, one check after the body is enough, because the body is short.
+    if (limits) await caller.admit(addTo(headers));
     let read: Body;
     try {
       await Promise.resolve(); // Node first buffers a body that has arrived with the headers.
       read = takePlainBody(request, BODY_LIMIT) ?? (await readPlainBody(request, BODY_LIMIT));
     } catch (error) {
-      await scopeNow(); // whoever may not call learns that, and not what is wrong with the body
+      await caller.identify(); // a refusal of the caller takes precedence over one of the body
       throw error;
     }
-    // After the body, which is short and may take seconds: a token may have been revoked meanwhile.
-    const found = scopeNow();
+    const found = caller.identify();
     const scope = found instanceof Promise ? await found : found;
     let ignored: readonly Ignored[] = [];
     let vrf: string | undefined;
@@ -96,7 +96,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     });
     if (ignored.length > 0) headers.Warning = ignoredNames.add('POST /api/v1/ip/allocate', ignored);
     const wait = waitOf(response, body.wait);
-    if (wait) response.once(WAITS, () => endWhenRefused(response, scope, scopeNow));
+    if (wait) response.once(WAITS, () => caller.watch(response, scope));
     let reply = await calls.allocate(scope, DEFAULT_NETWORK_ID, body, vrf, wait);
     if (ignored.length > 0) reply = { ...reply, body: withWarnings(reply.body, ignored) };
     const ofNames = body.hostname ? useCases.guestWarnings.of(scope) : undefined;
@@ -107,16 +107,16 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
   const allocate: Call = { operation: 'POST /api/v1/ip/allocate', reply: allocated };
   const get: Call = {
     operation: 'GET /api/v1/ip/{vm_id}',
-    reply: async (request, scopeNow) => {
-      const scope = await scopeNow();
+    reply: async (request, caller, headers) => {
+      const scope = await caller.admit(addTo(headers));
       const vmId = vmIdField('vm_id', (request.url ?? '').slice(PREFIX.length));
       return calls.get(scope, DEFAULT_NETWORK_ID, vmId);
     },
   };
   const release: Call = {
     operation: 'DELETE /api/v1/ip/release/{vm_id}',
-    reply: async (request, scopeNow) => {
-      const scope = await scopeNow();
+    reply: async (request, caller, headers) => {
+      const scope = await caller.admit(addTo(headers));
       const vmId = vmIdField('vm_id', (request.url ?? '').slice(RELEASE.length));
       return calls.release(scope, DEFAULT_NETWORK_ID, vmId);
     },
@@ -129,18 +129,10 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     if (method === 'DELETE') return url.startsWith(RELEASE) && isVm(url.slice(RELEASE.length)) ? release : undefined;
     return undefined;
   };
-  const isAdmitted = (request: IncomingMessage): boolean => {
-    const { headers } = request;
-    if (health.phase !== 'ready' || headers.host === undefined || headers.expect !== undefined) return false;
-    if (allowedOrigins.length > 0 && headers.origin !== undefined) return false;
-    if (revisions && REVISION_HEADER.toLowerCase() in headers) return false;
-    try {
-      refuseForeign(request);
-      return true;
-    } catch {
-      return false; // the regular path repeats the check and responds
-    }
-  };
+  const needsMiddleware = ({ headers }: IncomingMessage): boolean =>
+    headers.expect !== undefined ||
+    (allowedOrigins.length > 0 && headers.origin !== undefined) ||
+    (revisions !== undefined && REVISION_HEADER.toLowerCase() in headers);
   const handle = async (
     { operation, reply }: Call,
     request: IncomingMessage,
@@ -151,29 +143,19 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     const facts = traced(log, request, id);
     // The order of the headers is that of the regular path.
     const headers: OutgoingHttpHeaders = { [REQUEST_ID_HEADER]: id, ...always };
-    let caller: Scope | undefined;
-    const note = (scope: Scope) => (caller = scope);
+    const caller = new Caller(rules, request, id, operation);
     try {
-      const scopeNow = () => {
-        const found = identify(request, id, operation);
-        return found instanceof Promise ? found.then(note) : note(found);
-      };
-      const admitted =
-        limits && (await limits.admit(request, operation, scopeNow, (more) => Object.assign(headers, more)));
-      // Only a body takes time, in which the caller may lose its rights.
-      const scope = admitted && request.method !== 'POST' ? () => admitted : scopeNow;
-      const { status, body, usedScope } = await reply(request, scope, headers, response);
-      const warning =
-        published && caller && request.method !== 'GET' ? await published(usedScope ?? caller) : undefined;
+      const { status, body, usedScope = caller.scope } = await reply(request, caller, headers, response);
+      const warning = published && usedScope && request.method !== 'GET' ? await published(usedScope) : undefined;
       if (warning !== undefined) addWarning(headers, warning);
       headers['Content-Type'] = JSON_TYPE;
       headers['Content-Length'] = 0; // its place: sendJson knows the value
-      if (revisions) Object.assign(headers, revisionHeaders(revisions, request.method, caller));
+      if (revisions) Object.assign(headers, revisionHeaders(revisions, request.method, caller.scope));
       sendJson(response, status, headers, body);
     } catch (thrown) {
       const error = toPoolError(thrown);
       const head = errorHead(error, thrown);
-      if (revisions) Object.assign(headers, revisionHeaders(revisions, request.method, caller));
+      if (revisions) Object.assign(headers, revisionHeaders(revisions, request.method, caller.scope));
       Object.assign(headers, head.headers);
       headers['Content-Type'] = JSON_TYPE;
       sendJson(response, head.status, headers, errorBody(error, head.status, id));
@@ -183,8 +165,14 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
   };
   return (request, response) => {
     const call = callOf(request);
-    return call && isAdmitted(request) ? handle(call, request, response) : regular(request, response);
+    return call && !needsMiddleware(request) && isAdmitted(request)
+      ? handle(call, request, response)
+      : regular(request, response);
   };
+}
+
+function addTo(headers: OutgoingHttpHeaders): (more: OutgoingHttpHeaders) => void {
+  return (more) => Object.assign(headers, more);
 }
 
 function addWarning(headers: OutgoingHttpHeaders, text: string): void {
