@@ -34,7 +34,13 @@ export function clientOf(settings: AgentSettings, token?: string, surroundings =
   };
   const { host } = settings;
   const servers = serversOf(settings);
-  const fetch = nodeFetch(undefined, { ca: read('ca_file'), cert: read('cert_file'), key: read('key_file') });
+  const fetch = nodeFetch(undefined, {
+    ca: read('ca_file'),
+    cert: read('cert_file'),
+    key: read('key_file'),
+    files: { ca: settings.ca_file, cert: settings.cert_file, key: settings.key_file },
+    trustRemedy: "join this host again, or put the service's CA certificate in the agent's ca_file",
+  });
   const options = { token: token ?? read('token_file')?.trim(), actor: host.slice(0, 128), timeout: TIMEOUT_MS };
   const [server = ''] = servers;
   if (servers.length === 1)

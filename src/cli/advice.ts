@@ -12,19 +12,22 @@ type Writer = (details: Details, command: string, hasFlag: (name: string) => boo
 
 const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
   unauthorized: ({ reason }) => {
-    if (reason === 'missing') return 'The service requires a token: set IPPOOL_TOKEN, or pass --token';
-    if (reason === 'invalid') return 'The token is unknown, expired, or revoked: check IPPOOL_TOKEN or --token';
+    if (reason === 'missing') return 'The service requires a token: set IPPOOL_TOKEN, or save one with ippool login';
+    if (reason === 'invalid')
+      return 'The token is unknown, expired, or revoked: check IPPOOL_TOKEN or --token, or save a new one with ippool login';
     return undefined;
   },
   forbidden: ({ role }, command) =>
     typeof role === 'string'
-      ? `This token (role ${role}) may not run ippool ${command}: set another one with IPPOOL_TOKEN or --token`
+      ? `This token (role ${role}) may not run ippool ${command}: set another one with ippool login, IPPOOL_TOKEN, or --token`
       : undefined,
   route_not_found: (_, command) =>
     command.startsWith('cluster ')
       ? 'The service is not part of a cluster: use ippool status, or point --server at a cluster node'
       : `The server does not support ippool ${command}: check the URL in --server or IPPOOL_SERVER, or upgrade the server`,
-  invalid_request: ({ special_use, outside_gateway }, _, hasFlag) => {
+  invalid_request: ({ special_use, outside_gateway, reason }, command, hasFlag) => {
+    if (reason === 'tls_required' && command !== 'login')
+      return 'This port uses TLS: write https:// in --server or IPPOOL_SERVER, or save the address with ippool login';
     if (typeof outside_gateway === 'string' && hasFlag('gateway-on-link'))
       return `The gateway ${outside_gateway} is outside the network: choose one inside, or add --gateway-on-link if guests reach it directly`;
     if (typeof special_use !== 'string') return undefined;

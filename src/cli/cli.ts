@@ -1,3 +1,4 @@
+import { Unreachable } from '../client/errors.ts';
 import type { Command } from './command.ts';
 import { COMMANDS } from './commands.ts';
 import { help, version } from './commands/help.ts';
@@ -18,7 +19,11 @@ export async function run(argv: readonly string[], io: Io = processIo()): Promis
     command = invocation.command;
     return await runCommand(command, invocation.input, COMMANDS, io);
   } catch (error) {
-    printError(io.stderr, error, { isJson: wantsJson(argv), command });
+    const remedy =
+      error instanceof Unreachable
+        ? (await import('./connect/unreachable.ts')).unreachableRemedy(error.server, io.env)
+        : undefined;
+    printError(io.stderr, error, { isJson: wantsJson(argv), command, remedy });
     return exitCodeOf(error);
   }
 }

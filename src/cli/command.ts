@@ -25,6 +25,8 @@ export interface Command {
   readonly examples?: readonly string[];
   /** Whether the command calls no service. It then has no flag for the connection. */
   readonly isLocal?: true;
+  /** Whether it falls back to the service of this host's agent. Never set this for a command that changes something. */
+  readonly usesAgentSettings?: true;
   /**
    * What `--db` does when the folder does not exist: `create` it, or treat it as `empty`. Otherwise the command is refused,
    * because a misspelled folder must not look like an empty pool.
@@ -54,7 +56,7 @@ export const CONNECTION_FLAGS: readonly Flag[] = [
   {
     name: 'server',
     kind: 'text',
-    help: 'URL or unix:PATH of the service (IPPOOL_SERVER, default http://127.0.0.1:8080)',
+    help: 'URL or unix:PATH of the service (IPPOOL_SERVER; default: your login, or http://127.0.0.1:8080)',
   },
   {
     name: 'db',

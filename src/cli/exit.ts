@@ -1,4 +1,5 @@
 import { ApiError, Unreachable } from '../client/errors.ts';
+import { TlsError } from '../client/tls-error.ts';
 import { type ErrorCode, PoolError } from '../errors.ts';
 import { messageOf } from './advice.ts';
 import type { Command } from './command.ts';
@@ -44,33 +45,31 @@ interface ErrorFormat {
   readonly isJson: boolean;
   /** The command that failed; undefined if the line could not be parsed. */
   readonly command: Command | undefined;
+  /** What to do if the service is unreachable. */
+  readonly remedy?: string | undefined;
 }
 
 /** Prints an error on stderr: one line, or as JSON the same object that the API responds with. */
-export function printError(stderr: Sink, error: unknown, { isJson, command }: ErrorFormat): void {
-  stderr.write(isJson ? `${JSON.stringify(toBody(error))}\n` : `ippool: ${lineOf(error, command)}\n`);
+export function printError(stderr: Sink, error: unknown, format: ErrorFormat): void {
+  stderr.write(format.isJson ? `${JSON.stringify(toBody(error, format))}\n` : `ippool: ${lineOf(error, format)}\n`);
 }
 
-function toBody(error: unknown): object {
+function toBody(error: unknown, format: ErrorFormat): object {
   if (error instanceof ApiError) {
     const { message, code, status, details, requestId } = error;
     return { error: message, code, status, details, request_id: requestId };
   }
   if (error instanceof Unreachable)
-    return { error: lineOf(error), code: 'unreachable', details: { server: error.server } };
+    return { error: lineOf(error, format), code: 'unreachable', details: { server: error.server } };
   if (error instanceof PoolError) return { error: error.message, code: error.code, details: error.details };
   return { error: error instanceof Error ? error.message : String(error), code: 'internal', details: {} };
 }
 
-function lineOf(error: unknown, command?: Command): string {
+function lineOf(error: unknown, { command, remedy = 'check that the service is running' }: ErrorFormat): string {
   if (error instanceof ApiError)
     return `${oneLine(command ? messageOf(error, command) : error.message)} (${error.code})`;
-  if (error instanceof Unreachable) {
-    const remedy = / certificate/.test(error.message)
-      ? 'pass its CA certificate with --cacert or IPPOOL_CACERT'
-      : 'start it with ippool serve, or set its address with --server or IPPOOL_SERVER';
-    return `${oneLine(error.message)}: ${remedy}`;
-  }
+  if (error instanceof Unreachable)
+    return oneLine(error.cause instanceof TlsError ? error.message : `${error.message}: ${remedy}`);
   if (error instanceof PoolError) return oneLine(error.message);
   return error instanceof Error ? (error.stack ?? error.message) : String(error); // a bug
 }

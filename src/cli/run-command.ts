@@ -29,11 +29,12 @@ export async function runCommand(
   };
   let connection: Connection | undefined;
   const client = async () => {
-    const { connect } = await import('./connect/connection.ts');
+    const { connect, withAgentSettings } = await import('./connect/connection.ts');
     const isUnchanged = command.missingFolder === 'create' && input.on('dry-run');
     const missingFolder = isUnchanged ? 'empty' : command.missingFolder;
     if (connection) return connection.client;
-    connection = await connect(input, io, { missingFolder, fatal, onWarning });
+    const flags = command.usesAgentSettings ? await withAgentSettings(input.flags, io.env, out) : input.flags;
+    connection = await connect(flags, io, { missingFolder, fatal, onWarning });
     await checkProviders(connection.client, command.flags, input, onWarning);
     return connection.client;
   };

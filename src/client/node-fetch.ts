@@ -1,10 +1,9 @@
 import { type IncomingHttpHeaders, type OutgoingHttpHeaders, request } from 'node:http';
 import type { Readable } from 'node:stream';
-import type { ConnectionOptions } from 'node:tls';
 import type { Fetch, FetchResponse } from './fetch.ts';
+import { type ClientTls, explainTls } from './tls-error.ts';
 
-/** How a client checks the server, and the certificate that it shows. */
-export type ClientTls = ConnectionOptions;
+export type { ClientTls };
 
 const FIRST_REDIRECT = 300;
 const FIRST_ERROR = 400;
@@ -22,7 +21,7 @@ export function nodeFetch(socketPath?: string, tls: ClientTls = {}): Fetch {
     const { pathname, search, protocol } = target;
     const isSecure = protocol === 'https:';
     const send = isSecure ? (await import('node:https')).request : request;
-    return new Promise((resolve, reject) => {
+    return new Promise<FetchResponse>((resolve, reject) => {
       const call =
         socketPath === undefined
           ? send(target, isSecure ? { ...init, ...tls } : init)
@@ -36,6 +35,8 @@ export function nodeFetch(socketPath?: string, tls: ClientTls = {}): Fetch {
         } else resolve(toResponse({ statusCode, statusMessage, headers }, response));
       });
       call.end(body);
+    }).catch((error: unknown) => {
+      throw isSecure && error instanceof Error ? explainTls(error, target, tls) : error;
     });
   };
 }

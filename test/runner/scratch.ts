@@ -22,6 +22,8 @@ export class Scratch {
   get env(): Record<string, string> {
     return {
       TMPDIR: this.folder,
+      // A command that inherits the environment must not find the developer's own login.
+      XDG_CONFIG_HOME: join(this.folder, 'config'),
       IPPOOL_TEST_RAMDIR: this.#ram,
       IPPOOL_TEST_CRASHES: this.crashes,
       // A test that starts the runner must not change the results of this run.

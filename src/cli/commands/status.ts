@@ -6,6 +6,7 @@ export const status: Command = {
   help: 'Show whether the service is ready and what needs attention; exit code 75 if it is not ready',
   flags: [],
   examples: ['status', 'status --server https://ippool.example.com --json'],
+  usesAgentSettings: true,
   run: async (context) => {
     const { showStatus } = await import('../status.ts');
     return showStatus(context);

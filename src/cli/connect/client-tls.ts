@@ -3,50 +3,73 @@ import type { ClientTls } from '../../client/node-fetch.ts';
 import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/setting-values.ts';
 import { PoolError } from '../../errors.ts';
+import type { SavedLogin } from './login.ts';
+
+interface Pem {
+  readonly path: string;
+  readonly content: Buffer;
+}
 
 /**
- * What --cacert, --cert, and --key, or their variables, say about TLS. A command that finds the server by the variables of that
- * server trusts exactly its certificate, whatever names that has.
+ * The TLS options from --cacert, --cert, and --key, from their variables, or else from the login. A command that finds the server by
+ * that server's own variables trusts exactly its certificate, whatever names the certificate has.
  *
+ * @param login must be the one for this server
  * @throws PoolError `usage`
  */
-export function clientTls(flags: Raw, env: NodeJS.ProcessEnv): ClientTls {
-  const [ca, cert, key] = ['cacert', 'cert', 'key'].map((name) => fileOf(name, flags, env));
+export function clientTls(flags: Raw, env: NodeJS.ProcessEnv, login?: SavedLogin): ClientTls {
+  const [ca, ...given] = ['cacert', 'cert', 'key'].map((name) => fileOf(name, flags, env));
+  const [cert, key] = given.some(Boolean) || !login ? given : savedPair(login);
   if ((cert === undefined) !== (key === undefined)) {
     throw new PoolError('usage', '--cert and --key must be set together', { field: '--cert' });
   }
+  const trusting = (path: string | undefined, options: ClientTls): ClientTls => ({
+    ...(cert && key && { cert: cert.content, key: key.content }),
+    files: { ca: path, cert: cert?.path, key: key?.path },
+    trustRemedy: 'pass its CA certificate with --cacert or IPPOOL_CACERT',
+    ...options,
+  });
+  if (ca) return trusting(ca.path, { ca: ca.content });
   const isNamed = flags.server !== undefined || setIn(env, 'IPPOOL_SERVER') !== undefined;
-  const own = isNamed || ca ? undefined : setIn(env, 'IPPOOL_TLS_CERT');
-  return {
-    ...(ca && { ca }),
-    ...(cert && { cert }),
-    ...(key && { key }),
-    ...(own !== undefined && {
-      ca: firstCertificate(readPem('IPPOOL_TLS_CERT', own)),
-      allowPartialTrustChain: true,
-      checkServerIdentity: () => undefined,
-    }),
-  };
+  const own = isNamed ? undefined : setIn(env, 'IPPOOL_TLS_CERT');
+  if (own !== undefined) {
+    const pinned = firstCertificate(readPem('IPPOOL_TLS_CERT', own));
+    return trusting(own, { ca: pinned, allowPartialTrustChain: true, checkServerIdentity: () => undefined });
+  }
+  if (login?.ca === undefined) return trusting(undefined, {});
+  return trusting(login.path, { ca: login.ca, trustRemedy: 'if the service has a new CA, run ippool login again' });
 }
 
-function fileOf(name: string, flags: Raw, env: NodeJS.ProcessEnv): Buffer | undefined {
+function fileOf(name: string, flags: Raw, env: NodeJS.ProcessEnv): Pem | undefined {
   const variable = `IPPOOL_${name.toUpperCase()}`;
   const [path, source] = flags[name] === undefined ? [setIn(env, variable), variable] : [flags[name], `--${name}`];
   return path === undefined ? undefined : readPem(source, String(path));
 }
 
-function readPem(source: string, path: string): Buffer {
+function savedPair({ path, cert_file, key_file }: SavedLogin): (Pem | undefined)[] {
+  return [cert_file, key_file].map((file) => (file === undefined ? undefined : readPem(`${path}:`, file)));
+}
+
+function readPem(source: string, path: string): Pem {
   try {
-    return readFileSync(path);
+    return { path, content: readFileSync(path) };
   } catch (cause) {
-    const rule = `${JSON.stringify(path)} must be a readable file in PEM format`;
-    throw new PoolError('usage', `${source} ${rule}`, { field: source }, cause);
+    throw pemError(source, path, cause);
   }
 }
 
-/** Without the authorities that may follow it: those sign certificates of others too. */
-function firstCertificate(pem: Buffer): string {
+/** Leaves out the CAs that may follow it, because they also sign other certificates. */
+function firstCertificate({ path, content }: Pem): string {
   // Not imported: few commands get here, and every one would load it.
   const { X509Certificate } = process.getBuiltinModule('node:crypto');
-  return new X509Certificate(pem).toString();
+  try {
+    return new X509Certificate(content).toString();
+  } catch (cause) {
+    throw pemError('IPPOOL_TLS_CERT', path, cause);
+  }
+}
+
+function pemError(source: string, path: string, cause: unknown): PoolError {
+  const rule = `${JSON.stringify(path)} must be a readable file in PEM format`;
+  return new PoolError('usage', `${source} ${rule}`, { field: source }, cause);
 }

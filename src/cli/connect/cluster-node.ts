@@ -7,6 +7,7 @@ import { DEFAULT_FILE, readClusterFile } from '../../config/cluster-file.ts';
 import { nodeFolder } from '../../config/node-folder.ts';
 import { notedApiUrl } from '../../etcd-member/api-url.ts';
 import type { Context } from '../command.ts';
+import { defined } from '../parse/input.ts';
 import { targetOf } from './target.ts';
 
 /** A node of a cluster that responds, and the status that it reported. */
@@ -30,8 +31,8 @@ export async function connectNode({ input, env, client }: Context): Promise<Conn
   const name = `node ${file.node_id} of cluster ${file.cluster_id}`;
   const url = notedApiUrl(folder) ?? (file.api_addr === '' ? undefined : `http://${file.api_addr}`);
   if (url === undefined) throw new Unreachable(name, `it has never served from ${folder} on this machine`);
-  const { token, actor } = targetOf(input.flags, env);
-  const fetch = nodeFetch(undefined, clientTls(input.flags, env));
+  const { token, actor, login } = targetOf(defined({ ...input.flags, server: url, db: undefined }), env);
+  const fetch = nodeFetch(undefined, clientTls(input.flags, env, login));
   const node = await withStatus(new Client({ server: url, token, actor, fetch }));
   const { node_id, cluster_id } = node.status;
   if (String(node_id) === String(file.node_id) && String(cluster_id) === String(file.cluster_id)) return node;

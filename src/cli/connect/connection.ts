@@ -2,13 +2,13 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { Client } from '../../client/client.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { setIn } from '../../config/environment.ts';
+import type { Raw } from '../../config/setting-values.ts';
 import { PoolError } from '../../errors.ts';
 import { clientTls } from './client-tls.ts';
 import type { Command } from '../command.ts';
 import type { Io } from '../io.ts';
-import type { Sink } from '../output/output.ts';
-import type { Input } from '../parse/input.ts';
-import { targetOf } from './target.ts';
+import type { Output, Sink } from '../output/output.ts';
+import { chosenBy, targetOf } from './target.ts';
 
 export interface Connection {
   readonly client: Client;
@@ -32,14 +32,14 @@ const NOTICE_MS = 1000;
  * @throws PoolError `usage`, `data_mismatch`, or the reason why the folder cannot be opened
  */
 export async function connect(
-  input: Input,
+  flags: Raw,
   { env, stderr }: Io,
   { missingFolder, fatal, onWarning }: ConnectOptions,
 ): Promise<Connection> {
-  const { server, db, token, actor } = targetOf(input.flags, env);
+  const { server, db, token, actor, login } = targetOf(flags, env);
   const traceparent = callersTrace(env);
   if (db === undefined) {
-    const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(input.flags, env));
+    const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(flags, env, login));
     return {
       client: new Client({ server, token, actor, traceparent, fetch, strict: true, onWarning }),
       close: () => Promise.resolve(),
@@ -66,6 +66,19 @@ export async function connect(
     client: new Client({ server: 'http://localhost', actor, traceparent, fetch, strict: true, onWarning }),
     close,
   };
+}
+
+/** Adds the settings of this host's agent to the flags, and says so, unless a flag, a variable, or a login chooses the service. */
+export async function withAgentSettings(flags: Raw, env: NodeJS.ProcessEnv, out: Output): Promise<Raw> {
+  const { server, login } = targetOf(flags, env);
+  if (login || chosenBy(flags, env) !== undefined) return flags;
+  const { agentTarget, localAgent } = await import('./agent-target.ts');
+  const agent = localAgent();
+  // After a first setup, the agent uses the default address without a token, as every command does.
+  if (!agent || (agent.server === server && agent.token_file === undefined)) return flags;
+  const { flags: completed, notice } = await agentTarget(agent, flags, env);
+  out.note(out.isJson ? JSON.stringify({ warning: notice }) : notice);
+  return completed;
 }
 
 /** Tells a person that another process uses the folder, which `open` waits for. */

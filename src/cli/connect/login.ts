@@ -42,6 +42,15 @@ export function readLogin(env: NodeJS.ProcessEnv): SavedLogin | undefined {
   throw new PoolError('usage', `${path} ${problem}: run ippool login again, or ippool logout`, { path });
 }
 
+/** As {@link readLogin}, for callers that can do without a login: a damaged file counts as none. */
+export function usableLogin(env: NodeJS.ProcessEnv): SavedLogin | undefined {
+  try {
+    return readLogin(env);
+  } catch {
+    return undefined;
+  }
+}
+
 /** Replaces the login, in a file that only this user can read. @returns its path @throws PoolError `usage` */
 export function saveLogin({ server, token, ca, cert_file, key_file }: Login, env: NodeJS.ProcessEnv): string {
   const path = loginPath(env);

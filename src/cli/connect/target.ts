@@ -3,6 +3,7 @@ import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/load.ts';
 import { PoolError } from '../../errors.ts';
 import { serverOfContainer } from '../../host/container.ts';
+import { isSameServer, readLogin, type SavedLogin, usableLogin } from './login.ts';
 
 /** Where a command finds the service. */
 export interface Target {
@@ -11,18 +12,31 @@ export interface Target {
   readonly db: string | undefined;
   readonly token: string | undefined;
   readonly actor: string | undefined;
+  /** The user's login, if it is for this server. */
+  readonly login?: SavedLogin;
 }
 
 const DEFAULT_SERVER = 'http://127.0.0.1:8080';
 /** The address at which this machine reaches a server that listens on all addresses. */
 const LOOPBACK_OF: Readonly<Record<string, string>> = { '': '127.0.0.1', '0.0.0.0': '127.0.0.1', '::': '::1' };
+/** The variables that choose a service: by its address, by its data folder, or by the settings with which it listens. */
+const CHOOSING_VARIABLES = [
+  'IPPOOL_SERVER',
+  'IPAM_DB_PATH',
+  'IPPOOL_SOCKET',
+  'IPPOOL_HOST',
+  'IPAM_HOST',
+  'IPPOOL_PORT',
+  'IPAM_PORT',
+  'IPPOOL_TLS_CERT',
+] as const;
 /** What a header may contain. */
 const TOKEN = /^[\x21-\x7e]+$/;
 const ACTOR = /^[\x21-\x7e](?:[\x20-\x7e]{0,126}[\x21-\x7e])?$/;
 
 /**
  * By precedence: --server or --db, IPPOOL_SERVER, IPAM_DB_PATH, the server of this container, one with the same variables, the
- * default.
+ * default. The login chooses the server only if no flag or variable does, and its token goes only to its own URL.
  *
  * @throws PoolError `usage`
  */
@@ -42,13 +56,30 @@ export function targetOf(flags: Raw, env: NodeJS.ProcessEnv): Target {
     throw new PoolError('usage', `${field} must be the secret of a token, without spaces`, { field });
   }
   const user = setIn(env, 'USER');
+  const isChosen = chosenBy(flags, env) !== undefined;
+  const saved = isChosen ? usableLogin(env) : readLogin(env);
+  const named = server === undefined ? undefined : urlOf(String(server), source);
+  const url = saved && !isChosen ? urlOf(saved.server, `The server in ${saved.path}`) : (named ?? ownServer(env));
+  const login = saved && isSameServer(saved.server, url) ? saved : undefined;
   return {
-    server: server === undefined ? ownServer(env) : urlOf(String(server), source),
+    server: url,
+    ...(login && { login }),
     db: db === undefined ? undefined : String(db),
-    token: token === undefined ? undefined : String(token),
+    token: token === undefined ? login?.token : String(token),
     actor:
       flags.actor === undefined ? (user !== undefined && ACTOR.test(user) ? user : undefined) : String(flags.actor),
   };
+}
+
+/** The flag or variable that chooses the service, and so takes precedence over a login. */
+export function chosenBy(flags: Raw, env: NodeJS.ProcessEnv): string | undefined {
+  const flag = ['server', 'db'].find((name) => flags[name] !== undefined);
+  return flag === undefined ? CHOOSING_VARIABLES.find((name) => setIn(env, name) !== undefined) : `--${flag}`;
+}
+
+/** Whether a URL is a Unix socket or on loopback. */
+export function isLocalServer(server: string): boolean {
+  return /^(?:unix:|https?:\/\/(?:127\.[\d.]+|localhost|\[::1\])(?:[:/]|$))/.test(server);
 }
 
 /** The server of this container, one with the same variables, or the default. */

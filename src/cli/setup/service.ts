@@ -14,7 +14,7 @@ import { ApiError, Client, type Network, Unreachable } from '../../client/client
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { setIn } from '../../config/environment.ts';
 import { clientTls } from '../connect/client-tls.ts';
-import { targetOf } from '../connect/target.ts';
+import { isLocalServer, targetOf } from '../connect/target.ts';
 import { readText } from '../file.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
 import { SETTINGS_FOLDER } from './files.ts';
@@ -46,7 +46,7 @@ export class Service {
       (this.port && `127.0.0.1:${this.port}`) ?? input.flags.server ?? setIn(env, 'IPPOOL_SERVER') ?? former?.server;
     const texts = [named ?? []].flat().map(String).flatMap(splitServers);
     const targetAt = (server: string | undefined) => targetOf(defined({ ...input.flags, server }), env);
-    const { server, token, actor } = targetAt(texts[0]);
+    const { server, token, actor, login } = targetAt(texts[0]);
     const nodes = texts.length > 1 ? texts.map((text) => targetAt(text).server) : undefined;
     const problem = nodes && problemOfNodes(nodes);
     if (problem !== undefined) throw flagError('server', problem);
@@ -60,21 +60,25 @@ export class Service {
     if (former && host !== undefined && host !== former.host)
       throw flagError('host', `cannot change from ${former.host}, which holds the VMs: undo the setup first`);
 
-    this.ca = cacert && readText(cacert, '--cacert');
+    // The agent keeps the CA that it has for this service: a login may be older.
+    const hasCa = former?.ca_file !== undefined && serversOf(former).includes(server);
+    this.ca = cacert === undefined ? (hasCa ? undefined : login?.ca) : readText(cacert, '--cacert');
     const changes = defined({
       server: nodes ?? server,
       host,
-      ca_file: cacert && CA_PATH,
+      ca_file: this.ca === undefined ? undefined : CA_PATH,
       cert_file: cert,
       key_file: key,
     });
     this.settings = { ...(former ?? withDefaults({ bindings: [] })), ...changes };
     const { ca_file, cert_file, key_file } = this.settings;
-    const tls = clientTls(defined({ server, cacert: cacert ?? ca_file, cert: cert_file, key: key_file }), {});
+    const files = { cacert: this.ca === undefined ? ca_file : cacert, cert: cert_file, key: key_file };
+    const tls = clientTls(defined({ server, ...files }), {}, login);
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, tls);
     this.#options = { server, actor, fetch, timeout: TIMEOUT_MS };
     this.hostSecret = secretIn(input.text('token-file'));
-    this.#token = token ?? this.hostSecret ?? this.storedSecret;
+    const givenToken = input.text('token') ?? setIn(env, 'IPPOOL_TOKEN');
+    this.#token = givenToken ?? this.hostSecret ?? token ?? this.storedSecret;
   }
 
   /** Acts as the user who runs the setup. */
@@ -103,9 +107,7 @@ export class Service {
 
   /** Whether it runs on another host, and so probably serves several. */
   get isRemote(): boolean {
-    return serversOf(this.settings).some(
-      (server) => !/^(?:unix:|https?:\/\/(?:127\.[\d.]+|localhost|\[::1\])(?:[:/]|$))/.test(server),
-    );
+    return !serversOf(this.settings).every(isLocalServer);
   }
 
   clientWith(token: string | undefined): Client {

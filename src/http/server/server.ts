@@ -163,7 +163,8 @@ function refuse(socket: Socket, id: string, status: number, reason: string, erro
   socket.destroySoon();
 }
 
-const noTlsError = () => new PoolError('invalid_request', 'This port uses TLS: write https:// instead of http://');
+const noTlsError = () =>
+  new PoolError('invalid_request', 'This port uses TLS: write https:// instead of http://', { reason: 'tls_required' });
 const noProxyError = () => new PoolError('method_not_allowed', 'CONNECT is not supported: this is not a proxy');
 
 const UNREADABLE: Readonly<Record<string, readonly [number, string]>> = {

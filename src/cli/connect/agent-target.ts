@@ -1,0 +1,54 @@
+// The service that the agent of this hypervisor uses. Import this file on demand: the agent's settings need the schema library.
+import { existsSync } from 'node:fs';
+import { readyNodes } from '../../agent/failover.ts';
+import { type AgentSettings, DEFAULT_SETTINGS_FILE, readSettings, serversOf } from '../../agent/settings.ts';
+import { nodeFetch } from '../../client/node-fetch.ts';
+import { setIn } from '../../config/environment.ts';
+import { readSettingsText } from '../../config/input-file.ts';
+import type { Raw } from '../../config/setting-values.ts';
+import { defined } from '../parse/input.ts';
+import { clientTls } from './client-tls.ts';
+
+interface AgentTarget {
+  /** The user's flags, plus the agent's settings wherever the user has set neither a flag nor a variable. */
+  readonly flags: Raw;
+  /** Tells the user where the settings come from. */
+  readonly notice: string;
+}
+
+/** @returns undefined if this host has no agent, or if its settings are unusable, which `ippool doctor` reports */
+export function localAgent(): AgentSettings | undefined {
+  try {
+    return existsSync(DEFAULT_SETTINGS_FILE) ? readSettings() : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Of several nodes, chooses the first that is ready. @throws PoolError `usage` */
+export async function agentTarget(agent: AgentSettings, given: Raw, env: NodeJS.ProcessEnv): Promise<AgentTarget> {
+  const isUnset = (flag: string) => (given[flag] ?? setIn(env, `IPPOOL_${flag.toUpperCase()}`)) === undefined;
+  const tokenFile = isUnset('token') ? agent.token_file : undefined;
+  const token = tokenFile && readableSecret(tokenFile);
+  const flags = defined({
+    ...given,
+    ...(isUnset('cacert') && { cacert: agent.ca_file }),
+    ...(isUnset('cert') && isUnset('key') && { cert: agent.cert_file, key: agent.key_file }),
+    ...(token !== undefined && { token }),
+  });
+  const nodes = serversOf(agent);
+  const ready = nodes.length > 1 ? await readyNodes(nodes, nodeFetch(undefined, clientTls(flags, env))) : [];
+  const [server = ''] = [...ready, ...nodes];
+  const sentences = [`Not logged in: using ${server} from the agent's settings in ${DEFAULT_SETTINGS_FILE}.`];
+  if (token !== undefined) sentences.push("A host's token shows only the VMs of that host.");
+  else if (tokenFile !== undefined) sentences.push(`Cannot read ${tokenFile}: run this command as root, or log in.`);
+  return { flags: { ...flags, server }, notice: sentences.join(' ') };
+}
+
+function readableSecret(path: string): string | undefined {
+  try {
+    return readSettingsText(path, 'token_file').trim();
+  } catch {
+    return undefined;
+  }
+}
