@@ -6,6 +6,7 @@ import { defaultRouteOf } from '../guest/dhcp.ts';
 import { Names } from './names.ts';
 import { isLive, keyOf, type Place, type VmRecord } from './record.ts';
 import type { Content, Segment } from './segment.ts';
+import type { Binding } from './settings.ts';
 import type { Folder } from './state-folder.ts';
 
 /** Gives each segment its entries: DHCP for the VMs of this host, and DNS for the whole network. */
@@ -53,6 +54,11 @@ export class AddressBook {
   /** Whether an address is in a network that this host serves. */
   includes(place: Place): boolean {
     return this.segments.some((segment) => segment.includes(place));
+  }
+
+  /** Whether an address is in the networks of a binding. */
+  isInBinding(binding: Binding, place: Place): boolean {
+    return this.segments.some((segment) => segment.binding === binding && segment.includes(place));
   }
 
   /** Takes the networks of all segments from the service. @returns whether they have changed */

@@ -61,7 +61,7 @@ export interface Served {
   readonly warnings: readonly string[];
 }
 
-export interface StartOptions {
+interface StartOptions {
   /** Takes the VM from another host, and lets it resume with any address. If the service does not agree, the VM starts all the same. */
   readonly force?: boolean | undefined;
   /** Only takes the VM from another host, which is known not to run it. */
@@ -85,7 +85,7 @@ interface StartsOptions {
   readonly reporter: Reporter;
   readonly reconciler: Reconciler;
   readonly follower: Follower;
-  readonly guests: { reportNow(): Promise<void> };
+  readonly guests: { reportNow(): Promise<void>; started(id: string, options: StartOptions): void };
   readonly log: Log;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -100,8 +100,41 @@ export class Starts {
     this.#options = options;
   }
 
+  /** Serves a VM that starts. It releases nothing. @throws ApiError, PoolError with a message for the user of the hypervisor */
+  async start(vm: LocalVm, options: StartOptions = {}): Promise<Served> {
+    const served = await this.#serve(vm, { reason: 'start', ...options });
+    this.#options.guests.started(vm.id, options);
+    return served;
+  }
+
+  /** Serves a VM that begins to migrate to this host, until it is reported as running or stopped. @throws as {@link start} */
+  receive(vm: LocalVm): Promise<Served> {
+    return this.#serve(vm, { reason: 'migrate' });
+  }
+
+  /** Serves further NICs of a VM that runs. For those that are served already, it sends no request. @throws as {@link start} */
+  addNic(vm: LocalVm): Promise<Served> {
+    return this.#serve(vm, { reason: 'attach' });
+  }
+
+  /**
+   * Links a stopped domain to the VM that a user has entered for this host with one of its MACs. It allocates nothing. A refusal is
+   * ignored, because the next start asks again and shows it.
+   */
+  async link(vm: LocalVm): Promise<void> {
+    const { hosts, host, reconciler, follower } = this.#options;
+    if (!follower.isConnected) return;
+    try {
+      await hosts.declareVm(host, vm.id, { reason: 'link', nics: this.#nicsOf(vm) });
+    } catch (error) {
+      if (error instanceof ApiError || error instanceof Unreachable) return;
+      throw error;
+    }
+    await reconciler.reconcile(vm.id);
+  }
+
   /** Resolves when dnsmasq serves the VM, or with the reason why it does not. */
-  async serve(vm: LocalVm, intent: Intent): Promise<Served> {
+  async #serve(vm: LocalVm, intent: Intent): Promise<Served> {
     const { book, records, reconciler } = this.#options;
     // If the cache was lost, only the service knows which addresses a saved guest may have.
     if (intent.resumes && !records.find(vm.id)) await reconciler.reconcile(vm.id);
@@ -112,18 +145,6 @@ export class Starts {
     const failure = failures.find((each) => each !== undefined);
     const warnings = new Set([...vm.nics.flatMap((nic) => this.#segmentOf(nic).problems), ...failures]);
     return { vm: record.view.vm, isCached, failure, warnings: [...warnings].filter((each) => each !== undefined) };
-  }
-
-  /** Asks the service to link a stopped domain. A refusal is ignored, because the next start asks again and shows it. */
-  async link(vm: LocalVm): Promise<void> {
-    const { hosts, host, reconciler } = this.#options;
-    try {
-      await hosts.declareVm(host, vm.id, { reason: 'link', nics: this.#nicsOf(vm) });
-    } catch (error) {
-      if (error instanceof ApiError || error instanceof Unreachable) return;
-      throw error;
-    }
-    await reconciler.reconcile(vm.id);
   }
 
   async #admit(stored: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {

@@ -30,10 +30,10 @@ describe('an agent', () => {
     await hv.cutOff();
     assert.deepEqual(hv.lines('dhcp'), [line(1, '10.9.0.2'), line(2, '10.9.0.3')]);
     assert.deepEqual(hv.lines('hosts'), ['10.9.0.2 web1', '10.9.0.3 web2']);
-    assert.equal((await hv.agent.start({ ...hv.vm(1), hostname: 'My VM_1' })).isCached, true);
+    assert.equal((await hv.agent.starts.start({ ...hv.vm(1), hostname: 'My VM_1' })).isCached, true);
     await assert.rejects(hv.boot(3), { code: 'store_unavailable' });
-    await assert.rejects(hv.agent.start(hv.vm(1, 9)), { code: 'store_unavailable' });
-    await hv.agent.release('vm2');
+    await assert.rejects(hv.agent.starts.start(hv.vm(1, 9)), { code: 'store_unavailable' });
+    await hv.agent.vms.release('vm2');
     await hv.reconnect();
     await assert.rejects(admin.vms.get('vm2'), { code: 'allocation_not_found' });
     assert.deepEqual([hv.lines('hosts'), await hv.boot(3)], [['10.9.0.2 my-vm-1'], '10.9.0.3']);
@@ -52,7 +52,7 @@ describe('an agent', () => {
       nic: 'vip',
     });
     await serves(`${line(1, '10.9.0.2')},2m`, `${line(2, '10.9.0.3')},2m`);
-    await hv.agent.running('vm2');
+    await hv.agent.vms.running('vm2');
     await hv.cutOff();
     assert.equal(hv.lines('dhcp').length, 2, 'running guests keep their leases');
     assert.equal(await hv.boot(1), '10.9.0.2');
@@ -93,15 +93,15 @@ describe('an agent', () => {
     await serves(line(1, '10.10.0.2'), line(2, '10.10.0.3'));
     await eventually(() => assert.deepEqual(hv.lines('hosts'), ['10.10.0.2 web1', '10.10.0.3 web2']));
     await holds(1);
-    await hv.agent.stopped('vm1');
+    await hv.agent.vms.stopped('vm1');
     await holds(0);
   });
 
   it('adds and removes a NIC', async (t) => {
     const { admin, hv } = await start(t);
-    await hv.agent.addNic(hv.vm(1, 2));
+    await hv.agent.starts.addNic(hv.vm(1, 2));
     assert.deepEqual(hv.lines('dhcp'), [line(1, '10.9.0.2'), line(2, '10.9.0.3')]);
-    await hv.agent.removeNic('vm1', macOf(1));
+    await hv.agent.vms.removeNic('vm1', macOf(1));
     assert.deepEqual(hv.lines('dhcp'), [line(2, '10.9.0.3')]);
     assert.deepEqual(
       (await admin.vms.get('vm1')).nics.map(({ name }) => name),
@@ -111,7 +111,7 @@ describe('an agent', () => {
 
   it('does not undo the release of a reserved address', async (t) => {
     const { admin, hv, serves } = await start(t);
-    await hv.agent.stopped('vm1');
+    await hv.agent.vms.stopped('vm1');
     await admin.networks.reserve('lan', { range: '10.9.0.2', reason: 'web', vm_id: 'vm1', nic: 'eth0' });
     await admin.vms.delete('vm1');
     await serves();
@@ -121,7 +121,7 @@ describe('an agent', () => {
   it('neither releases nor confirms while it cannot remove an entry', async (t) => {
     const { admin, hv, holds } = await start(t);
     await hv.boot(2);
-    await hv.agent.stopped('vm2');
+    await hv.agent.vms.stopped('vm2');
     const blocked = ['2', '3'].map((end) =>
       join(hv.settings.bindings[0]?.dnsmasq ?? '', 'dhcp', `ippool-10.9.0.${end}`),
     );
@@ -130,7 +130,7 @@ describe('an agent', () => {
       mkdirSync(path);
     }
     await admin.vms.delete('vm2');
-    await hv.agent.release('vm1');
+    await hv.agent.vms.release('vm1');
     await eventually(async () => assert.equal((await admin.hosts.get('hv1')).problems.length, 3));
     assert.equal((await admin.vms.get('vm1')).host, 'hv1');
     await holds(1);
@@ -148,7 +148,7 @@ describe('an agent', () => {
     await hv.start();
     assert.deepEqual(hv.lines('dhcp'), [line(1, '10.9.0.2')]);
     assert.match((await admin.hosts.get('hv1')).problems.join(), /VM vm1 .*10\.9\.0\.2/);
-    await hv.agent.stopped('vm1');
+    await hv.agent.vms.stopped('vm1');
     await eventually(() => assert.deepEqual([hv.lines('dhcp'), hv.agent.status().problems], [[], []]));
   });
 
@@ -168,7 +168,7 @@ describe('an agent', () => {
     const { app, hv } = await start(t);
     app.health.phase = 'loading';
     const booted = hv.boot(2);
-    assert.equal((await hv.agent.start(hv.vm(1))).isCached, true);
+    assert.equal((await hv.agent.starts.start(hv.vm(1))).isCached, true);
     app.health.phase = 'ready';
     assert.equal(await booted, '10.9.0.3');
   });

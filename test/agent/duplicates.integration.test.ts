@@ -21,17 +21,17 @@ async function start(t: TestContext, lan: object = {}) {
 describe('a VM that may be running on another host (rule 3)', () => {
   it('does not start on the source of a migration whose end has not been reported', async (t) => {
     const { admin, hv1, hv2 } = await start(t);
-    await hv2.agent.receive(hv2.vm(1));
-    await hv2.agent.addNic(hv2.vm(1, 11));
+    await hv2.agent.starts.receive(hv2.vm(1));
+    await hv2.agent.starts.addNic(hv2.vm(1, 11));
     await hv2.stop();
-    await eventually(() => assert.equal(hv1.agent.get('vm1')?.vm.migrating_to, 'hv2'));
-    await hv1.agent.stopped('vm1');
+    await eventually(() => assert.equal(hv1.agent.vms.get('vm1')?.vm.migrating_to, 'hv2'));
+    await hv1.agent.vms.stopped('vm1');
     await hv1.cutOff();
     await assert.rejects(hv1.boot(1), { code: 'store_unavailable' });
     await hv1.reconnect();
     await assert.rejects(hv1.boot(1), { code: 'host_mismatch', message: /hv2/ });
-    await assert.rejects(hv1.agent.addNic(hv1.vm(1)), { code: 'host_mismatch' }); // a start, NIC by NIC
-    await hv1.agent.start(hv1.vm(1), { force: true });
+    await assert.rejects(hv1.agent.starts.addNic(hv1.vm(1)), { code: 'host_mismatch' }); // a start, NIC by NIC
+    await hv1.agent.starts.start(hv1.vm(1), { force: true });
     const { host, migrating_to } = await admin.vms.get('vm1');
     assert.deepEqual([host, migrating_to], ['hv1', null]);
   });
@@ -39,8 +39,8 @@ describe('a VM that may be running on another host (rule 3)', () => {
   it('does not start from the cache after a migration that the service could not report', async (t) => {
     const { hv1 } = await start(t);
     await hv1.cutOff();
-    await hv1.agent.stopped('vm1');
-    await hv1.agent.explain('vm1', 'migrated');
+    await hv1.agent.vms.stopped('vm1');
+    await hv1.agent.vms.explain('vm1', 'migrated');
     await hv1.cutOff();
     await assert.rejects(hv1.boot(1), { code: 'store_unavailable' });
     await hv1.reconnect();
@@ -53,7 +53,7 @@ describe('a VM that may be running on another host (rule 3)', () => {
     const { admin, hv2 } = await start(t);
     await admin.vms.delete('vm1');
     await assert.rejects(hv2.boot(1), { code: 'host_mismatch', message: /hv1/ });
-    assert.equal((await hv2.agent.receive(hv2.vm(1))).vm.nics[0]?.addresses[0]?.ip, IP);
+    assert.equal((await hv2.agent.starts.receive(hv2.vm(1))).vm.nics[0]?.addresses[0]?.ip, IP);
   });
 });
 
@@ -68,11 +68,11 @@ describe('an address that an agent may be serving (rule 1)', () => {
       if (isCut) response.end = () => response.destroy();
       return handler(request, response);
     });
-    await hv1.agent.release('vm1');
+    await hv1.agent.vms.release('vm1');
     await hv1.cutOff();
     cut.mock.restore();
     await assert.rejects(admin.vms.get('vm1'), { code: 'allocation_not_found' });
-    await hv1.agent.stopped('vm1'); // it has been defined again
+    await hv1.agent.vms.stopped('vm1'); // it has been defined again
     await assert.rejects(hv1.boot(1), { code: 'store_unavailable' });
   });
 
@@ -86,7 +86,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
     assert.equal(await hv2.boot(2), '10.9.0.3');
     await hv1.start();
     assert.deepEqual(hv1.lines('dhcp'), [`${macOf(1)},id:*,${IP},2m`]);
-    await hv1.agent.stopped('vm1');
+    await hv1.agent.vms.stopped('vm1');
     await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 0));
   });
 
@@ -106,7 +106,7 @@ describe('an address that an agent may be serving (rule 1)', () => {
   it('does not go back to its former VM with the import of an old export', async (t) => {
     const { admin, hv1 } = await start(t);
     const exported = JSON.parse(await text(admin.export()));
-    await hv1.agent.release('vm1');
+    await hv1.agent.vms.release('vm1');
     assert.equal(await hv1.boot(2), IP);
     await admin.vms.delete('vm2');
     await assert.rejects(admin.import(exported), { code: 'address_reserved', message: /hv1/ });
@@ -131,7 +131,7 @@ describe('a known VM', () => {
   it('keeps an address from a pool with leases for as long as it runs', async (t) => {
     const { app, admin, hv1 } = await start(t, { pools: [{ name: 'short', range: '10.9.0.2-10.9.0.6', ttl: 3600 }] });
     await hv1.boot(2);
-    await hv1.agent.stopped('vm2');
+    await hv1.agent.vms.stopped('vm2');
     const endOf = async (id: string) => Date.parse((await admin.vms.get(id)).nics[0]?.addresses[0]?.expires_at ?? '');
     const end = await endOf('vm1');
     const { now } = Date;
@@ -153,7 +153,7 @@ describe('a known VM', () => {
   it('starts after the token of its host has been revoked', async (t) => {
     const { admin, hv1 } = await start(t);
     await admin.tokens.revoke('hv1');
-    assert.equal((await hv1.agent.start(hv1.vm(1))).isCached, true);
+    assert.equal((await hv1.agent.starts.start(hv1.vm(1))).isCached, true);
     await assert.rejects(hv1.boot(2), { code: 'unauthorized' });
   });
 });

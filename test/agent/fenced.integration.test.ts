@@ -37,14 +37,14 @@ describe('a start within a fenced group', () => {
 
   it('takes over a VM that has just stopped', async (t) => {
     const { hv1, hv2 } = await start(t);
-    await hv1.agent.stopped('vm1');
+    await hv1.agent.vms.stopped('vm1');
     assert.equal(await hv2.boot(1), IP);
   });
 
   it('gets the address of a transient domain that has ended, which a VM outside the group loses', async (t) => {
     const { hv1, hv2, admin } = await start(t);
-    for (const id of ['vm1', 'vm2']) await hv1.agent.release(id);
-    assert.deepEqual([(await admin.vms.get('vm1')).host, hv1.agent.list()], [null, []]);
+    for (const id of ['vm1', 'vm2']) await hv1.agent.vms.release(id);
+    assert.deepEqual([(await admin.vms.get('vm1')).host, hv1.agent.vms.list()], [null, []]);
     assert.equal(await hv2.boot(3), '10.9.0.3');
     assert.equal(await hv2.boot(1), IP);
   });
@@ -59,7 +59,7 @@ describe('a start within a fenced group', () => {
 
   it('takes over a VM whose hosts have both failed during its migration', async (t) => {
     const { hv1, hv2, hv3 } = await start(t);
-    await hv2.agent.receive(hv2.vm(1));
+    await hv2.agent.starts.receive(hv2.vm(1));
     for (const host of [hv1, hv2]) await host.stop();
     assert.equal(await hv3.boot(1), IP);
   });

@@ -38,13 +38,13 @@ async function start(t: TestContext, prepare?: (site: Awaited<ReturnType<typeof 
 describe('the address of a guest that is not running', () => {
   it('is held until the hypervisor has listed its images, and then for a saved guest, which gets it back', async (t) => {
     const { admin, hv, keptBy, nextAddress } = await start(t);
-    await hv.agent.stopped('vm1');
+    await hv.agent.vms.stopped('vm1');
     await admin.vms.delete('vm1');
     await keptBy(['unchecked']);
     await hv.inspect({ vm1: [{ kind: 'saved' }] });
     await keptBy(['saved']);
     assert.notEqual(await nextAddress(), IP);
-    await hv.agent.start(hv.vm(1), { resumes: true });
+    await hv.agent.starts.start(hv.vm(1), { resumes: true });
     assert.deepEqual(hv.lines('dhcp'), [SERVED]);
     await keptBy([]);
   });
@@ -52,7 +52,7 @@ describe('the address of a guest that is not running', () => {
   it('is held for a snapshot, and for a guest that may have been reverted to it', async (t) => {
     const { admin, hv, keptBy } = await start(t);
     await hv.inspect({ vm1: [SNAPSHOT] });
-    await hv.agent.stopped('vm1');
+    await hv.agent.vms.stopped('vm1');
     await hv.inspect({ vm1: [SNAPSHOT] });
     await admin.vms.delete('vm1');
     await admin.vms.set('vm1', { host: 'hv1', nics: [{ ...ETH0, ips: ['10.9.0.5'] }] });
@@ -60,7 +60,7 @@ describe('the address of a guest that is not running', () => {
     await hv.boot(1);
     await hv.inspect();
     await keptBy(['running']);
-    await hv.agent.stopped('vm1');
+    await hv.agent.vms.stopped('vm1');
     await hv.inspect();
     await keptBy([]);
   });
@@ -72,22 +72,25 @@ describe('the address of a guest that is not running', () => {
   ] as const) {
     it(`is not resumed from a ${image.kind} image after it has gone to another VM (resumes: ${resumes})`, async (t) => {
       const { admin, hv, nextAddress } = await start(t);
-      await hv.agent.stopped('vm1');
+      await hv.agent.vms.stopped('vm1');
       await hv.inspect({ vm1: [image] });
       await hv.stop();
       await admin.hosts.declareDead('hv1', { force: true });
       await admin.vms.delete('vm1');
       assert.equal(await nextAddress(), IP);
       await hv.start();
-      await assert.rejects(hv.agent.start(hv.vm(1), { resumes }), { code: 'address_mismatch', message: /10\.9\.0\.2/ });
-      assert.equal(hv.agent.get('vm1')?.state, 'stopped');
-      await hv.agent.start(hv.vm(1), { resumes, force: true });
+      await assert.rejects(hv.agent.starts.start(hv.vm(1), { resumes }), {
+        code: 'address_mismatch',
+        message: /10\.9\.0\.2/,
+      });
+      assert.equal(hv.agent.vms.get('vm1')?.state, 'stopped');
+      await hv.agent.starts.start(hv.vm(1), { resumes, force: true });
     });
   }
 
   it('is not resumed from a file that nobody knows', async (t) => {
     const { admin, hv } = await start(t);
-    await assert.rejects(hv.agent.start(hv.vm(2), { resumes: true }), { code: 'address_mismatch' });
+    await assert.rejects(hv.agent.starts.start(hv.vm(2), { resumes: true }), { code: 'address_mismatch' });
     await assert.rejects(admin.vms.get('vm2'), { code: 'allocation_not_found' });
   });
 });
@@ -104,7 +107,7 @@ describe('the address of a running guest', () => {
     let expiry = 1;
     await eventually(() => {
       lease(++expiry);
-      assert.equal(hv.agent.get('vm1')?.needsCheck, true);
+      assert.equal(hv.agent.vms.get('vm1')?.needsCheck, true);
     });
     await hv.inspect();
     await keptBy([]);
@@ -114,15 +117,15 @@ describe('the address of a running guest', () => {
     const { admin, hv, hostOf, keptBy } = await start(t);
     // Hypervisors report UUIDs. The token of hv2 could not take a VM that a user has entered under a name.
     const id = '0b2f4a0e-1c5d-4e7a-9f3b-6d8c2e1a7b90';
-    await hv.agent.start({ ...hv.vm(2), id });
+    await hv.agent.starts.start({ ...hv.vm(2), id });
     await hv.inspect();
     await admin.vms.delete(id);
     await admin.vms.set(id, { host: 'hv1', nics: [{ ...ETH0, mac: macOf(2), ips: ['10.9.0.5'] }] });
     const target = await hostOf('hv2', 'dmi:00000002').start();
-    await target.agent.receive({ ...target.vm(2), id });
-    await target.agent.running(id);
+    await target.agent.starts.receive({ ...target.vm(2), id });
+    await target.agent.vms.running(id);
     await target.inspect();
-    await hv.agent.stopped(id);
+    await hv.agent.vms.stopped(id);
     await hv.inspect();
     await keptBy([]);
     await keptBy(['running'], 'hv2');
@@ -135,7 +138,7 @@ describe('the address of a running guest', () => {
     rmSync(hv.settings.state_dir, { recursive: true });
     await hv.start();
     await keptBy(['unchecked']);
-    await hv.agent.running('vm1');
+    await hv.agent.vms.running('vm1');
     await hv.inspect();
     await keptBy(['running']);
   });
@@ -162,7 +165,7 @@ describe('the address of a running guest', () => {
   it('survives a release that arrives after the VM has started again', async (t) => {
     const { admin, hv } = await start(t);
     const { epoch } = await admin.hosts.getVm('hv1', 'vm1');
-    await hv.agent.stopped('vm1');
+    await hv.agent.vms.stopped('vm1');
     await hv.boot(1);
     await assert.rejects(admin.hosts.releaseVm('hv1', 'vm1', undefined, { epoch }), { code: 'stale_request' });
     assert.equal((await admin.vms.get('vm1')).host, 'hv1');
@@ -173,7 +176,7 @@ describe('an agent that has not asked its hypervisor', () => {
   it('releases nothing, not even what it has seen deleted before it restarted', async (t) => {
     const { admin, hv } = await start(t);
     await hv.cutOff();
-    await hv.agent.release('vm1');
+    await hv.agent.vms.release('vm1');
     await hv.reconnect();
     assert.equal((await admin.vms.get('vm1')).host, 'hv1');
     await hv.inspect();
@@ -185,9 +188,9 @@ describe('a VM whose guest may have migrated away', () => {
   it('starts from the cache only once its stop is explained', async (t) => {
     const { hv } = await start(t);
     await hv.cutOff();
-    await hv.agent.stopped('vm1', { mayHaveLeft: true });
+    await hv.agent.vms.stopped('vm1', { mayHaveLeft: true });
     await assert.rejects(hv.boot(1), { code: 'store_unavailable' });
-    await hv.agent.explain('vm1', 'ended');
+    await hv.agent.vms.explain('vm1', 'ended');
     assert.equal(await hv.boot(1), IP);
   });
 });
@@ -200,7 +203,7 @@ describe('a clone of a host', () => {
     clone.copyState(hv.settings.state_dir);
     await admin.vms.delete('vm1');
     await clone.cutOff();
-    await clone.agent.stopped('vm1');
+    await clone.agent.vms.stopped('vm1');
     await assert.rejects(clone.boot(1), { code: 'store_unavailable' });
     await clone.reconnect();
     await clone.inspect();
@@ -209,7 +212,7 @@ describe('a clone of a host', () => {
     assert.match((await admin.hosts.get('hv1')).problems.join(), /host replace hv1/);
     await keptBy(['running']);
 
-    await hv.agent.stopped('vm2');
+    await hv.agent.vms.stopped('vm2');
     await admin.hosts.replace('hv1', { force: true });
     await eventually(() => clone.boot(3));
     await assert.rejects(hv.boot(2), { code: 'host_conflict' });
@@ -222,7 +225,7 @@ describe('a snapshot with an address in a network that its host no longer serves
   it('does not keep its VM from starting', async (t) => {
     const other = { name: 'new', cidr: '10.8.0.0/24', unique_mac: true };
     const { admin, hv } = await start(t, (site) => site.admin.networks.add(other));
-    await hv.agent.stopped('vm1');
+    await hv.agent.vms.stopped('vm1');
     await hv.inspect({ vm1: [SNAPSHOT] });
     await admin.vms.delete('vm1');
     await hv.stop();
@@ -244,7 +247,7 @@ describe('an agent whose report is too large for an older service', () => {
       const refusal = JSON.stringify({ error: 'The body is too large', code: 'body_too_large' });
       return response.writeHead(413, { 'content-type': 'application/json' }).end(refusal);
     });
-    hv.agent.inspect().complete([{ vm_id: 'vm1', remedy: 'x'.repeat(500) }]);
+    hv.agent.vms.inspect().complete([{ vm_id: 'vm1', remedy: 'x'.repeat(500) }]);
     await eventually(() => assert.match(statuses.join(), /413,200/));
   });
 });

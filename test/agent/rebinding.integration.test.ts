@@ -34,7 +34,7 @@ describe('a bridge that is bound to another network while a guest runs', () => {
       if (when === 'before') await rebind();
       assert.equal(await allocate('second'), '10.9.0.3');
       await keptBy('running');
-      await hv.agent.stopped('vm1');
+      await hv.agent.vms.stopped('vm1');
       await keptBy();
       assert.equal(await allocate('third'), '10.9.0.2');
     });
@@ -54,7 +54,7 @@ describe('a bridge that is bound to another network while a guest runs', () => {
       // The agent registers an address that it was still serving, and only holds any other.
       if (when === 'during') await admin.vms.delete('vm1');
       assert.equal(await allocate('second'), '10.9.0.3');
-      await hv.agent.stopped('vm1');
+      await hv.agent.vms.stopped('vm1');
       assert.match((await hv.boot(1)) ?? '', /^10\.8\./);
       await eventually(() => admin.allocations.create({ network: 'lan', vm_id: 'third', ip: '10.9.0.2' }));
     });

@@ -8,13 +8,13 @@ describe('a VM that was moved from a dead host', () => {
   it('keeps its addresses from a clone after it has started from the cache', async (t) => {
     const { url, admin, tokenOf } = await startLan(t);
     const hostOf = async (name: string) => new Hypervisor(t, name, url, { token: await tokenOf(name) }).start();
-    const boot = (host: Hypervisor, id: string) => host.agent.start({ ...host.vm(1), id });
+    const boot = (host: Hypervisor, id: string) => host.agent.starts.start({ ...host.vm(1), id });
     const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
     await boot(hv1, UUID);
     await hv1.stop();
     await admin.hosts.declareDead('hv1', { force: true });
     await admin.vms.move(UUID, { host: 'hv2' });
-    await hv2.agent.reconcile(UUID);
+    await hv2.agent.reconciler.reconcile(UUID);
     await hv2.cutOff();
     await boot(hv2, UUID);
     await hv2.reconnect();

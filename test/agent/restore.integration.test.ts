@@ -24,7 +24,7 @@ async function start(t: TestContext) {
   const [stale, current] = [await hostOf('stale'), await hostOf('current')];
   for (const hv of [stale, current]) {
     await hv.boot(1);
-    if (hv === stale) await hv.agent.stopped('vm1');
+    if (hv === stale) await hv.agent.vms.stopped('vm1');
     await hv.stop();
     await admin.hosts.declareDead(hv.settings.host, { force: true });
   }
@@ -105,7 +105,7 @@ describe('a VM that is newer than a restored backup, and that two hosts remember
     assert.deepEqual([await holder(), current.lines('dhcp')], ['stale', SERVED]);
     await recovered('current');
     assert.equal(await stale.boot(2), '10.9.0.3');
-    await stale.agent.release('vm2');
+    await stale.agent.vms.release('vm2');
     await admin.vms.move('vm1', { host: 'current', force: true });
     await eventually(() => assert.deepEqual(current.agent.status().problems, []));
     assert.deepEqual([await holder(), current.lines('dhcp')], ['current', SERVED]);
@@ -133,7 +133,7 @@ describe('an address that a restored backup gives to a deleted VM', () => {
     assert.match((await admin.hosts.get('hv2')).problems.join(), /vm3.*ippool release 10\.9\.0\.2/);
 
     await admin.vms.delete('vm1');
-    await eventually(async () => assert.equal((await hv2.agent.start(hv2.vm(3))).isCached, false));
+    await eventually(async () => assert.equal((await hv2.agent.starts.start(hv2.vm(3))).isCached, false));
     assert.equal(await hv2.boot(3), '10.9.0.2');
   });
 });
@@ -196,7 +196,7 @@ describe('a host that remembers a NIC under an entered ID too', () => {
       const { admin, hv, restore, recovered } = await remembering(t, ip);
       await restore();
       await recovered();
-      await eventually(() => assert.deepEqual([hv.agent.get('entered'), hv.lines('dhcp')], [undefined, SERVED]));
+      await eventually(() => assert.deepEqual([hv.agent.vms.get('entered'), hv.lines('dhcp')], [undefined, SERVED]));
       await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'other', ip }), { status: 409 });
     });
   }

@@ -95,24 +95,27 @@ for (const [name, skip, nodes, makeStore] of STORES) {
 
       await t.test('the target of a migration begins it with its own token (rule 9)', async () => {
         await assert.rejects(hv2.boot(1), { code: 'host_mismatch' });
-        await hv2.agent.receive(hv2.vm(1));
+        await hv2.agent.starts.receive(hv2.vm(1));
         assert.ok(hv2.lines('dhcp').includes(line(1, '10.9.0.2')));
-        await hv2.agent.stopped('vm1');
+        await hv2.agent.vms.stopped('vm1');
         await eventually(async () => {
           const { host, migrating_to } = await admin.vms.get('vm1');
-          assert.deepEqual([host, migrating_to, hv2.agent.get('vm1'), await held('hv2')], ['hv1', null, undefined, 0]);
+          assert.deepEqual(
+            [host, migrating_to, hv2.agent.vms.get('vm1'), await held('hv2')],
+            ['hv1', null, undefined, 0],
+          );
         });
-        await hv2.agent.receive(hv2.vm(1));
-        await hv2.agent.running('vm1');
-        await hv1.agent.stopped('vm1');
-        await hv1.agent.release('vm1');
+        await hv2.agent.starts.receive(hv2.vm(1));
+        await hv2.agent.vms.running('vm1');
+        await hv1.agent.vms.stopped('vm1');
+        await hv1.agent.vms.release('vm1');
         await eventually(async () => assert.deepEqual([hv1.lines('dhcp'), await held('hv1')], [[], 0]));
         const { host, nics } = await admin.vms.get('vm1');
         assert.deepEqual([host, nics[0]?.addresses[0]?.ip], ['hv2', '10.9.0.2']);
       });
 
       await t.test('an address of an offline agent is held, also after kill -9 of the service (rule 1)', async () => {
-        await hv2.agent.stopped('vm2');
+        await hv2.agent.vms.stopped('vm2');
         await hv2.cutOff();
         await admin.vms.delete('vm2');
         await crash();
@@ -121,7 +124,7 @@ for (const [name, skip, nodes, makeStore] of STORES) {
         assert.equal(await hv2.boot(2), '10.9.0.3');
         await hv2.reconnect();
         assert.deepEqual([await held('hv2'), hv2.lines('dhcp').includes(line(2, '10.9.0.3'))], [1, true]);
-        await hv2.agent.stopped('vm2');
+        await hv2.agent.vms.stopped('vm2');
         await eventually(async () => assert.equal(await held('hv2'), 0));
         assert.deepEqual(hv2.lines('dhcp'), [line(1, '10.9.0.2')]);
         assert.equal(await hv1.boot(4), '10.9.0.3');
@@ -133,7 +136,7 @@ for (const [name, skip, nodes, makeStore] of STORES) {
           const backup = join(dir, 'backup.gz');
           await cli('backup', backup);
           assert.deepEqual([await hv1.boot(5), await hv2.boot(6)], ['10.9.0.5', '10.9.0.6']);
-          await hv2.agent.stopped('vm6');
+          await hv2.agent.vms.stopped('vm6');
           await hv2.cutOff();
           await crash();
           store = await makeStore(t, dir);
@@ -161,7 +164,7 @@ for (const [name, skip, nodes, makeStore] of STORES) {
         await cli('host', 'declare-dead', 'hv2', '--force');
         assert.deepEqual([await hv1.boot(8), await hv1.boot(1)], ['10.9.0.6', '10.9.0.2']);
         await hv2.start();
-        await hv2.agent.stopped('vm1');
+        await hv2.agent.vms.stopped('vm1');
         await eventually(() => assert.deepEqual(hv2.lines('dhcp'), []));
         assert.deepEqual([(await admin.vms.get('vm1')).host, (await admin.hosts.get('hv2')).status], ['hv1', 'online']);
       });

@@ -113,14 +113,14 @@ export class Hypervisor {
 
   /** Starts `vmN`, and resolves with its first address. */
   async boot(number: number): Promise<string | undefined> {
-    const { vm } = await this.agent.start(this.vm(number));
+    const { vm } = await this.agent.starts.start(this.vm(number));
     return vm.nics[0]?.addresses[0]?.ip;
   }
 
   /** Does what the pass of a hypervisor's reconciler does last. @param images by VM; the other VMs have none */
   async inspect(images: Record<string, ImageName[]> = {}): Promise<void> {
-    const inspection = this.agent.inspect();
-    for (const { id } of this.agent.list()) await inspection.images(id, images[id] ?? []);
+    const inspection = this.agent.vms.inspect();
+    for (const { id } of this.agent.vms.list()) await inspection.images(id, images[id] ?? []);
     inspection.complete();
   }
 

@@ -34,7 +34,7 @@ async function open(t: TestContext, version: number | string, machine = MACHINE)
 }
 
 const start = (hv: Hypervisor, number: number, resumes = false) =>
-  hv.agent.start({ ...hv.vm(number), id: uuidOf(number), hostname: `vm${number}` }, { resumes });
+  hv.agent.starts.start({ ...hv.vm(number), id: uuidOf(number), hostname: `vm${number}` }, { resumes });
 
 /** Stops the agent, and reads what keeps the hold of vm3's former address. */
 async function keepersOfRetired(hv: Hypervisor): Promise<string[]> {
@@ -55,7 +55,7 @@ for (const { version, vms } of FIXTURES) {
     it('opens with all its VMs, networks, and names', async (t) => {
       const hv = await open(t, version);
       assert.deepEqual(
-        hv.agent.list().map(({ id, state }) => [id, state]),
+        hv.agent.vms.list().map(({ id, state }) => [id, state]),
         vms.map(([state], index) => [uuidOf(index + 1), state]),
       );
       assert.deepEqual(
@@ -82,7 +82,7 @@ for (const { version, vms } of FIXTURES) {
       await hv.inspect();
       assert.deepEqual(await keepersOfRetired(hv), ['running']);
       await hv.cutOff();
-      await hv.agent.stopped(uuidOf(3));
+      await hv.agent.vms.stopped(uuidOf(3));
       await hv.inspect();
       assert.deepEqual(await keepersOfRetired(hv), []);
     });
@@ -115,13 +115,13 @@ describe('a saved guest in a state folder', () => {
   it('resumes from version 1, which does not know that it is saved', async (t) => {
     const hv = await open(t, 1);
     await hv.inspect({ [uuidOf(2)]: [{ kind: 'saved' }] });
-    assert.equal(hv.agent.get(uuidOf(2))?.images[0]?.addresses[0]?.ip, '10.9.0.3');
+    assert.equal(hv.agent.vms.get(uuidOf(2))?.images[0]?.addresses[0]?.ip, '10.9.0.3');
     assert.equal((await start(hv, 2, true)).isCached, true);
   });
 
   it('resumes from version 2, but only on the machine that wrote the folder', async (t) => {
     const hv = await open(t, 2);
-    const images = hv.agent.get(uuidOf(4))?.images.map(({ kind, addresses }) => `${kind} ${addresses[0]?.ip}`);
+    const images = hv.agent.vms.get(uuidOf(4))?.images.map(({ kind, addresses }) => `${kind} ${addresses[0]?.ip}`);
     assert.deepEqual(images, ['saved 10.9.0.5', 'snapshot 10.9.0.5']);
     assert.equal((await start(hv, 4, true)).isCached, true);
     await assert.rejects(start(await open(t, 2, 'dmi:fedcba9876543210'), 4, true), { code: 'store_unavailable' });

@@ -3,7 +3,7 @@ import type { Agent, LocalVm } from '../agent.ts';
 
 /** The MACs of the VMs that users have entered for this host, and that no domain is linked to. */
 export function unlinkedMacs(agent: Agent): Set<string> {
-  const entered = agent.list().filter(({ id, state }) => state === 'unknown' && !isUuid(id));
+  const entered = agent.vms.list().filter(({ id, state }) => state === 'unknown' && !isUuid(id));
   return new Set(entered.flatMap(({ nics }) => nics.map(({ mac }) => mac)));
 }
 
@@ -11,5 +11,5 @@ export function unlinkedMacs(agent: Agent): Set<string> {
 export function linkable<Vm extends LocalVm>(agent: Agent, domains: readonly Vm[]): Vm[] {
   const macs = unlinkedMacs(agent);
   const isUnique = (mac: string) => domains.filter(({ nics }) => nics.some((nic) => nic.mac === mac)).length === 1;
-  return domains.filter(({ id, nics }) => !agent.get(id) && nics.some(({ mac }) => macs.has(mac) && isUnique(mac)));
+  return domains.filter(({ id, nics }) => !agent.vms.get(id) && nics.some(({ mac }) => macs.has(mac) && isUnique(mac)));
 }

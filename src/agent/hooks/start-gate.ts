@@ -1,5 +1,11 @@
+import type { Log } from '../../dnsmasq/keeper.ts';
 import { shellWord } from '../../shell-quote.ts';
-import type { Agent, LocalVm, Served } from '../agent.ts';
+import type { AddressBook } from '../address-book.ts';
+import { entriesOnRecord } from '../forced/records.ts';
+import type { GuestReporter } from '../guests/guest-reporter.ts';
+import type { Ownership } from '../ownership.ts';
+import type { Records } from '../records.ts';
+import type { LocalVm, Served } from '../starts.ts';
 import { Expiring } from './expiring.ts';
 import { refusalOf, type Terms } from './refusal.ts';
 
@@ -9,14 +15,25 @@ const FORCE_MINUTES = 5;
 const NEW_HARDWARE =
   'If this host has new hardware and is not a clone, "ippool force --new-hardware" lets all its known VMs start';
 
+interface StartGateOptions {
+  readonly host: string;
+  readonly records: Records;
+  readonly book: AddressBook;
+  readonly ownership: Ownership;
+  readonly guests: GuestReporter;
+  readonly log: Log;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+}
+
 /** Every start that a hook asks for passes through here. A forced one always succeeds, and every refusal names the override. */
 export class StartGate {
-  readonly #agent: Agent;
+  readonly #options: StartGateOptions;
   /** By {@link Terms.vm}. On Proxmox that is the VMID, because copies of a VM can share a UUID. */
   readonly #forced = new Expiring<true>(FORCE_MINUTES * 60_000);
 
-  constructor(agent: Agent) {
-    this.#agent = agent;
+  constructor(options: StartGateOptions) {
+    this.#options = options;
   }
 
   /** Lets the next start of a VM succeed. */
@@ -51,37 +68,40 @@ export class StartGate {
     }
   }
 
+  /** What `force` prints. @param name the VM as the user knows it */
+  forceText(id: string, name: string): string {
+    const { records, book, ownership, now } = this.#options;
+    const record = records.find(id);
+    const ips = record ? entriesOnRecord(record, book, now()).map(({ ip }) => ip) : [];
+    return [
+      `The next start of ${name} within ${FORCE_MINUTES} minutes takes its addresses from any other host.`,
+      ips.length > 0
+        ? `If the service is down or refuses, it starts with what this host has on record: ${ips.join(', ')}.`
+        : 'Warning: this host has no address on record for it. If the service is down or refuses, it starts without DHCP, and a static or saved guest may still use its old address.',
+      ...(ownership.isForeign ? [`${NEW_HARDWARE}.`] : []),
+      '',
+    ].join('\n');
+  }
+
+  /** Answers `ippool force --new-hardware`. @throws PoolError `data_io` */
+  async acceptHardware(): Promise<string> {
+    const { host, ownership, log } = this.#options;
+    if (!ownership.isForeign) return `Nothing was changed: the agent already accepts this machine as host ${host}.\n`;
+    log.warn(`An operator has accepted this machine as host ${host}`);
+    await ownership.vouch();
+    return (
+      `The VMs that ${host} has on record can start on this machine.\n` +
+      `New VMs and migrations need the service to accept it too. When the service is up, run: ippool host replace ${shellWord(host)}\n`
+    );
+  }
+
   #override(vm: LocalVm, error: unknown): undefined {
-    this.#agent.overridden(vm, (error as Error).message);
+    this.#options.log.warn(`VM ${vm.id} starts by force, despite this problem: ${(error as Error).message}`);
   }
 
   #refuse(vm: LocalVm, terms: Terms, error: unknown): Error {
-    const refusal = refusalOf(error, terms, this.#agent.isOtherMachine ? NEW_HARDWARE : undefined);
-    this.#agent.refused(vm, refusal.message);
+    const refusal = refusalOf(error, terms, this.#options.ownership.isForeign ? NEW_HARDWARE : undefined);
+    this.#options.guests.refused(vm, refusal.message);
     return refusal;
   }
-}
-
-/** What `force` prints. @param name the VM as the user knows it */
-export function forceText(agent: Agent, id: string, name: string): string {
-  const ips = agent.addressesOnRecord(id);
-  return [
-    `The next start of ${name} within ${FORCE_MINUTES} minutes takes its addresses from any other host.`,
-    ips.length > 0
-      ? `If the service is down or refuses, it starts with what this host has on record: ${ips.join(', ')}.`
-      : 'Warning: this host has no address on record for it. If the service is down or refuses, it starts without DHCP, and a static or saved guest may still use its old address.',
-    ...(agent.isOtherMachine ? [`${NEW_HARDWARE}.`] : []),
-    '',
-  ].join('\n');
-}
-
-/** Answers `ippool force --new-hardware`. */
-export async function acceptHardware(agent: Agent): Promise<string> {
-  const { host } = agent.settings;
-  if (!agent.isOtherMachine) return `Nothing was changed: the agent already accepts this machine as host ${host}.\n`;
-  await agent.acceptHardware();
-  return (
-    `The VMs that ${host} has on record can start on this machine.\n` +
-    `New VMs and migrations need the service to accept it too. When the service is up, run: ippool host replace ${shellWord(host)}\n`
-  );
 }

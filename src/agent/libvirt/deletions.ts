@@ -31,7 +31,7 @@ export class Deletions {
    * full network. A pass is too late for that: libvirt does not list its domains while one of them is starting.
    */
   undefined(uuid: string): void {
-    const known = this.#agent.get(uuid);
+    const known = this.#agent.vms.get(uuid);
     // A running domain only becomes transient, and the event of its stop will tell whether it has been saved.
     const mayRun = known?.state === 'running' || known?.isStopUnexplained === true;
     if (mayRun && !this.#evidence.has(uuid)) return;
@@ -78,7 +78,7 @@ export class Deletions {
   }
 
   async #releaseMissing(): Promise<void> {
-    const isStopped = (uuid: string) => this.#agent.get(uuid)?.state === 'stopped' && !this.#hooks.isExpected(uuid);
+    const isStopped = (uuid: string) => this.#agent.vms.get(uuid)?.state === 'stopped' && !this.#hooks.isExpected(uuid);
     const suspects = [...this.#urgent].filter(isStopped);
     this.#urgent.clear();
     if (suspects.length === 0) return;
@@ -86,7 +86,7 @@ export class Deletions {
       const missing = await this.#domains.missing(suspects);
       const isUndefined = (uuid: string) => this.#evidence.get(uuid)?.event === 'undefined';
       const deleted = missing.filter((uuid) => !touched.has(uuid) && isStopped(uuid) && isUndefined(uuid));
-      await Promise.all(deleted.map((uuid) => this.#agent.release(uuid)));
+      await Promise.all(deleted.map((uuid) => this.#agent.vms.release(uuid)));
     });
   }
 }

@@ -5,7 +5,6 @@ import type { Agent, LocalVm, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { hasNic } from '../hooks/nics.ts';
-import { StartGate } from '../hooks/start-gate.ts';
 import { localVmOf } from './nics.ts';
 
 /*
@@ -57,11 +56,9 @@ export class HookCalls {
   readonly #plugs = new Expiring<true>(PLUG_MS);
   /** By UUID, the forced domains that have passed `prepare`. Their ports follow, and may have no address. */
   readonly #forcedVms = new Expiring<LocalVm>(PLUG_MS);
-  readonly #gate: StartGate;
 
   constructor(agent: Agent) {
     this.#agent = agent;
-    this.#gate = new StartGate(agent);
   }
 
   /** @returns the ticket by which {@link prepare} recognizes this migration */
@@ -70,7 +67,7 @@ export class HookCalls {
     this.#migrations.set(domain.uuid, migration);
     try {
       // Even an offline migration is reported, so that the source hands the VM over instead of releasing it when it is undefined.
-      await this.#serve(domain, (vm) => this.#agent.receive(vm));
+      await this.#serve(domain, (vm) => this.#agent.starts.receive(vm));
       // The wait for the service and dnsmasq may have outlasted the entry.
       this.#migrations.set(domain.uuid, migration);
       return migration.ticket;
@@ -85,7 +82,7 @@ export class HookCalls {
     this.#migrations.delete(domain.uuid);
     await this.#serve(domain, async (vm, force) => {
       if (force) this.force(vm.id);
-      const served = await this.#start(vm, () => this.#agent.start(vm, { force, resumes: true }));
+      const served = await this.#start(vm, () => this.#agent.starts.start(vm, { force, resumes: true }));
       this.#restores.set(vm.id, true);
       return served;
     });
@@ -99,7 +96,7 @@ export class HookCalls {
     const resumes = start ? false : undefined; // `restore` has checked a guest that resumes
     try {
       return await this.#serve(domain, (vm, force) =>
-        this.#start(vm, () => this.#agent.start(vm, { force, resumes })).finally(() => {
+        this.#start(vm, () => this.#agent.starts.start(vm, { force, resumes })).finally(() => {
           if (force) this.#forcedVms.set(uuid, vm);
         }),
       );
@@ -112,33 +109,33 @@ export class HookCalls {
   portCreated(domain: DomainDefinition): Promise<Served | undefined> {
     return this.#serve(domain, (vm, force) => {
       if (vm.nics.every((nic) => hasNic(this.#forcedVms.get(vm.id)?.nics ?? [], nic))) return undefined;
-      const known = this.#agent.get(vm.id);
+      const known = this.#agent.vms.get(vm.id);
       const isLive = known?.state === 'running' || known?.state === 'incoming';
       if (isLive && vm.nics.every((nic) => hasNic(known.nics, nic))) return undefined; // `prepare` has served it
       for (const { mac } of vm.nics) this.#plugs.set(`${vm.id} ${mac}`, true);
       // `start` would take this NIC for the only one. `prepare` sees no NIC of a network that forwards to a bound bridge.
-      if (isLive) return this.#agent.addNic(vm);
-      return this.#start(vm, () => (force ? this.#agent.start(vm, { force }) : this.#agent.addNic(vm)));
+      if (isLive) return this.#agent.starts.addNic(vm);
+      return this.#start(vm, () => (force ? this.#agent.starts.start(vm, { force }) : this.#agent.starts.addNic(vm)));
     });
   }
 
-  /** @param mayHaveLeft see {@link Agent.stopped} */
+  /** @param mayHaveLeft see `stopped` in ../known-vms.ts */
   async release({ uuid }: DomainDefinition, mayHaveLeft = true): Promise<void> {
     this.#migrations.delete(uuid);
     this.#restores.delete(uuid);
     this.#forcedVms.delete(uuid);
-    await this.activity.track(uuid, () => this.#agent.stopped(uuid, { mayHaveLeft }));
+    await this.activity.track(uuid, () => this.#agent.vms.stopped(uuid, { mayHaveLeft }));
   }
 
   /** Lets the next start of a domain succeed. */
   force(uuid: string): void {
-    this.#gate.force(uuid);
+    this.#agent.gate.force(uuid);
   }
 
   /** Forces one call of a hook that keeps the permit itself. A call that has nothing to serve must not leave it to the next start. */
   whileForced<T>(uuid: string, call: () => Promise<T>): Promise<T> {
-    this.#gate.force(uuid);
-    return call().finally(() => this.#gate.endForce(uuid));
+    this.#agent.gate.force(uuid);
+    return call().finally(() => this.#agent.gate.endForce(uuid));
   }
 
   /** Call it for a `Defined` event. Before a `prepare`, that is the end of an offline migration. */
@@ -165,17 +162,17 @@ export class HookCalls {
 
   /** @param serve unless the start belongs to a migration */
   async #start(vm: LocalVm, serve: () => Promise<Served>): Promise<Served> {
-    if (this.#migrations.get(vm.id)?.isOffline === false) return this.#agent.receive(vm);
+    if (this.#migrations.get(vm.id)?.isOffline === false) return this.#agent.starts.receive(vm);
     if (this.#migrations.get(vm.id)) await this.#waitForHandover(vm.id);
     this.#migrations.delete(vm.id);
     // The target of a pending migration may start the VM beside the source, so that migration must end first.
-    if (this.#agent.get(vm.id)?.state === 'incoming') await this.#agent.stopped(vm.id);
+    if (this.#agent.vms.get(vm.id)?.state === 'incoming') await this.#agent.vms.stopped(vm.id);
     return serve();
   }
 
   /** The source of an offline migration needs a moment to notice that its domain is gone. */
   async #waitForHandover(uuid: string): Promise<void> {
-    const isPending = () => this.#agent.get(uuid)?.vm.migrating_to === this.#agent.settings.host;
+    const isPending = () => this.#agent.vms.get(uuid)?.vm.migrating_to === this.#agent.settings.host;
     await waitWhile(isPending, HANDOVER_MS, POLL_MS);
   }
 
@@ -188,6 +185,6 @@ export class HookCalls {
     if (vm.nics.length === 0) return undefined;
     const isIncoming = this.#migrations.get(vm.id)?.isOffline === false;
     const terms = { vm: isIncoming ? undefined : vm.id, remove: 'undefine' };
-    return this.#gate.pass(vm, terms, (force) => this.activity.track(vm.id, () => serve(vm, force)));
+    return this.#agent.gate.pass(vm, terms, (force) => this.activity.track(vm.id, () => serve(vm, force)));
   }
 }

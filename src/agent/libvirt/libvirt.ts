@@ -5,7 +5,6 @@ import { storedTicket, ticketIn, withTicket } from '../../provider/libvirt/ticke
 import { UUID } from '../../provider/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
 import { type Handler, type Routes, serveSocket } from '../hooks/socket.ts';
-import { acceptHardware, forceText } from '../hooks/start-gate.ts';
 import { wouldStartLibvirt } from './activation.ts';
 import { Deletions } from './deletions.ts';
 import { type Domains, virshDomains } from './domains.ts';
@@ -87,7 +86,7 @@ export function connectLibvirt(
   });
   const beforeStart = async (domain: DomainDefinition) => {
     reconciler.names.add(domain);
-    if (!agent.get(domain.uuid)) await deletions.settled();
+    if (!agent.vms.get(domain.uuid)) await deletions.settled();
     await stops.beforeStart(domain.uuid);
   };
   /** An offline migration stores its ticket with the definition, so that an ordinary start has it too. */
@@ -129,23 +128,23 @@ export function connectLibvirt(
     }),
     'POST /libvirt/port-created': hook(parsePort, async (domain) => answer(await hooks.portCreated(domain))),
     'POST /libvirt/show': async (body) => {
-      const known = agent.get(await uuidOf(body, domains));
+      const known = agent.vms.get(await uuidOf(body, domains));
       if (known?.vm.nics.length) return renderConfig(known.vm, 'env').text;
       throw new Error(`${body.trim()} has no address on this host. It gets one when it starts on a bound network`);
     },
     'POST /libvirt/force': async (body) => {
       const uuid = await uuidOf(body, domains);
       hooks.force(uuid);
-      return forceText(agent, uuid, body.trim());
+      return agent.gate.forceText(uuid, body.trim());
     },
-    'POST /new-hardware': () => acceptHardware(agent),
+    'POST /new-hardware': () => agent.gate.acceptHardware(),
     'POST /libvirt/forget': async (body) => {
       const uuid = await uuidOf(body, domains);
-      if (!agent.get(uuid)) throw new Error(`This host keeps nothing for ${body.trim()}. See ippool host show`);
+      if (!agent.vms.get(uuid)) throw new Error(`This host keeps nothing for ${body.trim()}. See ippool host show`);
       await hooks.activity.watch(async (touched) => {
         if ((await domains.list()).has(uuid) || touched.has(uuid))
           throw new Error(`libvirt still has the domain ${body.trim()}. To release its addresses, undefine it`);
-        await agent.release(uuid);
+        await agent.vms.release(uuid);
       });
       return `The addresses of ${uuid} on this host are released.\n`;
     },

@@ -15,7 +15,7 @@ export function localVmOf({ uuid, name, interfaces }: DomainDefinition, agent: A
     const binding = bindingOf(source, agent.settings.bindings);
     if (mac === undefined || !binding) return [];
     const isElsewhere = source.isTagged && binding.libvirt_network === undefined;
-    return isElsewhere && !hasNic(agent.get(uuid)?.nics ?? [], { mac, binding }) ? [] : [{ mac, binding }];
+    return isElsewhere && !hasNic(agent.vms.get(uuid)?.nics ?? [], { mac, binding }) ? [] : [{ mac, binding }];
   });
   return { id: uuid, hostname: name, nics };
 }

@@ -58,7 +58,7 @@ export class Reconciler {
 
   /** Whether the agent waits for a pass: to confirm a hold, or to end a migration for which libvirt sends no event. */
   get isAwaited(): boolean {
-    return this.#agent.list().some((known) => {
+    return this.#agent.vms.list().some((known) => {
       const { id, state, needsCheck } = known;
       if (state === 'incoming') return !this.#hooks.isExpected(id) && !this.#active.has(id);
       return this.#isLeaving(known) || (this.#missing.has(id) ? this.#missing.hasEnded(known) : needsCheck);
@@ -77,7 +77,7 @@ export class Reconciler {
 
   async #pass(hasChanged: (name: string) => boolean, touched: ReadonlySet<string>): Promise<Outcome> {
     const agent = this.#agent;
-    const inspection = agent.inspect();
+    const inspection = agent.vms.inspect();
     const useUpEvidence = this.#deletions.beginPass();
     const observed = await this.#observe(hasChanged);
     const skipped = new Set<string>();
@@ -101,15 +101,16 @@ export class Reconciler {
       defined.filter(({ id }) => this.#active.has(id)),
       (id) => observed.has(id),
     );
-    for (const vm of linkable(agent, defined)) if (!this.#active.has(vm.id)) await take(vm.id, [() => agent.link(vm)]);
-    for (const uuid of new Set([...agent.list().map(({ id }) => id), ...observed.keys()])) {
+    for (const vm of linkable(agent, defined))
+      if (!this.#active.has(vm.id)) await take(vm.id, [() => agent.starts.link(vm)]);
+    for (const uuid of new Set([...agent.vms.list().map(({ id }) => id), ...observed.keys()])) {
       const domain = observed.get(uuid);
       await take(uuid, domain ? this.#steps(uuid, domain, inspection) : this.#absenceSteps(uuid, inspection));
     }
-    const known = agent.list().filter(({ state }) => state !== 'unknown' && state !== 'deleted');
+    const known = agent.vms.list().filter(({ state }) => state !== 'unknown' && state !== 'deleted');
     const missing = known.filter(({ id, state }) => state === 'stopped' && !observed.has(id) && !touched.has(id));
     const { due, kept } = this.#missing.judge(missing, known.length);
-    for (const uuid of due) await take(uuid, [() => agent.release(uuid)]);
+    for (const uuid of due) await take(uuid, [() => agent.vms.release(uuid)]);
     useUpEvidence(skipped);
     inspection.complete(kept);
     return { skipped: [...skipped].map((uuid) => observed.get(uuid)?.listed.name), problems };
@@ -121,7 +122,7 @@ export class Reconciler {
     this.names.replace(listed);
     this.#active = new Set([...listed].flatMap(([uuid, { isActive }]) => (isActive ? [uuid] : [])));
     const select = (test: (domain: ListedDomain, known: KnownVm | undefined, uuid: string) => boolean) =>
-      [...listed].flatMap(([uuid, domain]) => (test(domain, this.#agent.get(uuid), uuid) ? [uuid] : []));
+      [...listed].flatMap(([uuid, domain]) => (test(domain, this.#agent.vms.get(uuid), uuid) ? [uuid] : []));
     const mayLink =
       unlinkedMacs(this.#agent).size > 0 && select(({ name }, known) => !known && hasChanged(name)).length > 0;
     const definitions = await domains.definitions(
@@ -155,7 +156,7 @@ export class Reconciler {
   /** For a VM that is neither defined nor running. Unless its deletion was seen, it keeps its addresses and its images. */
   *#absenceSteps(id: string, inspection: Inspection): Steps {
     const agent = this.#agent;
-    const known = agent.get(id);
+    const known = agent.vms.get(id);
     if (!known || known.state === 'deleted' || this.#hooks.isExpected(id)) return;
     // A VM that libvirt has never had may be waiting for its definition, or belong to another hypervisor program.
     const isStranger = known.state === 'unknown' && !(known.wasForgotten && isUuid(id));
@@ -163,8 +164,8 @@ export class Reconciler {
       if (known.needsCheck) yield () => inspection.images(id, []);
       return;
     }
-    if (known.state !== 'stopped') yield () => agent.stopped(id, { mayHaveLeft: true });
-    if (this.#deletions.isDeleted(known) || this.#isLeaving(known)) yield () => agent.release(id);
+    if (known.state !== 'stopped') yield () => agent.vms.stopped(id, { mayHaveLeft: true });
+    if (this.#deletions.isDeleted(known) || this.#isLeaving(known)) yield () => agent.vms.release(id);
     // No guest has arrived, so there is no image either.
     else if (isStranger) yield () => inspection.images(id, []);
   }
@@ -172,29 +173,30 @@ export class Reconciler {
   *#steps(id: string, observed: Observed, inspection: Inspection): Steps {
     const agent = this.#agent;
     const { listed, definitions, ending, snapshots } = observed;
-    const state = agent.get(id)?.state;
+    const state = agent.vms.get(id)?.state;
     if (observed.isUp && state === 'incoming') this.#hooks.arrived(id);
     else if (this.#hooks.isExpected(id) || (state === 'incoming' && listed.isActive)) return;
 
     if (state !== undefined) {
-      if (listed.isActive && state !== 'running') yield () => agent.running(id);
+      if (listed.isActive && state !== 'running') yield () => agent.vms.running(id);
       // Without a hook call and without a reason, the host has crashed. Its VMs may start from the cache.
-      if (!listed.isActive && state !== 'stopped') yield () => agent.stopped(id, { mayHaveLeft: ending === undefined });
+      if (!listed.isActive && state !== 'stopped')
+        yield () => agent.vms.stopped(id, { mayHaveLeft: ending === undefined });
       if (!listed.isActive && ending !== undefined && ending !== 'unknown')
-        yield () => agent.explain(id, ending === 'migrated' ? 'migrated' : 'ended');
-      if (definitions) yield () => agent.rename(id, listed.name);
+        yield () => agent.vms.explain(id, ending === 'migrated' ? 'migrated' : 'ended');
+      if (definitions) yield () => agent.vms.rename(id, listed.name);
     }
     if (!definitions || !snapshots || (!listed.isActive && ending === undefined)) return;
     // This comes before the images, which let the agent confirm holds: a NIC that has returned may have got its old address again.
     const vm = localVmOf(definitions.live, agent);
-    const nics = listed.isActive ? vm.nics.filter((nic) => !hasNic(agent.get(id)?.nics ?? [], nic)) : [];
-    if (nics.length > 0) yield () => agent.addNic({ ...vm, nics });
+    const nics = listed.isActive ? vm.nics.filter((nic) => !hasNic(agent.vms.get(id)?.nics ?? [], nic)) : [];
+    if (nics.length > 0) yield () => agent.starts.addNic({ ...vm, nics });
     for (const { mac } of vm.nics) this.#hooks.plugged(id, mac);
-    const known = agent.get(id);
+    const known = agent.vms.get(id);
     const isStarting = listed.isActive && !observed.isUp;
     if (known) yield () => inspection.images(id, imagesOf(known, ending, snapshots, isStarting), isStarting);
     const bootId = observed.isTransient ? this.#bootId : undefined;
-    if (known && known.transientInBoot !== bootId) yield () => agent.setTransient(id, bootId);
+    if (known && known.transientInBoot !== bootId) yield () => agent.vms.setTransient(id, bootId);
     yield* this.#removalSteps(id, definitions);
   }
 
@@ -205,14 +207,14 @@ export class Reconciler {
   *#removalSteps(id: string, { live, persistent }: Definitions): Steps {
     const agent = this.#agent;
     const { bindings } = agent.settings;
-    const served = () => agent.get(id)?.nics ?? [];
+    const served = () => agent.vms.get(id)?.nics ?? [];
     const isNeeded = (nic: LocalNic) =>
       [live, persistent].some((definition) => isStillDefined(nic, definition, bindings)) ||
       this.#hooks.isPlugging(id, nic.mac) ||
-      agent.get(id)?.images.some(({ addresses }) => addresses.some(({ mac }) => mac === nic.mac));
+      agent.vms.get(id)?.images.some(({ addresses }) => addresses.some(({ mac }) => mac === nic.mac));
     // The agent removes all addresses of a MAC together, and a NIC that has moved is served in two networks.
     for (const mac of new Set(served().map((nic) => nic.mac)))
-      if (!served().some((nic) => nic.mac === mac && isNeeded(nic))) yield () => agent.removeNic(id, mac);
+      if (!served().some((nic) => nic.mac === mac && isNeeded(nic))) yield () => agent.vms.removeNic(id, mac);
   }
 }
 

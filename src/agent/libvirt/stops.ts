@@ -35,7 +35,7 @@ export class Stops {
   /** Tells the agent of the stops that the hook could not report. */
   async catchUp(): Promise<void> {
     for (const uuid of this.#missed.list()) {
-      await this.#agent.stopped(uuid, { mayHaveLeft: true });
+      await this.#agent.vms.stopped(uuid, { mayHaveLeft: true });
       this.#missed.remove(uuid);
     }
   }
@@ -43,7 +43,7 @@ export class Stops {
   /** Call it before a domain is served for a start. */
   async beforeStart(uuid: string): Promise<void> {
     await this.catchUp();
-    const isPending = () => this.#isWatching && this.#agent.get(uuid)?.isStopUnexplained === true;
+    const isPending = () => this.#isWatching && this.#agent.vms.get(uuid)?.isStopUnexplained === true;
     await waitWhile(isPending, MAX_WAIT_MS, POLL_MS);
     if (this.#isWatching) this.#starting.add(uuid);
   }
@@ -64,6 +64,6 @@ export class Stops {
     if (ending === 'saved') this.#deletions.saved(uuid);
     // A revert to a snapshot starts the domain again.
     else if (detail !== 'Snapshot') this.#deletions.stopped(uuid);
-    this.#agent.explain(uuid, ending).catch(() => undefined);
+    this.#agent.vms.explain(uuid, ending).catch(() => undefined);
   }
 }

@@ -4,7 +4,6 @@ import type { Agent, LocalVm, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { refusalOf } from '../hooks/refusal.ts';
-import { StartGate } from '../hooks/start-gate.ts';
 import { foreignAddress, ipconfigArguments } from './cloud-init.ts';
 import { type Cluster, hostOf, type ProxmoxFiles } from './cluster.ts';
 import { type BoundNic, boundNics, HOOKSCRIPT, uuidOf, type VmConfig } from './config.ts';
@@ -44,14 +43,12 @@ export class HookCalls {
   readonly #files: ProxmoxFiles;
   /** By UUID, the VMID that is between `pre-start` and `post-start`. */
   readonly #starting = new Expiring<string>(START_MS);
-  readonly #gate: StartGate;
 
   constructor(agent: Agent, files: ProxmoxFiles) {
     this.#agent = agent;
     this.#files = files;
     this.takeovers = new Takeovers(agent, files);
     agent.shareWith(this.takeovers);
-    this.#gate = new StartGate(agent);
   }
 
   /** @returns undefined for a template, and for a VM without a bound NIC @throws Error if it has no UUID */
@@ -70,10 +67,10 @@ export class HookCalls {
     const { vmid, node, options } = guest.config;
     const isIncoming = node !== cluster.node;
     const resumes = options.vmstate !== undefined;
-    return this.#gate.pass(guest, { vm: isIncoming ? undefined : vmid, remove: 'destroy' }, (force) => {
+    return this.#agent.gate.pass(guest, { vm: isIncoming ? undefined : vmid, remove: 'destroy' }, (force) => {
       if (force) return this.#forceStart(guest, cluster, resumes);
       return this.#asStart(guest, async () => {
-        const served = await (isIncoming ? this.#agent.receive(guest) : this.start(guest, cluster, resumes));
+        const served = await (isIncoming ? this.#agent.starts.receive(guest) : this.start(guest, cluster, resumes));
         if (served.failure !== undefined) throw new Error(served.failure);
         if (!isIncoming) this.refuseForeignAddress(guest, served.vm);
         return served;
@@ -92,9 +89,9 @@ export class HookCalls {
   /** Allocates without a start. @returns the arguments of `qm set` */
   async ipconfig(guest: Guest, cluster: Cluster, warn: Warn): Promise<string> {
     // A start would give up the addresses that are held for a running guest.
-    const isRunning = this.#agent.get(guest.id)?.state === 'running';
+    const isRunning = this.#agent.vms.get(guest.id)?.state === 'running';
     const { vm } = await this.#asStart(guest, () =>
-      isRunning ? this.#agent.addNic(guest) : this.start(guest, cluster),
+      isRunning ? this.#agent.starts.addNic(guest) : this.start(guest, cluster),
     ).catch((error: unknown) => {
       throw refusalOf(error, { vm: guest.config.vmid, remove: 'destroy' });
     });
@@ -114,7 +111,7 @@ export class HookCalls {
   }
 
   force({ config }: Guest): void {
-    this.#gate.force(config.vmid);
+    this.#agent.gate.force(config.vmid);
   }
 
   /**
@@ -145,9 +142,9 @@ export class HookCalls {
   ): Promise<Served> {
     const { node, nodes, isQuorate } = cluster;
     const agent = this.#agent;
-    if (agent.get(guest.id)?.state === 'incoming') await agent.stopped(guest.id);
+    if (agent.vms.get(guest.id)?.state === 'incoming') await agent.vms.stopped(guest.id);
     try {
-      return await agent.start(guest, { takesOver: this.#gate.isForced(guest.config.vmid), ...options });
+      return await agent.starts.start(guest, { takesOver: this.#agent.gate.isForced(guest.config.vmid), ...options });
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 'host_mismatch') throw error;
       if (!isQuorate || !nodes.some((each) => hostOf(each, cluster, agent.settings) === error.details.host))
@@ -158,18 +155,18 @@ export class HookCalls {
         // The holder's offer shows that this VM ran there last, and the claim keeps the twins from starting meanwhile.
         const { loan } = options;
         if (!loan || loan.lender !== error.details.host) throw twinError(guest, twin);
-        await agent.withRecord(guest.id, () => loan.claim());
+        await agent.records.lock(guest.id, () => loan.claim());
       }
-      return agent.start(guest, { takesOver: true, ...options });
+      return agent.starts.start(guest, { takesOver: true, ...options });
     }
   }
 
   #forceStart(guest: Guest, cluster: Cluster, resumes: boolean): Promise<Served> {
     return this.activity.track(guest.id, async () => {
       this.#starting.set(guest.id, guest.config.vmid);
-      if (this.#agent.get(guest.id)?.state === 'incoming') await this.#agent.stopped(guest.id);
+      if (this.#agent.vms.get(guest.id)?.state === 'incoming') await this.#agent.vms.stopped(guest.id);
       const loan = await this.takeovers.loanFor(guest.id, guest.config, cluster);
-      const served = await this.#agent.start(guest, { force: true, resumes, loan });
+      const served = await this.#agent.starts.start(guest, { force: true, resumes, loan });
       if (guest.twins.length > 0) await this.takeovers.withdrawFromTwins(guest.id, guest.config.vmid, cluster);
       return served;
     });
@@ -181,7 +178,7 @@ export class HookCalls {
       vm.nics
         .filter((nic) => nic.mac === mac)
         .map((nic) => {
-          const addresses = nic.addresses.filter((address) => this.#agent.isInBinding(binding, address));
+          const addresses = nic.addresses.filter((address) => this.#agent.book.isInBinding(binding, address));
           return { ...nic, name: device, addresses };
         }),
     );

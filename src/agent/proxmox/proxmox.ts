@@ -2,7 +2,6 @@ import { renderConfig } from '../../guest/render.ts';
 import { sleep } from '../../retry.ts';
 import type { Agent } from '../agent.ts';
 import { type Handler, serveSocket } from '../hooks/socket.ts';
-import { acceptHardware, forceText } from '../hooks/start-gate.ts';
 import { type Cluster, ProxmoxFiles } from './cluster.ts';
 import { type Guest, HookCalls } from './hook-calls.ts';
 import { Reconciler } from './reconciler.ts';
@@ -56,7 +55,7 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
       const { cluster, guest } = await find(vmid);
       if (!guest) return '';
       // A new VM may need the address or the MAC of one that was destroyed a moment ago.
-      if (!agent.get(guest.id)) await reconcile();
+      if (!agent.vms.get(guest.id)) await reconcile();
       if (isForced) hooks.force(guest);
       const nics = (await hooks.preStart(guest, cluster))?.vm.nics ?? [];
       const ips = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
@@ -74,15 +73,15 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
       return [...warnings, args].join('');
     }),
     'POST /proxmox/show': command(({ id, config }) => {
-      const known = agent.get(id);
+      const known = agent.vms.get(id);
       if (known?.vm.nics.length) return renderConfig(known.vm, 'env').text;
       throw new Error(`VM ${config.vmid} has no address on this node. It gets one when it starts with the hookscript`);
     }),
     'POST /proxmox/force': command((guest) => {
       hooks.force(guest);
-      return forceText(agent, guest.id, `VM ${guest.config.vmid}`);
+      return agent.gate.forceText(guest.id, `VM ${guest.config.vmid}`);
     }),
-    'POST /new-hardware': () => acceptHardware(agent),
+    'POST /new-hardware': () => agent.gate.acceptHardware(),
     'GET /status': () => `${JSON.stringify({ agent: agent.status(), proxmox: status })}\n`,
   });
 

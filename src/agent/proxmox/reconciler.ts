@@ -43,7 +43,7 @@ export class Reconciler {
   }
 
   async #pass(touched: ReadonlySet<string>): Promise<string[]> {
-    const inspection = this.#agent.inspect();
+    const inspection = this.#agent.vms.inspect();
     // In this order, the files show each image of a guest whose process has ended.
     const running = await this.#files.processes();
     const cluster = await this.#files.cluster();
@@ -63,7 +63,7 @@ export class Reconciler {
       return [];
     });
     for (const id of new Set([
-      ...this.#agent.list().map((vm) => vm.id),
+      ...this.#agent.vms.list().map((vm) => vm.id),
       ...running.flatMap(({ uuid }) => uuid ?? []),
       ...shared,
     ])) {
@@ -87,7 +87,7 @@ export class Reconciler {
       }
     }
     inspection.complete(
-      this.#agent
+      this.#agent.vms
         .list()
         .filter(({ isMissing }) => isMissing)
         .map(missingVmOf),
@@ -105,7 +105,7 @@ export class Reconciler {
 
   /** A VM without the hookscript is left alone, unless the agent knows it already. */
   #isOurs(id: string, active: VmConfig | undefined): boolean {
-    return this.#agent.get(id) !== undefined || active?.options.hookscript === HOOKSCRIPT;
+    return this.#agent.vms.get(id) !== undefined || active?.options.hookscript === HOOKSCRIPT;
   }
 
   async #linkStopped({ vms, node }: Cluster, running: readonly Process[]): Promise<void> {
@@ -118,7 +118,7 @@ export class Reconciler {
     });
     for (const { config, ...vm } of linkable(agent, domains)) {
       const isOurs = config.node === node && config.options.hookscript === HOOKSCRIPT;
-      if (isOurs && !running.some(({ vmid }) => vmid === config.vmid)) await agent.link(vm);
+      if (isOurs && !running.some(({ vmid }) => vmid === config.vmid)) await agent.starts.link(vm);
     }
   }
 
@@ -128,31 +128,31 @@ export class Reconciler {
    */
   async #noteMissing(exists: (uuid: string) => boolean): Promise<void> {
     const isPlaced = ({ state, vm }: KnownVm) => state !== 'unknown' && state !== 'deleted' && vm.nics.length > 0;
-    const all = this.#agent.list();
+    const all = this.#agent.vms.list();
     const placed = all.filter(isPlaced);
     const vanished = new Set(placed.filter(({ id }) => !exists(id)));
     const added = [...vanished].filter(({ isMissing }) => !isMissing).length;
     const isMost = added > MAX_DESTROYED_TOGETHER && vanished.size * 2 > placed.length;
     const changed = all.filter((vm) => vm.isMissing !== (vanished.has(vm) && (isMost || vm.isMissing)));
-    await Promise.all(changed.map(({ id, isMissing }) => this.#agent.setMissing(id, !isMissing)));
+    await Promise.all(changed.map(({ id, isMissing }) => this.#agent.vms.setMissing(id, !isMissing)));
   }
 
   /** For a VM that has started from an offer: tells the service while it runs, and returns the addresses when it has stopped. */
   *#loanSteps(id: string, { cluster, configs, processes }: Observed): Steps {
     const agent = this.#agent;
-    const isBorrowed = () => agent.get(id)?.isBorrowed === true;
+    const isBorrowed = () => agent.vms.get(id)?.isBorrowed === true;
     if (!isBorrowed() || this.#hooks.isStarting(id)) return;
     const local = configs.filter(({ node }) => node === cluster.node);
     const user = activeOf(local, processes) ?? local.find(({ images }) => images.length > 0);
     if (!user && processes.length === 0) {
-      yield () => agent.stopped(id);
-      yield () => agent.returnLoan(id);
+      yield () => agent.vms.stopped(id);
+      yield () => agent.vms.returnLoan(id);
     }
     const guest = user && this.#hooks.guestOf(user, { vms: configs });
     // The service would take the request for the end of a migration.
     if (guest?.id !== id || !agent.isConnected || guest.config.options.lock === 'migrate') return;
     // If the service has lost the addresses, this registers them, whereas a start would get others.
-    yield () => agent.reconcile(id);
+    yield () => agent.reconciler.reconcile(id);
     if (isBorrowed()) yield () => this.#hooks.register(guest, cluster);
   }
 
@@ -162,22 +162,22 @@ export class Reconciler {
   }
 
   *#deletion(id: string, { cluster, processes, inspection }: Observed): Steps {
-    const state = this.#agent.get(id)?.state;
+    const state = this.#agent.vms.get(id)?.state;
     if (processes.length === 0 && state === 'unknown') yield () => inspection.images(id, []);
     // A VM that Proxmox has never had may be waiting for its file.
     if (processes.length > 0 || state === undefined || state === 'unknown' || state === 'deleted') return;
-    yield () => this.#agent.stopped(id);
-    if (this.#agent.get(id)?.isMissing) return;
+    yield () => this.#agent.vms.stopped(id);
+    if (this.#agent.vms.get(id)?.isMissing) return;
     const blank = cluster.vms.find(isBlank);
     if (blank)
       throw new Error(`Its addresses stay until VM ${blank.vmid}, which may be the same VM, is restored or destroyed`);
-    yield () => this.#agent.release(id);
+    yield () => this.#agent.vms.release(id);
   }
 
   *#steps(id: string, { cluster, configs, processes, inspection }: Observed): Steps {
     const agent = this.#agent;
     const { bindings } = agent.settings;
-    const known = agent.get(id);
+    const known = agent.vms.get(id);
     if (this.#hooks.isStarting(id)) return;
     // A copy that was restored to another bridge says nothing about the original.
     const bound = configs.filter(({ options }) => boundNics(options, bindings).length > 0);
@@ -187,9 +187,9 @@ export class Reconciler {
     if (active && active.node !== cluster.node) return;
     if (!this.#isOurs(id, active)) return;
 
-    if (active && known && known.state !== 'running') yield () => agent.running(id);
-    if (!active && known?.state !== 'stopped') yield () => agent.stopped(id);
-    if (!active && relevant.some(({ node }) => node !== cluster.node)) yield () => agent.explain(id, 'migrated');
+    if (active && known && known.state !== 'running') yield () => agent.vms.running(id);
+    if (!active && known?.state !== 'stopped') yield () => agent.vms.stopped(id);
+    if (!active && relevant.some(({ node }) => node !== cluster.node)) yield () => agent.vms.explain(id, 'migrated');
     // Snapshots move with a VM, so a node also keeps its holds for those of a VM that has left.
     const images = configs.flatMap((config) => config.images);
     yield () => inspection.images(id, images);
@@ -199,42 +199,42 @@ export class Reconciler {
     const mayBeCopy = bound.length === 0 && cluster.vms.some(isBlank);
     if (only && !twin && !mayBeCopy && only.node === cluster.node && only.options.lock === undefined) {
       const { name } = only.options;
-      if (name !== undefined) yield () => agent.rename(id, name);
+      if (name !== undefined) yield () => agent.vms.rename(id, name);
       if (!active) yield* this.#newMacSteps(id, only, cluster);
       // A running guest may keep its static address when its NIC is replaced or comes back.
       if (!active || !hasStaticAddress(active))
-        for (const mac of this.#lostMacs(id, only)) yield () => agent.removeNic(id, mac);
+        for (const mac of this.#lostMacs(id, only)) yield () => agent.vms.removeNic(id, mac);
     }
 
     const guest = active && this.#hooks.guestOf(active, { vms: configs });
     if (guest?.id !== id) return;
     if (!known) yield () => this.#hooks.start(guest, cluster);
-    const nics = guest.nics.filter((nic) => !hasNic(agent.get(id)?.nics ?? [], nic));
-    if (nics.length > 0) yield () => agent.addNic({ ...guest, nics });
+    const nics = guest.nics.filter((nic) => !hasNic(agent.vms.get(id)?.nics ?? [], nic));
+    if (nics.length > 0) yield () => agent.starts.addNic({ ...guest, nics });
     this.#checkRunning(guest, processes);
   }
 
   /** Passes the addresses of a stopped VM to the MACs that have replaced its former ones, as its next start would. */
   *#newMacSteps(id: string, config: VmConfig, cluster: Cluster): Steps {
     const agent = this.#agent;
-    const served = agent.get(id)?.nics ?? [];
+    const served = agent.vms.get(id)?.nics ?? [];
     const lostMacs = this.#lostMacs(id, config);
     const lost = served.filter(({ mac }) => lostMacs.includes(mac));
     const guest = lost.length > 0 ? this.#hooks.guestOf(config, cluster) : undefined;
     const added = guest?.nics.filter((nic) => !hasNic(served, nic)) ?? [];
     if (guest?.id !== id || !added.some((nic) => lost.some(({ binding }) => binding === nic.binding))) return;
     yield () =>
-      agent.start(guest).catch((error: unknown) => {
+      agent.starts.start(guest).catch((error: unknown) => {
         // Two VMs that have swapped their MACs would wait for each other.
         if (!(error instanceof ApiError) || error.code !== 'mac_taken') throw error;
       });
-    yield () => agent.stopped(id);
+    yield () => agent.vms.stopped(id);
   }
 
   /** The served MACs that a VM has no use for. A guest that is rolled back to a snapshot with its memory resumes with its old addresses. */
   #lostMacs(id: string, { options, otherSections }: VmConfig): string[] {
     const needed = [options, ...otherSections].flatMap((each) => boundNics(each, this.#agent.settings.bindings));
-    const served = this.#agent.get(id)?.nics ?? [];
+    const served = this.#agent.vms.get(id)?.nics ?? [];
     const macs = new Set(served.map(({ mac }) => mac));
     return [...macs].filter((mac) => !served.some((nic) => nic.mac === mac && hasNic(needed, nic)));
   }
@@ -243,7 +243,7 @@ export class Reconciler {
   #checkRunning(guest: Guest, processes: readonly Process[]): void {
     const isRunning = ({ vmid, options }: VmConfig) =>
       options.lock !== 'backup' && processes.some((each) => each.vmid === vmid);
-    const vm = this.#agent.get(guest.id)?.vm;
+    const vm = this.#agent.vms.get(guest.id)?.vm;
     if (!vm || !isRunning(guest.config)) return;
     const twin = guest.twins.find(isRunning);
     if (twin) throw twinError(guest, twin);

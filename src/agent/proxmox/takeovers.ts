@@ -63,7 +63,7 @@ export class Takeovers implements Peers {
     this.names = cluster.nodes.map((node) => this.#hostOf(node, cluster)).sort();
     if (String(this.names) !== before) this.#areNamesReported = false;
     if (!this.#areNamesReported && this.#agent.isConnected)
-      this.#areNamesReported = await this.#agent.report().then(
+      this.#areNamesReported = await this.#agent.reporter.report().then(
         () => true,
         () => false,
       );
@@ -76,13 +76,13 @@ export class Takeovers implements Peers {
   /** Makes this node's files for a VM match its record. @param vmid undefined: the one on record */
   async update(id: string, vmid: string | undefined, cluster: Membership, isRunning: boolean): Promise<void> {
     if (!isUuid(id)) return;
-    await this.#agent.withRecord(id, async (record) => {
+    await this.#agent.records.lock(id, async (record) => {
       // After the loss of the cache, only the files know what a running guest has.
       if (record.isBorrowed || (isRunning && record.state === 'unknown')) return;
       const canPublish = this.#agent.isConnected && this.#areNamesReported;
       if (canPublish) await this.#publish(record, vmid, cluster);
       if (!this.#claims.has(id) || (isRunning && !canPublish)) return;
-      await this.#agent.withdrawn();
+      await this.#agent.reconciler.withdraw();
       await this.#files.shared.remove(cluster.node, 'claim', id);
     });
   }
@@ -111,7 +111,7 @@ export class Takeovers implements Peers {
   /** Whether a VM has started from an offer on this node. */
   async hasClaimed(id: string, vmid: string, { node }: Membership): Promise<boolean> {
     const [claim] = await this.#find([node], 'claim', id);
-    return claim?.content?.vmid === vmid && this.#agent.get(id)?.isBorrowed === true;
+    return claim?.content?.vmid === vmid && this.#agent.vms.get(id)?.isBorrowed === true;
   }
 
   /**
@@ -120,7 +120,7 @@ export class Takeovers implements Peers {
    * @returns the VMIDs that may have started on other nodes already
    */
   async withdrawFromTwins(id: string, vmid: string, cluster: Membership): Promise<string[]> {
-    return this.#agent.withRecord(id, async ({ epoch }) => {
+    return this.#agent.records.lock(id, async ({ epoch }) => {
       const isNewer = (offer: Found) => offer.node !== cluster.node && epochOf(offer) > epoch;
       for (const offer of await this.#find(cluster.nodes, 'offer', id))
         if (offer.content?.vmid !== vmid && !isNewer(offer)) await this.#files.shared.remove(offer.node, 'offer', id);
@@ -143,7 +143,7 @@ export class Takeovers implements Peers {
     const foreign = [...(await this.#find(others, 'offer', id)), ...(await this.#find(others, 'claim', id))];
     if (foreign.length === 0) return;
     // This node may have inherited the hold from a dead peer.
-    await this.#agent.report();
+    await this.#agent.reporter.report();
     for (const { node, kind } of this.#abandoned(cluster)) await shared.remove(node, kind, id);
     const claim = (await this.#find(others, 'claim', id)).find(hasLost);
     if (!claim) return;
@@ -177,7 +177,7 @@ export class Takeovers implements Peers {
     for (const { node, kind } of this.#abandoned(cluster))
       for (const id of await shared.list(node, kind)) await shared.remove(node, kind, id);
     if (restoredAt === undefined || restoredAt === this.cleanedAfter) return;
-    for (const id of await shared.list(cluster.node, 'claim')) await this.#agent.reconcile(id);
+    for (const id of await shared.list(cluster.node, 'claim')) await this.#agent.reconciler.reconcile(id);
     this.cleanedAfter = restoredAt;
   }
 

@@ -17,7 +17,7 @@ const agent = await Agent.open(withDefaults({ host: 'hv1', server, state_dir: re
   now: () => Date.now() + skipped,
   hasHypervisor: true,
 });
-agent.inspect().complete();
+agent.vms.inspect().complete();
 const hooks = new HookCalls(agent);
 await serveSocket('/run/hv1.sock', {
   'POST /prepare': async (xml) => (await hooks.prepare(parseDomain(xml), { ticket: undefined }))?.failure ?? '',

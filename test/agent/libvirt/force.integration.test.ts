@@ -44,7 +44,7 @@ describe('a forced start without the service', () => {
   it('gets the address on record, once', async (t) => {
     const { hv1 } = await start(t);
     await hv1.startAgent('unreachable');
-    await hv1.hv.agent.explain(uuidOf(1), 'migrated');
+    await hv1.hv.agent.vms.explain(uuidOf(1), 'migrated');
     await assert.rejects(hv1.start(1), new RegExp(`ippool force ${uuidOf(1)}$`));
     assert.match(await hv1.hook('force', 'vm1'), /on record: 10\.9\.0\.2/);
     assert.equal(await hv1.start(1), IP);
@@ -102,7 +102,7 @@ describe('a forced start', () => {
     assert.deepEqual(servedBy(hv1), [IP]);
     rmSync(folder);
     renameSync(`${folder}.away`, folder);
-    await hv1.hv.agent.reconcile(uuidOf(1));
+    await hv1.hv.agent.reconciler.reconcile(uuidOf(1));
     await hv1.startAgent();
     await audited('Forced the start of vm1 on host hv1');
   });
@@ -196,7 +196,7 @@ describe('a host whose only network card was replaced', () => {
     const hv = withCard('b', before);
     await hv.cutOff();
     await assert.rejects(hv.boot(1), { code: 'store_unavailable' });
-    await hv.agent.acceptHardware();
+    await hv.agent.gate.acceptHardware();
     assert.deepEqual([await hv.boot(1), await hv.boot(2)], ips);
 
     const clone = withCard('c', hv);

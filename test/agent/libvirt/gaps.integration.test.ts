@@ -46,7 +46,7 @@ describe('an agent that has lost its cache', () => {
     assert.deepEqual(hv1.hv.lines('dhcp'), SERVED);
     proxy.mock.restore();
     await hv1.startAgent();
-    assert.deepEqual([hv1.hv.agent.list().length, hv1.hv.lines('dhcp')], [1, SERVED]);
+    assert.deepEqual([hv1.hv.agent.vms.list().length, hv1.hv.lines('dhcp')], [1, SERVED]);
   });
 
   it('confirms the hold of an entered VM that never had a domain', async (t) => {
@@ -110,7 +110,7 @@ describe('a save file that the agent has never seen', () => {
         hv1.domains.clear();
       }
       await hv1.startAgent();
-      await eventually(() => assert.equal(hv1.hv.agent.get(uuidOf(1))?.state, 'stopped'));
+      await eventually(() => assert.equal(hv1.hv.agent.vms.get(uuidOf(1))?.state, 'stopped'));
       await assert.rejects(hv1.hook('restore', xmlOf(1)), /cannot tell which one that was/);
     });
 });
@@ -259,7 +259,7 @@ describe('a deleted VM that a restored backup brings back', () => {
     const backup = [...app.reducers.snapshot().events].filter(({ type }) => type === 'ip_allocated');
     await hv1.destroy(1);
     hv1.undefine(1);
-    await eventually(() => assert.deepEqual(hv1.hv.agent.list(), []));
+    await eventually(() => assert.deepEqual(hv1.hv.agent.vms.list(), []));
     for (const host of [hv1, hv2]) await host.stopAgent();
     for (const event of [...backup, ...app.reducers.afterRestore(app.clock.now)]) app.reducers.apply(event);
     for (const host of [hv1, hv2]) await host.startAgent();

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Agent } from '../../../src/agent/agent.ts';
+import { StartGate } from '../../../src/agent/hooks/start-gate.ts';
 import { HookCalls } from '../../../src/agent/libvirt/hook-calls.ts';
 import { macOf, uuidOf } from './xml.ts';
 
@@ -25,10 +26,9 @@ describe('the calls of a hook without tickets for an incoming migration', () => 
       };
       const hooks = new HookCalls({
         settings: { bindings: [{ libvirt_network: 'lan' }] },
-        get: () => ({ state: 'incoming' }),
-        receive: slow('receive'),
-        stopped: slow('stopped'),
-        start: slow('start'),
+        gate: new StartGate({} as never),
+        vms: { get: () => ({ state: 'incoming' }), stopped: slow('stopped') },
+        starts: { receive: slow('receive'), start: slow('start') },
       } as unknown as Agent);
       await hooks.migrate(DOMAIN);
       t.mock.timers.tick(pauseMs);

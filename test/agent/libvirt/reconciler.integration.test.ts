@@ -47,7 +47,7 @@ describe('reconciling with libvirt', () => {
   let hooks: HookCalls;
 
   /** A pass after each known domain was seen stopping, so that a missing one counts as deleted. */
-  const pass = (domains: Domains, stopped = agent.list().map(({ id }) => id)) => {
+  const pass = (domains: Domains, stopped = agent.vms.list().map(({ id }) => id)) => {
     const deletions = new Deletions(agent, hooks, domains);
     for (const uuid of stopped) deletions.stopped(uuid);
     return new Reconciler(agent, hooks, domains, deletions, 'boot').pass(() => true);
@@ -85,7 +85,7 @@ describe('reconciling with libvirt', () => {
     await client.import({
       allocations: ids.map((vm_id, index) => ({ network: 'default', vm_id, mac: macOf(71 + index), host: 'hv1' })),
     });
-    await eventually(() => assert.ok(ids.every((id) => agent.get(id))));
+    await eventually(() => assert.ok(ids.every((id) => agent.vms.get(id))));
     const all = [domainOf(71), domainOf(72), domainOf(73), domainOf(74, [73])];
     const libvirt: Domains = {
       ...libvirtWith(),
@@ -98,7 +98,7 @@ describe('reconciling with libvirt', () => {
     await eventually(async () => {
       await pass(libvirt);
       assert.deepEqual(
-        ids.filter((id) => agent.get(id)),
+        ids.filter((id) => agent.vms.get(id)),
         ['copied'],
       );
     });
@@ -153,7 +153,7 @@ describe('reconciling with libvirt', () => {
     deletions.undefined(uuidOf(9));
     await restarted;
     await deletions.settled();
-    assert.equal(agent.get(uuidOf(9))?.state, 'stopped');
+    assert.equal(agent.vms.get(uuidOf(9))?.state, 'stopped');
     assert.deepEqual(await macsOf(9), [macOf(9)]);
   });
 
@@ -169,7 +169,7 @@ describe('reconciling with libvirt', () => {
 
   it('leaves a VM alone that libvirt has never had', async () => {
     await client.vms.set(uuidOf(5), { host: 'hv1', nics: [{ name: 'eth0', networks: ['default'], mac: macOf(5) }] });
-    while (!agent.get(uuidOf(5))) await client.vms.get(uuidOf(5));
+    while (!agent.vms.get(uuidOf(5))) await client.vms.get(uuidOf(5));
     await pass(libvirtWith());
     assert.deepEqual(await macsOf(5), [macOf(5)]);
   });
@@ -206,7 +206,7 @@ describe('reconciling with libvirt', () => {
     await hooks.migrate(domainOf(13));
     await assert.rejects(hooks.prepare(domainOf(13), { ticket: first }), /host hv2.*force/);
     await hooks.prepare(domainOf(13), { ticket: await hooks.migrate(domainOf(13)) });
-    assert.equal(agent.get(uuidOf(13))?.state, 'incoming');
+    assert.equal(agent.vms.get(uuidOf(13))?.state, 'incoming');
   });
 
   it('forces only one start', async () => {

@@ -340,7 +340,7 @@ describe('a destroyed Proxmox VM that a restored backup brings back', () => {
     const backup = [...app.reducers.snapshot().events].filter(({ type }) => type === 'ip_allocated');
     root.define(100, configOf({ uuid: 2, mac: 2 }));
     await pve1.pass();
-    await eventually(() => assert.deepEqual(host.agent.list(), []));
+    await eventually(() => assert.deepEqual(host.agent.vms.list(), []));
     await host.stop();
     for (const event of [...backup, ...app.reducers.afterRestore(app.clock.now)]) app.reducers.apply(event);
     const { agent } = await host.start();

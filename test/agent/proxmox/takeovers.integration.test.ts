@@ -172,7 +172,7 @@ describe('a Proxmox node without the service', () => {
       floating: true,
     });
     await pve1.restart('reconnect');
-    assert.match(JSON.stringify(pve1.host.agent.get(UUID)?.vm), /10\.9\.0\.6/);
+    assert.match(JSON.stringify(pve1.host.agent.vms.get(UUID)?.vm), /10\.9\.0\.6/);
     assert.doesNotMatch(String(await pve1.root.files.shared.read('pve1', 'offer', UUID)), /10\.9\.0\.6/);
     await fail();
     assert.deepEqual(await pve2.start(), [IP]);
@@ -258,7 +258,7 @@ describe('an offered address', () => {
     const { pve1 } = await startCluster(t);
     await pve1.host.reconnect();
     pve1.hooks = new HookCalls(pve1.host.agent, pve1.root.files);
-    const report = t.mock.method(pve1.host.agent, 'report', () => Promise.reject(new Error('timed out')));
+    const report = t.mock.method(pve1.host.agent.reporter, 'report', () => Promise.reject(new Error('timed out')));
     await pve1.pass();
     await pve1.pass();
     assert.deepEqual([await pve1.has('offer'), report.mock.callCount()], [true, 2]);
@@ -313,12 +313,12 @@ describe('an offered address', () => {
     await pve2.start();
     await admin.vms.delete(UUID);
     await pve1.restart('reconnect');
-    await pve1.host.agent.reconcile(UUID);
+    await pve1.host.agent.reconciler.reconcile(UUID);
     await assert.rejects(takeAddress(), { code: 'address_reserved' });
     assert.match(String(pve1.host.agent.status().problems), /ippool host declare-dead pve2/);
     pve2.root.stop(100);
     await pve2.pass();
-    await pve1.host.agent.reconcile(UUID);
+    await pve1.host.agent.reconciler.reconcile(UUID);
     await takeAddress();
   });
 
@@ -347,7 +347,7 @@ describe('an offered address', () => {
       await admin.hosts.releaseVm('pve1', UUID);
       restore();
       const isAwaited = async ({ host }: Node) => {
-        await host.agent.report();
+        await host.agent.reporter.report();
         return (await admin.hosts.get(host.settings.host)).restored_at !== null;
       };
       const recover = async (node: Node) => {

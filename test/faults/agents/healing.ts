@@ -152,7 +152,7 @@ async function reconnect(site: Site): Promise<void> {
 }
 
 function hasLearned({ guests }: Site, { host, run }: Machine, vmId: string, ip: string): boolean {
-  const vm = run?.agent?.get(vmId)?.vm;
+  const vm = run?.agent?.vms.get(vmId)?.vm;
   // If a user has assigned a running VM to another host, the service names the host of its guest.
   const hosts = [host, ...guests.filter(({ domain }) => domain.vm.uuid === vmId).map(({ machine }) => machine.host)];
   return (

@@ -26,7 +26,7 @@ describe('the chain of a VM in a cluster', { skip: missingEtcd() }, () => {
       const { links, refused_start } = await vms.why('vm1');
       assert.deepEqual([links.find(({ link }) => link === 'start')?.status, refused_start?.host], ['ok', 'hv2']);
     });
-    await hv1.agent.stopped('vm1');
+    await hv1.agent.vms.stopped('vm1');
     await eventually(async () => assert.equal((await vms.why('vm1')).broken, 'start'));
   });
 });

@@ -1,0 +1,239 @@
+import type { MissingVm } from '../api/schemas/hosts.ts';
+import type { Vm } from '../client/client.ts';
+import { nearestHostName } from '../net/host-name.ts';
+import { shellWord } from '../shell-quote.ts';
+import type { AddressBook } from './address-book.ts';
+import { withEntries } from './entries.ts';
+import type { Follower } from './follower.ts';
+import { withImages, withRun, withSavedImage } from './memory.ts';
+import { withoutLoan } from './peers.ts';
+import type { Reconciler } from './reconciler.ts';
+import { type Image, type ImageName, isLive, type VmRecord, type VmState } from './record.ts';
+import type { Records } from './records.ts';
+import type { LocalNic } from './starts.ts';
+import { isOnlyInBackup } from './unseen.ts';
+import type { UnservedNics } from './unserved-nics.ts';
+
+export interface KnownVm {
+  readonly id: string;
+  readonly state: VmState;
+  readonly vm: Vm;
+  /** The NICs that are served. */
+  readonly nics: readonly LocalNic[];
+  readonly images: readonly Image[];
+  /** Whether the agent waits to learn whether the VM exists, or which images it has; see {@link KnownVms.inspect}. */
+  readonly needsCheck: boolean;
+  readonly isStopUnexplained: boolean;
+  /** See {@link VmRecord.isBorrowed}. */
+  readonly isBorrowed: boolean;
+  /** See {@link VmRecord.isMissing}. */
+  readonly isMissing: boolean;
+  /** See {@link VmRecord.wasForgotten}. */
+  readonly wasForgotten: boolean;
+  /** See {@link VmRecord.transientInBoot}. */
+  readonly transientInBoot: string | undefined;
+  /** Whether the pool has released all its addresses, and only holds them. */
+  readonly isReleased: boolean;
+}
+
+/** One comparison of all VMs with the hypervisor. */
+export interface Inspection {
+  /** Call it before {@link images}, which lets the agent confirm holds. */
+  readonly nics: UnservedNics['update'];
+  /**
+   * Call it with all images of a VM, after its state has been reported, unless a hook has run for it since the inspection began.
+   *
+   * @param isStarting whether its start can still fail
+   */
+  images(id: string, images: readonly ImageName[], isStarting?: boolean): Promise<void>;
+  /** Call it when all VMs have been compared. @param missing those that are kept although the hypervisor lacks them */
+  complete(missing?: readonly MissingVm[]): void;
+}
+
+interface KnownVmsOptions {
+  readonly records: Records;
+  readonly book: AddressBook;
+  readonly reconciler: Reconciler;
+  readonly follower: Follower;
+  readonly unservedNics: UnservedNics;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+}
+
+/**
+ * Keeps the records in step with what the hypervisor reports about its VMs. The calls for one VM take effect in their order. They ignore
+ * unknown VMs, and work without the service, which learns of them later.
+ */
+export class KnownVms {
+  readonly #records: Records;
+  readonly #book: AddressBook;
+  readonly #reconciler: Reconciler;
+  readonly #follower: Follower;
+  readonly #unserved: UnservedNics;
+  readonly #now: () => number;
+  #missing: readonly MissingVm[] = [];
+  /** The IDs of the VMs that the last inspection has covered. */
+  #inspected: ReadonlySet<string> = new Set();
+
+  constructor({ records, book, reconciler, follower, unservedNics, now }: KnownVmsOptions) {
+    this.#records = records;
+    this.#book = book;
+    this.#reconciler = reconciler;
+    this.#follower = follower;
+    this.#unserved = unservedNics;
+    this.#now = now;
+  }
+
+  get(id: string): KnownVm | undefined {
+    const record = this.#records.find(id);
+    return record && this.#knownVm(record);
+  }
+
+  list(): KnownVm[] {
+    return this.#records.all.map((record) => this.#knownVm(record));
+  }
+
+  /** The VMs that keep their addresses although the hypervisor lacks them. */
+  get missing(): MissingVm[] {
+    const fromBackup = this.#records.all.filter((record) => isOnlyInBackup(record) && this.#inspected.has(record.id));
+    return [...this.#missing.filter(({ vm_id }) => this.#records.find(vm_id)), ...fromBackup.map(missingFromBackup)];
+  }
+
+  /** Releases the addresses of a NIC that the VM has lost for good. */
+  async removeNic(id: string, mac: string): Promise<void> {
+    await this.#change(id, ({ news }) => ({
+      news: { ...news, removedMacs: [...new Set([...(news.removedMacs ?? []), mac])] },
+    }));
+    await this.#tell(id);
+  }
+
+  /** Notes that a VM runs here. A migration to this host is complete. */
+  async running(id: string): Promise<void> {
+    await this.#change(id, ({ state, news, epoch }) => {
+      // The higher epoch lets this host win against the source if a restore loses the migration.
+      return {
+        state: 'running',
+        ...(state === 'incoming' && { news: { ...news, hasArrived: true }, epoch: epoch + 1 }),
+      };
+    });
+    await this.#tell(id);
+  }
+
+  /**
+   * Notes that a VM does not run here. It keeps its addresses; a migration to this host is aborted.
+   *
+   * @param mayHaveLeft whether its guest may have migrated away. The VM then needs the service to start, until {@link explain} is called
+   */
+  async stopped(id: string, { mayHaveLeft = false }: { readonly mayHaveLeft?: boolean } = {}): Promise<void> {
+    await this.#change(id, (record) => ({
+      state: 'stopped',
+      ...(record.state === 'incoming' && { dhcp: [] }),
+      ...(mayHaveLeft && isLive(record) && { isStopUnexplained: true }),
+    }));
+    void this.#tell(id);
+  }
+
+  /** Notes what has become of the guest of a stopped VM. After a migration, only the service can let it start here again. */
+  explain(id: string, ending: 'migrated' | 'saved' | 'ended'): Promise<void> {
+    return this.#change(id, (record) => {
+      if (record.state !== 'stopped') return {};
+      const explained = { ...(ending === 'saved' ? withSavedImage(record) : record), isStopUnexplained: undefined };
+      return ending === 'migrated' ? { ...explained, hasDeparted: true } : explained;
+    });
+  }
+
+  /** Call it before the hypervisor is asked for its VMs. Until one inspection is complete, the agent confirms and releases nothing. */
+  inspect(): Inspection {
+    const before = new Map(this.#records.all.map(({ id, unchecked }) => [id, unchecked]));
+    return {
+      nics: (running, exists) => this.#unserved.update(running, exists),
+      images: async (id, images, isStarting) => {
+        // A running guest may have been put into a snapshot after the list was made.
+        await this.#change(id, (record) =>
+          withImages(
+            isStarting ? record : withRun(record),
+            images,
+            isLive(record) ? (before.get(record.id) ?? []) : record.unchecked,
+          ),
+        );
+        void this.#tell(id);
+      },
+      complete: (missing = []) => {
+        this.#missing = missing;
+        this.#inspected = new Set(before.keys());
+        if (this.#records.areChecked) return;
+        this.#records.areChecked = true;
+        for (const { id } of this.#records.all) void this.#tell(id);
+      },
+    };
+  }
+
+  /** Releases a VM that is neither defined nor running here, if this host is its holder. One that is migrating away is handed over. */
+  async release(id: string): Promise<void> {
+    await this.#change(id, () => ({ state: 'deleted' }));
+    await this.#tell(id);
+  }
+
+  /** Notes whether a VM keeps its addresses although the hypervisor lacks it, so that this decision outlives a restart. */
+  setMissing(id: string, isMissing: boolean): Promise<void> {
+    return this.#change(id, () => ({ isMissing: isMissing || undefined }));
+  }
+
+  /** @param bootId that of the host, for a VM that runs without a definition; undefined for any other */
+  setTransient(id: string, bootId: string | undefined): Promise<void> {
+    return this.#change(id, () => ({ transientInBoot: bootId }));
+  }
+
+  /** Passes on a name that differs from the one that the hypervisor reported last. */
+  async rename(id: string, name: string): Promise<void> {
+    const hostname = nearestHostName(name);
+    await this.#change(id, (record) => {
+      if (hostname === undefined || hostname === record.hostname) return {};
+      return { hostname, news: { ...record.news, isRenamed: true } };
+    });
+    await this.#tell(id);
+  }
+
+  /** Stops serving the addresses of a peer to a VM that no longer runs here. */
+  async returnLoan(id: string): Promise<void> {
+    await this.#change(id, withoutLoan);
+    if (this.#follower.isConnected) await this.#reconciler.reconcile(id);
+  }
+
+  #change(id: string, changeOf: (record: VmRecord) => Partial<VmRecord>): Promise<void> {
+    return this.#records.change(id, (record) => withEntries({ ...record, ...changeOf(record) }, this.#now()));
+  }
+
+  /** Tells the service the news of a VM. If it is unreachable, the next connection does. */
+  async #tell(id: string): Promise<void> {
+    const record = this.#records.find(id);
+    if (record && this.#follower.isConnected && this.#reconciler.hasWork(record)) await this.#reconciler.reconcile(id);
+  }
+
+  #knownVm(record: VmRecord): KnownVm {
+    const { id, state, view, dhcp, images, unchecked, isStopUnexplained, isBorrowed, isMissing, wasForgotten } = record;
+    const nics = this.#book.segments.flatMap((segment) => {
+      const macs = new Set(dhcp.filter((entry) => segment.includes(entry)).map(({ mac }) => mac));
+      return [...macs].map((mac) => ({ mac, binding: segment.binding }));
+    });
+    return {
+      id,
+      state,
+      vm: view.vm,
+      nics,
+      images,
+      needsCheck: unchecked.length > 0 || (isOnlyInBackup(record) && !this.#inspected.has(id)),
+      isStopUnexplained: isStopUnexplained ?? false,
+      isBorrowed: isBorrowed ?? false,
+      isMissing: isMissing ?? false,
+      wasForgotten: wasForgotten ?? false,
+      transientInBoot: record.transientInBoot,
+      isReleased: view.vm.nics.length === 0 && view.held.length > 0,
+    };
+  }
+}
+
+function missingFromBackup({ id }: VmRecord): MissingVm {
+  const remedy = `A restored backup has brought it back. If it was deleted after that backup, run ippool vm delete ${shellWord(id)}`;
+  return { vm_id: id, remedy };
+}

@@ -1,0 +1,114 @@
+import { MAX_ADDRESSES } from '../api/schemas/hosts.ts';
+import type { Client } from '../client/client.ts';
+import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
+import { packageVersion } from '../host/version.ts';
+import type { AddressBook } from './address-book.ts';
+import type { Follower } from './follower.ts';
+import type { ForcedReporter } from './forced/reporter.ts';
+import type { GuestReporter } from './guests/guest-reporter.ts';
+import type { KnownVms } from './known-vms.ts';
+import { keptHolds } from './memory.ts';
+import type { Peers } from './peers.ts';
+import type { Reconciler } from './reconciler.ts';
+import type { VmRecord } from './record.ts';
+import type { Records } from './records.ts';
+import type { HostState } from './reporter.ts';
+import type { AgentSettings } from './settings.ts';
+import type { UnservedNics } from './unserved-nics.ts';
+
+export interface AgentStatus {
+  readonly host: string;
+  /** The version of ippool. Agents of the first releases report none. */
+  readonly version?: string;
+  /** With several nodes, the one in use. */
+  readonly server: string;
+  readonly is_connected: boolean;
+  /** Those of the connection and of VMs, each with its remedy. */
+  readonly problems: readonly string[];
+  readonly vms: number;
+  readonly bindings: readonly {
+    readonly dnsmasq: string;
+    readonly libvirt_network?: string | undefined;
+    readonly bridge?: string | undefined;
+    /** CIDRs. */
+    readonly networks: readonly string[];
+    readonly problem: string | null;
+  }[];
+}
+
+interface StatusOptions {
+  readonly settings: AgentSettings;
+  readonly client: Client;
+  readonly records: Records;
+  readonly book: AddressBook;
+  readonly vms: KnownVms;
+  readonly follower: Follower;
+  readonly reconciler: Reconciler;
+  readonly forced: ForcedReporter;
+  readonly guests: GuestReporter;
+  readonly unservedNics: UnservedNics;
+  readonly peers: () => Peers | undefined;
+  readonly ownAddresses?: () => readonly string[];
+}
+
+/** Collects the state of this host from the parts of the agent. */
+export class Status {
+  readonly #options: StatusOptions;
+
+  constructor(options: StatusOptions) {
+    this.#options = options;
+  }
+
+  /** What the socket of the agent shows to `ippool doctor` and `ippool setup`. */
+  local(): AgentStatus {
+    const { settings, client, records, book, follower, reconciler, forced } = this.#options;
+    const { isConnected, problem } = follower;
+    const { server } = settings;
+    return {
+      host: settings.host,
+      version: packageVersion(),
+      server: typeof server === 'string' ? server : client.server,
+      is_connected: isConnected,
+      problems: problem === undefined ? [...reconciler.problems, ...forced.problems] : [problem],
+      vms: records.all.length,
+      bindings: book.segments.map(({ binding: { dnsmasq, libvirt_network, bridge }, networks, problems }) => ({
+        dnsmasq,
+        libvirt_network,
+        bridge,
+        networks: networks.map(({ cidr }) => cidr),
+        problem: problems.length === 0 ? null : problems.join('. '),
+      })),
+    };
+  }
+
+  /** What the agent reports to the service. */
+  forService(): HostState {
+    const { settings, records, book, reconciler, forced, guests, unservedNics, vms } = this.#options;
+    const peers = this.#options.peers();
+    const { all, areChecked } = records;
+    const unchecked = ({ view }: VmRecord): HostState['kept'] =>
+      view.held.map(({ id }) => ({ id, by: 'unchecked' as const }));
+    return {
+      problems: [
+        ...book.segments.flatMap(({ dnsmasqProblems }) => dnsmasqProblems),
+        ...reconciler.problems,
+        ...forced.problems,
+      ],
+      addresses: this.ownAddresses(),
+      subnets: book.segments.flatMap(({ vrf, coverage }) => coverage.map((each) => ({ vrf, ...each }))),
+      kept: all.flatMap(areChecked ? keptHolds : unchecked),
+      unserved: unservedNics.all,
+      peers: settings.hypervisor === 'proxmox' || peers ? [...(peers?.names ?? [])] : undefined,
+      reports_guests: guests.isWorking,
+      missing: vms.missing,
+    };
+  }
+
+  /** It includes those outside the known networks, so that the report which finds a new network also protects them there. */
+  ownAddresses(): string[] {
+    const { book, ownAddresses } = this.#options;
+    const all = ownAddresses?.() ?? readOwnAddresses().map(({ ip }) => ip);
+    const served = all.filter((ip) => book.segments.some((segment) => segment.includes({ vrf: segment.vrf, ip })));
+    return [...new Set([...served, ...all])].slice(0, MAX_ADDRESSES);
+  }
+}
