@@ -30,7 +30,7 @@ import { type Lease, parseExpiries, parseLeases } from './leases.ts';
 import { LocalNames } from './local-names.ts';
 import type { MacConflict } from './mac-claims.ts';
 import { bootsByHttp } from './options.ts';
-import { findDnsmasq, reload } from './process.ts';
+import { defaultPidFile, findDnsmasq, reload } from './process.ts';
 
 /** An address on which dnsmasq has just answered a query, and its subnet. */
 interface Server {
@@ -85,7 +85,7 @@ export class Dnsmasq {
 
   private constructor(dir: string, own: OwnFiles, lock: number) {
     this.#own = own;
-    this.#pidFile = own.pidFile ?? join(dir, 'pid');
+    this.#pidFile = own.pidFile ?? defaultPidFile(dir);
     this.#leasesFile = own.leasesFile ?? join(dir, 'leases');
     this.#lock = lock;
     this.files = this.#files = new Files(dir, own, {

@@ -4,6 +4,7 @@ import { type Cidr, formatCidr, lastHost } from '../net/cidr.ts';
 import { parseMac } from '../net/mac.ts';
 import { netmaskOf } from '../net/netmask.ts';
 import { type Entry, type OwnFiles, routedGatewayOf, type Subnet } from './entry.ts';
+import { defaultPidFile } from './process.ts';
 import { tagOf } from './tags.ts';
 
 // The text of dnsmasq's files; see dnsmasq(8). Every value is checked before it is written, so none can add a field or a line.
@@ -43,7 +44,7 @@ export function configText(dir: string, subnets: readonly Subnet[], { pidFile, l
   const path = (name: string) => quoted(join(dir, name));
   const lines = [
     '# Written by ippool, which overwrites any changes. dnsmasq reads this file only when it starts.',
-    ...(pidFile === undefined ? [`pid-file=${path('pid')}`, 'no-hosts'] : []),
+    ...(pidFile === undefined ? [`pid-file=${quoted(defaultPidFile(dir))}`, 'no-hosts'] : []),
     ...(leasesFile === undefined ? [`dhcp-leasefile=${path('leases')}`] : []),
     `dhcp-hostsdir=${path('dhcp')}`,
     `dhcp-optsdir=${path('options')}`,

@@ -1,4 +1,10 @@
+import { join } from 'node:path';
 import { readIfExists } from './folder.ts';
+
+/** Where the dnsmasq that serves a folder writes its process ID, unless its own configuration names a file. */
+export function defaultPidFile(dir: string): string {
+  return join(dir, 'pid');
+}
 
 /** The process ID in a pid file; undefined unless it belongs to a running dnsmasq. The file outlives a crash, and IDs are reused. */
 export function findDnsmasq(pidFile: string): number | undefined {

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '../../dnsmasq/keeper.ts';
+import { defaultPidFile } from '../../dnsmasq/process.ts';
 import type { AgentSettings } from '../settings.ts';
 
 /**
@@ -9,7 +10,10 @@ import type { AgentSettings } from '../settings.ts';
  */
 export function listDhcpServers({ state_dir, bindings }: AgentSettings, log: Log): void {
   const path = join(state_dir, 'dhcp-servers');
-  const lines = bindings.flatMap(({ dnsmasq, pid_file }) => [join(dnsmasq, 'dhcp'), pid_file ?? join(dnsmasq, 'pid')]);
+  const lines = bindings.flatMap(({ dnsmasq, pid_file }) => [
+    join(dnsmasq, 'dhcp'),
+    pid_file ?? defaultPidFile(dnsmasq),
+  ]);
   try {
     writeFileSync(path, `${lines.join('\n')}\n`, { flush: true });
   } catch (error) {

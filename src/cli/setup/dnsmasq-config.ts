@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Binding } from '../../agent/settings.ts';
 import { configurationOf } from '../../dnsmasq/configuration.ts';
 import { includeLine, serversFileLine } from '../../dnsmasq/format.ts';
-import { findDnsmasq } from '../../dnsmasq/process.ts';
+import { defaultPidFile, findDnsmasq } from '../../dnsmasq/process.ts';
 import { tagsText } from '../../dnsmasq/tags.ts';
 import { textOf, writeFile } from './files.ts';
 import type { Step } from './steps.ts';
@@ -25,7 +25,7 @@ export function withholdsHostNames({ dnsmasq: folder }: Binding): boolean {
 /** A restart of dnsmasq must follow. @param pending settings that dnsmasq will get then, such as the XML of a libvirt network */
 export function configUpgradeSteps(binding: Binding, pending = ''): Step[] {
   if (!withholdsHostNames(binding)) return [];
-  const { dnsmasq: folder, pid_file = join(folder, 'pid') } = binding;
+  const { dnsmasq: folder, pid_file = defaultPidFile(folder) } = binding;
   const [config, tags, names] = [join(folder, 'ippool.conf'), join(folder, 'tags.conf'), join(folder, 'local-names')];
   const run = () => {
     if (!withholdsHostNames(binding)) return; // The restarted agent has rewritten it.

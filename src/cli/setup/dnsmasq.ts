@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Binding } from '../../agent/settings.ts';
-import { findDnsmasq } from '../../dnsmasq/process.ts';
+import { defaultPidFile, findDnsmasq } from '../../dnsmasq/process.ts';
 import { configUpgradeSteps } from './dnsmasq-config.ts';
 import { changedAt } from './files.ts';
 import type { Programs } from './programs.ts';
@@ -36,11 +36,11 @@ export async function dnsmasqRemovalSteps(segment: Segment, programs: Programs):
   return [{ text: `Stop the dnsmasq on ${segment.bridge}, and remove it from your service manager` }];
 }
 
-export function isRunning({ dnsmasq, pid_file = join(dnsmasq, 'pid') }: Binding): boolean {
+export function isRunning({ dnsmasq, pid_file = defaultPidFile(dnsmasq) }: Binding): boolean {
   return findDnsmasq(pid_file) !== undefined;
 }
 
 /** Whether the agent has changed the configuration file since dnsmasq read it. */
-export function needsRestart({ dnsmasq, pid_file = join(dnsmasq, 'pid') }: Binding): boolean {
+export function needsRestart({ dnsmasq, pid_file = defaultPidFile(dnsmasq) }: Binding): boolean {
   return changedAt(join(dnsmasq, 'ippool.conf')) > changedAt(pid_file);
 }
