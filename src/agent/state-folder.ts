@@ -11,6 +11,20 @@ import { isUuid } from '../pool/uuid.ts';
 import type { VmRecord } from './record.ts';
 import { formatFile, parseFile, READERS } from './state-files.ts';
 
+/** Everything that the agent and its hooks keep in the state folder. */
+export const STATE_FILES = {
+  machine: 'machine.json',
+  networks: 'networks.json',
+  /** A folder with ID.json for each VM. */
+  vms: 'vms',
+  /** A folder in which the hook leaves an empty file, named by UUID, for each forced start that the agent has not served. */
+  forced: 'forced',
+  /** A folder; see libvirt/missed-stops.ts. */
+  stopped: 'stopped',
+  /** See hooks/dhcp-servers.ts. */
+  dhcpServers: 'dhcp-servers',
+} as const;
+
 /** A file name has at most 255 bytes. */
 const MAX_STEM = 255 - '.json.tmp'.length;
 
@@ -36,18 +50,7 @@ export interface Owner {
 /** What the agent needs of its state folder. */
 export type Folder = Pick<StateFolder, keyof StateFolder>;
 
-/**
- * What an agent remembers, so that it works while the service is unreachable. Each file is replaced atomically and durably.
- *
- *     DIR/machine.json
- *     DIR/networks.json
- *     DIR/vms/ID.json
- *     DIR/forced/UUID     an empty note of the hook, for a forced start that the agent has not served
- *     DIR/stopped/UUID    see libvirt/missed-stops.ts
- *     DIR/dhcp-servers    see hooks/dhcp-servers.ts
- *
- * cli/setup/undo.ts removes these by name.
- */
+/** What an agent remembers, so that it works while the service is unreachable. Each file is replaced atomically and durably. */
 export class StateFolder {
   readonly #dir: string;
   readonly #lock: number;
@@ -62,7 +65,7 @@ export class StateFolder {
   /** Creates the folder and locks it. @throws PoolError `usage`, `data_locked` */
   static async open(dir: string, log: Log): Promise<StateFolder> {
     const lock = await lockFolder(dir, {
-      create: () => mkdirSync(join(dir, 'vms'), { recursive: true, mode: 0o700 }),
+      create: () => mkdirSync(join(dir, STATE_FILES.vms), { recursive: true, mode: 0o700 }),
       unusable: (cause) => new PoolError('usage', unwritable(dir, cause), { field: 'state_dir' }, cause),
       locked: () => new PoolError('data_locked', `Another agent uses ${dir}. Stop it, or use another state folder`),
     });
@@ -70,43 +73,43 @@ export class StateFolder {
   }
 
   readVms(): VmRecord[] {
-    const names = readdirSync(join(this.#dir, 'vms')).filter((name) => name.endsWith('.json'));
-    return names.flatMap((name) => (this.#read(join('vms', name), 'vm') as VmRecord | undefined) ?? []);
+    const names = readdirSync(join(this.#dir, STATE_FILES.vms)).filter((name) => name.endsWith('.json'));
+    return names.flatMap((name) => (this.#read(join(STATE_FILES.vms, name), 'vm') as VmRecord | undefined) ?? []);
   }
 
   readNetworks(): SavedNetworks | undefined {
-    return this.#read('networks.json', 'networks') as SavedNetworks | undefined;
+    return this.#read(STATE_FILES.networks, 'networks') as SavedNetworks | undefined;
   }
 
   readOwner(): Owner | undefined {
-    return this.#read('machine.json', 'owner') as Owner | undefined;
+    return this.#read(STATE_FILES.machine, 'owner') as Owner | undefined;
   }
 
   /** Only one call may run at a time. @throws Error with the remedy */
   writeOwner(owner: Owner): Promise<void> {
-    return this.#write('machine.json', owner);
+    return this.#write(STATE_FILES.machine, owner);
   }
 
   /** Only one call for a VM may run at a time. @param record undefined: forget the VM @throws Error with the remedy */
   writeVm(id: string, record: VmRecord | undefined): Promise<void> {
-    return this.#write(join('vms', `${stemOf(id)}.json`), record);
+    return this.#write(join(STATE_FILES.vms, `${stemOf(id)}.json`), record);
   }
 
   /** Only one call may run at a time. @throws Error with the remedy */
   writeNetworks(networks: SavedNetworks): Promise<void> {
-    return this.#write('networks.json', networks);
+    return this.#write(STATE_FILES.networks, networks);
   }
 
   /** `at` is in milliseconds since 1970. */
   readForced(): { readonly id: string; readonly at: number }[] {
-    const dir = join(this.#dir, 'forced');
+    const dir = join(this.#dir, STATE_FILES.forced);
     const ids = existsSync(dir) ? readdirSync(dir).filter(isUuid) : [];
     return ids.map((id) => ({ id, at: statSync(join(dir, id)).mtime.getTime() }));
   }
 
   /** @throws Error with the remedy */
   removeForced(id: string): Promise<void> {
-    return this.#write(join('forced', id), undefined);
+    return this.#write(join(STATE_FILES.forced, id), undefined);
   }
 
   close(): void {

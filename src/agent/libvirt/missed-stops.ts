@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { STATE_FILES } from '../state-folder.ts';
 
 /** The UUIDs of the domains that have stopped while the hook could not reach the agent. */
 export interface MissedStops {
@@ -9,7 +10,7 @@ export interface MissedStops {
 
 /** The hook leaves an empty file for each such domain. */
 export function missedStopsIn(stateDir: string): MissedStops {
-  const dir = join(stateDir, 'stopped');
+  const dir = join(stateDir, STATE_FILES.stopped);
   return {
     list: () => (existsSync(dir) ? readdirSync(dir) : []),
     remove: (uuid) => rmSync(join(dir, uuid), { force: true }),

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFAULT_SETTINGS_FILE } from '../../agent/settings.ts';
+import { STATE_FILES } from '../../agent/state-folder.ts';
 import { type Network, Unreachable } from '../../client/client.ts';
 import { readAgentStatus } from './agent-status.ts';
 import { agentUnit } from './agent.ts';
@@ -80,8 +81,7 @@ async function agentRemovalSteps({ service, programs }: Setup): Promise<Step[]> 
 /** The user may have chosen a folder that has other content too. */
 function stateRemovalSteps(folder: string): Step[] {
   const run = () => {
-    for (const name of ['vms', 'stopped', 'forced', 'dhcp-servers', 'networks.json', 'machine.json'])
-      rmSync(join(folder, name), { recursive: true, force: true });
+    for (const name of Object.values(STATE_FILES)) rmSync(join(folder, name), { recursive: true, force: true });
     if (readdirSync(folder).length === 0) rmdirSync(folder);
   };
   return existsSync(folder) ? [{ text: `Remove the agent's state from ${folder}`, run }] : [];
