@@ -1,16 +1,15 @@
 import { isOnHost } from '../../pool/decide/host.ts';
 import { guestIdOf } from '../../pool/link.ts';
-import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import { foldVm } from '../../pool/uuid.ts';
 import type { StartForced } from '../../system/hosts/forced-start.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
-import { heldAt } from '../holds/held-addresses.ts';
 import { requireRegistered } from './access.ts';
 import { networksOf } from './bindings.ts';
 import type { Agent, IdentityOptions } from './identity.ts';
+import { conflictAt } from './lost-holds.ts';
 
 /** A guest whose start was forced, as its host knows it. */
 interface ForcedGuest {
@@ -41,7 +40,10 @@ export class ForcedStarts {
     const networks = networksOf(visibility, scope, requireRegistered(hosts, scope, agent));
     const disputed = guest.addresses
       .filter(({ vrf, ip }) =>
-        networks.some((network) => network.vrf === vrf && hasOtherOwner(network, ip, guest.vm_id)),
+        networks.some((network) => {
+          const offset = network.vrf === vrf ? network.offsetOf(ip) : undefined;
+          return offset !== undefined && conflictAt({ network, offset }, guest.vm_id) !== undefined;
+        }),
       )
       .map(({ ip }) => ip);
     // As with a start, a host learns where a VM is only if it knows both the ID and a MAC.
@@ -73,12 +75,4 @@ export class ForcedStarts {
     ]);
     return conflicts;
   }
-}
-
-function hasOtherOwner(network: Network, ip: string, vmId: string): boolean {
-  const offset = network.offsetOf(ip);
-  if (offset === undefined) return false;
-  const allocation = network.within({ first: offset, last: offset });
-  const owner = allocation ? guestIdOf(allocation) : heldAt(network, offset)?.owner.vm_id;
-  return owner !== undefined && !isSameVm(owner, vmId);
 }

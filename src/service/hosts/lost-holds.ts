@@ -77,8 +77,8 @@ function isRegistered({ network, offset, host }: Dispute): boolean {
   return holders.includes(host) || (allocation !== undefined && placedOn(allocation.attributes).includes(host));
 }
 
-/** Why an address cannot be held for a VM. */
-function conflictAt({ network, offset }: Place, vm_id: string): PoolError | undefined {
+/** Why a guest may not keep an address. A range always conflicts, because no hold protects a part of one. */
+export function conflictAt({ network, offset }: Place, vm_id: string): PoolError | undefined {
   const ip = network.ipAt(offset);
   const details = { field: 'hold', ip, network: network.id };
   const allocation = network.within({ first: offset, last: offset });
