@@ -61,14 +61,15 @@ export function disputedStartError(dispute: Dispute): PoolError {
 export function refuseDisputed(hosts: HostTable, network: Network, event: IpAllocated | IpAdopted): void {
   if (!hosts.hasDisputes) return;
   const place = event.type === 'ip_allocated' ? allocationOf(network, event) : allocationAt(network, event);
-  const disputes = place ? disputesWithin(hosts, network, { first: place.offset, last: place.last }) : [];
+  const disputes = place ? within(disputesIn(hosts, network), { first: place.offset, last: place.last }) : [];
   const dispute = disputes.find(({ vm_id }) => !isSameVm(vm_id, event.linked_uuid ?? event.vm_id));
   if (dispute) throw new PoolError('address_reserved', textOf(dispute), { ip: dispute.ip, network: network.id });
 }
 
 /** Makes the choice of an address skip the disputed ones, as it skips those of unknown devices. */
 export function avoidingDisputes(strangers: Strangers, hosts: HostTable): Strangers {
-  const findDisputed = (network: Network, span: Span) => disputesWithin(hosts, network, span)[0]?.offset;
+  const disputesOf = cachedDisputes(hosts);
+  const findDisputed = (network: Network, span: Span) => within(disputesOf(network), span)[0]?.offset;
   return {
     get isEmpty() {
       return strangers.isEmpty && !hosts.hasDisputes;
@@ -76,7 +77,7 @@ export function avoidingDisputes(strangers: Strangers, hosts: HostTable): Strang
     findSuspected: (network, span) => findDisputed(network, span) ?? strangers.findSuspected(network, span),
     findWithheld: (network, span, mac) => findDisputed(network, span) ?? strangers.findWithheld(network, span, mac),
     hasOtherMac: (network, offset, mac) =>
-      disputesIn(hosts, network).some((each) => each.offset === offset && each.mac !== mac) ||
+      disputesOf(network).some((each) => each.offset === offset && each.mac !== mac) ||
       strangers.hasOtherMac(network, offset, mac),
   };
 }
@@ -87,8 +88,18 @@ export function withoutDisputed(hosts: HostTable, network: Network, host: HostAd
   return { name: host.name, addresses: host.addresses?.filter((ip) => !disputed.includes(ip)) };
 }
 
-function disputesWithin(hosts: HostTable, network: Network, { first, last }: Span): Dispute[] {
-  return disputesIn(hosts, network).filter(({ offset }) => first <= offset && offset <= last);
+/** The choice of an address asks about each candidate, so the last list is kept until a host reports or the network is resized. */
+function cachedDisputes(hosts: HostTable): (network: Network) => readonly Dispute[] {
+  let last: { network: Network; cidr: string; revision: number; disputes: Dispute[] } | undefined;
+  return (network) => {
+    if (last?.network !== network || last.cidr !== network.cidrText || last.revision !== hosts.revision)
+      last = { network, cidr: network.cidrText, revision: hosts.revision, disputes: disputesIn(hosts, network) };
+    return last.disputes;
+  };
+}
+
+function within(disputes: readonly Dispute[], { first, last }: Span): Dispute[] {
+  return disputes.filter(({ offset }) => first <= offset && offset <= last);
 }
 
 function textOf({ ip, host }: Dispute): string {

@@ -20,6 +20,12 @@ export class HostTable {
   readonly #formerlyServing = new SetMap<string, string>();
   /** The names of the living hosts that report disputed addresses. */
   readonly #disputing = new Set<string>();
+  #revision = 0;
+
+  /** Changes with every event about a host, so that what is derived from the reports can be cached. */
+  get revision(): number {
+    return this.#revision;
+  }
 
   /** By name. */
   get all(): ReadonlyMap<string, Host> {
@@ -83,6 +89,7 @@ export class HostTable {
 
   apply(event: HostEvent): void {
     const known = this.#hosts.get(event.name);
+    this.#revision++;
     this.#index('delete', known);
     if (event.type === 'host_reported') this.#hosts.set(event.name, { report: event });
     else if (event.type === 'host_removed') this.#hosts.delete(event.name);
