@@ -68,12 +68,12 @@ export class Agent {
   readonly book: AddressBook;
   readonly reporter: Reporter;
   readonly reconciler: Reconciler;
+  readonly guests: GuestReporter;
   readonly #folder: Folder;
   readonly #follower: Follower;
   readonly #status: Status;
   readonly #upkeep: Upkeep;
   readonly #observer: Observer;
-  readonly #guests: GuestReporter;
   readonly #stopped = new AbortController();
   #peers: Peers | undefined;
   #keepingUp: Promise<unknown> | undefined;
@@ -112,9 +112,9 @@ export class Agent {
     this.book = book;
     this.reporter = reporter;
     this.reconciler = reconciler;
+    this.guests = guests;
     this.#folder = folder;
     this.#follower = follower;
-    this.#guests = guests;
     this.#status = new Status({ ...all, settings, vms: this.vms });
     this.#upkeep = new Upkeep(all);
     this.#observer = new Observer({ ...shared, segments: book.segments.filter(({ binding }) => binding.observe) });
@@ -183,7 +183,7 @@ export class Agent {
     const { signal } = this.#stopped;
     this.#keepingUp = Promise.all([
       this.#upkeep.run(signal),
-      this.#guests.run(() => this.#follower.isConnected, signal),
+      this.guests.run(() => this.#follower.isConnected, signal),
       this.#observer.run(() => this.#follower.isConnected, signal),
     ]);
   }

@@ -19,7 +19,7 @@ describe("the diagnosis on a VM's page", () => {
 
     await client.vms.set('vm1', { host: 'hv1', force: true, nics });
     await shows('No broken link found.');
-    hv1.agent.refused(hv1.vm(1), MARKUP);
+    hv1.agent.guests.refused(hv1.vm(1), MARKUP);
     await shows('First broken link: Start.');
     await shows(MARKUP);
     await assertAccessible(page);
