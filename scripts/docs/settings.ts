@@ -7,6 +7,7 @@ const NOTES: Readonly<Record<string, string>> = {
   'default-gateway': 'Imported networks, and networks of one or two addresses, get none.',
   host: 'Create a [token](../operate/security.md) before other hosts can connect.',
   socket: 'The socket has mode 0660. A stale socket is replaced; one in use is refused.',
+  'tls-auto': 'See [Automatic certificates](../operate/certificates.md).',
   'tls-cert': 'See [TLS](../operate/security.md#tls).',
   'admin-token-file': 'The token is an admin named `admin`. Make a secret with `openssl rand -hex 32`.',
   'insecure-no-auth': 'The container image sets it.',

@@ -83,6 +83,11 @@ export const LAYERS = {
     node: true,
   },
   'dnsmasq/': { imports: ['net/', 'guest/', 'errors.ts', 'retry.ts', 'host/folder.ts'], node: true },
+  'auto-tls/': {
+    imports: ['errors.ts', 'config/', 'host/folder.ts'],
+    packages: ['@peculiar/x509', 'reflect-metadata'],
+    node: true,
+  },
   // layer 3
   'service/': {
     imports: [
@@ -192,7 +197,7 @@ export const LAYERS = {
     imports: [
       ...['net/', 'errors.ts', 'collections/', 'pool/', 'access/', 'system/', 'plan/', 'drift/', 'provider/', 'api/'],
       ...['host/', 'config/', 'store/', 'service/', 'oidc/', 'http/', 'webhooks/', 'integration/', 'client/', 'web/'],
-      ...['etcd-member/', 'migration/', 'dnsmasq/', 'local-dhcp/', 'site-dns/', 'agent/', 'retry.ts'],
+      ...['etcd-member/', 'migration/', 'dnsmasq/', 'local-dhcp/', 'site-dns/', 'agent/', 'auto-tls/', 'retry.ts'],
     ],
     packages: ['pino', 'ioredis', '@opentelemetry', 'light-my-request'],
     node: true,
@@ -211,6 +216,8 @@ export const LAYERS = {
         'importer/',
         '../config/',
       ],
+      // `ippool setup server` saves the secret of a token before it creates the token.
+      'http/secret.ts',
       // `ippool setup` and `ippool doctor` work with the libvirt and dnsmasq of their own host.
       ...['provider/libvirt/', 'provider/program.ts', 'provider/error.ts', 'dnsmasq/process.ts', 'dnsmasq/discover.ts'],
       ...[

@@ -62,11 +62,14 @@ export interface Running {
  * @throws PoolError with a code that cli/exit.ts maps to an exit code; then nothing in the data folder has changed
  */
 export async function start(
-  config: Config,
+  settings: Config,
   fatal: (error: PoolError) => void,
   now = () => Date.now(),
 ): Promise<Running> {
-  const log = await createLog(config.logLevel, config.logFormat, config.journalStream);
+  const log = await createLog(settings.logLevel, settings.logFormat, settings.journalStream);
+  const config = settings.autoTls
+    ? await (await import('./auto-tls.ts')).withCertificates(settings, settings.autoTls, log, now)
+    : settings;
   const origin: Origin = { at: now(), actor: 'ippool', request_id: 'start' };
   const { http, apis, pool, defaultNetwork, open, run, drain, close } = await build(
     config,

@@ -9,7 +9,8 @@ import type { MemberSettings } from './member-settings.ts';
 import { type MonitoringSettings, UNWATCHED } from './monitoring-settings.ts';
 import type { OidcSettings } from './oidc-settings.ts';
 import type { Schedules } from './schedule.ts';
-import type { ServerTls } from './server-tls.ts';
+import type { AutoTlsSettings } from './auto-tls.ts';
+import type { ServedTls } from './server-tls.ts';
 import type { DefaultGateway } from './setting-parsers.ts';
 import type { SharedSettings } from './cluster-backend.ts';
 import type { SiteDnsSettings } from './site-dns-settings.ts';
@@ -35,7 +36,9 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   /** Path of the Unix socket to listen on instead of host and port. */
   readonly socket: string | undefined;
   /** Undefined: plain HTTP. */
-  readonly tls: ServerTls | undefined;
+  readonly tls: ServedTls | undefined;
+  /** If it is set, `tls` gets its certificate when the service starts. */
+  readonly autoTls: AutoTlsSettings | undefined;
   /** Undefined: people sign in with tokens of this service only. */
   readonly oidc: OidcSettings | undefined;
   readonly data: string;
@@ -107,6 +110,7 @@ export const OFFLINE: Config = {
   host: '127.0.0.1',
   socket: undefined,
   tls: undefined,
+  autoTls: undefined,
   oidc: undefined,
   ...LOCAL_CALLERS,
   ...UNWATCHED,

@@ -1,5 +1,7 @@
 import { hostname } from 'node:os';
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
+import { CA_FOLDER, isCertifiable, parseTlsNames, TLS_NAMES_RULE } from './auto-tls.ts';
+import { machineNames } from './machine-names.ts';
 import { callerSettings } from './callers.ts';
 import { type Config, DEFAULT_NETWORK } from './config.ts';
 import { dnsmasqSettings } from './dnsmasq-settings.ts';
@@ -108,7 +110,17 @@ export function loadConfig(
   const postgres = url === undefined ? undefined : completedUrl(url, env);
   const host = text('host', parseHost, 'must be an address or a host name') ?? '127.0.0.1';
   const socket = text('socket', parseSocketPath, SOCKET_RULE);
-  const served = certificateFiles((name) => text(name, parsePath, 'must be a file'), socket);
+  const served = certificateFiles((name) => text(name, parsePath, 'must be a file'), {
+    socket,
+    isAuto: flag('tls-auto'),
+  });
+  const data = text('data', parsePath, 'must be a folder') ?? defaultFolder(program);
+  const allowed = text('allow-host', parseHosts, 'must be host names, separated by commas, or none') ?? [];
+  const advertiseUrl =
+    text('advertise-url', parseUrl, 'must be a URL such as http://10.0.0.1:8080') ??
+    (cluster && apiUrlOf(cluster, served ? 'https' : 'http'));
+  const advertised = advertiseUrl === undefined ? [] : [new URL(advertiseUrl).hostname.replace(/^\[|\]$/g, '')];
+  const autoTls = autoTlsSettings(values, member?.file.data_dir ?? data, [...advertised, ...allowed, host]);
   const oidc = oidcSettings(text);
   return {
     network: text('network', parseNetwork, networkRule(values.valueOf('network'))),
@@ -123,9 +135,10 @@ export function loadConfig(
     host,
     socket,
     tls: served && new ServerTls(served),
+    autoTls,
     oidc,
     ...callerSettings(values, { host, socket, tls: served }),
-    data: text('data', parsePath, 'must be a folder') ?? defaultFolder(program),
+    data,
     memory: place === 'memory',
     requireExisting: flag('require-existing'),
     lockWaitMs: 0,
@@ -138,7 +151,8 @@ export function loadConfig(
       hostname(),
       ...(oidc?.browser ? [new URL(oidc.browser.publicUrl).hostname] : []),
       ...(isLoopback(host) ? [] : KUBERNETES_NAMES),
-      ...(text('allow-host', parseHosts, 'must be host names, separated by commas, or none') ?? []),
+      ...allowed,
+      ...(autoTls ? [...autoTls.names, ...autoTls.machineNames] : []),
     ],
     webhookAllow: text('webhook-allow', parseTargets, TARGETS_RULE) ?? [],
     secrets: text('secrets', parsePath, 'must be a folder'),
@@ -163,14 +177,21 @@ export function loadConfig(
     postgresFrom: platform === undefined ? undefined : 'DATABASE_URL',
     member,
     nodeId: text('node-id', parseNodeId, 'must be 1 to 64 letters, digits, -, _ and .') ?? hostname(),
-    advertiseUrl:
-      text('advertise-url', parseUrl, 'must be a URL such as http://10.0.0.1:8080') ??
-      (cluster && apiUrlOf(cluster, served ? 'https' : 'http')),
+    advertiseUrl,
     ...monitoringSettings(values, env, served),
     notifySocket: env.NOTIFY_SOCKET,
     journalStream: env.JOURNAL_STREAM,
     withoutEffect: withoutEffect(env, SETTINGS),
   };
+}
+
+/** @param implied the names and addresses in other settings */
+function autoTlsSettings(values: SettingValues, data: string, implied: readonly string[]): Config['autoTls'] {
+  const dir = values.text('tls-dir', parsePath, 'must be a folder');
+  const added = values.text('tls-name', parseTlsNames, TLS_NAMES_RULE) ?? [];
+  if (!values.flag('tls-auto')) return undefined;
+  const names = [...added, ...implied.filter((name) => isCertifiable(name) && name !== '127.0.0.1')];
+  return { dir: dir ?? join(data, CA_FOLDER), names, machineNames: machineNames() };
 }
 
 /** Names of a Service in Kubernetes. Only clients of the cluster's DNS resolve them, so that no web page can rebind one. */

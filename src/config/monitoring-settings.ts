@@ -1,5 +1,5 @@
 import { isRustDebug } from './environment.ts';
-import { type CertificateFiles, ServerTls } from './server-tls.ts';
+import { type CertificateFiles, type ServedTls, ServerTls } from './server-tls.ts';
 import { isLoopback, parseHost, parseUrl, wholeNumber } from './setting-parsers.ts';
 import type { SettingValues } from './setting-values.ts';
 
@@ -14,7 +14,7 @@ export interface MetricsPort {
   /** Whether only programs on this machine can connect: they need no token. */
   readonly isLocal: boolean;
   /** Of its own, because each server takes a new certificate over by itself. */
-  readonly tls: ServerTls | undefined;
+  readonly tls: ServedTls | undefined;
 }
 
 export interface MonitoringSettings {

@@ -4,13 +4,22 @@ import { checkAuthorities, checkedPair, refused, type Tls } from './tls.ts';
 
 /** Paths of PEM files. */
 export interface CertificateFiles {
-  readonly cert: string;
-  readonly key: string;
+  /** The certificate and the key are undefined with `--tls-auto`. */
+  readonly cert: string | undefined;
+  readonly key: string | undefined;
   /** The authorities of the clients; undefined: clients need no certificate. */
   readonly clientCa: string | undefined;
 }
 
+/** The certificate of a port, which may change while the service runs. */
+export interface ServedTls {
+  readonly current: Tls;
+  /** Returns the new value once after each change. */
+  changed(): Promise<Tls | undefined>;
+}
+
 const SETTINGS = { cert: 'tls-cert', key: 'tls-key', ca: 'tls-client-ca' } as const;
+const ON_SOCKET = 'has no effect on a Unix socket: omit either this flag or --socket';
 
 /**
  * The files that the settings name; undefined: no TLS.
@@ -20,19 +29,27 @@ const SETTINGS = { cert: 'tls-cert', key: 'tls-key', ca: 'tls-client-ca' } as co
  */
 export function certificateFiles(
   pathOf: (setting: string) => string | undefined,
-  socket: string | undefined,
+  { socket, isAuto }: { readonly socket: string | undefined; readonly isAuto: boolean },
 ): CertificateFiles | undefined {
   const [cert, key, clientCa] = [pathOf(SETTINGS.cert), pathOf(SETTINGS.key), pathOf(SETTINGS.ca)];
+  if (isAuto) {
+    if ((cert ?? key) !== undefined)
+      throw refused(
+        'tls-auto',
+        'cannot be combined with --tls-cert and --tls-key: omit it to use your own certificate',
+      );
+    if (socket !== undefined) throw refused('tls-auto', ON_SOCKET);
+    return { cert, key, clientCa };
+  }
   if ((cert ?? key ?? clientCa) === undefined) return undefined;
   if (cert === undefined) throw refused(SETTINGS.cert, 'is missing: TLS needs --tls-cert and --tls-key');
   if (key === undefined) throw refused(SETTINGS.key, 'is missing: TLS needs --tls-cert and --tls-key');
-  if (socket !== undefined)
-    throw refused(SETTINGS.cert, 'has no effect on a Unix socket: omit either this flag or --socket');
+  if (socket !== undefined) throw refused(SETTINGS.cert, ON_SOCKET);
   return { cert, key, clientCa };
 }
 
 /** The certificate of the server. Its files may be replaced at any time, also one after the other. */
-export class ServerTls {
+export class ServerTls implements ServedTls {
   readonly #paths: readonly (readonly [keyof Tls, string])[];
   /** What the files contained when they were last looked at, and when they were last checked. */
   #seen: Tls;
@@ -41,7 +58,8 @@ export class ServerTls {
 
   /** @throws PoolError `usage` */
   constructor({ cert, key, clientCa }: CertificateFiles) {
-    this.#paths = [['cert', cert], ['key', key], ...(clientCa === undefined ? [] : [['ca', clientCa] as const])];
+    const paths = Object.entries({ cert, key, ca: clientCa });
+    this.#paths = paths.filter((entry): entry is [keyof Tls, string] => entry[1] !== undefined);
     this.#current = checked(Object.fromEntries(this.#paths.map(([name, path]) => [name, contentOf(name, path)])));
     this.#seen = this.#checked = this.#current;
   }
@@ -82,8 +100,8 @@ function contentOf(name: keyof Tls, path: string): Buffer {
 function checked(files: Tls): Tls {
   const { cert, key, ca } = files;
   const missing = (Object.keys(files) as (keyof Tls)[]).find((name) => !files[name]);
-  if (missing || !cert || !key) throw refused(SETTINGS[missing ?? 'cert'], 'must be a readable file in PEM format');
-  checkedPair({ cert, key }, SETTINGS.cert, SETTINGS.key);
+  if (missing) throw refused(SETTINGS[missing], 'must be a readable file in PEM format');
+  if (cert && key) checkedPair({ cert, key }, SETTINGS.cert, SETTINGS.key);
   if (ca) checkAuthorities(ca, SETTINGS.ca);
   return files;
 }

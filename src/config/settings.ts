@@ -50,6 +50,13 @@ export const SETTINGS: readonly Setting[] = [
     help: 'Address to listen on',
   },
   { name: 'socket', kind: 'text', help: 'Unix socket to listen on, instead of host and port' },
+  {
+    name: 'tls-auto',
+    kind: 'switch',
+    help: "Accept only HTTPS, with a self-renewing certificate from the service's own CA",
+  },
+  { name: 'tls-name', kind: 'list', help: "With --tls-auto: names and addresses to cover besides the machine's own" },
+  { name: 'tls-dir', kind: 'text', help: 'With --tls-auto: folder of the CA (default: tls in the data folder)' },
   { name: 'tls-cert', kind: 'text', help: 'PEM file with the server certificate; the service then accepts only HTTPS' },
   { name: 'tls-key', kind: 'text', help: 'PEM file with the private key for --tls-cert' },
   {

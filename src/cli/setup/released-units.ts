@@ -5,6 +5,7 @@ const CHECKSUMS: readonly string[] = [
   '23f726568587b4521c66b8001c3e88838cd1042e93ba5bb18557e87072c987e3',
   '119a3ee90c7e245423dd50119be797ce21fc091d61662789c44e10b263836e25',
   '4fd9aa5f4fd4859c3531e6656d2ab6f1b74dd3a76e736b930cd5ad74a577e3f5',
+  '3b209a59b383a5c86a515cecce2ef2651d4a2b7d36f8d52b78ea71fb30dc43bc',
 ];
 
 /** Whether a unit is exactly what an earlier `ippool install --systemd` has printed, so that replacing it loses nothing. */

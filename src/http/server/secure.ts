@@ -48,7 +48,7 @@ export function secureServer(options: ServerOptions, { certificate, log, checkMs
       const secure = { ...next, minVersion: 'TLSv1.2' } as const;
       createSecureContext(secure); // throws before the server has taken anything over
       server.setSecureContext(secure);
-      log.info({}, 'reloaded the certificate files: new connections use them');
+      log.info({}, 'reloaded the certificate: new connections use it');
     } catch (error) {
       log.error(
         { err: error },

@@ -18,6 +18,7 @@ const OTHER_FLAGS: readonly Flag[] = [
 const COMPLETED: Readonly<Record<string, Completed>> = {
   data: 'folder',
   socket: 'file',
+  'tls-dir': 'folder',
   'tls-cert': 'file',
   'tls-key': 'file',
   'tls-client-ca': 'file',
