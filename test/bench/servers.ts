@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
-export type Kind = 'raw' | 'ippool' | 'koa' | 'lines';
+export type Kind = 'raw' | 'ippool' | 'koa' | 'koa-stack' | 'lines';
 
 export interface BenchServer {
   readonly pid: number;
@@ -49,6 +49,7 @@ const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.u
 const SCRIPTS: Readonly<Record<Kind, string>> = {
   raw: path('http/raw.mjs'),
   koa: path('restart/koa.mjs'),
+  'koa-stack': path('footprint/koa-stack.mjs'),
   lines: path('restart/lines.mjs'),
   ippool: path('../../dist/main.js'),
 };
@@ -98,6 +99,7 @@ export class Servers {
       lines: [data],
       raw: [],
       koa: [],
+      'koa-stack': [],
     }[kind];
     const began = performance.now();
     const watch = probe === undefined ? [] : ['--import', probe];
