@@ -1,11 +1,13 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import type { Context, Middleware } from 'koa';
+import type { Context } from 'koa';
+import bodyParser from 'koa-bodyparser';
 import { BODY_LIMIT } from '../../api/limits.ts';
 import type { Checked } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
 import { type Body, bodyError, tooLarge, validOf, valueOf } from './json.ts';
 import type { IsEssential } from './large-json.ts';
 import { hasPlainBody, parsedBody, readPlainBody } from './plain-body.ts';
+import { hasSmallBody, smallBodyReader } from './small-body.ts';
 
 const JSON_TYPE = /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i;
 
@@ -14,22 +16,25 @@ export type BodyReader = <T>(ctx: Context, check: (value: unknown) => Checked<T>
 
 /**
  * Makes a reader of JSON bodies of at most `limit` bytes. The Content-Type may be missing, because some clients send none.
+ * koa-bodyparser parses ordinary bodies. Those that may be large are parsed in slices, so that they do not delay other requests.
  *
  * @param isEssential see {@link IsEssential}
  */
 export function bodyReader(limit = BODY_LIMIT, isEssential?: IsEssential): BodyReader {
-  const readBytes = bytesReader(limit);
-  const decoded = async (ctx: Context): Promise<Body> => {
+  const [readSmall, readBytes] = [smallBodyReader(), bytesReader(limit)];
+  const read = (ctx: Context): Promise<Body> => {
+    if (hasSmallBody(ctx.req.headers)) return readSmall(ctx);
+    if (hasPlainBody(ctx.req.headers, limit)) return readPlainBody(ctx.req, limit, isEssential);
+    return readBytes(ctx).then((bytes) => parsedBody(bytes, isEssential));
+  };
+  return async (ctx, check) => {
+    refuseHeaders(ctx.req.headers, limit);
+    let body: Body;
     try {
-      return await parsedBody(await readBytes(ctx), isEssential);
+      body = await read(ctx);
     } catch (error) {
       throw error instanceof PoolError ? error : bodyError(error as Error, limit);
     }
-  };
-  return async (ctx, check) => {
-    const isPlain = hasPlainBody(ctx.req.headers, limit);
-    if (!isPlain) refuseHeaders(ctx.req.headers, limit);
-    const body = await (isPlain ? readPlainBody(ctx.req, limit, isEssential) : decoded(ctx));
     return validOf(await check(valueOf(body)));
   };
 }
@@ -58,23 +63,16 @@ export function hasBody({ req: { headers } }: Context): boolean {
 
 /** Makes a reader that decompresses a body. */
 function bytesReader(limit: number): (ctx: Context) => Promise<Buffer> {
-  let parser: Middleware | undefined;
+  // Latin-1 has a character for each byte, so the bytes can be restored and validated.
+  const options = { enableTypes: ['text'], textLimit: `${limit}b`, encoding: 'latin1' };
+  const parser = bodyParser(options);
   return async (ctx) => {
     canonicalizeEncoding(ctx.req.headers);
     ctx.req.headers['content-type'] = 'text/plain';
-    parser ??= await parserOf(limit);
     await parser(ctx, nothing);
     const { body } = ctx.request as { body?: unknown };
     return Buffer.from(typeof body === 'string' ? body : '', 'latin1');
   };
-}
-
-/** Loads the parser when it is needed, because it includes the tables of all character sets. */
-async function parserOf(limit: number): Promise<Middleware> {
-  const { default: bodyParser } = await import('koa-bodyparser');
-  // Latin-1 has a character for each byte, so the bytes can be restored and validated.
-  const options = { enableTypes: ['text'], textLimit: `${limit}b`, encoding: 'latin1' };
-  return bodyParser(options);
 }
 
 /** Names of encodings are the same in either case, and x-gzip is gzip (RFC 9110, section 8.4.1). The parser knows neither. */

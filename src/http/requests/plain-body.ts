@@ -7,7 +7,7 @@ import { type IsEssential, parseStepwise } from './large-json.ts';
 
 const BYTE_ORDER_MARK = 0xfeff;
 /** Bytes that are parsed at once: too few to take long, however they nest. */
-const SMALL = 4096;
+export const SMALL = 4096;
 const OBJECT_OR_LIST = /^[ \t\n\r]*[[{]/;
 
 const JSON_TYPES: ReadonlySet<string | undefined> = new Set([
@@ -27,8 +27,8 @@ export function hasPlainBody(headers: IncomingHttpHeaders, limit: number): boole
 }
 
 /**
- * Reads a body for which {@link hasPlainBody} is true, with the same result as koa-bodyparser, which costs more because it
- * supports every encoding and character set.
+ * Reads a body for which {@link hasPlainBody} is true, with the same result as koa-bodyparser. It serves the hot path, which has
+ * no Koa context, and large bodies, which are parsed in slices.
  *
  * @throws PoolError `invalid_json`, or `invalid_request` if the client disconnected
  */
@@ -98,10 +98,12 @@ async function parsedInSlices(bytes: Buffer, isEssential?: IsEssential): Promise
   return new TimeSlicer().run(parseStepwise(hasMark ? bytes.subarray(3) : bytes, isEssential));
 }
 
-function requireUtf8(bytes: Buffer): void {
+/** @throws PoolError `invalid_json` */
+export function requireUtf8(bytes: Buffer): void {
   if (!isUtf8(bytes)) throw new PoolError('invalid_json', 'The body is not valid UTF-8', { field: 'body' });
 }
 
-function aborted(): Error {
+/** The error that koa-bodyparser throws when a client disconnects. */
+export function aborted(): Error {
   return Object.assign(new Error('request aborted'), { type: 'request.aborted' });
 }

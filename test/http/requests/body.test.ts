@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { PassThrough, Readable } from 'node:stream';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import type { Context } from 'koa';
+import { bodyReader } from '../../../src/http/requests/body.ts';
 import { listen } from '../../../src/http/server/server.ts';
 import { createTestApp } from '../../support/app.ts';
 import { sendRaw } from '../../support/raw.ts';
@@ -19,6 +22,14 @@ const TEXTS = [
   '{"\\u005f_proto__":{}}',
   '{"vm_id":"a"',
   '\n\t {"vm_id":"a"}\r\n',
+  '\ufeff',
+  '\ufeff\ufeff{}',
+  '{"vm_id":"\ufffd"}',
+];
+const INVALID_UTF8 = ['{"vm_id":"\xe9"}', '{"vm_id":"a"}\xc3', '\xff\xfe{\0}\0', '{"__proto__":"\xe9"}'];
+const EXAMPLES = [
+  ...TEXTS.map((text) => Buffer.from(text)),
+  ...INVALID_UTF8.map((text) => Buffer.from(text, 'latin1')),
 ];
 const body = fc.oneof(
   fc.constantFrom(...TEXTS).map((text) => Buffer.from(text)),
@@ -26,8 +37,26 @@ const body = fc.oneof(
   fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes)),
 );
 
+function contextOf(stream: Readable, length: number): Context {
+  return { req: Object.assign(stream, { headers: { 'content-length': String(length) } }), request: {} } as Context;
+}
+
+const read = (ctx: Context) => bodyReader()(ctx, (value) => ({ value }));
+
 describe('http.bodyReader', () => {
-  it('has the same result for a plain body and for a chunked one, which koa-bodyparser reads', async (t) => {
+  it('lets koa-bodyparser parse an ordinary body, even if it arrives byte by byte', async () => {
+    const bytes = [...Buffer.from('\ufeff{"description":"é\ufffd"}')].map((byte) => Buffer.of(byte));
+    const ctx = contextOf(Readable.from(bytes), bytes.length);
+    const value = await read(ctx);
+    assert.deepEqual(value, { description: 'é\ufffd' });
+    assert.equal(ctx.request.body, value);
+  });
+
+  it('does not blame the JSON if the client has disconnected', async () => {
+    await assert.rejects(read(contextOf(new PassThrough().destroy(), 2)), { code: 'invalid_request' });
+  });
+
+  it('has the same result for a plain body, which koa-bodyparser parses, and for a chunked one', async (t) => {
     const { handler } = await createTestApp({ isHot: false });
     const server = await listen(handler, '127.0.0.1', 0);
     t.after(() => server.close());
@@ -45,7 +74,7 @@ describe('http.bodyReader', () => {
         assert.notEqual(plain, '');
         assert.equal(plain, await send('Transfer-Encoding: chunked', ...chunk, '0\r\n\r\n'));
       }),
-      { numRuns: sized(20, 100), examples: TEXTS.map((text) => [Buffer.from(text)]) },
+      { numRuns: sized(20, 100), examples: EXAMPLES.map((bytes) => [bytes]) },
     );
   });
 });
