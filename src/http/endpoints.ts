@@ -1,5 +1,4 @@
 import { Readable } from 'node:stream';
-import Router from '@koa/router';
 import type { Context } from 'koa';
 import { type EndpointId, type InputOf, listEndpoints, type OperationId } from '../api/endpoints.ts';
 import { essentialNames } from '../api/essential-names.ts';
@@ -17,6 +16,7 @@ import type { AddNames, RequestedNames } from './dotmac-names.ts';
 import { handlingOf, type IgnoredNames } from './ignored-names.ts';
 import { pathParser, queryParser } from './requests/parameters.ts';
 import { awaitRevision, type Revisions } from './revision.ts';
+import { RouteGroups } from './route-groups.ts';
 import { WAITS } from './wait.ts';
 import { addWarnings } from './warning.ts';
 
@@ -33,13 +33,13 @@ interface RouterOptions extends AccessRules {
   readonly addNames?: (operation: OperationId, input: RequestedNames, ctx: Context) => AddNames | undefined;
 }
 
-/** Makes the router of a table. Paths are case-sensitive, because `Stats` is a valid id of a VM. */
+/** Makes the router of a table. */
 export function routerOf<Table extends Operations>(
   table: Table,
   handlers: Handlers<Table>,
   { ignoredNames, revisions, published, addNames, ...rules }: RouterOptions,
-): Router {
-  const router = new Router({ sensitive: true });
+): RouteGroups {
+  const router = new RouteGroups();
   for (const { id, method, path, operation } of listEndpoints(table)) {
     const operationId = id as OperationId;
     const handle = (handlers as unknown as Readonly<Record<string, Handler<object>>>)[id];
@@ -49,7 +49,7 @@ export function routerOf<Table extends Operations>(
     // Made at the first request: making them for all operations would slow down every start.
     let parsers: Parsers | undefined;
     const hasIfMatch = parameters.includes(IF_MATCH) || operation.isFrozen === true || method === 'get';
-    router.register(path.replaceAll(/\{(\w+)\}/g, ':$1'), [method], async (ctx, next) => {
+    router.add(method, path, async (ctx, next) => {
       ctx.state.operation = operationId;
       const texts = ctx.params as Readonly<Record<string, string>>;
       if (reserved.length > 0 && Object.values(texts).some((text) => reserved.includes(text))) {

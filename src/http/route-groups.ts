@@ -1,0 +1,34 @@
+import Router, { type RouterContext, type RouterMiddleware } from '@koa/router';
+import type { Middleware } from 'koa';
+
+/**
+ * Routes requests with many small routers, because @koa/router compares a request with each of its routes in turn. Paths are
+ * case-sensitive, because `Stats` is a valid ID of a VM.
+ */
+export class RouteGroups {
+  readonly #routers = new Map<string, Router>();
+
+  /** @param path such as `/api/v1/vms/{vm_id}` */
+  add(method: string, path: string, handle: RouterMiddleware): void {
+    const group = groupOf(path);
+    if (group.includes('{')) throw new Error(`The third segment of ${path} must not be a parameter`);
+    const router = this.#routers.get(group) ?? new Router({ sensitive: true });
+    router.register(path.replaceAll(/\{(\w+)\}/g, ':$1'), [method], handle);
+    this.#routers.set(group, router);
+  }
+
+  /** The middleware for the routes that have been added so far. */
+  routes(): Middleware {
+    const groups = new Map([...this.#routers].map(([group, router]) => [group, router.routes()]));
+    return (ctx, next): unknown => {
+      const dispatch = groups.get(groupOf(ctx.path));
+      return dispatch ? dispatch(ctx as RouterContext, next) : next();
+    };
+  }
+}
+
+/** The resource that follows `/api/v1`, and the depth of a path. As in the router, a trailing slash does not count. */
+function groupOf(path: string): string {
+  const segments = path.split('/');
+  return `${segments[3] ?? ''}/${segments.length - (path.endsWith('/') ? 1 : 0)}`;
+}

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import Router, { type RouterMiddleware } from '@koa/router';
+import { CLUSTER_ENDPOINTS, listEndpoints, NODE_ENDPOINTS } from '../../src/api/endpoints.ts';
+import { RouteGroups } from '../../src/http/route-groups.ts';
+
+const ENDPOINTS = listEndpoints({ ...NODE_ENDPOINTS, ...CLUSTER_ENDPOINTS });
+
+function routers() {
+  const [groups, single] = [new RouteGroups(), new Router({ sensitive: true })];
+  for (const { id, method, path } of ENDPOINTS) {
+    const note: RouterMiddleware = (ctx, next) => {
+      (ctx.state.calls as unknown[]).push([id, ctx.params]);
+      return next();
+    };
+    groups.add(method, path, note);
+    single.register(path.replaceAll(/\{(\w+)\}/g, ':$1'), [method], note);
+  }
+  return { grouped: groups.routes(), single: single.routes() };
+}
+
+async function route(middleware: (ctx: never, next: () => Promise<void>) => unknown, method: string, path: string) {
+  const ctx = { method, path, request: {}, state: { calls: [] }, matched: [] as Router['stack'], router: new Router() };
+  await middleware(ctx as never, () => Promise.resolve());
+  const found = { calls: ctx.state.calls, methods: ctx.matched.flatMap(({ methods }) => methods) };
+  return { found, compared: ctx.router.stack.length };
+}
+
+describe('http.RouteGroups', () => {
+  it('finds the same routes as a single router, in the same order', async () => {
+    const { grouped, single } = routers();
+    for (const { method, path } of ENDPOINTS) {
+      const filled = ['10.0.0.0%2F24', 'release', '', 'a/b'].map((value) => path.replaceAll(/\{\w+\}/g, value));
+      for (const sent of new Set(filled.flatMap((one) => [one, `${one}/`, `${one}//`, `/${one}`]))) {
+        assert.deepEqual((await route(grouped, method, sent)).found, (await route(single, method, sent)).found, sent);
+      }
+    }
+  });
+
+  it("compares an allocation and a VM's start with only a few routes", async () => {
+    const { grouped } = routers();
+    for (const [method, path] of [
+      ['POST', '/api/v1/allocations'],
+      ['PUT', '/api/v1/hosts/hv1/vms/web'],
+    ] as const) {
+      const { found, compared } = await route(grouped, method, path);
+      assert.equal(found.calls.length, 1);
+      assert.ok(compared <= 10, `${path}: ${compared}`);
+    }
+  });
+
+  it('refuses a route that no request would reach', () => {
+    assert.throws(() => new RouteGroups().add('get', '/api/v1/{kind}', () => undefined), /must not be a parameter/);
+  });
+});
