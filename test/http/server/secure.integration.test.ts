@@ -138,7 +138,7 @@ describe('http.secure: new certificate files', () => {
     const { socket } = await get(`${url}/livez`, options);
     const before = await certificateOf(port);
     for (const name of Object.values(FILES)) put(name, others[name]);
-    await until(/new connections use them/);
+    await until(/new connections use it/);
     assert.notEqual(await certificateOf(port), before);
     const again = await get(`${url}/livez`, options);
     assert.equal(again.status, 200);
@@ -152,7 +152,7 @@ describe('http.secure: new certificate files', () => {
     await until(/keeping the previous one: --tls-key does not match --tls-cert/);
     assert.equal(await certificateOf(port), before);
     put('key', others.key);
-    await until(/new connections use them/);
+    await until(/new connections use it/);
     assert.notEqual(await certificateOf(port), before);
   });
 
@@ -198,7 +198,7 @@ describe('http.secure: client certificates', () => {
     const { text, session } = await exchange(port, read(ours));
     assert.match(text, /^HTTP\/1.1 200 /);
     put('clientCa', others.ca);
-    await until(/new connections use them/);
+    await until(/new connections use it/);
     for (const options of [read(ours), { ...read(ours), ...(session && { session }) }]) {
       assert.match((await exchange(port, options)).text, /^HTTP\/1.1 403 /);
     }
