@@ -1,4 +1,4 @@
-# Builds the files of a release, and keeps them as artifacts of the run. CONTRIBUTING.md says how to publish them.
+# Tests a release, builds its files, and keeps them as artifacts of the run. CONTRIBUTING.md says how to publish them.
 name: Release
 
 on:
@@ -9,14 +9,18 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
   package:
+    needs: test
     runs-on: ubuntu-24.04
     # The package includes this Node.js, which is the same binary as in the base image of the Dockerfile.
     container: node:24-bookworm
     timeout-minutes: 30
     steps:
       - &checkout
-        uses: actions/checkout@v4
+        uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Let Git use a checkout that belongs to another user
@@ -33,7 +37,7 @@ jobs:
         run: apt-get update && apt-get install --yes ./build/ippool_*.deb && ippool --version
       - run: sha256sum ippool_* > SHA256SUMS
         working-directory: build
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: build/
@@ -51,7 +55,7 @@ jobs:
           docker build --tag "ippool:$version" .
           docker run --rm "ippool:$version" --version
           docker save --output "ippool_${version}_image.tar" "ippool:$version"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: image
           path: ippool_*_image.tar

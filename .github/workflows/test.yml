@@ -3,11 +3,12 @@ name: Test
 on:
   push:
     branches: [main]
-    tags: ['v*']
   pull_request:
   schedule:
     - cron: '17 2 * * 0'
   workflow_dispatch:
+  # release.yml calls this workflow for a tag. The event is then still `push`.
+  workflow_call:
 
 permissions:
   contents: read
@@ -16,6 +17,9 @@ concurrency:
   group: ${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
+env:
+  IPPOOL_DEBIAN_ARCHIVE: ${{ vars.IPPOOL_DEBIAN_ARCHIVE }}
+
 jobs:
   # The parts of .ci/run, side by side.
   quick:
@@ -23,16 +27,21 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [checks, tiers 1/4, tiers 2/4, tiers 3/4, tiers 4/4]
+        part: [tiers 1/4, tiers 2/4, tiers 3/4, tiers 4/4]
+        # The long tiers run on the Node.js that we ship, and the checks on the oldest that we support.
+        node: [24]
+        include:
+          - part: checks
+            node: 20
     runs-on: ubuntu-24.04
     # scripts/test-setup.sh supports Debian 12. The tests create namespaces and mounts, and need a first process that reaps orphans.
-    container: &debian
-      image: node:20-bookworm
+    container:
+      image: node:${{ matrix.node }}-bookworm
       options: --privileged --init
     timeout-minutes: 95
     steps:
       - &checkout
-        uses: actions/checkout@v4
+        uses: actions/checkout@v7
         with:
           # The compatibility tests build an earlier release from the history.
           fetch-depth: 0
@@ -41,7 +50,7 @@ jobs:
         name: Let Git use a checkout that belongs to another user
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - &micromamba
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
@@ -55,7 +64,9 @@ jobs:
       matrix:
         shard: [1/6, 2/6, 3/6, 4/6, 5/6, 6/6]
     runs-on: ubuntu-24.04
-    container: *debian
+    container:
+      image: node:24-bookworm
+      options: --privileged --init
     timeout-minutes: 360
     steps:
       - *checkout
@@ -63,7 +74,8 @@ jobs:
       - *micromamba
       - run: npm ci --no-audit --no-fund
       - run: npm run test:setup
-      # A test uses up to 10,000 consecutive seeds.
-      - run: |
+      # A test uses up to 10,000 consecutive seeds. If a program could not be installed, the other tests still run.
+      - if: ${{ !cancelled() }}
+        run: |
           export IPPOOL_SEED=$((GITHUB_RUN_NUMBER * 10000))
           npm run test:faults -- --tier default --tier integration --shard ${{ matrix.shard }} --times

@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { parse } from 'yaml';
+
+interface Job {
+  readonly uses?: string;
+  readonly needs?: string;
+  readonly steps?: readonly { uses?: string }[];
+  readonly container?: string | { image: string };
+  readonly strategy?: { matrix: { node?: number[] } };
+}
+
+const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+const jobsOf = (name: string) => (parse(read(`.github/workflows/${name}.yml`)) as { jobs: Record<string, Job> }).jobs;
+const imageOf = (job?: Job) => (typeof job?.container === 'object' ? job.container.image : job?.container);
+
+// CI checks their syntax with actionlint.
+describe('the workflows', () => {
+  const [test, release] = [jobsOf('test'), jobsOf('release')];
+
+  it('build no file of a release before the tests have passed', () => {
+    const followsTests = (job?: Job): boolean =>
+      job?.needs === undefined ? job?.uses === './.github/workflows/test.yml' : followsTests(release[job.needs]);
+    for (const [name, job] of Object.entries(release)) assert.ok(followsTests(job), name);
+  });
+
+  it('run the long tiers on the Node.js that we ship', () => {
+    const shipped = Number(/BASE=\S*node:(\d+)/.exec(read('Dockerfile'))?.[1]);
+    assert.deepEqual(test.quick?.strategy?.matrix.node, [shipped]);
+    for (const job of [test.full, release.package]) assert.equal(imageOf(job), `node:${shipped}-bookworm`);
+  });
+
+  it('use no action that needs Node.js 20', () => {
+    // Versions whose action.yml says `using: node24`.
+    const checked: Record<string, number> = {
+      'actions/checkout': 7,
+      'actions/upload-artifact': 7,
+      'mamba-org/setup-micromamba': 3,
+    };
+    const steps = [...Object.values(test), ...Object.values(release)].flatMap((job) => job.steps ?? []);
+    for (const action of steps.flatMap(({ uses }) => uses ?? [])) {
+      const [name = '', version] = action.split('@v');
+      assert.ok(Number(version) >= (checked[name] ?? Infinity), action);
+    }
+  });
+});
