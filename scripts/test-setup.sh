@@ -2,7 +2,8 @@
 # Installs the programs that the integration tests, the fault tests, and the benchmarks need, on Debian 12.
 #
 # Command-line tools and libraries are installed with apt. Servers are only unpacked into a cache folder, so that no service
-# starts. Whatever is already there is skipped. --cache prints the folder.
+# starts. Whatever is already there is skipped. A program that cannot be installed does not stop the others: the failures are listed at
+# the end. --cache prints the folder.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export DEBIAN_FRONTEND=noninteractive
@@ -76,7 +77,6 @@ install_all() {
     cached real-host-tools unpack mmdebstrap systemd-container libsystemd-shared syslinux syslinux-common mtools
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
-  # These come last, because they fail in a shallow checkout.
   cached release-8ca1b2e1 build_release 8ca1b2e1
   cached release-568267cc build_release 568267cc
   cached npm-568267cc install_release release-568267cc
@@ -102,8 +102,8 @@ as_root() {
 }
 
 update_package_lists() {
-  [ -n "${updated:-}" ] || as_root apt-get update -qq
-  updated=true
+  [ -e "$cache/.updated" ] || as_root apt-get update -qq
+  touch "$cache/.updated"
 }
 
 install_packages() {
@@ -118,14 +118,22 @@ install_packages() {
 }
 
 # cached NAME FUNCTION ARGUMENT...
-# Calls FUNCTION with the folder to fill and the arguments, unless the same call has completed before.
+# Calls FUNCTION with the folder to fill and the arguments, unless the same call has completed before. Adds NAME to `failures` if
+# it fails.
 cached() {
   local folder=$cache/$1 recipe="${*:2}"
   [ "$(cat "$folder/.complete" 2>/dev/null)" != "$recipe" ] || return 0
   echo "Installing $1 in $folder"
   rm -rf "$folder"
-  "$2" "$folder" "${@:3}"
-  echo "$recipe" >"$folder/.complete"
+  # In a condition or before ||, Bash would ignore `set -e` in the function too.
+  set +e
+  (
+    set -e
+    "$2" "$folder" "${@:3}"
+    echo "$recipe" >"$folder/.complete"
+  )
+  set -e
+  [ -e "$folder/.complete" ] || failures+=("$1")
 }
 
 # Unpacks Debian packages, without their dependencies.
@@ -136,12 +144,17 @@ unpack() {
   extract "$1"
 }
 
-# Unpacks a package of another Debian release, by its path in the pool and its SHA-256 checksum.
+# Unpacks a package of another Debian release, by its path in the pool and its SHA-256 checksum. When support for a release ends,
+# its packages move from the mirrors to Debian's archive.
 unpack_from_pool() {
   update_package_lists
   mkdir -p "$1/debs"
-  /usr/lib/apt/apt-helper -qq -o Acquire::Retries=3 download-file "$(debian_mirror)pool/main/$2" "$1/debs/package.deb" "SHA256:$3"
-  extract "$1"
+  for mirror in "$(debian_mirror)" ${IPPOOL_DEBIAN_ARCHIVE:+"$IPPOOL_DEBIAN_ARCHIVE"}; do
+    /usr/lib/apt/apt-helper -qq -o Acquire::Retries=3 download-file "${mirror%/}/pool/main/$2" "$1/debs/package.deb" "SHA256:$3" || continue
+    extract "$1"
+    return
+  done
+  fail "${2##*/} could not be downloaded. If it has left the mirror, set IPPOOL_DEBIAN_ARCHIVE to the URL of Debian's archive (the folder that contains pool/)."
 }
 
 # Unpacks packages of a later Debian release. Their versions still change, so a path in the pool would not last.
@@ -232,17 +245,25 @@ install_release() {
   (cd "$1" && npm install --global --prefix . --no-audit --no-fund "./$(npm pack --silent --ignore-scripts "$cache/$2")" && rm ./*.tgz)
 }
 
-case "$*" in
-  '') ;;
-  --cache) echo "$cache" && exit ;;
-  *) fail "unknown arguments \"$*\". Usage: scripts/test-setup.sh [--cache]" 2 ;;
-esac
-has apt-get dpkg || fail 'apt was not found. This script supports Debian 12; on another system, install the programs that it lists.'
+main() {
+  case "$*" in
+    '') ;;
+    --cache) echo "$cache" && exit ;;
+    *) fail "unknown arguments \"$*\". Usage: scripts/test-setup.sh [--cache]" 2 ;;
+  esac
+  has apt-get dpkg || fail 'apt was not found. This script supports Debian 12; on another system, install the programs that it lists.'
 
-# All checkouts share the cache, so only one may fill it at a time.
-mkdir -p "$cache"
-exec 9>"$cache/.lock"
-flock 9
+  # All checkouts share the cache, so only one may fill it at a time.
+  mkdir -p "$cache"
+  exec 9>"$cache/.lock"
+  flock 9
 
-install_all
-echo "The programs for the tests are installed. Their cache is $cache."
+  rm -f "$cache/.updated"
+  failures=()
+  install_all
+  [ "${#failures[@]}" -eq 0 ] ||
+    fail "could not install: ${failures[*]}. Everything else is installed. Correct the errors above, and run this script again."
+  echo "The programs for the tests are installed. Their cache is $cache."
+}
+
+if [ "${BASH_SOURCE[0]}" = "$0" ]; then main "$@"; fi
