@@ -212,6 +212,13 @@ describe('the disk', () => {
 });
 
 describe('the machine', () => {
+  it('mentions the end of life of Node.js 20 without failing', () => {
+    const [old] = checkVersions('20.19', 'v20.20.2', '6.1.0');
+    assert.equal(old?.level, 'ok');
+    assert.match(old.what, /^v20\.20\.2 .*end of life/);
+    assert.equal(checkVersions('20.19', 'v22.0.0', '6.1.0')[0]?.what, 'v22.0.0');
+  });
+
   it('needs a Node.js and a kernel that are recent enough, and a clock that is set', () => {
     assert.deepEqual(levels(checkVersions('20.19', 'v20.19.0', '6.1.0-28-amd64')), ['ok', 'ok']);
     assert.deepEqual(levels(checkVersions('20.19', 'v20.9.0', '4.9.0')), ['problem', 'warning']);

@@ -3,6 +3,8 @@ import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 /** The oldest kernel that Node 20 and later run on. */
 const KERNEL = '4.18';
+/** The oldest major version of Node.js that still gets security fixes. */
+const MAINTAINED_NODE = '22';
 /** No clock that was ever set is before the first release. */
 const FIRST = Date.UTC(2026, 0, 1);
 /** Where time services say that they have synchronized the clock. */
@@ -14,13 +16,19 @@ const TIME_SERVICES: ReadonlySet<string> = new Set(['chronyd', 'ntpd', 'openntpd
 export function checkVersions(oldest: string, node: string, kernel: string): Diagnosis[] {
   const release = kernel.replace(/-.*/, '');
   return [
-    isBefore(node.slice(1), oldest)
-      ? problem('Node.js', `${node} is too old`, `install Node.js ${oldest} or later`)
-      : ok('Node.js', node),
+    checkNode(oldest, node),
     isBefore(release, KERNEL)
       ? warning('Kernel', `${kernel} is too old for current versions of Node.js`, `update it to ${KERNEL} or later`)
       : ok('Kernel', kernel),
   ];
+}
+
+/** A version past its end of life gets no warning, which would make doctor fail on a supported system. */
+function checkNode(oldest: string, node: string): Diagnosis {
+  const version = node.slice(1);
+  if (isBefore(version, oldest)) return problem('Node.js', `${node} is too old`, `install Node.js ${oldest} or later`);
+  if (!isBefore(version, MAINTAINED_NODE)) return ok('Node.js', node);
+  return ok('Node.js', `${node} works, but has reached its end of life; Node.js 24 still gets security fixes`);
 }
 
 /** @param now milliseconds since 1970 */
