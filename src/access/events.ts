@@ -38,6 +38,10 @@ export interface TokenAdded extends Origin, OfToken, CallerQuota {
    * proposes. Absent: none are known.
    */
   readonly people?: readonly string[];
+  /** Makes it a join token. */
+  readonly join?: Join;
+  /** For the token of a host that has joined: the digest of the join secret, to explain why that no longer works. */
+  readonly joined_with?: string;
   /** Only in snapshots: see {@link TokenRotated}. */
   readonly previous?: PreviousDigest;
 }
@@ -48,8 +52,16 @@ export interface TokenRotated extends Origin, OfToken {
   readonly digest: string;
   /** The secret until then, while it is still accepted; absent: it no longer is. */
   readonly previous?: PreviousDigest;
+  /** Present if a machine claims a join token. */
+  readonly join?: Join;
   /** They are added to those of the token. */
   readonly people?: readonly string[];
+}
+
+/** What a join token is for; see {@link ./decide-join.ts}. */
+export interface Join {
+  readonly host: string;
+  readonly claimed?: true;
 }
 
 export interface PreviousDigest {

@@ -1,5 +1,5 @@
 import { SignOuts } from './sign-outs.ts';
-import type { AccessEvent, SignedOut, TenantSet, TokenAdded, TokenEvent, TokenRotated } from './events.ts';
+import type { AccessEvent, Join, SignedOut, TenantSet, TokenAdded, TokenEvent, TokenRotated } from './events.ts';
 import { type CallerQuota, hasQuota, quotaOf } from './quota.ts';
 import type { Role } from './roles.ts';
 import { TenantTable } from './tenant-table.ts';
@@ -20,6 +20,7 @@ export interface Token extends CallerQuota {
   readonly created_by: string;
   /** See {@link TokenAdded}. */
   readonly people?: readonly string[];
+  readonly join?: Join;
 }
 
 interface Entry {
@@ -69,6 +70,12 @@ export class TokenTable {
     const { token, added } = entry;
     if (token.expires_at !== undefined && token.expires_at <= now) return undefined;
     return digest === added.digest || (added.previous?.until ?? 0) > now ? token : undefined;
+  }
+
+  /** Why {@link find} has not found a join secret. */
+  fateOf(digest: string): 'used' | 'expired' | 'unknown' {
+    if (this.#byDigest.get(digest)?.token.join) return 'expired';
+    return [...this.#byId.values()].some(({ added }) => added.joined_with === digest) ? 'used' : 'unknown';
   }
 
   /** The token with a name, if it has a quota of addresses or prefixes. */
@@ -135,7 +142,8 @@ export class TokenTable {
       return;
     }
     const now = rotated(added, event);
-    this.#put(now, event.people && now.people ? { ...entry.token, people: now.people } : entry.token);
+    const token = event.people && now.people ? { ...entry.token, people: now.people } : entry.token;
+    this.#put(now, event.join ? { ...token, join: event.join } : token);
   }
 
   /** The events that lead to this state. */
@@ -154,9 +162,20 @@ export class TokenTable {
 function tokenOf(added: TokenAdded): Token {
   const { token: id, name, role, networks, tenant, own = false, expires_at } = added;
   const limit = networks && new Set(networks);
-  const { at: created_at, actor: created_by, people } = added;
+  const { at: created_at, actor: created_by, people, join } = added;
   const creation = { created_at, created_by, ...(people && { people }) };
-  return { id, name, role, networks: limit, tenant, own, expires_at, ...creation, ...quotaOf(added) };
+  return {
+    id,
+    name,
+    role,
+    networks: limit,
+    tenant,
+    own,
+    expires_at,
+    ...creation,
+    ...quotaOf(added),
+    ...(join && { join }),
+  };
 }
 
 function isOfToken(event: AccessEvent): event is TokenEvent {
@@ -167,7 +186,7 @@ function digestsOf({ digest, previous }: TokenAdded): string[] {
   return previous ? [digest, previous.digest] : [digest];
 }
 
-function rotated({ previous: _, ...added }: TokenAdded, { digest, previous, people }: TokenRotated): TokenAdded {
+function rotated({ previous: _, ...added }: TokenAdded, { digest, previous, people, join }: TokenRotated): TokenAdded {
   const all = people && [...new Set([...(added.people ?? []), ...people])];
-  return { ...added, digest, ...(previous && { previous }), ...(all && { people: all }) };
+  return { ...added, digest, ...(previous && { previous }), ...(all && { people: all }), ...(join && { join }) };
 }

@@ -13,6 +13,7 @@ import { HISTORY_OPERATIONS } from './operations/history.ts';
 import { IP_OPERATIONS } from './operations/ip.ts';
 import { CONTAINER_OPERATIONS } from './operations/containers.ts';
 import { JOB_OPERATIONS } from './operations/jobs.ts';
+import { JOIN_OPERATIONS } from './operations/joining.ts';
 import { NETWORK_OPERATIONS } from './operations/networks.ts';
 import type { Operation, Operations } from './operations/operation.ts';
 import type { Parameter } from './operations/parameter.ts';
@@ -51,6 +52,7 @@ export const NODE_ENDPOINTS = {
   ...VM_OPERATIONS,
   ...WHY_OPERATIONS,
   ...HOST_OPERATIONS,
+  ...JOIN_OPERATIONS,
   ...FENCED_GROUP_OPERATIONS,
   ...SIGHTING_OPERATIONS,
   ...HISTORY_OPERATIONS,

@@ -9,6 +9,7 @@ import type {
   HostVmRequest,
   RegisteredHost,
 } from '../api/schemas/hosts.ts';
+import type { JoinRequest, JoinSecretRequest, NewJoinSecret } from '../api/schemas/joining.ts';
 import type { SightingChecks, SightingReport } from '../api/schemas/sightings.ts';
 import { ApiError } from './errors.ts';
 import type { Transport } from './transport.ts';
@@ -59,6 +60,25 @@ export class HostsClient {
 
   get(host: string): Promise<Host> {
     return this.#transport.json('GET /api/v1/hosts/{host}', { params: { host } });
+  }
+
+  /** Creates the secret for `ippool setup --join`. It is valid for an hour, and replaces the host's earlier one. */
+  add(host: string, request: JoinSecretRequest = {}): Promise<NewJoinSecret> {
+    return this.#transport.json('POST /api/v1/hosts/{host}/join-secret', { params: { host }, body: request });
+  }
+
+  async revokeJoinSecret(host: string): Promise<void> {
+    await this.#transport.json('DELETE /api/v1/hosts/{host}/join-secret', { params: { host } });
+  }
+
+  /** For setup: claims the join secret for this machine, and creates the host's token. */
+  async join(host: string, request: JoinRequest, { dryRun }: { readonly dryRun?: boolean } = {}): Promise<void> {
+    await this.#transport.json('POST /api/v1/hosts/{host}/join', {
+      params: { host },
+      query: { dry_run: dryRun },
+      body: request,
+      headers: this.#headers,
+    });
   }
 
   /** Frees the addresses that are held for a host, and lets other hosts start its VMs. Make sure first that the host is off. */

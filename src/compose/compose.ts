@@ -258,6 +258,8 @@ async function build(
     clusterLog: tell.clusterLog,
     cluster: node?.cluster,
     version: packageVersion(),
+    advertiseUrl: config.advertiseUrl,
+    tls: config.tls,
     allowedHosts: config.socket === undefined ? config.allowedHosts : undefined,
     allowedOrigins: config.allowedOrigins,
     templates: new Templates(config.templates),

@@ -134,10 +134,16 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced> 
   }),
 };
 
-const TOKEN = fields('access', 'token name people', { previous: fields('access', 'digest until') });
+const TOKEN = fields('access', 'token name people', {
+  previous: fields('access', 'digest until'),
+  join: fields('kinds', 'host claimed'),
+});
 
 const ACCESS: Table<AccessEvent> = {
-  token_added: event('access', 'digest role networks tenant own expires_at id_key requests addresses prefixes', TOKEN),
+  token_added: event('access', 'digest role networks tenant own expires_at id_key requests addresses prefixes', {
+    ...TOKEN,
+    joined_with: 'kinds',
+  }),
   token_rotated: event('access', 'digest', TOKEN),
   token_revoked: event('access', 'token name'),
   tenant_set: event('access', 'name vrfs networks id_key requests addresses prefixes'),

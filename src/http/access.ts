@@ -1,9 +1,12 @@
 import type { IncomingMessage } from 'node:http';
 import type { Context } from 'koa';
+import { joinSecretError } from '../access/decide-join.ts';
+import type { Join } from '../access/events.ts';
 import { isPermitted } from '../access/permissions.ts';
 import type { Token, TokenTable } from '../access/token-table.ts';
 import type { Role } from '../access/roles.ts';
 import { type OperationId, OPERATIONS_BY_ID } from '../api/endpoints.ts';
+import { isPartOfJoining } from '../api/join-rights.ts';
 import { PoolError } from '../errors.ts';
 import type { Authenticator } from '../oidc/authenticator.ts';
 import type { Scope } from '../service/core/scope.ts';
@@ -33,7 +36,8 @@ export function untilAbandoned(
 }
 
 /** Whether a caller may call another operation, too: for responses that include what that one shows. */
-export function canCall({ role, isApprover, host }: Scope, operation: OperationId): boolean {
+export function canCall({ role, isApprover, host, join }: Scope, operation: OperationId): boolean {
+  if (join) return isPartOfJoining(join, operation);
   return role === undefined || isPermitted({ role, isApprover, host }, OPERATIONS_BY_ID[operation]);
 }
 
@@ -60,7 +64,7 @@ export const anonymous = ({ headers }: IncomingMessage, requestId: string): Scop
 export type SignedIn = Pick<Authenticator, 'byAccessToken' | 'bySession'>;
 
 export interface TokenOptions {
-  readonly tokens: Pick<TokenTable, 'isEmpty' | 'find'>;
+  readonly tokens: Pick<TokenTable, 'isEmpty' | 'find' | 'fateOf'>;
   /** Milliseconds since 1970. */
   readonly now: () => number;
   readonly authenticator?: SignedIn | undefined;
@@ -89,13 +93,26 @@ export function byToken({ tokens, now, authenticator, store }: TokenOptions): Id
     if (secret === undefined) throw unauthorized('missing', 'The request has no token');
     const digest = digestOf(secret);
     const ofToken = (token: Token | undefined) => {
+      if (!token && operation === 'POST /api/v1/hosts/{host}/join') throw joinSecretError(tokens.fateOf(digest));
       if (!token) throw unauthorized('invalid', 'The token is unknown, expired, or revoked');
-      const { name: actor, role, networks, tenant, own, people: behind } = token;
+      const { name: actor, role, networks, tenant, own, people: behind, join } = token;
+      if (join) {
+        requireJoining(join, request, operation);
+        return { actor, requestId, behind, role, networks, tenant, join: { ...join, token: token.id } };
+      }
       return permitted({ actor, behind, role, networks, tenant, host: own ? actor : undefined });
     };
     const token = tokens.find(digest, now());
     return token || !store ? ofToken(token) : store.barrier().then(() => ofToken(tokens.find(digest, now())));
   };
+}
+
+/** The APIs of other products borrow the IDs of our operations, so the path must match too. */
+function requireJoining(join: Join, { url = '' }: IncomingMessage, operation: OperationId): void {
+  const [, start = ''] = operation.split(/[ {]/);
+  if (isPartOfJoining(join, operation) && url.startsWith(start)) return;
+  const text = `A join secret does not permit this request: use it with ippool setup --join on ${join.host}`;
+  throw new PoolError('forbidden', text, { host: join.host });
 }
 
 function unauthorized(reason: 'missing' | 'invalid', problem: string): PoolError {

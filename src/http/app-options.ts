@@ -40,6 +40,10 @@ export interface AppOptions {
   readonly cluster?: Cluster | undefined;
   /** Absent as `cluster`. */
   readonly clusterLog?: ClusterLog | undefined;
+  /** The URL at which other machines reach this node, if the operator has set one. */
+  readonly advertiseUrl?: string | undefined;
+  /** The certificate chain that this node presents; absent: no TLS. */
+  readonly tls?: { readonly current: { readonly cert?: Buffer | undefined } } | undefined;
   readonly version: string;
   readonly isDemo?: true | undefined;
   /** Host names that clients may use, besides addresses and names without a dot; undefined: any, on a Unix socket. */

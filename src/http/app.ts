@@ -34,6 +34,7 @@ import { importHandlers } from './routes/imports.ts';
 import { ipHandlers } from './sidecar/routes.ts';
 import { loginRouter } from './routes/login.ts';
 import { jobHandlers } from './routes/jobs.ts';
+import { joinHandlers } from './routes/joining.ts';
 import { metricsHandlers } from './routes/metrics.ts';
 import { consolePages } from './routes/console.ts';
 import { containerHandlers } from './routes/containers.ts';
@@ -124,6 +125,8 @@ export function createApp(options: AppOptions): Koa {
 function nodeHandlers({
   useCases,
   cluster,
+  advertiseUrl,
+  tls,
   deliveries,
   dns,
   health,
@@ -150,6 +153,7 @@ function nodeHandlers({
     ...allocationHandlers(useCases, log, callerIds),
     ...vmHandlers(useCases, log),
     ...hostHandlers(useCases, health),
+    ...joinHandlers(useCases.joins, { cluster, advertiseUrl, tls }),
     ...fencedGroupHandlers(useCases),
     ...sightingHandlers(useCases),
     ...whyHandlers(useCases),

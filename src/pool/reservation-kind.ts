@@ -81,7 +81,7 @@ export function isFromSetup(request: Readonly<{ range?: string; reason?: string;
   return reason === expected.reason && ttl === expected.ttl;
 }
 
-function isOneAddress(text: string): boolean {
+export function isOneAddress(text: string): boolean {
   const range = parseRange(text);
   return range !== undefined && range.first === range.last;
 }

@@ -1,6 +1,7 @@
 import type { TenantTable } from '../access/tenant-table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import type { Origin, PoolEvent } from '../pool/events.ts';
+import type { HostTable } from '../system/hosts/table.ts';
 import type { RealizationGuard } from './cloud/realization/guard.ts';
 import type { DecisionChecks } from './core/checks.ts';
 import { type Affected, type Decision, hasEvents } from './core/decision.ts';
@@ -12,6 +13,7 @@ import { refuseForeignDomains } from './core/tenant-domains.ts';
 import type { Visibility } from './core/visibility.ts';
 import type { AgentGuard } from './holds/agent-guard.ts';
 import type { GrowthGuard } from './holds/growth-guard.ts';
+import { refuseBeyondAdoption } from './holds/join-limits.ts';
 import { refuseForeignVms } from './holds/vm-ownership.ts';
 import type { MissedRenewals } from './hosts/missed-renewals.ts';
 import type { RenumberingMirror } from './planning/renumbering-mirror.ts';
@@ -21,6 +23,7 @@ export interface PoliciesOptions {
   readonly pool: AddressSpace;
   readonly visibility: Visibility;
   readonly tenants: TenantTable;
+  readonly hosts: HostTable;
   readonly quotas: Quotas;
   readonly mirror: RenumberingMirror;
   readonly guard: RealizationGuard;
@@ -58,6 +61,7 @@ export class Policies implements DecisionChecks {
     if (!hasEvents(decided)) return decided;
     const { pool, guard, mirror, agents, growth, visibility, quotas, heapShare } = this.#options;
     refuseForeignVms(this.#options, scope, decided);
+    refuseBeyondAdoption(this.#options, scope, decided);
     refuseForeignDomains(this.#options, scope, decided.events);
     refuseExposedGateways(this.#options, scope, decided.events);
     const decision = guard.permit(scope, decided);

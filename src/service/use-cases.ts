@@ -236,6 +236,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   });
   const checks = new Policies({
     pool,
+    hosts,
     renewals: new MissedRenewals(guarded, options.clock),
     visibility,
     tenants: tokens.tenants,

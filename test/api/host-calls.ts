@@ -1,3 +1,4 @@
+import type { TokenEvent } from '../../src/access/events.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import type { HostEvent } from '../../src/system/hosts/events.ts';
 import type { FencedGroupEvent } from '../../src/system/hosts/fenced-groups.ts';
@@ -17,9 +18,11 @@ const CLONE = { 'X-Machine': 'dmi:22222222' };
 const seen = [{ vrf: 'default', ip: '10.230.0.5', mac: '52:54:00:00:77:05', source: 'neighbor', age: 0 }];
 const refusals = [{ vm_id: 'guest', macs: [], text: 'dnsmasq is not running', age: 0 }];
 const forced = { vm_id: 'guest', macs: [], addresses: [{ vrf: 'default', ip: '10.230.0.6' }], age: 60 };
+const invited = { networks: ['net-dhcp'], urls: ['https://ippool.test'] };
+const claim = { host_secret: 'h'.repeat(32), setup_secret: 's'.repeat(32) };
 const guest = { network: 'net-dhcp', ip: '10.230.0.6', vm_id: 'resident', nic: '', host: 'hv-7' };
 
-export const HOST_STATE: readonly (HostEvent | FencedGroupEvent | PoolEvent)[] = [
+export const HOST_STATE: readonly (HostEvent | FencedGroupEvent | PoolEvent | TokenEvent)[] = [
   {
     ...{ type: 'network_added', network: 'net-dhcp', cidr: '10.230.0.0/29', excluded: [], strategy: 'lowest' },
     ...{ unique_mac: true, ...origin },
@@ -27,6 +30,15 @@ export const HOST_STATE: readonly (HostEvent | FencedGroupEvent | PoolEvent)[] =
   { type: 'ip_allocated', ...guest, ...origin },
   ...['hv-8', 'hv-9'].map((name) => ({ ...reported, name })),
   { ...reported, name: 'hv-7', machine: ['dmi:11111111'], refused: { machine: [CLONE['X-Machine']], at: NOW } },
+  {
+    type: 'token_added',
+    token: 'token-3',
+    name: 'join:hv-11',
+    role: 'allocator',
+    digest: 'c',
+    join: { host: 'hv-11' },
+    ...origin,
+  },
   { type: 'fenced_group_set', name: 'ha', ...members, ...origin },
   { type: 'host_declared_dead', name: 'hv-9', ...origin },
 ];
@@ -40,6 +52,14 @@ export const HOST_CALLS: readonly Call[] = [
   [`delete ${GROUP}`, 204, 'pair'],
   [`get ${GROUP}`, 404, 'pair'],
   [`delete ${GROUP}`, 404, 'pair'],
+  [`post ${HOST}/join-secret`, 201, 'hv-12', invited],
+  [`post ${HOST}/join-secret`, 404, 'hv-12', { ...invited, networks: ['nowhere'] }],
+  [`post ${HOST}/join-secret`, 409, 'anna', invited],
+  [`post ${HOST}/join`, 409, 'hv-12', { ...claim, host_secret: claim.setup_secret }],
+  [`post ${HOST}/join`, 204, 'hv-12', claim],
+  [`post ${HOST}/join`, 404, 'nobody', claim],
+  [`delete ${HOST}/join-secret`, 204, 'hv-12'],
+  [`delete ${HOST}/join-secret`, 404, 'hv-12'],
   [`get ${HOSTS}`, 200],
   [`get ${HOST}`, 200],
   [`get ${HOST}`, 404, 'nobody'],
@@ -80,6 +100,9 @@ export const HOST_CALLS: readonly Call[] = [
 ];
 
 export const HOST_CALLS_WHEN_FULL: readonly Call[] = [
+  [`post ${HOST}/join-secret`, 507, 'hv-12', invited],
+  [`post ${HOST}/join`, 507, 'hv-11', claim],
+  [`delete ${HOST}/join-secret`, 507, 'hv-11'],
   [`put ${GROUP}`, 507, 'pair', members],
   [`delete ${GROUP}`, 507, 'ha'],
   [`put ${HOST}`, 507, 'hv-10', { bindings }],

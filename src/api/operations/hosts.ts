@@ -27,7 +27,7 @@ const HOST_NAME: ParameterType<string> = {
 
 const host = path('host', 'the name of the host', HOST_NAME);
 const vmId = path('vm_id', 'the ID of the VM', VM_ID);
-const AGENT = [
+export const AGENT = [
   header('X-Agent-Version', 'the version of the agent'),
   header(
     'X-Machine',

@@ -5,10 +5,11 @@ import { nullable } from '../schema.ts';
 
 // Tokens: who may call the API, and what for.
 
+export const TOKEN_NAME = /^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$/;
 export const SECRET_RULE = '32 to 256 letters, digits, and _ ~ + / = -';
 
 /** Without dots, which tell an access token of OpenID Connect from ours. */
-const Secret = Type.String({ pattern: '^[\\w~+/=-]{32,256}$', description: SECRET_RULE });
+export const Secret = Type.String({ pattern: '^[\\w~+/=-]{32,256}$', description: SECRET_RULE });
 
 const REQUESTS_RULE =
   'the maximum number of requests per minute, not counting releases, or null for no individual limit';
@@ -16,7 +17,7 @@ const REQUESTS_RULE =
 export const TokenRequest = Type.Object(
   {
     name: Type.String({
-      pattern: '^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$',
+      pattern: TOKEN_NAME.source,
       description: '1 to 64 letters, digits, and . _ @ -, such as hv-7; shown in the audit log',
     }),
     role: Type.String({

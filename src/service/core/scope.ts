@@ -1,3 +1,4 @@
+import type { Join } from '../../access/events.ts';
 import type { Role } from '../../access/roles.ts';
 import { PoolError } from '../../errors.ts';
 import type { IsAbandoned } from '../../time-slicer.ts';
@@ -23,6 +24,8 @@ export interface Scope {
   readonly tenant?: string | undefined;
   /** The host whose VMs the caller may see and change; undefined: all. It allocates for no other host. */
   readonly host?: string | undefined;
+  /** Present if the caller has a join token; `token` is its ID. */
+  readonly join?: (Join & { readonly token: string }) | undefined;
   /** Only a request that changes nothing has it, so a change is never stopped halfway. */
   readonly isAbandoned?: IsAbandoned | undefined;
 }

@@ -3,13 +3,15 @@ import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { allocationAt } from '../../pool/event-records.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
-import type { IpAdopted, IpAllocated, PoolEvent } from '../../pool/events.ts';
+import type { IpAdopted, IpAllocated, IpUpdated, PoolEvent } from '../../pool/events.ts';
 import { outlivesDomain } from '../../pool/link.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Decision } from '../core/decision.ts';
 import { heldOfVm } from './held-addresses.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
+
+type VmEvent = IpAllocated | IpAdopted | IpUpdated;
 
 export interface VmOwnershipOptions {
   readonly pool: AddressSpace;
@@ -51,17 +53,13 @@ function refuseLinked(pool: AddressSpace, event: PoolEvent): void {
 }
 
 /** Whether the VM of an event was released in that network, and another host may still be running it. */
-function isHeldElsewhere(pool: AddressSpace, { network: id, vm_id }: IpAllocated | IpAdopted, host: string): boolean {
+export function isHeldElsewhere(pool: AddressSpace, { network: id, vm_id }: VmEvent, host: string): boolean {
   const network = pool.find(id);
   return network !== undefined && heldOfVm(vm_id, network).some(({ hosts }) => !hosts.includes(host));
 }
 
 /** The allocations that the VM of an event already has. Networks that the scope cannot see are left out, so that it learns nothing of them. */
-function allocationsOf(
-  { pool, visibility, tenants }: VmOwnershipOptions,
-  scope: Scope,
-  event: IpAllocated | IpAdopted,
-) {
+export function allocationsOf({ pool, visibility, tenants }: VmOwnershipOptions, scope: Scope, event: VmEvent) {
   const { network: id, vrf = DEFAULT_VRF, vm_id, at } = event;
   const tenant = tenants.nameOf({ id, vrf });
   return pool.ofVm(vm_id).filter(({ network, allocation }) => {

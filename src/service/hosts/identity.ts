@@ -70,7 +70,7 @@ export function decideReplacement(host: Host, origin: Origin): HostReported {
   if (!refused) {
     const text = host.death
       ? `Host ${name} was declared dead, so it accepts any machine: start the agent on the new one`
-      : `No other machine has reported as ${name} recently: start the agent on the new machine, and try again`;
+      : `No other machine has reported as ${name} recently: start the agent on the new machine or repeat its setup, and try again`;
     throw new PoolError('invalid_request', text, { field: 'host', host: name });
   }
   // These fields describe the previous machine.

@@ -4,9 +4,11 @@ import { ForcedStarts } from './forced-starts.ts';
 import { GuestReports, type GuestReportsOptions } from './guest-reports.ts';
 import { HostVms, type HostVmsOptions } from './host-vms.ts';
 import { Hosts, type HostsOptions } from './hosts.ts';
+import { Joins, type JoinsOptions } from './joins.ts';
 
 export interface HostUseCases {
   readonly hosts: Hosts;
+  readonly joins: Joins;
   readonly fencedGroups: FencedGroups;
   readonly hostVms: HostVms;
   readonly hostFeeds: HostFeeds;
@@ -15,11 +17,12 @@ export interface HostUseCases {
 }
 
 export function hostUseCases(
-  options: HostsOptions & HostVmsOptions & HostFeedOptions & GuestReportsOptions,
+  options: HostsOptions & HostVmsOptions & HostFeedOptions & GuestReportsOptions & JoinsOptions,
 ): HostUseCases {
   const guestReports = new GuestReports(options);
   return {
     hosts: new Hosts(options),
+    joins: new Joins(options),
     fencedGroups: new FencedGroups(options),
     hostVms: new HostVms(options, guestReports),
     guestReports,

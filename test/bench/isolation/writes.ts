@@ -435,9 +435,16 @@ function settingSamples(part: Part): Samples {
 function tokenSamples(part: Part): Samples {
   const request = (name: string) => ({ name, role: 'allocator', networks: list(part(1000), (n) => `net-${n}`) });
   const created = (token: string) => (door: Door) => door.post('/tokens', request(token)).then(() => ({ token }));
+  const invitation = { networks: request('').networks, urls: ['https://ippool.test'] };
+  const invited = (door: Door) => door.post('/hosts/joining/join-secret', invitation).then(() => ({ host: 'joining' }));
   return {
     'POST /api/v1/tokens': [{ body: () => request('created') }],
     'POST /api/v1/tokens/{token}/rotate': [{ prepare: created('rotated') }],
     'DELETE /api/v1/tokens/{token}': [{ prepare: created('revoked') }],
+    'POST /api/v1/hosts/{host}/join-secret': [{ prepare: invited, body: () => invitation }],
+    'POST /api/v1/hosts/{host}/join': [
+      { prepare: invited, body: () => ({ host_secret: 'h'.repeat(32), setup_secret: 's'.repeat(32) }) },
+    ],
+    'DELETE /api/v1/hosts/{host}/join-secret': [{ prepare: invited }],
   };
 }

@@ -396,6 +396,16 @@ export const SCOPED_REQUESTS: Table = {
     networks.map((network) => ({ at: '/hosts/hv', body: { bindings: [{ networks: [network] }] } })),
   'DELETE /api/v1/hosts/{host}': one('/hosts/hv'),
   'POST /api/v1/hosts/{host}/declare-dead': one('/hosts/hv/declare-dead'),
+  'POST /api/v1/hosts/{host}/join-secret': ({ networks }) =>
+    networks.map((network) => ({
+      at: '/hosts/hv/join-secret',
+      body: { networks: [network], urls: ['https://ippool.test'] },
+    })),
+  'POST /api/v1/hosts/{host}/join': one('/hosts/hv/join', {
+    host_secret: 'h'.repeat(32),
+    setup_secret: 's'.repeat(32),
+  }),
+  'DELETE /api/v1/hosts/{host}/join-secret': one('/hosts/hv/join-secret'),
   'POST /api/v1/hosts/{host}/replace': one('/hosts/hv/replace'),
   'POST /api/v1/hosts/{host}/forced-starts': one('/hosts/hv/forced-starts', {
     vm_id: 'guest',

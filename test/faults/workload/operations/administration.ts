@@ -20,6 +20,15 @@ export const ADMINISTRATION: readonly Operation[] = [
     body: { grace_seconds: draw.pick([0, 60]) },
   })),
   api('DELETE /tokens/{token}', 1, (draw) => ({ path: [token(draw)] })),
+  api('POST /hosts/{host}/join-secret', 1, (draw) => ({
+    path: ['joining'],
+    body: { networks: [draw.name()], urls: ['https://ippool.test'] },
+  })),
+  api('POST /hosts/{host}/join', 1, (draw) => ({
+    path: ['joining'],
+    body: { host_secret: secretOf('joining'), setup_secret: secretOf(`setup-${draw.below(2)}`) },
+  })),
+  api('DELETE /hosts/{host}/join-secret', 0.5, () => ({ path: ['joining'] })),
   api('POST /tenants', 2, (draw) => ({
     body: { name: tenant(draw), networks: [draw.network().id], addresses: 2 + draw.below(4) },
   })),

@@ -1,0 +1,137 @@
+import { PoolError } from '../errors.ts';
+import { decideAddToken, type TokenSpec } from './decide.ts';
+import type { Origin, TokenEvent, TokenRevoked } from './events.ts';
+import { quotaOf } from './quota.ts';
+import { type Token, TokenTable } from './token-table.ts';
+
+/*
+ * A host joins with a short-lived token, which goes through three stages:
+ *
+ *     created   It can read the host's networks, which is enough for a dry run.
+ *     claimed   One machine has replaced its secret, so no other machine can use it. The host's own token now exists, and the
+ *               join token can adopt the host's VMs.
+ *     revoked   Setup has finished.
+ */
+
+const LIFETIME_MS = 3_600_000;
+
+/** No other token can have such a name. */
+export function joinTokenName(host: string): string {
+  return `join:${host}`;
+}
+
+/**
+ * Decides to add a join token. This also removes the host's earlier one, and all that have expired.
+ *
+ * @throws PoolError `last_admin`, `token_exists`
+ */
+export function decideAddJoinToken(
+  tokens: TokenTable,
+  id: string,
+  host: string,
+  spec: Pick<TokenSpec, 'digest' | 'networks' | 'id_key' | 'people'>,
+  origin: Origin,
+): TokenEvent[] {
+  if (tokens.isEmpty) {
+    const remedy = 'run ippool setup server, or create an admin token first';
+    throw new PoolError('last_admin', `The service has no tokens yet, so it cannot give one to a host: ${remedy}`);
+  }
+  const { tenant } = hostTokenOf(tokens, host) ?? {};
+  const revoked = [...tokens]
+    .filter(({ join, expires_at = Infinity }) => join && (join.host === host || expires_at <= origin.at))
+    .map((token) => revocationOf(token, origin));
+  const limits = { name: joinTokenName(host), role: 'allocator', tenant, expires_at: origin.at + LIFETIME_MS };
+  const added = decideAddToken(after(tokens, revoked), id, { ...spec, ...limits }, origin);
+  return [...revoked, ...added.map((event) => ({ ...event, join: { host } }))];
+}
+
+/** The digests of the two secrets that the joining machine has chosen. */
+export interface Claim extends Pick<TokenSpec, 'id_key'> {
+  readonly hostDigest: string;
+  readonly setupDigest: string;
+}
+
+/**
+ * Decides to claim a join token, and to give the host its token. That keeps the tenant and the quotas of the token that it replaces.
+ *
+ * @throws PoolError `token_not_found`, `unauthorized`, `token_exists`
+ */
+export function decideClaim(tokens: TokenTable, id: string, host: string, claim: Claim, origin: Origin): TokenEvent[] {
+  const { hostDigest, setupDigest, id_key } = claim;
+  const { id: token, name, join, networks = [], people } = requireJoinToken(tokens, host);
+  const joined_with = tokens.digestOf(token) ?? '';
+  if (join?.claimed) {
+    if (joined_with === setupDigest) return [];
+    throw joinSecretError('used');
+  }
+  const claimed: TokenEvent = {
+    type: 'token_rotated',
+    token,
+    name,
+    digest: setupDigest,
+    join: { host, claimed: true },
+    ...origin,
+  };
+  if (tokens.violation(claimed) !== undefined)
+    throw new PoolError('token_exists', 'setup_secret is already in use: choose a new secret', {
+      field: 'setup_secret',
+    });
+  const former = hostTokenOf(tokens, host);
+  const events = former ? [claimed, revocationOf(former, origin)] : [claimed];
+  const limits = {
+    role: 'allocator',
+    own: true,
+    networks: [...networks],
+    tenant: former?.tenant,
+    ...quotaOf(former ?? {}),
+  };
+  const added = decideAddToken(
+    after(tokens, events),
+    id,
+    { name: host, digest: hostDigest, id_key, people, ...limits },
+    origin,
+  );
+  return [...events, ...added.map((event) => ({ ...event, joined_with }))];
+}
+
+/** @throws PoolError `token_not_found` */
+export function decideRevokeJoinToken(tokens: TokenTable, host: string, origin: Origin): TokenEvent[] {
+  return [revocationOf(requireJoinToken(tokens, host), origin)];
+}
+
+const PROBLEMS = {
+  used: 'has already been used',
+  expired: 'has expired',
+  unknown: 'is wrong, has been revoked, or was replaced by a newer one',
+} as const;
+
+export function joinSecretError(reason: keyof typeof PROBLEMS): PoolError {
+  const text = `The join secret ${PROBLEMS[reason]}. Ask an admin for a new one from ippool host add`;
+  return new PoolError('unauthorized', text, { reason });
+}
+
+function requireJoinToken(tokens: TokenTable, host: string): Token {
+  const token = [...tokens].find(({ join }) => join?.host === host);
+  if (token) return token;
+  const text = `Host ${host} has no join secret: create one with ippool host add`;
+  throw new PoolError('token_not_found', text, { token: joinTokenName(host) });
+}
+
+/** @throws PoolError `token_exists` if the name belongs to a token that joining must not replace */
+function hostTokenOf(tokens: TokenTable, host: string): Token | undefined {
+  const token = [...tokens].find(({ name }) => name === host);
+  if (!token || (token.own && token.role === 'allocator')) return token;
+  const text = `The token ${host} exists, and is not a host's token: choose another host name, or revoke that token first`;
+  throw new PoolError('token_exists', text, { field: 'host' });
+}
+
+function revocationOf({ id, name }: Token, origin: Origin): TokenRevoked {
+  return { type: 'token_revoked', token: id, name, ...origin };
+}
+
+/** A copy of the table with the earlier events of the same commit. */
+function after(tokens: TokenTable, events: readonly TokenEvent[]): TokenTable {
+  const copy = new TokenTable();
+  for (const event of [...tokens.snapshot(), ...events]) copy.apply(event);
+  return copy;
+}

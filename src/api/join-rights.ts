@@ -1,0 +1,27 @@
+import type { OperationId } from './endpoints.ts';
+
+/** Enough for a dry run of setup. */
+const BEFORE_CLAIM: readonly OperationId[] = [
+  'GET /api/v1/networks',
+  'GET /api/v1/networks/{network}',
+  'GET /api/v1/networks/{network}/reservations',
+  'GET /api/v1/allocations',
+  'POST /api/v1/hosts/{host}/join',
+];
+
+/** Enough to adopt the host's VMs. service/holds/join-limits.ts limits what these operations may change. */
+const AFTER_CLAIM: readonly OperationId[] = [
+  ...BEFORE_CLAIM,
+  'PATCH /api/v1/networks/{network}',
+  'POST /api/v1/networks/{network}/reservations',
+  'DELETE /api/v1/networks/{network}/reservations/{reservation}',
+  'POST /api/v1/allocations',
+  'PATCH /api/v1/allocations/{id}',
+  'POST /api/v1/allocations/{id}/release',
+  'DELETE /api/v1/hosts/{host}/join-secret',
+];
+
+/** Whether a join token may call an operation. Its role does not matter. */
+export function isPartOfJoining({ claimed }: { readonly claimed?: true }, operation: OperationId): boolean {
+  return (claimed ? AFTER_CLAIM : BEFORE_CLAIM).includes(operation);
+}

@@ -1,0 +1,120 @@
+import {
+  type Claim,
+  decideAddJoinToken,
+  decideClaim,
+  decideRevokeJoinToken,
+  joinSecretError,
+  joinTokenName,
+} from '../../access/decide-join.ts';
+import { resolveToken } from '../../access/decide.ts';
+import type { Origin, TokenEvent } from '../../access/events.ts';
+import type { Token, TokenTable } from '../../access/token-table.ts';
+import { isSameMachine } from '../../api/machine.ts';
+import { PoolError } from '../../errors.ts';
+import type { Network } from '../../pool/network.ts';
+import type { Host } from '../../system/hosts/table.ts';
+import { newId } from '../core/id.ts';
+import { peopleOf, type Scope } from '../core/scope.ts';
+import type { Transactions } from '../core/transactions.ts';
+import type { Visibility } from '../core/visibility.ts';
+import { guardedNetworksOf } from './bindings.ts';
+import { type Agent, type IdentityOptions, recordingConflicts } from './identity.ts';
+
+export interface JoinsOptions extends IdentityOptions {
+  readonly tokens: TokenTable;
+  readonly transactions: Transactions;
+  readonly visibility: Visibility;
+  /** Uniform in [0, 1). */
+  readonly random: () => number;
+}
+
+interface JoinTokenRequest {
+  /** By ID, name, or CIDR; undefined: the current networks of a known host. */
+  readonly networks: readonly string[] | undefined;
+  readonly digest: string;
+  readonly id_key: string;
+}
+
+interface Candidate extends Agent, Claim {
+  /** Whether the machine says that it already has the settings of that host. */
+  readonly isSetUp: boolean;
+}
+
+/** The use cases of joining; see {@link ../../access/decide-join.ts}. */
+export class Joins {
+  readonly #options: JoinsOptions;
+
+  constructor(options: JoinsOptions) {
+    this.#options = options;
+  }
+
+  /** @throws PoolError `invalid_request`, `network_not_found`, `ambiguous_vrf`, and as {@link decideAddJoinToken} */
+  async add(scope: Scope, host: string, request: JoinTokenRequest): Promise<{ token: Token; networks: Network[] }> {
+    const { tokens, hosts, changes, transactions, visibility, random } = this.#options;
+    await transactions.latest();
+    const known = hosts.all.get(host);
+    const named = request.networks?.map((name) => visibility.resolveNetwork(scope, name));
+    const networks = [...new Set(named ?? (known ? guardedNetworksOf(visibility, scope, known) : []))];
+    if (networks.length === 0) {
+      const text = `${host} serves no network yet: name the networks of its VMs (networks, or --network)`;
+      throw new PoolError('invalid_request', text, { field: 'networks' });
+    }
+    const spec = { ...request, networks: networks.map(({ id }) => id), people: peopleOf(scope) };
+    await changes.run(scope, (origin) => decideAddJoinToken(tokens, newId('token', random), host, spec, origin));
+    return { token: resolveToken(tokens, joinTokenName(host)), networks };
+  }
+
+  /** A refused machine is recorded, so that `host replace` can accept it. @throws PoolError `host_conflict`, and as {@link decideClaim} */
+  async claim(scope: Scope, candidate: Candidate): Promise<void> {
+    await recordingConflicts(this.#options, scope, candidate, () =>
+      this.#options.changes.run(scope, (origin) => this.#decideClaim(scope, candidate, origin)),
+    );
+  }
+
+  /** Throws what {@link claim} would throw, and changes nothing. */
+  async check(scope: Scope, candidate: Candidate): Promise<void> {
+    await this.#options.changes.run(scope, (origin) => {
+      this.#decideClaim(scope, candidate, origin);
+      return [];
+    });
+  }
+
+  /** @throws PoolError `forbidden`, `token_not_found` */
+  async revoke(scope: Scope, host: string): Promise<void> {
+    await this.#options.changes.run(scope, (origin) => {
+      this.#requireAccess(scope, host);
+      return decideRevokeJoinToken(this.#options.tokens, host, origin);
+    });
+  }
+
+  #decideClaim(scope: Scope, candidate: Candidate, origin: Origin): TokenEvent[] {
+    const { tokens, hosts, random } = this.#options;
+    this.#requireAccess(scope, candidate.host);
+    const events = decideClaim(tokens, newId('token', random), candidate.host, candidate, origin);
+    if (events.length > 0) requireOwnMachine(hosts.all.get(candidate.host), candidate);
+    return events;
+  }
+
+  /** Call it while deciding, because a newer join token may have replaced the caller's since the request arrived. */
+  #requireAccess({ join }: Scope, host: string): void {
+    if (!join) return;
+    if (join.host !== host)
+      throw new PoolError('forbidden', `This join secret is for the host ${join.host}, not for ${host}`, {
+        field: 'host',
+      });
+    if (!this.#options.tokens.byId(join.token)) throw joinSecretError('unknown');
+  }
+}
+
+/** Unlike an agent's request, a claim without marks is refused if the host has marks. A host without marks is known by its settings. */
+function requireOwnMachine(known: Host | undefined, { host, machine, isSetUp }: Candidate): void {
+  if (!known || known.death) return;
+  const marks = known.report.machine;
+  if (marks ? isSameMachine(marks, machine ?? []) : isSetUp) return;
+  const remedy =
+    marks && machine ? `ippool host replace ${host} within two minutes` : `ippool host declare-dead ${host}`;
+  const text =
+    `Another machine is registered as host ${host}. Add this machine under another name. ` +
+    `If it replaces that machine, shut that one down, run ${remedy}, and join again`;
+  throw new PoolError('host_conflict', text, { host });
+}
