@@ -5,6 +5,7 @@ import type { Command, Context } from '../command.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { IGNORE_FLAG, removeEach } from '../remove.ts';
+import { hostAdd } from './host-add.ts';
 
 const networksOf = ({ networks }: Host) => networks.map(({ cidr }) => cidr).join(', ');
 const versionOf = ({ agent_version }: Host) => agent_version ?? 'unknown';
@@ -119,4 +120,4 @@ const remove: Command = {
   },
 };
 
-export const HOST_COMMANDS: readonly Command[] = [list, get, declareDead, replace, remove];
+export const HOST_COMMANDS: readonly Command[] = [hostAdd, list, get, declareDead, replace, remove];

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE } from '../../agent/settings.ts';
 import { ApiError, type Network, Unreachable } from '../../client/client.ts';
+import { PoolError } from '../../errors.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
 import { flagError, type Input } from '../parse/input.ts';
 import { adoptionSteps } from './addresses.ts';
@@ -12,11 +13,11 @@ import { dnsmasqSteps } from './dnsmasq.ts';
 import { writeSteps } from './files.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { isOurService, planServiceStart, planServiceUpkeep } from './local-service.ts';
-import { networkSteps, placeSegment, withCurrentCidrs } from './networks.ts';
+import { networkSteps, type NewSegment, placeSegment, withCurrentCidrs } from './networks.ts';
 import type { Programs } from './programs.ts';
 import { bindingOf, labelOf, readRecord, recordSteps, type Segment, type SetupRecord } from './record.ts';
 import { CA_PATH, type Service } from './service.ts';
-import { type Plan, refusal, type Step } from './steps.ts';
+import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
 import { planToken } from './token.ts';
 
 export interface Setup {
@@ -30,33 +31,47 @@ export interface Setup {
 }
 
 export interface SetupPlan extends Plan {
-  /** Starts or upgrades the service on this host. The other steps assume that a stopped one is empty, so plan again afterwards. */
+  /** Starts or upgrades the service on this host, or joins another. The other steps depend on the result, so plan again afterwards. */
   readonly first: Plan;
   readonly segments: readonly Segment[];
 }
 
 /** Adds the selected segment, and repairs everything that was set up before. @throws PoolError, ApiError, Unreachable */
 export async function planSetup(setup: Setup): Promise<SetupPlan> {
-  const { input, selected, hypervisor, service, programs } = setup;
+  const { input, selected, service, programs } = setup;
+  const { join } = service;
   const listed = await service.networks();
-  if (listed instanceof Unreachable && Array.isArray(service.settings.server)) throw listed;
+  if (listed instanceof Unreachable && (join || Array.isArray(service.settings.server))) throw listed;
   const first =
     listed instanceof Unreachable
       ? await planServiceStart(listed, service.port, programs)
-      : await planServiceUpkeep(service, programs);
+      : joined(await planServiceUpkeep(service, programs), planOf(join?.firstSteps() ?? []));
   const networks = listed instanceof Unreachable ? undefined : listed;
 
   const record = { ...readRecord(), has_service: isOurService(programs) };
-  if (networks && !existsSync(DEFAULT_SETTINGS_FILE)) await requireUnusedName(service);
+  if (networks && !join && !existsSync(DEFAULT_SETTINGS_FILE)) await requireUnusedName(service);
   const known = selected ? record.segments.find((each) => labelOf(each) === labelOf(selected)) : record.segments[0];
   const segments = [...record.segments];
   if (known) requireSame(known, input);
   else {
     const { host } = service.settings;
     const site = { host, isRemote: service.isRemote, networks: networks ?? [], vrf: input.text('vrf') };
-    segments.push(placeSegment(await hypervisor.newSegment(input, site.networks), site));
+    segments.push(placeSegment(await newSegment(setup, site.networks), site));
   }
-  return { first, segments, ...(await planSegments(setup, { ...record, segments }, service.settings, networks)) };
+  for (const segment of segments) join?.requireNetworks(segment, networks ?? []);
+  const plan = await planSegments(setup, { ...record, segments }, service.settings, networks);
+  return { first, segments, ...joined(plan, planOf(join?.lastSteps() ?? [])) };
+}
+
+/** A join secret cannot create a network, so the usual advice to pass `--range` would not help. */
+async function newSegment({ input, hypervisor, service }: Setup, networks: readonly Network[]): Promise<NewSegment> {
+  try {
+    return await hypervisor.newSegment(input, networks);
+  } catch (error) {
+    const lacksRange = error instanceof PoolError && error.details.field === '--range' && !input.list('range');
+    if (!service.join || !lacksRange) throw error;
+    throw service.join.uncoveredError(`any subnet of the bridge ${input.text('bridge') ?? ''}`, networks);
+  }
 }
 
 /** Makes the host match a record. @param networks what the service has; undefined: it does not run yet */
@@ -74,13 +89,17 @@ export async function planSegments(
     const plan = await hypervisor.planSegment(segment);
     const current = withCurrentCidrs(segment, site.networks);
     adoptions.push(...(await adoptionSteps(current, plan.used, site)));
-    const adopted = await adoption.plan(current, site, former.bindings);
+    // The host's own token does not see the imported VMs and the reservations, and would try to adopt them again.
+    const isAdopted = service.join?.isFinished && former.bindings.some((each) => labelOf(each) === labelOf(segment));
+    const adopted = isAdopted ? planOf([]) : await adoption.plan(current, site, former.bindings);
     adoptions.push(...adopted.steps);
     connections.push(...plan.steps);
     if (segment.libvirt_network === undefined) connections.push(...(await dnsmasqSteps(segment, programs)));
     notes.push(...plan.notes, ...adopted.notes);
   }
 
+  if (service.join?.isFinished)
+    notes.push('This host has already joined with this secret. To adopt more VMs, use a new one.');
   const token = networks && (await planToken(service, record));
   const secrets = [...(token?.steps ?? []), ...(ca === undefined ? [] : writeSteps(CA_PATH, ca))];
   const labels = record.segments.map(labelOf);

@@ -5,6 +5,7 @@ import type { Context } from '../command.ts';
 import { Adoption } from './adoption/adoption.ts';
 import { seLinuxCommands } from './confinement.ts';
 import type { Hypervisor } from './hypervisor.ts';
+import { joinOf } from './join/flags.ts';
 import { planSetup, type Setup } from './plan.ts';
 import { Programs } from './programs.ts';
 import { Progress } from './progress.ts';
@@ -23,7 +24,8 @@ export async function runSetup(
   const { input, env, out } = context;
   requireRoot();
   const programs = new Programs(env);
-  const [service, hypervisor] = [new Service(input, env), await open(programs)];
+  const service = new Service(input, env, await joinOf(input, env));
+  const hypervisor = await open(programs);
   const adoption = Adoption.onThisHost(context, hypervisor, programs);
   const setup = { input, selected, programs, service, hypervisor, adoption };
   for (const node of await setup.service.chooseNode())
@@ -37,7 +39,7 @@ export async function runSetup(
     if (error instanceof ProviderError) throw refusal(`${error.message}. Check that the hypervisor is running`);
     if (error instanceof ApiError && error.status === 401)
       throw refusal(
-        `${error.message}. Set IPPOOL_TOKEN to an admin token, or pass this host's token with --token-file`,
+        `${error.message}. Set IPPOOL_TOKEN to an admin token, or pass this host's token with --token-file, or a new secret from ippool host add with --join`,
       );
     throw error;
   }

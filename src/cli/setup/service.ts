@@ -18,6 +18,7 @@ import { isLocalServer, targetOf } from '../connect/target.ts';
 import { readText } from '../file.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
 import { SETTINGS_FOLDER } from './files.ts';
+import type { Join } from './join/join.ts';
 
 export const TOKEN_PATH = join(SETTINGS_FOLDER, 'agent.token');
 export const CA_PATH = join(SETTINGS_FOLDER, 'agent-ca.pem');
@@ -33,18 +34,21 @@ export class Service {
   readonly hostSecret: string | undefined;
   /** The port that the user has chosen for a service on this host. */
   readonly port: number | undefined;
+  /** If present, it determines the servers, the CA, the name of this host, and the token. */
+  readonly join: Join | undefined;
   readonly #token: string | undefined;
   #options: ConstructorParameters<typeof Client>[0];
 
   /** @throws PoolError `usage` */
-  constructor(input: Input, env: NodeJS.ProcessEnv) {
+  constructor(input: Input, env: NodeJS.ProcessEnv, joining?: Join) {
+    this.join = joining;
     const former = existsSync(DEFAULT_SETTINGS_FILE) ? readSettings() : undefined;
     this.port = input.whole('port', 1024, 65_535);
     if (this.port !== undefined && input.flags.server !== undefined)
       throw flagError('port', 'cannot be combined with --server');
     const named =
       (this.port && `127.0.0.1:${this.port}`) ?? input.flags.server ?? setIn(env, 'IPPOOL_SERVER') ?? former?.server;
-    const texts = [named ?? []].flat().map(String).flatMap(splitServers);
+    const texts = joining?.location.servers ?? [named ?? []].flat().map(String).flatMap(splitServers);
     const targetAt = (server: string | undefined) => targetOf(defined({ ...input.flags, server }), env);
     const { server, token, actor, login } = targetAt(texts[0]);
     const nodes = texts.length > 1 ? texts.map((text) => targetAt(text).server) : undefined;
@@ -54,7 +58,7 @@ export class Service {
       const path = input.text(name) ?? setIn(env, `IPPOOL_${name.toUpperCase()}`);
       return path && resolve(path);
     });
-    const host = input.text('host');
+    const host = joining?.host ?? input.text('host');
     if (host !== undefined && !/^[!-~]{1,255}$/.test(host))
       throw flagError('host', 'must be 1 to 255 printable ASCII characters without spaces');
     if (former && host !== undefined && host !== former.host)
@@ -62,7 +66,8 @@ export class Service {
 
     // The agent keeps the CA that it has for this service: a login may be older.
     const hasCa = former?.ca_file !== undefined && serversOf(former).includes(server);
-    this.ca = cacert === undefined ? (hasCa ? undefined : login?.ca) : readText(cacert, '--cacert');
+    if (joining) this.ca = joining.location.ca;
+    else this.ca = cacert === undefined ? (hasCa ? undefined : login?.ca) : readText(cacert, '--cacert');
     const changes = defined({
       server: nodes ?? server,
       host,
@@ -70,10 +75,11 @@ export class Service {
       cert_file: cert,
       key_file: key,
     });
-    this.settings = { ...(former ?? withDefaults({ bindings: [] })), ...changes };
+    const { ca_file: _, ...withoutCa } = former ?? withDefaults({ bindings: [] });
+    this.settings = { ...(former && (!joining || this.ca !== undefined) ? former : withoutCa), ...changes };
     const { ca_file, cert_file, key_file } = this.settings;
     const files = { cacert: this.ca === undefined ? ca_file : cacert, cert: cert_file, key: key_file };
-    const tls = clientTls(defined({ server, ...files }), {}, login);
+    const tls = joining?.tls ?? clientTls(defined({ server, ...files }), {}, login);
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, tls);
     this.#options = { server, actor, fetch, timeout: TIMEOUT_MS };
     this.hostSecret = secretIn(input.text('token-file'));
@@ -83,7 +89,7 @@ export class Service {
 
   /** Acts as the user who runs the setup. */
   get client(): Client {
-    return this.clientWith(this.#token);
+    return this.clientWith(this.join?.token ?? this.#token);
   }
 
   /**

@@ -13,7 +13,7 @@ interface TokenPlan {
 
 /** Gives the agent a token that can allocate only for this host, and only in its networks. */
 export async function planToken(service: Service, { segments, has_token }: SetupRecord): Promise<TokenPlan> {
-  const { settings, client, hostSecret, storedSecret } = service;
+  const { settings, client, hostSecret, storedSecret, join } = service;
   const { host, token_file: file = TOKEN_PATH } = settings;
   if (await ifPermitted(service.clientWith(undefined).networks.list()))
     return { steps: [], file: undefined, isOurs: false };
@@ -24,6 +24,13 @@ export async function planToken(service: Service, { segments, has_token }: Setup
     return needed.find(({ cidr, vrf }) => !seen.some((network) => network.cidr === cidr && network.vrf === vrf));
   };
   const save = (secret: string) => writeFile(file, `${secret}\n`, 0o600);
+  if (join) {
+    const step = {
+      text: `Save the token ${host}, limited to this host and its networks, in ${file}`,
+      run: () => save(join.hostSecret),
+    };
+    return { steps: storedSecret === join.hostSecret ? [] : [step], file, isOurs: true };
+  }
   if (hostSecret !== undefined && hostSecret !== storedSecret) {
     // The networks may not exist until this step runs.
     const run = async () => {
@@ -38,7 +45,7 @@ export async function planToken(service: Service, { segments, has_token }: Setup
   const tokens = await ifPermitted(client.tokens.list());
   if (!tokens)
     throw refusal(
-      `The agent needs a token. Set IPPOOL_TOKEN to an admin token so that setup can create one, or pass --token-file with the secret from: ippool token create ${host} --role allocator --own`,
+      `The agent needs a token. Pass --join with the secret from ippool host add, set IPPOOL_TOKEN to an admin token so that setup can create one, or pass --token-file with the secret from: ippool token create ${host} --role allocator --own`,
     );
   const exists = tokens.some(({ name }) => name === host);
   if (exists && !has_token)

@@ -9,6 +9,7 @@ import { checksumRemovalSteps, checksumUnit } from './checksums.ts';
 import { appArmorRemovalSteps } from './confinement.ts';
 import { dnsmasqRemovalSteps, dnsmasqUnit } from './dnsmasq.ts';
 import { removeSteps } from './files.ts';
+import { JOIN_KEY_PATH } from './join/flags.ts';
 import { planServiceRemoval } from './local-service.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
 import { planSegments, type Setup } from './plan.ts';
@@ -25,7 +26,8 @@ export async function planUndo(setup: Setup): Promise<Plan> {
   if (selected && removed.length === 0) throw refusal(`Cannot undo ${labelOf(selected)}: setup has not bound it`);
   // Without a record, an agent is the user's own, and may need the service.
   if (removed.length === 0 && existsSync(DEFAULT_SETTINGS_FILE)) return planOf([]);
-  if (removed.length === 0) return joined(await planServiceRemoval(programs), planOf(removeSteps(RECORD_PATH)));
+  if (removed.length === 0)
+    return joined(await planServiceRemoval(programs), planOf(removeSteps(JOIN_KEY_PATH, RECORD_PATH)));
   const segments = record.segments.filter((each) => !removed.includes(each));
   const bindings = service.settings.bindings.filter((each) => !removed.map(labelOf).includes(labelOf(each)));
 
@@ -64,7 +66,7 @@ export async function planUndo(setup: Setup): Promise<Plan> {
     planOf(appArmorRemovalSteps()),
     folders,
     planOf(stateRemovalSteps(service.settings.state_dir)),
-    planOf(removeSteps(TOKEN_PATH, CA_PATH, DEFAULT_SETTINGS_FILE, RECORD_PATH)),
+    planOf(removeSteps(JOIN_KEY_PATH, TOKEN_PATH, CA_PATH, DEFAULT_SETTINGS_FILE, RECORD_PATH)),
   );
 }
 

@@ -3,7 +3,7 @@ import { defined, flagError, type Input } from '../../parse/input.ts';
 
 /** The flags that choose what to set up. */
 const SELECTORS = ['name', 'adopt', 'bridge'] as const;
-/** The flags that describe a network, and the selectors that they do not apply to. */
+/** For each flag, the flags that it cannot be combined with. */
 const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   cidr: ['adopt', 'bridge', 'undo'],
   range: ['name', 'adopt', 'undo'],
@@ -17,6 +17,8 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   'match-names': ['undo'],
   sweep: ['undo'],
   skip: ['undo'],
+  join: ['join-file', 'token', 'token-file', 'port', 'undo'],
+  'join-file': ['token', 'token-file', 'port', 'undo'],
 };
 
 const ADOPTION_FLAGS = [
@@ -38,6 +40,8 @@ const FORCE_FLAG = {
 } as const;
 
 const HOST_FLAGS = [
+  { name: 'join', kind: 'text', help: 'Join a service with this secret from ippool host add' },
+  { name: 'join-file', kind: 'text', completes: 'file', help: 'Read that secret from a file; - is standard input' },
   { name: 'observe', kind: 'switch', help: 'Report the addresses in use on existing segments too, as on new ones' },
   { name: 'host', kind: 'text', help: 'Unique name of this hypervisor (default: its host name)' },
   { name: 'token-file', kind: 'text', completes: 'file', help: "Use this host's existing token; do not create one" },
@@ -72,6 +76,7 @@ export const setupLibvirt: Command = {
   ],
   examples: [
     'setup libvirt',
+    'setup libvirt --bridge br0 --join SECRET',
     'setup libvirt --adopt default --dry-run',
     'setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --server https://ippool.example.com:8080',
     'setup libvirt --bridge br0 --leases dnsmasq.leases --sweep --dry-run',
@@ -108,6 +113,7 @@ export const setupProxmox: Command = {
   examples: [
     'setup proxmox --bridge vmbr0 --range 10.1.0.100-10.1.0.199',
     'setup proxmox --bridge vmbr0.20 --range 10.20.0.100-10.20.0.199 --gateway 10.20.0.1 --dry-run',
+    'setup proxmox --bridge vmbr0 --join SECRET',
     'setup proxmox --undo',
   ],
   isLocal: true,

@@ -1,0 +1,60 @@
+import { joinCommand, USUAL_BRIDGES } from '../../api/join-command.ts';
+import { MAX_JOIN_CA_LENGTH, pemCertificates } from '../../api/join-secret.ts';
+import type { Command, Context } from '../command.ts';
+import { clientTls } from '../connect/client-tls.ts';
+import { targetOf } from '../connect/target.ts';
+import { defined, flagError } from '../parse/input.ts';
+
+export const hostAdd: Command = {
+  words: 'host add',
+  group: 'Addresses',
+  operand: '<name>',
+  help: 'Print the command with which a hypervisor joins this service',
+  flags: [
+    {
+      name: 'network',
+      short: 'n',
+      kind: 'list',
+      completes: 'network',
+      help: "Networks of its VMs (default: a known host's current ones)",
+    },
+    {
+      name: 'hypervisor',
+      kind: 'text',
+      choices: Object.keys(USUAL_BRIDGES),
+      help: 'libvirt or proxmox',
+      fallback: 'libvirt',
+    },
+    { name: 'bridge', kind: 'text', help: 'Bridge of its VMs (default: br0, or vmbr0 on Proxmox)' },
+    { name: 'url', kind: 'list', help: 'URL at which it reaches the service; for a cluster, one per node' },
+    { name: 'quiet', short: 'q', kind: 'switch', help: 'Print only the secret' },
+  ],
+  examples: ['host add hv2 --network lan', 'host add pve2 --network lan --hypervisor proxmox'],
+  run: async (context) => {
+    const { input, out, client } = context;
+    const hypervisor = input.text('hypervisor') ?? 'libvirt';
+    if (hypervisor !== 'libvirt' && hypervisor !== 'proxmox')
+      throw flagError('hypervisor', 'must be libvirt or proxmox');
+    const request = defined({ networks: input.list('network'), urls: input.list('url'), ca: trustedCa(context) });
+    const added = await (await client()).hosts.add(input.operand ?? '', request);
+    const command = joinCommand(added, hypervisor, input.text('bridge'));
+    if (input.on('quiet')) await out.line(added.secret);
+    else if (out.isJson) await out.json({ ...added, command });
+    else {
+      out.note(`Run this as root on ${added.host} within an hour:\n`);
+      await out.line(command);
+      out.note(`\nService:  ${added.urls.join(', ')}`);
+      out.note(`CA:       ${added.fingerprint ?? 'not included; add --cacert FILE unless the CA is public'}`);
+      out.note(`Revoke:   ippool token revoke ${added.token}`);
+    }
+    return 0;
+  },
+};
+
+/** The CA with which this command checks the service, unless it is a whole system's bundle. */
+function trustedCa({ input: { flags }, env }: Context): string | undefined {
+  const { ca, allowPartialTrustChain } = clientTls(flags, env, targetOf(flags, env).login);
+  const pem = pemCertificates(ca?.toString()).join('\n');
+  // With a partial chain, it trusts only the service's own certificate, which will be renewed.
+  return allowPartialTrustChain || pem === '' || pem.length > MAX_JOIN_CA_LENGTH ? undefined : pem;
+}

@@ -1,0 +1,56 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { readMachine } from '../../../agent/machine.ts';
+import { DEFAULT_SETTINGS_FILE, readSettings, splitServers } from '../../../agent/settings.ts';
+import { isJoinUrl, type JoinSecret, parseJoinSecret } from '../../../api/join-secret.ts';
+import { setIn } from '../../../config/environment.ts';
+import { clientTls } from '../../connect/client-tls.ts';
+import { readText } from '../../file.ts';
+import { defined, flagError, type Input } from '../../parse/input.ts';
+import { SETTINGS_FOLDER, textOf } from '../files.ts';
+import { TOKEN_PATH } from '../service.ts';
+import { refusal } from '../steps.ts';
+import { Join } from './join.ts';
+
+export const JOIN_KEY_PATH = join(SETTINGS_FOLDER, 'join.key');
+
+/** The join that `--join` or `--join-file` asks for; undefined: none. @throws PoolError, ApiError */
+export async function joinOf(input: Input, env: NodeJS.ProcessEnv): Promise<Join | undefined> {
+  const secret = secretIn(input);
+  if (!secret) return undefined;
+  const former = existsSync(DEFAULT_SETTINGS_FILE) ? readSettings() : undefined;
+  if (former && former.host !== secret.host)
+    throw refusal(
+      `This host has been set up as ${former.host}, but the join secret is for ${secret.host}. Get one from: ippool host add ${former.host}`,
+    );
+  const fileOf = (name: string) => input.text(name) ?? setIn(env, `IPPOOL_${name.toUpperCase()}`);
+  // IPPOOL_CACERT may still name the CA that was lost.
+  const cacert = secret.fingerprint === undefined ? fileOf('cacert') : input.text('cacert');
+  const files = { cacert, cert: fileOf('cert') ?? former?.cert_file, key: fileOf('key') ?? former?.key_file };
+  return Join.open(secret, {
+    tls: clientTls(defined(files), {}),
+    machine: readMachine(),
+    keyPath: JOIN_KEY_PATH,
+    isSetUp: former !== undefined,
+    storedSecret: textOf(former?.token_file ?? TOKEN_PATH)?.trim(),
+    isDryRun: input.on('dry-run'),
+  });
+}
+
+/** A file may contain the whole line that `host add` prints. @throws PoolError `usage` */
+export function secretIn(input: Input): JoinSecret | undefined {
+  const file = input.text('join-file');
+  const text = file === undefined ? input.text('join') : readText(file, '--join-file');
+  if (text === undefined) return undefined;
+  const [secret, another] = text.split(/\s+/).flatMap((word) => parseJoinSecret(word) ?? []);
+  if (!secret || another) {
+    const rule = 'needs one complete join secret: copy the word that begins with ippjoin_ from ippool host add';
+    throw flagError(file === undefined ? 'join' : 'join-file', rule);
+  }
+  if ((input.text('host') ?? secret.host) !== secret.host)
+    throw flagError('host', `differs from the join secret, which is for ${secret.host}: omit it`);
+  const urls = [input.flags.server ?? []].flat().map(String).flatMap(splitServers);
+  if (!urls.every(isJoinUrl))
+    throw flagError('server', 'must be an https URL, so that this host can check the service');
+  return urls.length === 0 ? secret : { ...secret, nodes: urls.map((url) => [url]) };
+}

@@ -1,0 +1,155 @@
+import { createHmac, randomBytes } from 'node:crypto';
+import type { JoinSecret } from '../../../api/join-secret.ts';
+import { ApiError, Client, type Network } from '../../../client/client.ts';
+import { type ClientTls, nodeFetch } from '../../../client/node-fetch.ts';
+import { packageVersion } from '../../../host/version.ts';
+import { DEFAULT_VRF } from '../../../net/vrf.ts';
+import { textOf, writeFile } from '../files.ts';
+import { findNetwork, withCurrentCidrs } from '../networks.ts';
+import { labelOf, type Segment } from '../record.ts';
+import { refusal, type Step } from '../steps.ts';
+import { locate, type Location } from './locate.ts';
+
+const TIMEOUT_MS = 30_000;
+
+interface ThisHost {
+  readonly tls: ClientTls;
+  /** The marks of its hardware. */
+  readonly machine: readonly string[];
+  readonly keyPath: string;
+  /** Whether it has an agent's settings. */
+  readonly isSetUp: boolean;
+  /** The agent's current token. */
+  readonly storedSecret: string | undefined;
+  readonly isDryRun: boolean;
+}
+
+/**
+ * The new host's side of joining; see access/decide-join.ts.
+ *
+ * A claim sends two new secrets: one for the host's token, and one that replaces the join secret. Both are derived from a random key
+ * on this machine, which is saved first. Only this machine can therefore repeat a failed setup, even if a response was lost.
+ */
+export class Join {
+  readonly host: string;
+  readonly location: Location;
+  readonly #thisHost: ThisHost;
+  readonly #key: string;
+  /** The secret that is valid at each stage. */
+  readonly #secrets: Readonly<Record<'created' | 'claimed' | 'finished', string>>;
+  #stage: 'created' | 'claimed' | 'finished' = 'created';
+
+  private constructor({ host, token }: JoinSecret, location: Location, thisHost: ThisHost) {
+    this.host = host;
+    this.location = location;
+    this.#thisHost = thisHost;
+    this.#key = textOf(thisHost.keyPath)?.trim() || randomBytes(32).toString('hex');
+    // A clone of this disk has the key, but other marks.
+    const derive = (purpose: string) =>
+      `ipp_${createHmac('sha256', this.#key)
+        .update([purpose, token, ...thisHost.machine].join(' '))
+        .digest('base64url')}`;
+    this.#secrets = { created: token, claimed: derive('setup'), finished: derive('host') };
+  }
+
+  /** Checks the service, and then the secret. @throws PoolError, ApiError, Unreachable */
+  static async open(secret: JoinSecret, thisHost: ThisHost): Promise<Join> {
+    const join = new Join(secret, await locate(secret, thisHost.tls), thisHost);
+    await join.#findStage();
+    return join;
+  }
+
+  /** The secret for the requests of setup. It changes when the steps run. */
+  get token(): string {
+    return this.#secrets[this.#stage];
+  }
+
+  /** The secret for the agent. */
+  get hostSecret(): string {
+    return this.#secrets.finished;
+  }
+
+  get tls(): ClientTls {
+    return { ...this.#thisHost.tls, ca: this.location.ca };
+  }
+
+  get isFinished(): boolean {
+    return this.#stage === 'finished';
+  }
+
+  /** These must run before any other change. Plan again afterwards. */
+  firstSteps(): Step[] {
+    const run = async () => {
+      this.#saveKey();
+      await this.#claim({ dryRun: false });
+      this.#stage = 'claimed';
+    };
+    return this.#stage === 'created' ? [{ text: `Join ${this.location.server} as ${this.host}`, run }] : [];
+  }
+
+  lastSteps(): Step[] {
+    const run = () => this.#clientWith(this.#secrets.claimed).hosts.revokeJoinSecret(this.host);
+    return this.isFinished ? [] : [{ text: 'Revoke the join secret', run }];
+  }
+
+  /** The host's token will have exactly the networks of the secret. @param covered those networks @throws PoolError */
+  requireNetworks(segment: Segment, covered: readonly Network[]): void {
+    const { networks, vrf } = withCurrentCidrs(segment, covered);
+    const missing = networks.find(({ cidr }) => !findNetwork(covered, cidr, vrf));
+    if (missing) throw this.uncoveredError(`${titleOf({ ...missing, vrf })}, which ${labelOf(segment)} needs`, covered);
+  }
+
+  uncoveredError(subject: string, covered: readonly Network[]): Error {
+    return refusal(
+      `The join secret is for ${covered.map(titleOf).join(' and ') || 'a deleted network'}, not for ${subject}. ` +
+        `Check --bridge and --vrf, or get a secret for all networks of this host: ippool host add ${this.host} --network NETWORK,…`,
+    );
+  }
+
+  async #findStage(): Promise<void> {
+    const { isDryRun, storedSecret } = this.#thisHost;
+    try {
+      await this.#claim({ dryRun: true });
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      if (error.code === 'host_conflict' && !isDryRun) {
+        // Only a real claim records this machine for `host replace`. It fails too, unless that command has just run.
+        await this.#claim({ dryRun: false });
+        this.#saveKey();
+      } else if (error.code !== 'unauthorized') throw error;
+      if (await this.#isValid(this.#secrets.claimed)) this.#stage = 'claimed';
+      else if (storedSecret === this.hostSecret && (await this.#isValid(storedSecret))) this.#stage = 'finished';
+      else throw error;
+    }
+  }
+
+  #claim(options: { readonly dryRun: boolean }): Promise<void> {
+    const { machine, isSetUp } = this.#thisHost;
+    const { created, claimed, finished } = this.#secrets;
+    const hosts = this.#clientWith(created).hosts.as({ version: packageVersion(), machine });
+    return hosts.join(this.host, { host_secret: finished, setup_secret: claimed, is_set_up: isSetUp }, options);
+  }
+
+  #saveKey(): void {
+    writeFile(this.#thisHost.keyPath, `${this.#key}\n`, 0o600);
+  }
+
+  async #isValid(secret: string): Promise<boolean> {
+    try {
+      await this.#clientWith(secret).networks.list();
+      return true;
+    } catch (error) {
+      if (error instanceof ApiError && error.code === 'unauthorized') return false;
+      throw error;
+    }
+  }
+
+  #clientWith(token: string): Client {
+    const { server } = this.location;
+    return new Client({ server, token, fetch: nodeFetch(undefined, this.tls), timeout: TIMEOUT_MS });
+  }
+}
+
+function titleOf({ cidr, vrf }: Pick<Network, 'cidr' | 'vrf'>): string {
+  return vrf === DEFAULT_VRF ? cidr : `${cidr} in the VRF ${vrf}`;
+}

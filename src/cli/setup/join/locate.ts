@@ -1,0 +1,58 @@
+import type { JoinSecret } from '../../../api/join-secret.ts';
+import { ApiError, Client, Unreachable } from '../../../client/client.ts';
+import { type ClientTls, nodeFetch } from '../../../client/node-fetch.ts';
+import { caWithFingerprint } from '../../connect/fingerprint.ts';
+import { refusal } from '../steps.ts';
+
+const TIMEOUT_MS = 10_000;
+
+export interface Location {
+  /** One URL for each node. */
+  readonly servers: readonly string[];
+  /** A node that has passed the check. */
+  readonly server: string;
+  /** In PEM format; undefined: the public CAs. */
+  readonly ca: string | undefined;
+}
+
+/**
+ * Finds the URLs at which this host reaches the service, and checks its certificate. It sends no secret.
+ *
+ * @param tls its CA, if any, replaces the one in the secret
+ * @throws PoolError if no URL passes
+ */
+export async function locate(secret: Omit<JoinSecret, 'token'>, tls: ClientTls): Promise<Location> {
+  const problems: string[] = [];
+  const firstOf = async (urls: readonly string[]) => {
+    // All checks start at once, because each unreachable URL takes a timeout.
+    for (const pending of urls.map((url) => check(url, secret, tls))) {
+      const result = await pending;
+      if (!(result instanceof Error)) return result;
+      problems.push(result.message);
+    }
+    return undefined;
+  };
+  const results = await Promise.all(secret.nodes.map(firstOf));
+  const found = results.find(Boolean);
+  if (found)
+    return { ...found, servers: secret.nodes.flatMap((urls, index) => results[index]?.server ?? urls.slice(0, 1)) };
+  const remedy = 'Check that the service runs and that its port is open, or pass its URL with --server';
+  throw refusal(`Could not verify the service, so the join secret was not sent. ${problems.join('. ')}. ${remedy}`);
+}
+
+async function check(
+  server: string,
+  { fingerprint, ca: included }: Pick<JoinSecret, 'fingerprint' | 'ca'>,
+  tls: ClientTls,
+): Promise<Omit<Location, 'servers'> | Error> {
+  let ca = tls.ca?.toString() ?? included;
+  try {
+    if (ca === undefined && fingerprint !== undefined) ca = await caWithFingerprint(server, fingerprint, tls);
+    // Unlike a probe, this request also shows whether the service accepts the name in the URL.
+    await new Client({ server, fetch: nodeFetch(undefined, { ...tls, ca }), timeout: TIMEOUT_MS }).networks.list();
+    return new Unreachable(server, 'that service has no tokens, so the secret is not from there');
+  } catch (error) {
+    if (error instanceof ApiError && error.code === 'unauthorized') return { server, ca };
+    return error instanceof Unreachable ? error : new Unreachable(server, error);
+  }
+}
