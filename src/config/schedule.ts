@@ -32,6 +32,7 @@ export function parseSchedules(text: string): Schedules | 'off' | undefined {
 
 /** @throws TypeError for an invalid expression */
 export function scheduleOf(text: string): Schedule {
-  const cron = new Cron(text, { timezone: 'UTC', paused: true, mode: '5-part' });
+  // `timezone: 'UTC'` would load the data of all time zones, which takes several MiB.
+  const cron = new Cron(text, { utcOffset: 0, paused: true, mode: '5-part' });
   return { text, next: (after) => cron.nextRun(new Date(after))?.getTime() };
 }
