@@ -1,23 +1,26 @@
 import { Unreachable } from '../client/errors.ts';
 import type { Command } from './command.ts';
-import { COMMANDS } from './commands.ts';
-import { help, version } from './commands/help.ts';
-import { serve } from './commands/operate/serve.ts';
 import { exitCodeOf, printError } from './exit.ts';
 import { type Io, processIo } from './io.ts';
+import { allCommands, commandsFor, isNoun } from './load-commands.ts';
 import { unknownCommandError } from './parse/command-names.ts';
 import { Input } from './parse/input.ts';
 import { canonicalArguments, parseLine } from './parse/line.ts';
 import { inputOf } from './parse/program.ts';
 import { runCommand } from './run-command.ts';
 
+interface Invocation {
+  readonly command: Command;
+  readonly input: Input;
+}
+
 /** Runs one command line, without node and script. Returns the exit code; an error is one line on stderr. */
 export async function run(argv: readonly string[], io: Io = processIo()): Promise<number> {
   let command: Command | undefined;
   try {
-    const invocation = invocationOf(argv);
+    const invocation = (await plainInvocationOf(argv)) ?? (await invocationOf(argv));
     command = invocation.command;
-    return await runCommand(command, invocation.input, COMMANDS, io);
+    return await runCommand(command, invocation.input, allCommands, io);
   } catch (error) {
     const remedy =
       error instanceof Unreachable
@@ -28,13 +31,31 @@ export async function run(argv: readonly string[], io: Io = processIo()): Promis
   }
 }
 
+/**
+ * Parses the usual line, which begins with its command or has only flags of the service, without loading the other commands.
+ * Returns undefined for any other line. @throws PoolError `usage`
+ */
+async function plainInvocationOf(argv: readonly string[]): Promise<Invocation | undefined> {
+  const isDefault = argv[0]?.startsWith('-') ?? true;
+  const words = isDefault ? ['serve', ...argv] : argv;
+  const line = parseLine(words, await commandsFor(words[0] ?? ''));
+  const { command, tokens } = line;
+  const isPlain = tokens.every(({ kind }) => kind === 'flag' || (kind === 'operand' && !isDefault));
+  // In `-a list`, the word after the flag is a command and not the address of the service.
+  if (!command || !isPlain || (isDefault && argv.some(isNoun))) return undefined;
+  return { command, input: inputOf(command, canonicalArguments(line, command)) };
+}
+
 /** What a line asks for. Without a command, that is the help, the version, or the service. @throws PoolError `usage` */
-function invocationOf(argv: readonly string[]): { readonly command: Command; readonly input: Input } {
-  const line = parseLine(argv, COMMANDS, serve);
+async function invocationOf(argv: readonly string[]): Promise<Invocation> {
+  const commands = await allCommands();
+  const { help, version } = await import('./commands/help.ts');
+  const { serve } = await import('./commands/operate/serve.ts');
+  const line = parseLine(argv, commands, serve);
   const { command = serve, operands, wantsHelp } = line;
   if (!line.command) {
     if (wantsHelp) return { command: help, input: new Input({ all: argv.includes('--all') }, operands) };
-    if (operands.length > 0) throw unknownCommandError(operands, COMMANDS);
+    if (operands.length > 0) throw unknownCommandError(operands, commands);
     if (argv.includes('-v') || argv.includes('--version')) return { command: version, input: new Input({}, []) };
   }
   const args = canonicalArguments(line, command);

@@ -47,8 +47,8 @@ export interface Context {
   readonly printError: (error: unknown) => void;
   /** Connects when first called. */
   readonly client: () => Promise<Client>;
-  /** All commands, for those that describe others. */
-  readonly commands: readonly Command[];
+  /** Loads all commands, for those that describe others. */
+  readonly commands: () => Promise<readonly Command[]>;
 }
 
 /** Flags of every command that calls the API. */

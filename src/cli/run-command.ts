@@ -1,4 +1,4 @@
-import type { Command } from './command.ts';
+import type { Command, Context } from './command.ts';
 import type { Connection } from './connect/connection.ts';
 import { exitCodeOf, printError } from './exit.ts';
 import { withIdHint } from './find-vm.ts';
@@ -12,7 +12,7 @@ import { checkProviders } from './provider-flag.ts';
 export async function runCommand(
   command: Command,
   input: Input,
-  commands: readonly Command[],
+  commands: Context['commands'],
   io: Io,
 ): Promise<number> {
   const view = viewOf(input, command.flags);

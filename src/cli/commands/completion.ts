@@ -32,7 +32,7 @@ export const completeLine: Command = {
   flags: [],
   run: async (context) => {
     const { complete } = await import('../help/complete.ts');
-    const visible = context.commands.filter(({ isHidden }) => isHidden !== true);
+    const visible = (await context.commands()).filter(({ isHidden }) => isHidden !== true);
     const found = complete(context.input.operands, visible);
     await context.out.write(await linesOf(found, context));
     return 0;

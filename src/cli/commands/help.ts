@@ -23,7 +23,9 @@ export const help: Command = {
   help: 'Describe a command, or list commands',
   flags: [{ name: 'all', short: 'a', kind: 'switch', help: 'List every command' }],
   examples: ['help allocate', 'help network', 'help network add', 'help --all'],
-  run: async ({ input, out, commands }) => {
+  run: async (context) => {
+    const { input, out } = context;
+    const commands = await context.commands();
     const [noun, verb] = input.operands;
     const visible = commands.filter(({ isHidden }) => isHidden !== true);
     if (noun === undefined) {

@@ -9,7 +9,7 @@ export const man: Command = {
   examples: ['man | man -l -'],
   run: async ({ out, commands }) => {
     const { manualPage } = await import('../help/manual.ts');
-    const visible = commands.filter(({ isHidden }) => isHidden !== true);
+    const visible = (await commands()).filter(({ isHidden }) => isHidden !== true);
     await out.write(manualPage(visible, packageVersion()));
     return 0;
   },
