@@ -25,7 +25,7 @@ COPY tsconfig.json LICENSE ./
 COPY config ./config
 COPY scripts ./scripts
 COPY src ./src
-RUN node scripts/container/app.mjs /image && install -d -m 0700 /data/ippool
+RUN node scripts/build.mjs && node scripts/container/app.mjs /image && install -d -m 0700 /data/ippool
 
 FROM scratch
 # Two layers: an upgrade of ippool transfers only the second, which is small.

@@ -1,7 +1,8 @@
 // @ts-check
-// Runs esbuild on the sources: for dist/, which leaves the packages in node_modules, and for the container image, which contains them.
+// Runs esbuild on the sources, and describes the packages that end up in dist/.
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { builtinModules, createRequire } from 'node:module';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { componentOf, writeBom } from './container/files.mjs';
@@ -12,10 +13,68 @@ export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 /** @typedef {{ name: string, version: string, license: string, folder: string }} Package */
 
 /**
- * @param {import('esbuild').BuildOptions} options in addition to those that every bundle has
- * @returns {Promise<Package[]>} the packages in it, sorted by name
+ * Gets Node's own modules from `process.getBuiltinModule`. Packages in CommonJS need that, because an ES module has no `require`.
+ * It is also cheaper than `import`, which evaluates every lazy export: for node:http on Node 24, that loads all of undici.
+ *
+ * @type {import('esbuild').Plugin}
  */
-export async function bundle(options) {
+const builtins = {
+  name: 'builtins',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: new RegExp(`^(node:|(${builtinModules.join('|')})$)`) }, ({ path, importer }) => ({
+      namespace: 'builtin',
+      path: path.replace(/^node:/, ''),
+      // Each importer gets its own copy of the line below. A shared one would be one more file to load.
+      suffix: `?${importer.replace(ROOT, '')}`,
+      sideEffects: false,
+    }));
+    onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule('node:${path}');`,
+    }));
+  },
+};
+
+/**
+ * Koa's packages bring several copies of the table of media types, which every start loads. Copies of the same version become one.
+ *
+ * @type {import('esbuild').Plugin}
+ */
+const mediaTypes = {
+  name: 'media-types',
+  setup({ onResolve }) {
+    const copies = Object.entries(lockedPackages()).filter(([folder]) => folder.endsWith('node_modules/mime-types'));
+    onResolve({ filter: /^mime-types$/ }, ({ importer }) => {
+      const { version } = createRequire(importer)('mime-types/package.json');
+      const [folder] = copies.find(([, copy]) => copy.version === version) ?? [];
+      return folder === undefined ? undefined : { path: createRequire(importer).resolve(join(ROOT, folder)) };
+    });
+  },
+};
+
+/**
+ * Leaves the large tables of media types and character sets in files of their own, which are read when a package requires them.
+ * As code, every start would compile them, and keep their text in memory.
+ *
+ * @type {import('esbuild').Plugin}
+ */
+const tables = {
+  name: 'tables',
+  setup({ onResolve, onLoad }) {
+    onLoad({ filter: /(mime-db|iconv-lite.encodings.tables).[\w-]+\.json$/ }, ({ path, suffix }) =>
+      suffix === '?file'
+        ? { contents: readFileSync(path), loader: 'file' }
+        : { contents: `module.exports = require('table-reader').read(require('./${basename(path)}?file'));` },
+    );
+    onResolve({ filter: /^table-reader$/ }, ({ path }) => ({ path, namespace: 'tables' }));
+    onLoad({ filter: /./, namespace: 'tables' }, () => ({
+      contents: `import { readFileSync } from 'node:fs';
+        export const read = (file) => JSON.parse(readFileSync(new URL(file, import.meta.url), 'utf8'));`,
+    }));
+  },
+};
+
+/** @returns {Promise<Package[]>} the packages in dist/, sorted by name */
+export async function bundle() {
   /** @type {string[]} */
   const inConsole = [];
   const { metafile } = await build({
@@ -24,12 +83,29 @@ export async function bundle(options) {
     platform: 'node',
     target: 'node20.19',
     metafile: true,
-    // For `createRequire`, which takes a path, too.
-    define: options.format === 'cjs' ? { 'import.meta.url': '__filename' } : {},
+    entryPoints: {
+      main: 'src/main.ts',
+      'client/client': 'src/client/client.ts',
+      'library/open': 'src/library/open.ts',
+    },
+    outdir: 'dist',
+    format: 'esm',
+    // A process loads the code behind an `import()` only when it gets there.
+    splitting: true,
+    // V8 keeps the text of every loaded file in memory. All names stay, so stack traces are readable without the source maps.
+    minifyWhitespace: true,
+    lineLimit: 200,
+    sourcemap: 'linked',
+    sourcesContent: false,
+    // The package `debug` tries to load this one, which only the development tools install.
+    external: ['supports-color'],
     loader: { '.service': 'text', '.sh': 'text' },
     // licenseTexts() has them all.
     legalComments: 'none',
     plugins: [
+      builtins,
+      mediaTypes,
+      tables,
       {
         name: 'console',
         setup: ({ onLoad }) =>
@@ -41,9 +117,8 @@ export async function bundle(options) {
       },
     ],
     logLevel: 'warning',
-    ...options,
   });
-  const inputs = [...Object.keys(metafile?.inputs ?? {}), ...inConsole];
+  const inputs = [...Object.keys(metafile.inputs).filter((path) => !path.startsWith('builtin:')), ...inConsole];
   const folders = inputs.flatMap((path) => PACKAGE.exec(path)?.[0] ?? []);
   return [...new Set(folders)].map(packageIn).sort((a, b) => (a.name < b.name ? -1 : 1));
 }
@@ -61,15 +136,14 @@ export function licenseTexts(packages) {
 }
 
 /**
- * Writes a bill of materials for the container image, which has the code of these packages but no node_modules for a scanner to read.
+ * Writes a bill of materials for dist/, which has the code of these packages but no node_modules for a scanner to read.
  *
  * @param {readonly Package[]} packages @param {string} path
  */
 export function writeBomOf(packages, path) {
   /** @type {{ name: string, version: string }} */
   const { name, version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-  /** @type {{ packages: Record<string, { integrity?: string }> }} */
-  const { packages: locked } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
+  const locked = lockedPackages();
   const components = packages.map(({ folder, ...described }) => {
     const [, digest = ''] = /^sha512-(\S+)/.exec(locked[folder]?.integrity ?? '') ?? [];
     const purl = `pkg:npm/${described.name.replace('@', '%40')}@${described.version}`;
@@ -78,6 +152,11 @@ export function writeBomOf(packages, path) {
   // A package can be there twice, inside of others that do not share it.
   const unique = new Map(components.map((component) => [component.purl, component]));
   writeBom(path, { name, version }, [...unique.values()]);
+}
+
+/** @returns {Record<string, { version?: string, integrity?: string }>} by their folders */
+function lockedPackages() {
+  return JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')).packages;
 }
 
 /** The folder of a package in the path of one of its files; it may be inside that of another. */

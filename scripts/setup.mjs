@@ -75,13 +75,13 @@ function compile() {
     'proxmox/hookscript.sh',
   ].map((name) => `config/${name}`);
   const settings = ['package.json', 'tsconfig.json', 'tsconfig.build.json', ...embedded];
-  const scripts = ['scripts/build.mjs', 'scripts/bundle.mjs', 'scripts/web/bundle.mjs'];
+  const scripts = ['scripts/build.mjs', 'scripts/bundle.mjs', 'scripts/container/files.mjs', 'scripts/web/bundle.mjs'];
   const hash = createHash('sha256');
   for (const input of [...settings, ...scripts, ...filesBelow('src')]) {
     hash.update(`\0${input}\0`).update(readFileSync(join(root, input)));
   }
   const locked = packagesIn('package-lock.json');
-  for (const name of BUILD_TOOLS) hash.update(`\0${locked[`node_modules/${name}`]?.version}`);
+  for (const [path, { version }] of Object.entries(locked)) hash.update(`\0${path}@${version}`);
   const digest = hash.digest('hex');
 
   const compiled = join(root, 'dist', '.compiled');

@@ -6,15 +6,11 @@
 require('../scripts/check-node.cjs');
 
 const { existsSync } = require('node:fs');
-const { enableCompileCache } = require('node:module');
 const { join } = require('node:path');
 
 const DIST = join(__dirname, '../dist');
 
 function run() {
-  // Node 22.1 and later. The default folder is in /tmp, where another user could plant code for a hook that runs as root.
-  // If dist/ is read-only, Node runs without a cache.
-  if (enableCompileCache) enableCompileCache(join(DIST, '.cache'));
   return import('../dist/main.js');
 }
 

@@ -1,10 +1,14 @@
 #!/usr/bin/env node
-import { run } from './cli/cli.ts';
-import { endAtUnhandledSignals } from './cli/stop.ts';
+import { fileURLToPath } from 'node:url';
+import { useCompileCache } from './cli/compile-cache.ts';
 
-if (process.pid === 1) endAtUnhandledSignals();
+useCompileCache(fileURLToPath(new URL('.cache', import.meta.url)));
 
-// Without `await`: the container image has a bundle in CommonJS, which has none at this level.
+// Static imports would be compiled before the cache is in use.
+if (process.pid === 1) (await import('./cli/stop.ts')).endAtUnhandledSignals();
+const { run } = await import('./cli/cli.ts');
+
+// With `await`, a command whose work can never finish would end with a warning and the exit code 13.
 void run(process.argv.slice(2)).then((code) => {
   process.exitCode = code;
 });

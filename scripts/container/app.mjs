@@ -1,25 +1,37 @@
 // @ts-check
-// Lays out ippool in the container image: `node scripts/container/app.mjs FOLDER` makes one file of the sources and all packages,
-// with their licenses and a bill of materials.
-import { chmodSync, copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+// Lays out ippool in the container image: `node scripts/container/app.mjs FOLDER` copies the program from dist/, with its licenses
+// and its bill of materials.
+import { execFileSync } from 'node:child_process';
+import {
+  chmodSync,
+  copyFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { bundle, licenseTexts, ROOT, writeBomOf } from '../bundle.mjs';
+import { ROOT } from '../bundle.mjs';
 import { resetTimes } from './files.mjs';
 
 const [, , root = ''] = process.argv;
 /** @type {{ name: string, bin: Record<string, string> }} */
 const { name, bin } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
 
+const home = join(root, 'usr/lib', name);
+const dist = join(home, 'dist');
+execFileSync(process.execPath, [join(ROOT, 'scripts/copy-program.mjs'), home], { env: {}, stdio: 'inherit' });
+// The source maps are almost as large as the code.
+for (const file of readdirSync(dist)) if (file.endsWith('.map')) rmSync(join(dist, file));
+
+for (const folder of ['usr/bin', 'var/lib/db/sbom']) mkdirSync(join(root, folder), { recursive: true });
 const program = join(root, 'usr/bin', name);
-const packages = await bundle({
-  entryPoints: ['src/main.ts'],
-  outfile: program,
-  // CommonJS loads Node's own modules when the code that needs them runs, not all of them at the start.
-  format: 'cjs',
-  minify: true,
-  keepNames: true, // in stack traces
-});
+// Not a shell script, so that `node /usr/bin/ippool` works too. scripts/package/ippool.sh explains the flag.
+writeFileSync(program, `#!/usr/bin/node --max-semi-space-size=4\nimport('../lib/${name}/dist/main.js');\n`);
 chmodSync(program, 0o755);
 for (const alias of Object.keys(bin)) if (alias !== name) symlinkSync(name, join(root, 'usr/bin', alias));
 copyFileSync(join(ROOT, 'scripts/container/healthcheck.sh'), join(root, 'usr/bin/healthcheck'));
@@ -27,7 +39,8 @@ copyFileSync(join(ROOT, 'scripts/container/healthcheck.sh'), join(root, 'usr/bin
 const documents = join(root, 'usr/share/doc', name);
 mkdirSync(documents, { recursive: true });
 copyFileSync(join(ROOT, 'LICENSE'), join(documents, 'LICENSE'));
-writeFileSync(join(documents, 'LICENSES.txt.gz'), gzipSync(licenseTexts(packages), { level: 9 }));
-writeBomOf(packages, join(root, 'var/lib/db/sbom', `${name}.cdx.json`));
+writeFileSync(join(documents, 'LICENSES.txt.gz'), gzipSync(readFileSync(join(dist, 'LICENSES.txt')), { level: 9 }));
+rmSync(join(dist, 'LICENSES.txt'));
+renameSync(join(dist, `${name}.cdx.json`), join(root, 'var/lib/db/sbom', `${name}.cdx.json`));
 
 resetTimes(root);

@@ -1,21 +1,16 @@
 // Lays out the files that the Debian package and the tarball share.
-import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import manifest from '../../package.json' with { type: 'json' };
-import { filesBelow, ROOT, write } from './files.ts';
+import { ROOT, write } from './files.ts';
 import { run } from './run.ts';
 import type { Runtime } from './runtime.ts';
-
-/** Type declarations, source maps, and the settings of tools. They are half of the dependencies' files, and Node loads none of them. */
-const FOR_DEVELOPERS = /\.d\.[cm]?ts$|\.[cm]?[jt]s\.map$|\/\.(eslint|git|npmignore)[^/]*$/;
 
 /** @param prefix the folder that becomes /usr */
 export function layOut(prefix: string, runtime: Runtime): void {
   const home = join(prefix, 'lib/ippool');
-  installDependencies(home);
-  copyProgram(home);
-  // Their `#!` lines ask for a node on the PATH, which the host may not have.
-  for (const path of filesBelow(home)) chmodSync(path, 0o644);
+  run(runtime.path, [join(ROOT, 'scripts/copy-program.mjs'), home], { env: {} });
+  // Its `#!` line asks for a node on the PATH, which the host may not have.
+  chmodSync(join(home, 'dist/main.js'), 0o644);
   copyManualAndConfig(home);
   cpSync(runtime.path, join(home, 'node'));
   cpSync(join(ROOT, 'scripts/package/ippool.sh'), join(prefix, 'bin/ippool'));
@@ -27,27 +22,6 @@ export function layOut(prefix: string, runtime: Runtime): void {
   write(join(documents, 'copyright'), copyright(home, runtime));
   write(join(documents, 'LICENSE.node.gz'), readFileSync(runtime.license));
   symlinkSync('../../../lib/ippool/docs', join(documents, 'manual'));
-}
-
-/** Unlike a copy of the checkout's node_modules, `npm ci` verifies each package against its checksum in the lock file. */
-function installDependencies(home: string): void {
-  const inputs = ['package.json', 'package-lock.json'];
-  for (const name of inputs) cpSync(join(ROOT, name), join(home, name));
-  const flags = ['--omit=dev', '--ignore-scripts', '--no-bin-links', '--prefer-offline', '--no-audit', '--no-fund'];
-  run('npm', ['ci', '--prefix', home, ...flags], { cwd: home });
-  for (const name of inputs) rmSync(join(home, name));
-  for (const path of filesBelow(join(home, 'node_modules'))) {
-    if (FOR_DEVELOPERS.test(path)) rmSync(path);
-  }
-}
-
-function copyProgram(home: string): void {
-  const dist = join(ROOT, 'dist');
-  // The rest of dist/ is the library with its types, the stamps of the build, and the compile cache.
-  const files = readdirSync(dist).filter((file) => /\.(js|map|txt)$/.test(file));
-  for (const file of files) cpSync(join(dist, file), join(home, 'dist', file));
-  const { name, version, license, type, dependencies } = manifest;
-  write(join(home, 'package.json'), `${JSON.stringify({ name, version, license, type, dependencies }, null, 2)}\n`);
 }
 
 function copyManualAndConfig(home: string): void {
@@ -80,21 +54,17 @@ function writeShellHelp(prefix: string): void {
 }
 
 function copyright(home: string, runtime: Runtime): string {
-  const { packages } = JSON.parse(readFileSync(join(home, 'node_modules/.package-lock.json'), 'utf8')) as {
-    packages: Record<string, { version: string; license?: string }>;
+  const { components } = JSON.parse(readFileSync(join(home, 'dist/ippool.cdx.json'), 'utf8')) as {
+    components: { name: string; version: string; licenses: [{ expression: string }] }[];
   };
-  const lines = Object.entries(packages).map(
-    ([folder, { version, license = 'see its folder' }]) => `  ${folder} ${version} (${license})`,
-  );
+  const lines = components.map(({ name, version, licenses }) => `  ${name} ${version} (${licenses[0].expression})`);
   return `${readFileSync(join(ROOT, 'LICENSE'), 'utf8')}
 This package includes Node.js ${runtime.version}. Its license, and those of the libraries
 in it, are in LICENSE.node.gz beside this file.
 
-The licenses of the libraries in the web console are in
-/usr/lib/ippool/dist/LICENSES.txt.
-
-The following npm packages are in /usr/lib/ippool, with the copyright notices
-and licenses that their authors published. On Debian, the Apache License is
+The program contains the following npm packages. The copyright notices and
+licenses that their authors published are in /usr/lib/ippool/dist/LICENSES.txt,
+beside the bill of materials, ippool.cdx.json. On Debian, the Apache License is
 also in /usr/share/common-licenses/Apache-2.0.
 
 ${lines.join('\n')}

@@ -62,7 +62,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.equal(mode & 0o777, 0o700);
   });
 
-  it('contains Node, busybox, and one file of ours', async () => {
+  it('has no programs but Node, busybox, and ours', async () => {
     const programs = await readdir(join(root, 'usr/bin'), { withFileTypes: true });
     const files = programs.filter((entry) => entry.isFile()).map(({ name }) => name);
     // flock: the busybox of Debian, which stands in for the official one, lacks it.
@@ -215,6 +215,20 @@ describe('the image of the Dockerfile', { skip }, () => {
     const script = `[new Date(0).getHours(), require('tls').rootCertificates.length > 99, require('os').userInfo().username]`;
     const { stdout: known } = await exec(server, ['env', 'TZ=Asia/Tokyo', 'node', '-p', script]);
     assert.equal(known.trim(), "[ 9, true, 'ippool' ]");
+  });
+
+  it('uses its compile cache, and limits the young generation', async (t) => {
+    const server = await start(t, await newVolume('cached'));
+    assert.match(await readFile(`/proc/${await hostPid(server)}/cmdline`, 'utf8'), /--max-semi-space-size=4/);
+    const { stderr } = await exec(server, ['env', 'NODE_DEBUG_NATIVE=COMPILE_CACHE', 'ippool', 'list']);
+    assert.match(stderr, /connection-\w+\.js was accepted/);
+  });
+
+  it('runs ippool by each path that a script may use', async (t) => {
+    const server = await start(t, await newVolume('paths'));
+    for (const command of [['/bin/ippool'], ['/usr/bin/ipam'], ['node', '/usr/bin/ippool']]) {
+      assert.match((await exec(server, [...command, 'version'])).stdout, /^ippool, /, command.join(' '));
+    }
   });
 
   it('names the cause when the root file system has no /dev/null', async () => {

@@ -19,12 +19,14 @@ export function anchorsIn(text: string): string[] {
  */
 export function brokenReferences(root: string, folders: readonly string[]): string[] {
   const read = (path: string) => readFileSync(join(root, path), 'utf8');
+  // The build continues a long string on the next line.
+  const unwrapped = (path: string) => read(path).replaceAll('\\\n', '');
   const references = folders
     .flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name)),
     )
-    .filter((file) => statSync(join(root, file)).isFile())
-    .flatMap((file) => Array.from(read(file).matchAll(REFERENCE), (match) => ({ file, match })));
+    .filter((file) => !file.includes('/.cache/') && statSync(join(root, file)).isFile())
+    .flatMap((file) => Array.from(unwrapped(file).matchAll(REFERENCE), (match) => ({ file, match })));
   if (references.length === 0) throw new Error(`No file in ${folders.join(' or ')} names a page of the manual`);
 
   const exists = ({ page = '', heading, fragment }: Partial<Record<string, string>> = {}) => {

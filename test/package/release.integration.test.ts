@@ -21,7 +21,6 @@ import { gunzipSync } from 'node:zlib';
 import { packageVersion } from '../../src/host/version.ts';
 import { brokenReferences } from '../docs/references.ts';
 import { SOURCE } from '../setup/checkout.ts';
-import { assertLockedDependencies } from '../setup/locked.ts';
 import { spawnRun } from '../setup/run.ts';
 import { allocate, assertConsoleLoads, stop } from '../setup/serving.ts';
 import { cached } from '../support/programs/cache.ts';
@@ -84,14 +83,17 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     );
   });
 
-  it('have exactly the locked dependencies, and each of them loads', () => {
-    const home = join(prefix, 'lib/ippool');
-    assertLockedDependencies(home);
-    const { dependencies } = JSON.parse(read('lib/ippool/package.json')) as { dependencies: object };
-    // This package has no main module.
-    const names = Object.keys(dependencies).map((name) => name.replace('read-excel-file', '$&/node'));
-    const script = names.map((name) => `import '${name}';`).join('');
-    execFileSync(join(home, 'node'), ['--input-type=module', '--eval', script], { cwd: home });
+  it('have the files of dist/ unchanged, including the bill of materials', () => {
+    const files = readdirSync(join(SOURCE, 'dist')).filter((file) => file.endsWith('.js'));
+    for (const file of [...files, 'ippool.cdx.json']) {
+      assert.ok(read(`lib/ippool/dist/${file}`) === readFileSync(join(SOURCE, 'dist', file), 'utf8'), file);
+    }
+  });
+
+  it('have a compile cache that is valid where they are unpacked', () => {
+    const env = { NODE_DEBUG_NATIVE: 'COMPILE_CACHE' };
+    const { stderr } = spawnSync(join(folder, 'link'), ['version'], { env, encoding: 'utf8' });
+    assert.match(stderr, /cli-\w+\.js was accepted/);
   });
 
   it('have every unit, with the packaged command', () => {
@@ -105,10 +107,10 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
   });
 
   it('have the licenses', () => {
-    assert.match(read('share/doc/ippool/copyright'), /the ippool authors[^]*Node\.js 24\.[^]*\/koa 3\S+ \(MIT\)/);
+    assert.match(read('share/doc/ippool/copyright'), /the ippool authors[^]*Node\.js 24\.[^]* koa 3\S+ \(MIT\)/);
     const ofNode = gunzipSync(readFileSync(join(prefix, 'share/doc/ippool/LICENSE.node.gz')));
     assert.equal(ofNode.toString(), 'The license of Node.js\n');
-    assert.match(read('lib/ippool/node_modules/koa/LICENSE'), /MIT/);
+    assert.match(read('lib/ippool/dist/LICENSES.txt'), /^koa 3.*\n\n.*MIT License/m);
     assert.match(read('lib/ippool/dist/LICENSES.txt'), /^preact /m);
   });
 

@@ -1,98 +1,87 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { MAIN, startServer } from '../support/server.ts';
+import { loadedBy, loadedByPlainStart } from '../support/loaded.ts';
+import { copyProgram } from './copy-program.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** Prints the URL of every module that is loaded. */
-const HOOK = `import { writeSync } from 'node:fs';
-  export const load = (url, context, next) => { writeSync(2, url + '\\n'); return next(url, context); };`;
-const HOOKED = `import { register } from 'node:module'; register("${dataUrl(HOOK)}");`;
-const { dependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { dependencies: object };
+const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
 describe('dist/', () => {
-  const code = readdirSync(dirname(MAIN), { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith('.js'))
-    .map((file) => readFileSync(join(dirname(MAIN), file), 'utf8'))
-    .join('\n');
+  const { components } = JSON.parse(read('dist/ippool.cdx.json')) as {
+    components: { name: string; version: string }[];
+  };
 
-  it('contains the code of no package', () => {
-    // esbuild names each source above its code.
-    assert.match(code, /^\/\/ src\/main\.ts$/m);
-    assert.deepEqual(code.match(/^\/\/ .*node_modules\/.*/gm), null);
+  it('contains only `dependencies` in their locked versions, and the libraries of the console', () => {
+    const { packages } = JSON.parse(read('package-lock.json')) as {
+      packages: Record<string, { version: string; dev?: boolean }>;
+    };
+    const locked = Object.entries(packages)
+      .filter(([, { dev }]) => dev !== true)
+      .map(([path, { version }]) => `${path.split('node_modules/').at(-1)} ${version}`);
+    const others = components.filter(({ name, version }) => !locked.includes(`${name} ${version}`));
+    assert.deepEqual(
+      others.map(({ name }) => name),
+      ['preact', 'uplot'],
+    );
   });
 
-  it('imports only packages that are in `dependencies`', () => {
-    const imports = code.matchAll(
-      /(?:^import |^import .* from |^\} from |\bimport\()"(?!node:|\.)((?:@[^/"]+\/)?[^/"]+)/gm,
-    );
-    const names = new Set([...imports].map(([, name = '']) => name));
-    assert.ok(names.has('koa') && names.has('pino-pretty'));
-    assert.deepEqual(
-      [...names].filter((name) => !(name in dependencies)),
-      [],
-    );
+  it('has the license of each package', () => {
+    const licenses = read('dist/LICENSES.txt');
+    for (const { name, version } of components) assert.ok(licenses.includes(`${name} ${version} (`), name);
+    assert.match(licenses, /^koa 3.*\n\n.*MIT License/m);
+  });
+
+  it('has no file that needs node_modules to load', (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ippool-dist-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    copyProgram(folder);
+    const script = `import { readdirSync } from 'node:fs';
+      const files = readdirSync('dist').filter((file) => /-.*js$/.test(file) && !file.startsWith('chunk-'));
+      for (const file of files) await import('./dist/' + file);
+      console.log(files.join());`;
+    const args = ['--input-type=module', '--eval', script];
+    assert.match(execFileSync(process.execPath, args, { cwd: folder, encoding: 'utf8' }), /postgres-node/);
   });
 });
 
 describe('the compiled server', () => {
-  it('loads koa from node_modules, and no package of a feature that is off', async () => {
-    const command = [process.execPath, '--import', dataUrl(HOOKED), MAIN] as const;
-    const server = await startServer({ command, args: ['--memory'] });
-    const { status } = await fetch(`${server.url}/api/v1/ip/allocate`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json', connection: 'close' },
-      body: '{"vm_id":"vm-1"}',
-    });
-    assert.equal(status, 201);
-    assert.deepEqual(await server.stop(), { code: 0, signal: null });
-    const loaded = packagesIn(server.stderr());
-    assert.ok(loaded.includes('koa'), server.stderr());
+  it('loads no other command, and no package of a feature that is off', async () => {
+    const { packages, sources } = await loadedByPlainStart();
+    assert.ok(packages.includes('koa'));
+    const optional = /^(@grpc|@opentelemetry|@peculiar|pg$|ioredis|prom-client|pino-pretty|yaml|jose|openid-client)/;
     assert.deepEqual(
-      loaded.filter((name) =>
-        /^(@grpc|@opentelemetry|pg$|ioredis|prom-client|pino-pretty|yaml|jose|openid-client)/.test(name),
-      ),
+      packages.filter((name) => optional.test(name)),
       [],
     );
-  });
-
-  it('maps the stack of an error to the sources with --enable-source-maps', () => {
-    const script = `import { Client } from 'ippool/client';
-      await new Client({ server: 'http://127.0.0.1:1' }).health().catch(({ stack }) => console.log(stack));`;
-    const args = ['--enable-source-maps', '--input-type=module', '--eval', script];
-    const stack = execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' });
-    assert.match(stack, /Unreachable[^]* at .*\/src\/client\/transport\.ts:\d+/);
+    assert.deepEqual(
+      sources.filter((path) => path.startsWith('cli/commands')),
+      ['cli/commands/operate/serve.ts'],
+    );
   });
 });
 
 describe('the compiled client', () => {
-  it('loads no package and no code of the server', () => {
-    const args = ['--import', dataUrl(HOOKED), '--input-type=module', '--eval', "import 'ippool/client'"];
-    const { stderr } = spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' });
-    assert.deepEqual(packagesIn(stderr), []);
-    const code = (stderr.match(/^file:.*\.js$/gm) ?? []).map((url) => readFileSync(new URL(url), 'utf8')).join('\n');
-    const parts = new Set(code.match(/(?<=^\/\/ src\/)[^/\n]+/gm));
-    assert.deepEqual([...parts].sort(), ['client', 'retry.ts']);
+  it('has names in its stack traces, and the lines of the sources with --enable-source-maps', () => {
+    const script = `import { Client } from 'ippool/client';
+      await new Client({ server: 'unix:/dev/null' }).health().catch(({ stack }) => console.log(stack));`;
+    const stackWith = (...flags: string[]): string =>
+      execFileSync(process.execPath, [...flags, '--input-type=module', '--eval', script], {
+        cwd: ROOT,
+        encoding: 'utf8',
+      });
+    assert.match(stackWith(), /Unreachable[^]* at .*Transport\.\w{3}/);
+    assert.match(stackWith('--enable-source-maps'), /Unreachable[^]* at .*\/src\/client\/transport\.ts:\d+/);
+  });
+
+  it('loads no package and no code of the server', async () => {
+    const args = ['--input-type=module', '--eval', "import 'ippool/client'"];
+    const { packages, sources } = await loadedBy((env) => execFileSync(process.execPath, args, { cwd: ROOT, env }));
+    assert.deepEqual(packages, []);
+    assert.deepEqual([...new Set(sources.map((path) => path.split('/')[0]))].sort(), ['client', 'retry.ts']);
   });
 });
-
-describe('a compiled command that calls a server', () => {
-  it('loads no package but its parser', () => {
-    const words = ['allocate', '--vm', 'vm-1', '--server', 'unix:/dev/null'];
-    const { stderr } = spawnSync(process.execPath, ['--import', dataUrl(HOOKED), MAIN, ...words], { encoding: 'utf8' });
-    assert.deepEqual(packagesIn(stderr), ['sade']);
-  });
-});
-
-/** The names of the packages in the output of {@link HOOK}. */
-function packagesIn(output: string): string[] {
-  const names = [...output.matchAll(/^file:.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/gm)].map(([, name = '']) => name);
-  return [...new Set(names)].sort();
-}
-
-function dataUrl(script: string): string {
-  return `data:text/javascript,${encodeURIComponent(script)}`;
-}

@@ -10,26 +10,26 @@ const STICKY = '2';
 /** The number of hosts in the network without its gateway. */
 export const CAPACITY = 125;
 
-/** A place in the compiled service, and what replaces it. */
+/** A place in the compiled service, and what replaces it. The build may break a line after punctuation. */
 type Edit = readonly [place: RegExp, replacement: string];
 
 /** Instead of 2 and 16 MiB. Everything that happens at the end of a segment then happens every few seconds. */
 const SMALL: readonly Edit[] = [
-  [/\bSEGMENT_BYTES = [^;]+;/, 'SEGMENT_BYTES = 8192;'],
-  [/\bSNAPSHOT_BYTES = [^;]+;/, 'SNAPSHOT_BYTES = 32768;'],
+  [/\bSEGMENT_BYTES=[^;]+;/, 'SEGMENT_BYTES = 8192;'],
+  [/\bSNAPSHOT_BYTES=[^;]+;/, 'SNAPSHOT_BYTES = 32768;'],
 ];
 
 /** Ways to break the store. The checker must find each of them. */
 export const FLAWS = {
   /** A change takes effect although its claims no longer hold. */
-  'no-claims': [/return isAdmissible\([^;]+\);/, 'return true;'],
+  'no-claims': [/return isAdmissible\([^)]+\)/, 'return true'],
   /** After an unknown outcome, the node does not move its fence, but puts another document: the record may still arrive. */
   'no-fence': [
-    /await fence\.move\(word\)/,
+    /await fence\.\s*move\(\s*word\)/,
     `(await this.#options.engine.change({ put: [['log/other', word]] })).position`,
   ],
   /** A change is acknowledged before it is written. */
-  'no-write': [/this\.#sent\.set\(name, batch\);/, '$& for (const commit of batch) commit.resolve();'],
+  'no-write': [/this\.\s*#sent\.\s*set\(\s*name,\s*batch\);/, '$& for (const commit of batch) commit.resolve();'],
 } as const satisfies Record<string, Edit>;
 export type Flaw = keyof typeof FLAWS;
 

@@ -1,0 +1,21 @@
+import module from 'node:module';
+
+/** Node.js has this function since 22.1, and accepts the options since 24.12. */
+interface Caching {
+  readonly enableCompileCache?: (where: string | { directory: string; portable: boolean }) => unknown;
+}
+
+/**
+ * Lets Node.js reuse the compiled code of the modules that are loaded from now on. It adds what is missing if it may write there.
+ *
+ * @param directory replaces the default in /tmp, where another user could plant code for a hook that runs as root
+ */
+export function useCompileCache(directory: string): void {
+  const { enableCompileCache } = module as Caching;
+  try {
+    // The cache in the Debian package and in the image was written in another folder, by another user.
+    enableCompileCache?.({ directory, portable: true });
+  } catch {
+    enableCompileCache?.(directory);
+  }
+}

@@ -1,0 +1,60 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { startServer } from './server.ts';
+
+/** The code that a process of the built program has loaded. */
+export interface Loaded {
+  readonly files: readonly string[];
+  readonly bytes: number;
+  /** What the files were compiled from, relative to src/. */
+  readonly sources: readonly string[];
+  readonly packages: readonly string[];
+  /** Such as `node:http`. */
+  readonly builtins: readonly string[];
+}
+
+/** Reads V8's coverage report and the source maps. @param run runs one process to its end, with these variables */
+export async function loadedBy(run: (env: Record<string, string>) => unknown): Promise<Loaded> {
+  const folder = mkdtempSync(join(tmpdir(), 'ippool-loaded-'));
+  try {
+    await run({ NODE_V8_COVERAGE: folder });
+    const [report = ''] = readdirSync(folder);
+    const { result } = JSON.parse(readFileSync(join(folder, report), 'utf8')) as { result: { url: string }[] };
+    const urls = result.map(({ url }) => url);
+    const files = urls.filter((url) => /^file:.*\/dist\/.*\.js$/.test(url)).map((url) => fileURLToPath(url));
+    const inputs = files.flatMap(inputsOf);
+    const packages = inputs.flatMap((path) => /^\..*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []);
+    return {
+      files,
+      bytes: files.reduce((sum, file) => sum + statSync(file).size, 0),
+      sources: inputs.flatMap((path) => /^(?:\.\.\/)+src\/(.*)/.exec(path)?.[1] ?? []),
+      packages: [...new Set(packages)].sort(),
+      builtins: urls.filter((url) => url.startsWith('node:')),
+    };
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** What a server without any optional feature loads up to its first allocation. */
+export function loadedByPlainStart(): Promise<Loaded> {
+  return loadedBy(async (env) => {
+    const server = await startServer({ args: ['--memory'], env });
+    try {
+      const { status } = await fetch(`${server.url}/api/v1/ip/allocate`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json', connection: 'close' },
+        body: '{"vm_id":"vm-1"}',
+      });
+      if (status !== 201) throw new Error(`The first allocation got the status ${status}`);
+    } finally {
+      await server.stop();
+    }
+  });
+}
+
+function inputsOf(file: string): string[] {
+  return (JSON.parse(readFileSync(`${file}.map`, 'utf8')) as { sources: string[] }).sources;
+}
