@@ -10,6 +10,8 @@ export class Cache {
   /** The hook leaves no marker unless the folder exists. */
   exists = false;
   readonly #files = new Map<string, string>();
+  /** By their text. The checks read the same records after every commit. */
+  readonly #parsed = new Map<string, VmRecord>();
 
   copy(): Cache {
     const copy = new Cache();
@@ -21,7 +23,10 @@ export class Cache {
   }
 
   recordOf(uuid: string): VmRecord | undefined {
-    return this.#read(`vms/${uuid}`);
+    const text = this.#files.get(`vms/${uuid}`);
+    if (text === undefined) return undefined;
+    if (!this.#parsed.has(text)) this.#parsed.set(text, JSON.parse(text) as VmRecord);
+    return this.#parsed.get(text);
   }
 
   /** @param durably takes the time of a write, during which the agent may crash */

@@ -29,6 +29,8 @@ export class Ledger {
   readonly #pool = new AddressSpace();
   readonly #states = reducersWithStates(this.#pool);
   #grants: Map<string, Grant> | undefined;
+  #holds: readonly Hold[] | undefined;
+  readonly #grantsByVm = new Map<string, readonly Grant[]>();
 
   constructor(stage: Stage, events: readonly DomainEvent[] = []) {
     this.#stage = stage;
@@ -53,10 +55,11 @@ export class Ledger {
     return this.#grants;
   }
 
-  get holds(): Hold[] {
-    return [...this.#pool.networks]
+  get holds(): readonly Hold[] {
+    this.#holds ??= [...this.#pool.networks]
       .flatMap(heldIn)
       .map(({ network, offset, owner, hosts }) => ({ ip: network.ipAt(offset), vmId: owner.vm_id, hosts }));
+    return this.#holds;
   }
 
   /** The hosts that have not registered their VMs since a restore. */
@@ -110,8 +113,10 @@ export class Ledger {
     return this.#states.hosts.all.get(host)?.report.unserved?.some((nic) => nic.mac === mac) ?? false;
   }
 
-  grantsOf(vmId: string): Grant[] {
-    return [...this.grants.values()].filter((grant) => grant.vmId === vmId);
+  grantsOf(vmId: string): readonly Grant[] {
+    const grants = this.#grantsByVm.get(vmId) ?? [...this.grants.values()].filter((grant) => grant.vmId === vmId);
+    this.#grantsByVm.set(vmId, grants);
+    return grants;
   }
 
   add(events: readonly DomainEvent[]): void {
@@ -149,6 +154,8 @@ export class Ledger {
 
   #replay(events: readonly DomainEvent[]): void {
     this.#grants = undefined;
+    this.#holds = undefined;
+    this.#grantsByVm.clear();
     for (const event of JSON.parse(JSON.stringify(events)) as DomainEvent[]) {
       this.log.push(event);
       const violation = this.#states.reducers.admit(event);
