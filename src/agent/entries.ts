@@ -3,9 +3,11 @@ import type { DhcpEntry } from '../api/schemas/hosts.ts';
 import { includes, isAllocated, isGuarded, isLive, type ServedEntry, type VmRecord } from './record.ts';
 
 /** The entries that the pool lacks without having taken them away, for example after the restore of a backup. */
-export function lostOf({ view, dhcp, epoch }: VmRecord): ServedEntry[] {
+export function lostOf({ view, dhcp, epoch, state, hasDeparted }: VmRecord): ServedEntry[] {
+  // A host that the guest has left does not register it again, so it could never correct the backup.
+  const hasLeft = hasDeparted === true && state !== 'incoming';
   // Whatever a backup says about the VM is outdated if the VM has started here since.
-  const isOutdated = view.awaited === 'this_host' && view.epoch !== undefined && view.epoch < epoch;
+  const isOutdated = !hasLeft && view.awaited === 'this_host' && view.epoch !== undefined && view.epoch < epoch;
   const isLost = (entry: ServedEntry) =>
     (isOutdated && !entry.isTaken) || (!isAllocated(view, entry) && !includes(view.held, entry));
   return dhcp.filter((entry) => isGuarded(entry) && isLost(entry));

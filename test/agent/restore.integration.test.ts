@@ -220,3 +220,22 @@ describe('a host that remembers a NIC under an entered ID too', () => {
     await eventually(() => assert.deepEqual(hv.agent.status().problems, []));
   });
 });
+
+describe('a VM that has migrated away, and that a restored backup assigns to its former host', () => {
+  it('causes no dispute, and does not start from the cache', async (t) => {
+    const { app, admin, url, tokenOf } = await startLan(t);
+    const hv = await new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') }).start();
+    await hv.boot(1);
+    await hv.agent.vms.stopped('vm1');
+    await hv.agent.vms.explain('vm1', 'migrated');
+    await hv.stop();
+    await admin.vms.delete('vm1');
+    await admin.vms.set('vm1', { host: 'hv1', nics: [{ name: 'eth0', mac: macOf(1), networks: ['lan'] }] });
+    awaitHosts(app, 'hv1');
+    await hv.start();
+    await eventually(async () => assert.equal((await admin.hosts.get('hv1')).restored_at, null));
+    assert.deepEqual(hv.agent.status().problems, []);
+    await hv.cutOff();
+    await assert.rejects(hv.boot(1), { code: 'store_unavailable' });
+  });
+});
