@@ -1,14 +1,14 @@
 import { PoolError } from '../../errors.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import { updateOf } from '../../pool/decide/update.ts';
-import { asReturned } from '../../pool/epoch.ts';
+import { asReturned, isReturned } from '../../pool/epoch.ts';
 import { allocationAt, allocationOf, reservationOf } from '../../pool/event-records.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, Origin, PoolEvent } from '../../pool/events.ts';
 import { guestIdOf, isOfGuest } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
-import { decideHold, type HeldAddress, heldAt, heldIn, holdOf } from './held-addresses.ts';
+import { decideHold, type HeldAddress, heldAt, heldIn, heldOfVm, holdOf } from './held-addresses.ts';
 import { isGuardable, isHostless, placedOn, type ServingHosts } from './serving-hosts.ts';
 
 /** What a whole commit does to one address. */
@@ -135,6 +135,22 @@ export class CommitHolds {
     const serving = this.#options.serving.of(network, before);
     const staying = serving.length > 0 && after ? this.#staying(before, after, serving) : [];
     this.#lose({ network, allocation: after ?? before }, without(serving, staying));
+    if (!after && serving.length === 0)
+      this.#lose({ network, allocation: before }, this.#otherHoldersOf(network, before));
+  }
+
+  /**
+   * A host passes its hold on to wherever the guest has gone. If no host is left to do that for an address that was once served, the
+   * other holds of its VM show where the guest may be.
+   */
+  #otherHoldersOf(network: Network, allocation: Allocation): string[] {
+    const { attributes, offset } = allocation;
+    if (!isGuardable(allocation) || (attributes.host === undefined && !isReturned(attributes))) return [];
+    const others = heldOfVm(guestIdOf(allocation), network).filter((held) => held.offset !== offset);
+    return this.#options.serving.among(
+      others.flatMap(({ hosts }) => hosts),
+      network,
+    );
   }
 
   /** The hosts that go on serving an address to the same interface. */

@@ -167,3 +167,21 @@ describe('a hold that its host lets go', () => {
     assert.deepEqual([later, later.length, later.includes(first ?? '')], [await hv2.held(1), 2, false]);
   });
 });
+
+describe('an address that a user returns to a VM during its migration', () => {
+  for (const [name, placement] of [
+    ['its host has died', { host: 'hv1' }],
+    ['it names no host', {}],
+  ] as const) {
+    it(`is held for the target when it is released, although ${name}`, async (t) => {
+      const { admin, hv1, hv2, holds } = await start(t);
+      await hv2.declare(1, { reason: 'migrate' });
+      await admin.vms.delete('vm1');
+      await admin.vms.set('vm1', { ...placement, nics: [{ name: 'eth1', ...nicOf(2), ips: ['10.9.0.3'] }] });
+      await hv1.confirm(1);
+      await admin.hosts.declareDead('hv1', { force: true });
+      await admin.vms.delete('vm1');
+      assert.deepEqual(await holds(), ['10.9.0.2 hv2', '10.9.0.3 hv2']);
+    });
+  }
+});
