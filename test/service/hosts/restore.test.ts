@@ -144,6 +144,16 @@ describe('a report with a disputed address', () => {
     assert.deepEqual(await holds(), []);
   });
 
+  it('leaves no hold if the report that ends it arrives after the host was declared dead', async (t) => {
+    const { admin, hv1, hv2, holds, done } = await disputing(t);
+    await admin.vms.delete('vm1');
+    await hv1.confirm(1);
+    await admin.hosts.declareDead('hv2', { force: true });
+    // The client repeats the report after its refusal.
+    await hv2.report(done);
+    assert.deepEqual(await holds(), []);
+  });
+
   it('leaves no hold if the address stays with the other VM', async (t) => {
     const { hv2, holds, done } = await disputing(t);
     await hv2.report(done);
