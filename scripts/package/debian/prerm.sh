@@ -2,6 +2,9 @@
 # Refuses the removal while VMs need ippool to start. Otherwise, stops and disables the units. An upgrade passes through.
 set -e
 
+# Root's commands add files to the compile cache, which dpkg would leave behind. A refused removal keeps the cache.
+trap '[ $? != 0 ] || rm -rf /usr/lib/ippool/dist/.cache' EXIT
+
 [ "$1" = remove ] || exit 0
 
 # refuse_if_bound FILE FIELD: fails unless the file is missing, or the list in that field is empty.
