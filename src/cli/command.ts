@@ -56,7 +56,7 @@ export const CONNECTION_FLAGS: readonly Flag[] = [
   {
     name: 'server',
     kind: 'text',
-    help: 'URL or unix:PATH of the service (IPPOOL_SERVER; default: your login, or http://127.0.0.1:8080)',
+    help: 'URL or unix:PATH of the service (IPPOOL_SERVER, your login, or 127.0.0.1:8080)',
   },
   {
     name: 'db',
