@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Router, RouterContext } from '@koa/router';
 import Koa from 'koa';
 import type { AppOptions } from './app-options.ts';
 import { anonymous } from './access.ts';
@@ -107,10 +108,10 @@ export function createApp(options: AppOptions): Koa {
   app.use(rootLinks);
   if (options.login || options.consoleFiles) {
     if (limits) app.use(limitLogin(limits));
-    app.use(sessionRouter(identify, options.useCases, options.login, options.isDemo).routes());
+    app.use(outsideApi(sessionRouter(identify, options.useCases, options.login, options.isDemo)));
   }
   if (options.consoleFiles) app.use(consolePages(options.consoleFiles));
-  if (options.login) app.use(loginRouter(options.login).routes());
+  if (options.login) app.use(outsideApi(loginRouter(options.login)));
   const addNames = dotmacNames(options.useCases.listing);
   const { revisions, published } = options;
   const router = { identify, limits, ignoredNames, revisions, published, addNames };
@@ -175,6 +176,12 @@ function nodeHandlers({
     ...metricsHandlers(metrics),
     ...openApiHandlers(version),
   };
+}
+
+/** Lets requests of the API skip a router that has no routes for them. */
+function outsideApi(router: Router): Koa.Middleware {
+  const dispatch = router.routes();
+  return (ctx, next): unknown => (ctx.request.path.startsWith('/api/') ? next() : dispatch(ctx as RouterContext, next));
 }
 
 function limitLogin(limits: RateLimits): Koa.Middleware {

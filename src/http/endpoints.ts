@@ -68,7 +68,8 @@ export function routerOf<Table extends Operations>(
       const params = parsePath(texts);
       const query = parseQuery(ctx.querystring, unknown);
       const ignored = unknown.map((name): Ignored => ({ path: name }));
-      const input = { params, ignored, ...(await readBody(ctx, query, ignored)) };
+      const read = await readBody(ctx, query, ignored);
+      const input = { params, ignored, query: read.query, body: read.body };
       // While the body was on its way, a token may have been revoked, or the first one created.
       if (hasBody(ctx) && needsCaller) ctx.state.scope = untilAbandoned(ctx, await caller.identify());
       if (ignored.length > 0) ctx.set('Warning', ignoredNames.add(id, ignored));

@@ -23,14 +23,16 @@ export interface Log {
  */
 export function errorHandler(log: Log, logRequests: boolean): Middleware {
   const ids = new RequestIds();
-  const always = browserHeaders();
+  const always = Object.entries(browserHeaders());
   return async (ctx, next) => {
     const started = logRequests ? performance.now() : 0;
     const id = ids.of(ctx.req);
     const facts = traced(log, ctx.req, id);
     ctx.state.requestId = id;
-    ctx.set(REQUEST_ID_HEADER, id);
-    ctx.set(always);
+    // `ctx.set` would copy and normalize these headers for every request.
+    const { res } = ctx;
+    res.setHeader(REQUEST_ID_HEADER, id);
+    for (const [name, value] of always) res.setHeader(name, value);
     try {
       await next();
       for (const error of (ctx.state.refusals ?? []) as readonly PoolError[]) logFailure(log, error, facts);

@@ -12,12 +12,11 @@ import { prefixOf } from './prefix.ts';
 
 /** @param admit the checks that apply to every API; the API's own error handler converts their errors */
 export function mounted({ prefix, errorHandler, routes }: MountedApi, admit: Middleware): Middleware {
-  return async (ctx, next) => {
-    if (ctx.path !== prefix && !ctx.path.startsWith(`${prefix}/`)) {
-      await next();
-      return;
-    }
-    await errorHandler(ctx, async () => {
+  const below = `${prefix}/`;
+  return (ctx, next): unknown => {
+    const { path } = ctx.request;
+    if (path !== prefix && !path.startsWith(below)) return next();
+    return errorHandler(ctx, async () => {
       await admit(ctx, async () => {
         await routes(ctx, next);
       });

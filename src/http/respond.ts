@@ -3,14 +3,17 @@ import type { Context, Middleware } from 'koa';
 import { nextSlice, TimeSlicer } from '../time-slicer.ts';
 import type { AddNames } from './dotmac-names.ts';
 
+export const JSON_TYPE = 'application/json; charset=utf-8';
+
 /**
- * Responds with JSON. As text: for an object, Koa looks whether it is a `Response`, and Node loads all of fetch for that name, which
- * is a sixth of the CPU of a command with `--db`.
+ * Responds with JSON. Koa gets text, because it checks whether an object is a `Response`, which makes Node load all of fetch. That
+ * takes a sixth of the CPU time of a command with `--db`.
  */
 export function respondJson(ctx: Context, status: number, value: object): void {
-  ctx.status = status;
-  ctx.type = 'json';
-  ctx.body = JSON.stringify(withNames(ctx, status, value));
+  const { response, res } = ctx;
+  response.status = status;
+  if (!res.headersSent) res.setHeader('Content-Type', JSON_TYPE);
+  response.body = JSON.stringify(withNames(ctx, status, value));
 }
 
 function withNames(ctx: Context, status: number, value: object): unknown {

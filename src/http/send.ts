@@ -3,10 +3,9 @@ import type { PoolError } from '../errors.ts';
 import { browserHeaders } from './browser.ts';
 import { errorBody, errorHead } from './errors.ts';
 import { REQUEST_ID_HEADER, type RequestIds } from './request-id.ts';
+import { JSON_TYPE } from './respond.ts';
 
 // Responses without Koa.
-
-export const JSON_TYPE = 'application/json; charset=utf-8';
 
 export function sendJson(response: ServerResponse, status: number, headers: OutgoingHttpHeaders, body: object): void {
   if (response.destroyed) return;

@@ -52,7 +52,9 @@ export function requestsOf(body: AllocationBody, key: string | undefined): Alloc
   const isList = body.contiguous === false && count > 1;
   if (!isList) {
     const id = body.id ?? undefined;
-    return networks.map((network) => ({ ...requestOf(body, network, block, ownerOf(body, key, 0)), claim, id }));
+    return networks.map((network) =>
+      Object.assign(requestOf(body, network, block, ownerOf(body, key, 0)), { claim, id }),
+    );
   }
   if (block.ip !== undefined || block.prefixLength !== undefined) {
     throw new PoolError('invalid_request', 'contiguous is invalid: it cannot be false with ip or prefix_length', {

@@ -63,6 +63,14 @@ export function allocationHandlers(
   const allocationsFor = ({ dry_run }: { readonly dry_run?: boolean | undefined }) =>
     dry_run ? dryAllocations : allocations;
 
+  /** A single request, which is the usual case, needs none of the bookkeeping of a list. */
+  function allocateTogether(scope: Scope, requests: readonly AllocationRequest[]) {
+    const only = requests.length === 1 ? requests[0] : undefined;
+    return only
+      ? allocations.allocate(scope, only).then((result) => [result])
+      : allocations.allocateAll(scope, requests);
+  }
+
   /** As {@link Bulk.allocate}, but all or none. */
   async function* allocateAll(
     scope: Scope,
@@ -114,7 +122,7 @@ export function allocationHandlers(
         return;
       }
       const requests = requestsOf(body, keyOf(ctx));
-      const allocate = () => allocations.allocateAll(scope, requests);
+      const allocate = () => allocateTogether(scope, requests);
       const results = await waitQueue.allocate(scope, requests, undefined, wait, allocate);
       new SameMacs(log).add(results).report(ctx);
       warnOfStrangers(ctx, strangers, results);

@@ -1,6 +1,6 @@
 import { gunzip } from 'node:zlib';
 import { promisify } from 'node:util';
-import type { Middleware } from 'koa';
+import type { Context, Middleware, Next } from 'koa';
 
 /** A file of the console, as the build has made it. */
 export interface PageFile {
@@ -30,16 +30,9 @@ const POLICY = [
  */
 export function consolePages(load: () => Promise<readonly PageFile[]>): Middleware {
   let loaded: Promise<ReadonlyMap<string, PageFile>> | undefined;
-  return async (ctx, next) => {
-    const { path, method } = ctx;
-    const isRead = method === 'GET' || method === 'HEAD';
-    const isPage = path === '/' && (ctx.get('Accept').includes('text/html') || ctx.get('Accept').includes('text/*'));
-    if (!isRead || !(isPage || path.startsWith('/console.'))) {
-      await next();
-      return;
-    }
+  const serve = async (ctx: Context, next: Next) => {
     loaded ??= load().then((files) => new Map(files.map((file) => [file.path, file])));
-    const file = (await loaded).get(path);
+    const file = (await loaded).get(ctx.path);
     if (!file) {
       await next();
       return;
@@ -57,4 +50,11 @@ export function consolePages(load: () => Promise<readonly PageFile[]>): Middlewa
     if (isCompressed) ctx.set('Content-Encoding', 'gzip');
     ctx.body = isCompressed ? content : await promisify(gunzip)(content);
   };
+  return (ctx, next) => (isForConsole(ctx) ? serve(ctx, next) : next());
+}
+
+function isForConsole({ request }: Context): boolean {
+  const { path, method } = request;
+  if (method !== 'GET' && method !== 'HEAD') return false;
+  return path === '/' ? /text\/(?:html|\*)/.test(request.get('Accept')) : path.startsWith('/console.');
 }

@@ -3,10 +3,14 @@ import { prefixOf } from '../prefix.ts';
 import { respondJson } from '../respond.ts';
 
 /** Tells a client of `GET /` where to go from there, unless later middleware, such as the console, has a page for it. */
-export async function rootLinks(ctx: Context, next: Next): Promise<void> {
-  await next();
+export function rootLinks(ctx: Context, next: Next): Promise<unknown> {
+  const { path, method } = ctx.request;
+  return path === '/' && (method === 'GET' || method === 'HEAD') ? next().then(() => respondLinks(ctx)) : next();
+}
+
+function respondLinks(ctx: Context): void {
   const isAnswered = ctx.status !== 404 || ctx.body !== undefined || ctx.respond === false;
-  if (isAnswered || ctx.path !== '/' || (ctx.method !== 'GET' && ctx.method !== 'HEAD')) return;
+  if (isAnswered) return;
   const api = `${prefixOf(ctx)}/api/v1`;
   ctx.vary('Accept');
   respondJson(ctx, 200, {

@@ -21,8 +21,9 @@ import { takeVrf } from '../requests/body-vrf.ts';
 import { type Body, checkedBody } from '../requests/json.ts';
 import { hasPlainBody, readPlainBody, takePlainBody } from '../requests/plain-body.ts';
 import { REQUEST_ID_HEADER, RequestIds } from '../request-id.ts';
+import { JSON_TYPE } from '../respond.ts';
 import { REVISION_HEADER, revisionHeaders } from '../revision.ts';
-import { JSON_TYPE, sendJson } from '../send.ts';
+import { sendJson } from '../send.ts';
 import { WAITS, waitOf } from '../wait.ts';
 import { warningOf } from '../warning.ts';
 
