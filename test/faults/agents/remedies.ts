@@ -108,7 +108,7 @@ export function isStranded(site: Site, { uuid }: Vm): boolean {
 /** It must not release the addresses of a VM that its user still has. */
 function forget(site: Site, machine: Machine, [uuid]: string[]): Action | undefined {
   const { vm, file } = spotOf(machine, uuid!).domain;
-  if (file || isStranded(site, vm)) return undefined;
+  if (machine.isGone || file || isStranded(site, vm)) return undefined;
   const run = async () => ((await runHook(machine, 'forget', vm.uuid)).isOk ? 'done' : 'refused');
   return { text: `${vm.name} on ${machine.name}`, run };
 }

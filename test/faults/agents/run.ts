@@ -15,6 +15,8 @@ import { resume, START } from './steps/users.ts';
 const TICK_MS = 500;
 /** Longer than the grace period of missing domains, and than a lease of one hour; milliseconds. */
 const LONG_PAUSES_MS = [660_000, 660_000, 660_000, 4_000_000];
+/** Far longer than any seed takes; milliseconds. */
+const LIMIT_MS = 10_000_000;
 
 /** What happens in a seed. */
 export type Play = (stage: Stage, routes: Routes) => Promise<void>;
@@ -36,7 +38,10 @@ export async function runSeed(seed: number, routes: Routes, play: Play = playLib
       stage.spawn(play(stage, routes).then(() => (isOver = true)));
       // It ends between two whole milliseconds; see Service.crash.
       await stage.time.pass(0.25);
-      while (!isOver && !stage.failure) await stage.time.pass(TICK_MS);
+      while (!isOver && !stage.failure) {
+        await stage.time.pass(TICK_MS);
+        if (stage.time.now > LIMIT_MS) stage.fail('stuck', 'A step has never ended');
+      }
     });
   } finally {
     process.off('unhandledRejection', onRejection);
