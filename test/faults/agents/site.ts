@@ -1,5 +1,4 @@
 import { Client } from '../../../src/client/client.ts';
-import type { DomainEvent } from '../../../src/store/reducers.ts';
 import { Contact } from './contact.ts';
 import { Exceptions } from './exceptions.ts';
 import type { Guest } from './guest.ts';
@@ -10,7 +9,7 @@ import { drawProfile, enteredIdOf, type Profile, type Vm } from './profile.ts';
 import { Judge } from './refusals/judge.ts';
 import { Link } from './service/link.ts';
 import type { Routes } from './service/routes.ts';
-import { Service } from './service/service.ts';
+import { type Backup, Service } from './service/service.ts';
 import type { Stage } from './stage.ts';
 
 /** A domain and its machine. */
@@ -34,7 +33,7 @@ export class Site {
   readonly outsiders = new Map<string, string>();
   /** The operator's client. */
   admin: Client;
-  backup: readonly DomainEvent[] | undefined;
+  backup: Backup | undefined;
   /** The guests that ran on their VM's host when the last backup was restored, until an operator assigns the VM to another host. */
   readonly homes = new Map<Vm, Spot & { readonly guest: Guest }>();
   readonly #link: Link;

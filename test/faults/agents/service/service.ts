@@ -7,6 +7,7 @@ import { Clock } from '../../../../src/service/core/clock.ts';
 import { Health } from '../../../../src/service/core/health.ts';
 import type { HostFeeds } from '../../../../src/service/hosts/feed/host-feeds.ts';
 import { useCases } from '../../../../src/service/use-cases.ts';
+import type { Deliver } from '../../../../src/store/delivered.ts';
 import { MemoryStore } from '../../../../src/store/memory.ts';
 import type { DomainEvent, Reducers } from '../../../../src/store/reducers.ts';
 import { feedOf } from '../../../support/feed.ts';
@@ -27,7 +28,12 @@ export interface ServiceRun {
   readonly connections: Set<() => void>;
 }
 
-/** The real service on a store in memory, whose log survives a crash. */
+export interface Backup {
+  readonly state: readonly DomainEvent[];
+  readonly history: readonly DomainEvent[];
+}
+
+/** The real service on a store in memory, whose log and history survive a crash. */
 export class Service {
   ledger: Ledger;
   run: ServiceRun | undefined;
@@ -37,6 +43,7 @@ export class Service {
   onCommit: () => void = () => undefined;
   readonly #stage: Stage;
   readonly #routes: Routes;
+  #history: DomainEvent[] = [];
   #requests = 0;
   #compared = 0;
 
@@ -65,6 +72,7 @@ export class Service {
       this.#store(events);
     });
     const [feed, applier] = [feedOf(store), new Applier(reducers)];
+    await store.loadHistory(this.#history, (delivered) => feed.publish(delivered));
     await store.open(applier.deliverTo({ publish: (delivered) => feed.publish(delivered) }, store.backlog));
     const clock = new Clock(
       () => this.#wallClock(),
@@ -104,13 +112,14 @@ export class Service {
     for (const reset of [...(run?.connections ?? [])]) reset();
   }
 
-  backUp(): DomainEvent[] {
-    return [...(this.run?.reducers.snapshot().events ?? [])];
+  backUp(): Backup {
+    return { state: [...(this.run?.reducers.snapshot().events ?? [])], history: [...this.#history] };
   }
 
   /** Call it while the service is down. */
-  restore(backup: readonly DomainEvent[]): void {
-    this.ledger = new Ledger(this.#stage, backup);
+  restore({ state, history }: Backup): void {
+    this.#history = [...history];
+    this.ledger = new Ledger(this.#stage, state);
     this.ledger.disarm(this.#wallClock());
     this.#compared = 0;
     this.onCommit();
@@ -138,6 +147,7 @@ export class Service {
 
   #store(events: readonly DomainEvent[]): void {
     this.ledger.add(events);
+    this.#history.push(...events);
     for (const event of events) this.#stage.note('detail', `  stored ${describe(event)}`);
     this.onCommit();
   }
@@ -149,6 +159,12 @@ class DurableStore extends MemoryStore {
   constructor(write: (events: readonly DomainEvent[]) => Promise<void>) {
     super();
     this.#write = write;
+  }
+
+  /** Call it before {@link open}. The events are neither written nor applied again. */
+  async loadHistory(events: readonly DomainEvent[], deliver: Deliver): Promise<void> {
+    await this.open(deliver);
+    if (events.length > 0) await super.commit([...events]);
   }
 
   override async commit(events: readonly DomainEvent[]): Promise<void> {
