@@ -14,7 +14,7 @@ import { flagError } from '../parse/input.ts';
 import { leasesOfDhcpd } from './dhcpd.ts';
 import { parseDnsmasq } from './dnsmasq.ts';
 import { olderKeaFiles, parseKea } from './kea.ts';
-import { addressAt, toAddresses } from './lease.ts';
+import { addressAt, type Lease, toAddresses } from './lease.ts';
 import { parseLibvirtLeases } from './libvirt.ts';
 import { type PhpIpamRow, readPhpIpam, toResources } from './phpipam.ts';
 
@@ -31,11 +31,13 @@ interface Options {
   /** For exports of phpIPAM. */
   readonly columns?: readonly ColumnChoice[];
   readonly warn?: Warn;
+  /** Learns of the leases that have expired. */
+  readonly onExpired?: ((lease: Lease) => void) | undefined;
 }
 
 /** What a file of a DHCP server has. */
 interface Served {
-  readonly leased: readonly ObservedAddress[];
+  readonly leases: readonly Lease[];
   readonly fixed?: StaticHosts | undefined;
 }
 
@@ -48,7 +50,7 @@ interface Served {
 export async function readFiles(
   files: readonly string[],
   now: number,
-  { columns = [], warn = () => undefined }: Options = {},
+  { columns = [], warn = () => undefined, onExpired }: Options = {},
 ): Promise<FileContents> {
   const servers: (readonly ObservedAddress[])[] = [];
   const sheets: PhpIpamRow[][] = [];
@@ -60,9 +62,17 @@ export async function readFiles(
     const served =
       content.format === 'workbook'
         ? undefined
-        : reading(file, () => servedBy(content.format, content.text, file, now, warn));
+        : reading(file, () => servedBy(content.format, content.text, file, warn));
     if (!served) sheets.push(await reading(file, () => readPhpIpam(content, file, columns, warn)));
-    else servers.push(served.leased, served.fixed ? staticAddresses(served.fixed, file, warn) : []);
+    else {
+      const leased = toAddresses(served.leases, now);
+      if (leased.length === 0 && served.leases.length > 0) warn(`All leases in ${file} have expired or were released`);
+      for (const lease of served.leases) if (lease.expiry * 1000 <= now) onExpired?.(lease);
+      const found = [...leased, ...(served.fixed ? staticAddresses(served.fixed, file, warn) : [])];
+      if (found.length + served.leases.length === 0 && content.format !== 'workbook')
+        warn(`${file} ${whyEmpty(content.text)}`);
+      servers.push(found);
+    }
     isPartial ||= served?.fixed?.skipped.some(({ hidesHosts }) => hidesHosts) ?? false;
   }
   if (columns.length > 0 && sheets.length === 0) throw flagError('map', 'needs a table, such as an export of phpIPAM');
@@ -74,33 +84,37 @@ export async function readFiles(
   return { kinds, resources: [...toResources(rows), ...addresses.values()], ...(isPartial && { isPartial }) };
 }
 
+function whyEmpty(text: string): string {
+  return /^# \S+ [\da-f]+ \w+ \S+ -?\d+ /m.test(text)
+    ? "has no leases that ippool can read: it is in the format of OpenWrt's odhcpd. Import them from a CSV file with the header ip,mac,hostname"
+    : 'has no leases or static hosts';
+}
+
 /** Undefined for a table. */
-function servedBy(format: TextFormat, text: string, file: string, now: number, warn: Warn): Served | undefined {
+function servedBy(format: TextFormat, text: string, file: string, warn: Warn): Served | undefined {
   countLines(text, file);
   // A server without leases has a file that is empty, or has an empty list.
-  if (!/^[ \t]*[^#\s]/m.test(text) || /^\s*\[\s*\]\s*$/.test(text)) return { leased: [] };
+  if (!/^[ \t]*[^#\s]/m.test(text) || /^\s*\[\s*\]\s*$/.test(text)) return { leases: [] };
   switch (format) {
     case 'table':
       // A line of dnsmasq that is cut short looks like nothing else.
-      return /^\s*\d+ \S+(?: \S+)?\s*$/.test(text)
-        ? { leased: toAddresses(parseDnsmasq(text, file, warn), now) }
-        : undefined;
+      return /^\s*\d+ \S+(?: \S+)?\s*$/.test(text) ? { leases: parseDnsmasq(text, file, warn) } : undefined;
     case 'json':
       throw fileError(file, "is JSON, but neither Kea's configuration nor a lease file of libvirt");
     case 'dnsmasq-leases':
-      return { leased: toAddresses(parseDnsmasq(text, file, warn), now) };
+      return { leases: parseDnsmasq(text, file, warn) };
     case 'libvirt-leases':
-      return { leased: toAddresses(parseLibvirtLeases(text, file), now) };
+      return { leases: parseLibvirtLeases(text, file) };
     case 'kea-leases': {
       const earlier = olderKeaFiles(file).flatMap((each) => parseKea(readText(each, 'FILE'), each));
-      return { leased: toAddresses([...earlier, ...parseKea(text, file)], now) };
+      return { leases: [...earlier, ...parseKea(text, file)] };
     }
     case 'dhcpd': {
       const statements = parseStatements(text, file);
-      return { leased: toAddresses(leasesOfDhcpd(statements, file), now), fixed: readDhcpd(statements, file) };
+      return { leases: leasesOfDhcpd(statements, file), fixed: readDhcpd(statements, file) };
     }
     default:
-      return { leased: [], fixed: readStaticHosts(format, text, file) };
+      return { leases: [], fixed: readStaticHosts(format, text, file) };
   }
 }
 

@@ -100,7 +100,12 @@ describe('ippool observe', () => {
       'Leases\n"Expire";"Address";"Valid Lifetime"\n4000000000;10.7.0.10;60\n1;10.7.0.11;60',
       ['10.7.0.10'],
     ],
-    ['a deleted host', 'host a { dynamic; fixed-address 10.7.0.10; }\nhost a { dynamic; deleted; }', []],
+    [
+      'a deleted host',
+      'host a { dynamic; fixed-address 10.7.0.10; }\nhost a { dynamic; deleted; }',
+      [],
+      /has no leases or static hosts/,
+    ],
     ['leases of libvirt', '[\n{\n"ip-address": "10.7.0.10",\n"expiry-time": 4000000000\n}\n]', ['10.7.0.10']],
     [
       'phpIPAM with other headings, blanks, and line breaks',

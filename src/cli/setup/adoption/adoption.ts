@@ -2,6 +2,7 @@ import type { Binding } from '../../../agent/settings.ts';
 import type { Context } from '../../command.ts';
 import { confirm } from '../../confirm.ts';
 import { printable } from '../../output/printable.ts';
+import type { Lease } from '../../observe/lease.ts';
 import { flagError } from '../../parse/input.ts';
 import type { Hypervisor } from '../hypervisor.ts';
 import { readNeighbors } from '../links.ts';
@@ -11,7 +12,7 @@ import { labelOf, type Segment } from '../record.ts';
 import { type Plan, refusal } from '../steps.ts';
 import { allocationSteps, rangeSteps, reservationSteps, withTokenAdvice } from './changes.ts';
 import { withConflicts } from './conflicts.ts';
-import { type Clue, type ExistingVm, fileClues, neighborClues } from './evidence.ts';
+import { type Clue, type ExistingVm, fileClues, lastLeaseNotes, neighborClues } from './evidence.ts';
 import { findAddresses, type Finding } from './findings.ts';
 import { sweepBridge } from './neighbors.ts';
 import {
@@ -128,7 +129,12 @@ export class Adoption {
 
   async #survey(segment: Segment): Promise<Survey> {
     const { input, out } = this.#context;
-    const clues = await fileClues(input.list('leases') ?? [], (text) => out.warn(text));
+    const expired: Lease[] = [];
+    const clues = await fileClues(
+      input.list('leases') ?? [],
+      (text) => out.warn(text),
+      (lease) => expired.push(lease),
+    );
     const all = await this.#host.vms(segment);
     const skipped = (input.text('bridge') === segment.bridge ? (input.list('skip') ?? []) : []).flatMap((text) => {
       const named = all.filter(({ id, name, vmid }) => [id, name, vmid].includes(text));
@@ -140,7 +146,9 @@ export class Adoption {
     const answers: Clue[][] = vms.length === 0 ? [] : [neighborClues(await this.#host.neighbors(segment))];
     for (let start = 0; start < vms.length; start += PARALLEL_GUESTS)
       answers.push(...(await Promise.all(vms.slice(start, start + PARALLEL_GUESTS).map((vm) => vm.clues()))));
-    return { vms, clues: [clues, ...answers].flat() };
+    const found = [clues, ...answers].flat();
+    for (const note of lastLeaseNotes(vms, expired, found)) out.warn(note);
+    return { vms, clues: found };
   }
 
   async #confirmNames(matches: readonly Finding[]): Promise<boolean> {

@@ -2,6 +2,7 @@ import { parseMac } from '../../../net/mac.ts';
 import { canonicalAddress } from '../../../provider/canonical.ts';
 import type { Warn } from '../../file.ts';
 import { readFiles } from '../../observe/files.ts';
+import type { Lease } from '../../observe/lease.ts';
 import { flagError } from '../../parse/input.ts';
 
 export type Source = 'guest agent' | 'neighbor' | 'ipconfig' | 'lease' | 'static host';
@@ -41,8 +42,12 @@ export function neighborClues(neighbors: readonly { readonly ip: string; readonl
 }
 
 /** The current leases and the static hosts in the files of a DHCP server. @throws PoolError */
-export async function fileClues(files: readonly string[], warn: Warn): Promise<Clue[]> {
-  const { kinds, resources } = await readFiles(files, Date.now(), { warn });
+export async function fileClues(
+  files: readonly string[],
+  warn: Warn,
+  onExpired?: (lease: Lease) => void,
+): Promise<Clue[]> {
+  const { kinds, resources } = await readFiles(files, Date.now(), { warn, onExpired });
   if (kinds.includes('subnet'))
     throw flagError('leases', 'needs the files of a DHCP server. For a table, use ippool import');
   return resources.flatMap((each): Clue[] => {
@@ -50,6 +55,23 @@ export async function fileClues(files: readonly string[], warn: Warn): Promise<C
     const source = each.source === 'static' ? 'static host' : 'lease';
     return [{ ip: each.ip, mac: each.mac, name: each.hostname, source }];
   });
+}
+
+/** Names the last lease of each NIC of which nothing newer is known. It is no clue, because another machine may have the address by now. */
+export function lastLeaseNotes(
+  vms: readonly ExistingVm[],
+  expired: readonly Lease[],
+  clues: readonly Clue[],
+): string[] {
+  const last = new Map(expired.toSorted((a, b) => a.expiry - b.expiry).map(({ ip, mac = '' }) => [parseMac(mac), ip]));
+  for (const { mac } of clues) last.delete(mac);
+  return vms.flatMap(({ name, macs }) =>
+    macs.flatMap((mac) => {
+      const ip = last.get(mac);
+      if (ip === undefined) return [];
+      return `The last lease of ${name} was ${ip}, and has expired. The VM keeps that address only if it is imported with the MAC ${mac}`;
+    }),
+  );
 }
 
 /** An address as a guest agent reports it. */
