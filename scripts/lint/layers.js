@@ -36,6 +36,7 @@ export const LAYERS = {
   'api/': {
     imports: [
       'net/',
+      'shell-quote.ts',
       'collections/steps.ts',
       'collections/keyed-hash.ts',
       'access/permissions.ts',
@@ -188,7 +189,7 @@ export const LAYERS = {
   'etcd-member/': { imports: ['errors.ts', 'retry.ts', 'config/', 'store/'], node: true },
   'migration/': { imports: ['errors.ts', 'retry.ts', 'pool/', 'store/'], node: true },
   // layer 5, and the wiring
-  'importer/': { imports: ['net/', 'errors.ts', 'marks.ts', 'input/', 'api/', 'client/'] },
+  'importer/': { imports: ['net/', 'errors.ts', 'marks.ts', 'shell-quote.ts', 'input/', 'api/', 'client/'] },
   'web/': {
     imports: ['net/', 'access/', 'input/', 'api/', 'client/', 'importer/', 'shell-quote.ts'],
     packages: ['preact', 'uplot'],

@@ -2,6 +2,7 @@ import type { Static, TSchema } from 'typebox';
 import * as Type from 'typebox';
 import { WAIT_LIMIT } from './limits.ts';
 import { GUEST_METADATA } from './schemas/metadata.ts';
+import { ROUTE_WORDS, VM_ID } from './vm-id.ts';
 
 // The single source of types, validation (validate.ts), and the OpenAPI document (openapi.ts). The description of a request
 // field states its rule, because error messages contain it: "vm_id is invalid: it must be …".
@@ -21,15 +22,14 @@ export const Strategy = Type.Union([Type.Literal('round-robin'), Type.Literal('l
   description: 'one of round-robin, lowest, random',
 });
 
-/** Path segments of other routes below /api/v1/ip/, and therefore not valid as ids of VMs. */
-export const ROUTE_WORDS = ['allocate', 'allocations', 'release', 'release-by-ip', 'stats'] as const;
+export { ROUTE_WORDS };
 
 export const VM_ID_RULE =
   '1 to 128 characters from A-Z a-z 0-9 . _ : @ - + ~ { }, ' +
   `not starting or ending with . : @ -, and not one of the reserved words ${ROUTE_WORDS.join(', ')}`;
 
 export const VmId = Type.String({
-  pattern: `^(?!(?:${ROUTE_WORDS.join('|')})$)[A-Za-z0-9_+~{}](?:[A-Za-z0-9._:@+~{}-]{0,126}[A-Za-z0-9_+~{}])?$`,
+  pattern: VM_ID.source,
   description: VM_ID_RULE,
   examples: ['vm-4711'],
 });

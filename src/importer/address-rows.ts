@@ -1,8 +1,9 @@
 import { METADATA_FIELDS } from '../api/metadata-fields.ts';
+import { macsIn } from '../input/address-list.ts';
 import { type Fields, keyOf } from '../input/columns.ts';
 import { dateIn } from '../input/date.ts';
 import { lineError, quoted } from '../input/file-error.ts';
-import { addressIn, completed, endsIn, macIn, networkIn, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
+import { addressIn, completed, endsIn, networkIn, prefixLengthIn, withoutPadding } from '../input/spelling.ts';
 import type { Row } from '../input/table.ts';
 import { BITS, parseAddress } from '../net/address.ts';
 import { type Cidr, contains, formatCidr, parseCidr } from '../net/cidr.ts';
@@ -36,6 +37,9 @@ export interface AddressRowsOptions {
 }
 
 const IN_USE = /^(?:active|allocated|assigned|reserved|used|in use|static|dhcp|slaac|online|offline|up|down|taken)$/i;
+/** The states of a VM, or of a reservation in Windows DHCP. Its address is in use in all of them. */
+const OF_MACHINE =
+  /^(?:running|stopped|paused|suspended|saved|frozen|shut ?off|(?:powered ?)?o(?:n|ff)|(?:in)?activereservation)$/i;
 /** Fields that say who or what has an address. */
 const NAMING: readonly string[] = [
   'vm_id',
@@ -88,7 +92,7 @@ export class AddressRows {
     const common = commonOf(isGlobal ? { ...values, vrf: 'Global' } : values, layout, vrfs, changes);
     const place = this.#placeOf(values, block.ip, common.vrf, line, changes);
     if (FREE.test(status)) return { skipped: `it is ${status.toLowerCase()}` };
-    if (status !== '' && !IN_USE.test(status) && this.#notes.size < 20)
+    if (status !== '' && !IN_USE.test(status) && !OF_MACHINE.test(status) && this.#notes.size < 20)
       this.#note(line, `the status ${quoted(status)} is unknown, and counts as in use`);
     if (block.ip === undefined && vm_id === undefined && (place.network ?? place.cidr) !== undefined)
       this.#note(line, 'a row without an address or a VM gets a new address at each run');
@@ -101,6 +105,8 @@ export class AddressRows {
     }
     if (block.end_ip !== undefined) this.#noteRange(values, row);
     if (nic !== undefined && vm_id === undefined) changes.push(`without the NIC ${quoted(nic)}: the row names no VM`);
+    const [firstMac = mac, secondMac] = mac === undefined ? [] : macsIn(mac);
+    if (secondMac !== undefined) changes.push('without a MAC, because it has several: give each NIC its own row');
     const primary = flagOf(values.primary);
     if (typeof primary === 'string') changes.push(`without primary ${quoted(primary)}: expected true or false`);
     // Spreading the parts would take longer than all the rest of this method.
@@ -119,7 +125,7 @@ export class AddressRows {
       vm_id,
       nic: vm_id && nic,
       hostname: layout.isForeign ? values.hostname?.replace(/\.$/, '') : values.hostname,
-      mac: mac && (macIn(mac) ?? mac),
+      mac: secondMac === undefined ? firstMac : undefined,
       ttl: wholeOf(values.ttl),
       expires_at: this.#endOf(values.expires_at, line),
       purpose: values.purpose,

@@ -55,6 +55,14 @@ export class FileRows {
   readonly withoutHostname = new Set<number>();
   /** The lines of a sheet that name a hypervisor. */
   readonly withHypervisor = new Set<number>();
+  /** Whether a table has the names of VMs, as opposed to IDs that were chosen for ippool. */
+  hasVmNames = false;
+  /** Those of these names that are not valid IDs. */
+  readonly invalidNames = new Set<string>();
+  /** Values under a heading such as `Network` that may be a bridge or a port group, instead of a network of ippool. */
+  readonly possibleBridges = new Set<unknown>();
+  /** The lines that have several addresses in one cell. */
+  readonly withAddressList = new Set<number>();
   /** Whether columns set single labels, so that an allocation keeps its other labels. */
   hasLabelColumns = false;
   readonly #waitingSeconds = new RowList();

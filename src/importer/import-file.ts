@@ -9,8 +9,9 @@ import { type ExportRecord, recordsOfDocument } from './export-records.ts';
 import type { FileRows } from './file-rows.ts';
 import { rowsOfHosts } from './host-rows.ts';
 import { rowsOfJson } from './json-rows.ts';
-import { counterOf } from './layout.ts';
+import { counterOf, tolerantCounterOf } from './layout.ts';
 import { implyChosen } from './missing-networks.ts';
+import { joinRvTools } from './rvtools.ts';
 import { type ReadOptions, rowsOfTables } from './table-rows.ts';
 import { chosenSheets, type Content, tablesOf } from './tables.ts';
 
@@ -55,9 +56,18 @@ async function readContent(found: Content, options: ReadOptions): Promise<Export
     const hosts = readStaticHosts(format, text, file);
     if (hosts) return rowsOfHosts(hosts, options);
   }
-  const tables = await tablesOf(content, file, counterOf(choices.columns));
+  let count = counterOf(choices.columns);
+  let tables = await tablesOf(content, file, count);
+  if (options.purpose === 'import' && tables.every(({ header }) => count(header.cells) === 0)) {
+    count = tolerantCounterOf(choices.columns);
+    tables = await tablesOf(content, file, count);
+  }
   options.onTables?.(tables);
-  return rowsOfTables(chosenSheets(tables, choices.sheets), options);
+  const chosen = chosenSheets(tables, choices.sheets);
+  const skipped = tables.filter((table) => !chosen.includes(table)).map(({ sheet }) => sheet);
+  if (choices.sheets.length === 0 && skipped.length > 0)
+    warn(`${file} is an export of RVTools, so only its VMs are imported. Skipped the sheets ${skipped.join(', ')}`);
+  return rowsOfTables(joinRvTools(chosen), options, count);
 }
 
 /** Applies --format. The name of a file counts only if its content is nothing known, so that broken JSON is reported as that. */

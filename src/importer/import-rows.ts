@@ -8,6 +8,7 @@ import { KnownNetworks } from './known-networks.ts';
 import { rivalsOf } from './rivals.ts';
 import { checkBatch } from './row-check.ts';
 import { Totals } from './totals.ts';
+import { deriveVmIds, nicNamer } from './vm-ids.ts';
 import { completeVms } from './vm-rows.ts';
 
 export interface RowImportOptions {
@@ -23,12 +24,22 @@ export interface RowImportOptions {
 export async function checkRows(rows: FileRows, options: RowImportOptions): Promise<Totals> {
   const { client, file, isStrict, warn } = options;
   const networks = new KnownNetworks(client, rows);
-  await completeVms(rows, client);
   await networks.addImplied(warn);
+  await networks.preferKnown();
+  await deriveVmIds(rows, client);
+  await completeVms(rows, client);
   await networks.checkGateways(warn);
   await networks.checkBareRanges(warn);
   const expendable = isStrict ? new Set<string>() : rows.guessed;
-  const check = { client, rows, networks, isLenient: rows.isForeign && !isStrict, isStrict, expendable };
+  const check = {
+    client,
+    rows,
+    networks,
+    isLenient: rows.isForeign && !isStrict,
+    isStrict,
+    expendable,
+    nicOf: nicNamer(rows),
+  };
   const totals = new Totals();
   for (const row of rows.invalid) {
     if (check.isLenient) rows.leftOut.push({ list: row.list, line: row.line, reason: row.reason });

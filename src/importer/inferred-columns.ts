@@ -1,16 +1,22 @@
-import { type ColumnChoice, ColumnReader, keyOf, matchColumns } from '../input/columns.ts';
-import { hasAddress, networkIn, rangeIn } from '../input/spelling.ts';
+import { PoolError } from '../errors.ts';
+import { type ColumnChoice, columnNameOf, ColumnReader, isChoiceOf, keyOf, matchColumns } from '../input/columns.ts';
+import { quoted } from '../input/file-error.ts';
+import { hasAddress, networkIn, onOneLine, rangeIn } from '../input/spelling.ts';
 import type { Row } from '../input/table.ts';
 import { formatCidr, lastAddress } from '../net/cidr.ts';
 import { cidrOf, rangeTextOf } from './cells.ts';
+import { judgeColumns } from './judged-columns.ts';
 import { ADDRESS_FIELDS, NETWORK_FIELDS, RANGE_HEADINGS } from './vocabulary.ts';
 
 // Some headings have more than one meaning. The first rows below them decide.
 
 /** The number of rows that are examined. */
 export const SAMPLE_ROWS = 100;
+/** Nobody would choose among more. */
+const MAX_READINGS = 20;
 
-const SECOND_ADDRESS = /^(?:ipv?[46]|(?:second|secondary)ip|ip(?=.*2$))(?:addr|address|adresse)?2?$/;
+const SECOND_ADDRESS =
+  /^(?:(?:vm|guest|primary)?ipv?[46]|(?:second|secondary)ip|ip(?=.*2$))(?:addr|address|addresses|adresse)?2?$/;
 
 /** A header, with the first rows below it. */
 export interface Beginning {
@@ -21,8 +27,58 @@ export interface Beginning {
 /** Whether a row, or the title of its table, says that the range of the row is in use. */
 type IsInUse = (row: Row) => boolean;
 
-/** The meanings of columns that only their content reveals, in the form in which the user could have chosen them. */
+/** Tells the user how to choose one reading of an ambiguous table. */
+export type DescribeReading = (choices: readonly ColumnChoice[]) => string;
+
+const asPairs: DescribeReading = (choices) => choices.map(({ column, field }) => `${column}=${field}`).join(', ');
+
+/**
+ * The meanings of columns that only their content reveals, in the form in which the user could have chosen them.
+ *
+ * @throws PoolError `import_refused` if several readings are plausible
+ */
 export function inferColumns(
+  beginning: Beginning,
+  isInUse: IsInUse,
+  choices: readonly ColumnChoice[],
+  file: string,
+  describe: DescribeReading = asPairs,
+): ColumnChoice[] {
+  const { header, sample } = beginning;
+  const columns = matchColumns(header, ADDRESS_FIELDS, choices, file).map((column) => ({
+    ...column,
+    isChosen: choices.some((choice) => isChoiceOf(choice, column.heading, column.index)),
+  }));
+  const { certain, alternatives } = judgeColumns(columns, sample);
+  const readings = alternatives
+    .slice(0, MAX_READINGS)
+    .map((reading) => describe(reading.map(([{ index }, field]) => ({ column: columnNameOf(header, index), field }))));
+  if (readings.length > 0) throw ambiguityError(beginning, readings, file);
+  const judged = certain.map(([{ index }, field]): ColumnChoice => ({
+    column: `#${index + 1}`,
+    field,
+    isJudged: true,
+  }));
+  return [...judged, ...inferFurther(beginning, isInUse, [...choices, ...judged], file)];
+}
+
+function ambiguityError({ header, sample }: Beginning, readings: readonly string[], file: string): PoolError {
+  const columns = header.cells.flatMap((heading, index) => {
+    const value = sample.find(({ cells }) => cells[index])?.cells[index] ?? '';
+    return heading + value === '' ? [] : `${heading || `#${index + 1}`}: ${quoted(value)}`;
+  });
+  const indented = (text: string) => `  ${onOneLine(text)}`;
+  const lines = [
+    `${file} can be read in ${readings.length} ways, so nothing was imported. Its columns are:`,
+    ...columns.map(indented),
+    'Choose the right reading:',
+    ...readings.map(indented),
+  ];
+  return new PoolError('import_refused', lines.join('\n'), { field: 'FILE', readings });
+}
+
+/** Finds ranges and second addresses, once the main column of addresses is known. */
+function inferFurther(
   { header, sample }: Beginning,
   isInUse: IsInUse,
   choices: readonly ColumnChoice[],
@@ -33,8 +89,8 @@ export function inferColumns(
   if (!ip) return [];
   const hasField = (...some: string[]) => columns.some(({ field = '' }) => some.includes(field));
   const unread = columns.filter(
-    ({ field, isChosen, index }) =>
-      field === undefined && !isChosen && sample.some(({ cells }) => hasAddress(cells[index] ?? '')),
+    ({ field, isChosen, isJudged, index }) =>
+      field === undefined && !isChosen && !isJudged && sample.some(({ cells }) => hasAddress(cells[index] ?? '')),
   );
   const choose = (index: number, field: string) => ({ column: `#${index + 1}`, field });
   const isRange = RANGE_HEADINGS.some((heading) => keyOf(heading) === keyOf(ip.heading));

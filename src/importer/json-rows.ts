@@ -1,3 +1,4 @@
+import { fromProxmoxIpam } from '../api/proxmox-row.ts';
 import { fileError, quoted } from '../input/file-error.ts';
 import { isObject, linesOfItems } from '../input/json.ts';
 import { ROW_LIMIT } from '../input/limits.ts';
@@ -15,7 +16,9 @@ const MEMBERS = ['networks', 'allocations'] as const;
  * @throws PoolError `import_refused`
  */
 export function rowsOfJson(value: unknown, text: string, file: string, warn: (text: string) => void): FileRows {
-  const lists = Array.isArray(value) ? { allocations: value } : value;
+  // The API of Proxmox VE wraps its lists in `data`.
+  const bare = isObject(value) && Object.keys(value).length === 1 && Array.isArray(value.data) ? value.data : value;
+  const lists = Array.isArray(bare) ? { allocations: bare } : bare;
   if (!isObject(lists) || !MEMBERS.some((name) => Array.isArray(lists[name])))
     throw fileError(file, 'has neither a list "networks" nor a list "allocations"');
   const unknown = Object.keys(lists).find((name) => !MEMBERS.some((known) => known === name));
@@ -24,7 +27,7 @@ export function rowsOfJson(value: unknown, text: string, file: string, warn: (te
     const list = lists[name] ?? [];
     if (!Array.isArray(list)) throw fileError(file, `has a field ${name} that is not a list`);
     if (list.length > ROW_LIMIT) throw fileError(file, `has more than the limit of ${ROW_LIMIT} ${name}: split it`);
-    return list;
+    return name === 'allocations' ? list.map(fromProxmoxIpam) : list;
   });
   if (allocations.length > 0 && lacksRangeLengths(networks, allocations)) {
     warn(
@@ -39,7 +42,7 @@ export function rowsOfJson(value: unknown, text: string, file: string, warn: (te
   const lines = linesOfItems(text);
   const rows = new FileRows();
   networks.forEach((row, index) => rows.networks.add(lines.get('networks')?.[index] ?? 1, row));
-  const starts = lines.get(Array.isArray(value) ? '' : 'allocations');
+  const starts = lines.get(Array.isArray(value) ? '' : 'allocations') ?? lines.get('data');
   fromEarlierExport(networks, allocations).forEach((row, index) => rows.allocations.add(starts?.[index] ?? 1, row));
   return rows;
 }

@@ -60,6 +60,30 @@ export class KnownNetworks {
     }
   }
 
+  /** A guest also reports internal addresses, such as Docker's. The main address of a cell is the first one in a known network. */
+  async preferKnown(): Promise<void> {
+    const { allocations, withAddressList, seconds } = this.#rows;
+    if (withAddressList.size === 0) return;
+    const known = await this.#all();
+    /** The main rows that are in no network, by their lines and families. */
+    const outside = new Map<string, { index: number; row: Readonly<Record<string, unknown>> }>();
+    for (const index of allocations.indexes()) {
+      const line = allocations.lineOf(index);
+      const row = withAddressList.has(line) ? allocations.at(index) : undefined;
+      if (!isObject(row)) continue;
+      const address = parseAddress(String(row.ip));
+      if (!address) continue;
+      const key = `${line} ${address.family}`;
+      const isKnown = known.some(({ cidr }) => contains(cidr, address));
+      if (!isKnown && !seconds.has(index)) outside.set(key, { index, row });
+      const main = isKnown ? outside.get(key) : undefined;
+      if (!main) continue;
+      allocations.replace(main.index, { ...main.row, ip: row.ip, mac: row.mac ?? main.row.mac });
+      allocations.replace(index, { ...row, ip: main.row.ip, mac: undefined });
+      outside.delete(key);
+    }
+  }
+
   /** Warns of each gateway that the file names, but that the network around it could allocate. */
   async checkGateways(warn: Warn): Promise<void> {
     const known = this.#rows.gateways.size === 0 ? [] : await this.#all();

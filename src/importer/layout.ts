@@ -13,6 +13,7 @@ import {
 import { fileError } from '../input/file-error.ts';
 import type { HeadingCounter, Row } from '../input/table.ts';
 import type { Dialect } from './cells.ts';
+import { namesAddresses, wordsOf } from './column-evidence.ts';
 import { labelFieldsOf } from './label-columns.ts';
 import { ADDRESS_FIELDS, FOREIGN_FIELDS, HYPERVISOR_HEADINGS, NETWORK_FIELDS } from './vocabulary.ts';
 
@@ -42,6 +43,25 @@ const IP_HEADINGS: ReadonlySet<string> = new Set(['ip', ...(ADDRESS_FIELDS.ip ??
 export function counterOf(choices: readonly ColumnChoice[]): HeadingCounter {
   const subnet = ['network address', 'subnet address'];
   return headingCounter({ name: [], kind: [], vlan: [], ...ADDRESS_FIELDS, subnet }, REQUIRED, choices);
+}
+
+/** For a file without a known header. It also accepts any heading that mentions addresses, unless that stands alone like a title. */
+export function tolerantCounterOf(choices: readonly ColumnChoice[]): HeadingCounter {
+  const count = counterOf(choices);
+  return (cells) => {
+    if (cells.filter((cell) => cell !== '').length < 2) return 0;
+    return count(cells.map((cell) => (namesAddresses(wordsOf(cell)) ? 'ip' : cell)));
+  };
+}
+
+/** Whether any column says which address or network a row is about. */
+export function hasPlaces(header: Row, choices: readonly ColumnChoice[], file: string): boolean {
+  const vocabulary = { ...ADDRESS_FIELDS, second_ip: [] };
+  const isPlace = ({ field = '', heading }: Column) =>
+    field === 'second_ip' ||
+    (field !== 'vm_id' && REQUIRED.includes(field)) ||
+    /^(?:network|subnet)address$/.test(keyOf(heading));
+  return matchColumns(header, vocabulary, choices, file).some(isPlace);
 }
 
 /** Whether a row among the data is the header of a table of addresses. */
@@ -97,10 +117,11 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
     ...labelFieldsOf(choices),
   };
   const columns = matchColumns(header, vocabulary, choices, file);
-  // Without an address and a VM, each run would allocate again.
-  const known = Object.keys(ADDRESS_FIELDS);
-  if (!isForeign)
-    refuseTypos(columns, hasField('ip') ? known.filter((name) => name !== 'vm_id') : known, 'allocation row', file);
+  // A row with an address needs no VM. In an inventory, headings such as `NICs` and `Network 1` are not misspellings either.
+  const isInventory = !header.cells.includes('ip') && !header.cells.includes('vm_id');
+  const dispensable = ['vm_id', ...(isInventory ? ['nic', 'network', 'network_id'] : [])];
+  const known = Object.keys(ADDRESS_FIELDS).filter((name) => !hasField('ip') || !dispensable.includes(name));
+  if (!isForeign) refuseTypos(columns, known, 'allocation row', file);
   return { list: 'allocations', isForeign, isNetBox, columns };
 }
 
@@ -155,14 +176,17 @@ function refuseTypos(
 ): void {
   const established = establishedNamesOf(row);
   const isPresent = (name: string) => columns.some(({ field }) => field === name);
-  for (const { heading, field, isChosen } of columns) {
+  const problems: string[] = [];
+  for (const { heading, field, isChosen, isJudged } of columns) {
     const name = plainOf(heading);
-    const suggestion = field === undefined && !isChosen ? suggestionFor(name, known, isPresent) : undefined;
+    const suggestion =
+      field === undefined && !isChosen && !isJudged ? suggestionFor(name, known, isPresent) : undefined;
     // A row is complete without these, so a similar heading, such as subnet_id, is no reason to stop.
     if (suggestion === undefined || !established.has(suggestion) || /^(?:gateway|floating)$/.test(suggestion)) continue;
     const remedy = `add --map '${heading}=${suggestion}' or --map '${heading}=${IGNORE}'`;
-    throw fileError(file, `has the unknown column ${name} (did you mean ${suggestion}?): ${remedy}`);
+    problems.push(`has the unknown column ${name} (did you mean ${suggestion}?): ${remedy}`);
   }
+  if (problems.length > 0) throw fileError(file, problems.slice(0, 20).join('. It also '));
 }
 
 function plainOf(heading: string): string {

@@ -56,7 +56,7 @@ function keysOf(row: unknown): string[] {
 }
 
 /** FNV-1a, cut to 31 bits. */
-function hashOf(text: string): number {
+export function hashOf(text: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
   return hash >>> 1;

@@ -1,6 +1,8 @@
 import { establishedNamesOf } from '../api/established-names.ts';
 import { METADATA_FIELDS } from '../api/metadata-fields.ts';
 import type { ImportResult } from '../client/client.ts';
+import { isLinkLocal } from '../input/address-list.ts';
+import { quoted } from '../input/file-error.ts';
 import { isObject } from '../input/json.ts';
 import { addressIn } from '../input/spelling.ts';
 import { parseCidr } from '../net/cidr.ts';
@@ -35,6 +37,8 @@ export interface RowCheckOptions {
   readonly isStrict: boolean;
   /** Fields that a row may lose in any case. */
   readonly expendable: ReadonlySet<string>;
+  /** A name for the NIC with this MAC, unless it is the first of its VM. */
+  readonly nicOf: (vm: unknown, mac: unknown) => string | undefined;
 }
 
 /** Tries a batch in dry runs, and changes or removes the rows that need not stop the import. Returns the last dry run. */
@@ -68,7 +72,9 @@ async function repair(
 ): Promise<boolean> {
   const { rows, networks, expendable } = options;
   const isSecond = list === 'allocations' && rows.seconds.has(index);
-  const isLenient = options.isLenient || (isSecond && !options.isStrict);
+  // A column of second addresses may repeat those of other rows, but the main column may not.
+  const isDuplicate = code === 'address_taken' && rows.withAddressList.has(rows[list].lineOf(index));
+  const isLenient = options.isLenient || (isSecond && !options.isStrict && !isDuplicate);
   const row = rows[list].at(index);
   if (!isObject(row)) return false;
   const note = { list, line: rows[list].lineOf(index) };
@@ -84,6 +90,15 @@ async function repair(
     rows.changed.push({ ...note, reason: `${reason}: ${error}` });
     rows[list].replace(index, { ...row, ...fields });
   };
+  const ordinary = list === 'allocations' ? remedyOf(options, row, { field, code }) : undefined;
+  if (ordinary) {
+    const { reason, fields } = ordinary;
+    if (fields) {
+      rows.changed.push({ ...note, reason });
+      rows[list].replace(index, { ...row, ...fields });
+    } else leaveOut(reason);
+    return true;
+  }
   const isRetried = isLenient && typeof row.vrf === 'string';
   if (code === 'network_not_found' && typeof row.ip === 'string' && !isSecond && !isRetried) {
     const named = field === 'network' ? parseCidr(String(row.network ?? row.cidr)) : undefined;
@@ -107,6 +122,29 @@ async function repair(
       change(`without its VRF, which becomes the tag ${tag}`, { vrf: undefined, tags: [row.tags ?? [], tag].flat() });
   } else leaveOut(error);
   return true;
+}
+
+/** What to do with a row that the service refuses although it is ordinary in a list of VMs. Without `fields`, it is left out. */
+function remedyOf(
+  { rows, nicOf }: RowCheckOptions,
+  { ip, network, vm_id, nic, mac }: Readonly<Record<string, unknown>>,
+  { field, code }: Pick<Refusal, 'field' | 'code'>,
+): { readonly reason: string; readonly fields?: object } | undefined {
+  if (
+    field === 'network' &&
+    /^(?:network_not_found|invalid_request)$/.test(code) &&
+    rows.possibleBridges.has(network)
+  ) {
+    const unknown = `ippool has no network ${quoted(String(network))}`;
+    if (ip !== undefined) return { reason: `${unknown}, so the address decides`, fields: { network: undefined } };
+    return { reason: `${typeof vm_id === 'string' ? vm_id : 'it'} has no address, and ${unknown}` };
+  }
+  if (code === 'network_not_found' && field === 'ip' && typeof ip === 'string' && isLinkLocal(ip))
+    return { reason: `${ip} is a link-local address` };
+  const isNicTaken = code === 'address_mismatch' || (code === 'invalid_request' && field === 'vm_id');
+  const name = isNicTaken && nic === undefined && mac !== undefined ? nicOf(vm_id, mac) : undefined;
+  if (name === undefined) return undefined;
+  return { reason: `it is the NIC ${name} of ${String(vm_id)}, because it has another MAC`, fields: { nic: name } };
 }
 
 /** Sheets list the gateway, network, and broadcast addresses too. Such a row is an error only if it asks for more. */

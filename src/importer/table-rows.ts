@@ -1,19 +1,23 @@
-import { ColumnReader, type Fields, keyOf } from '../input/columns.ts';
+import { VM_ID } from '../api/vm-id.ts';
+import { saysNoAddress } from '../input/address-list.ts';
+import { type Column, ColumnReader, type Fields, IGNORE, keyOf } from '../input/columns.ts';
 import { fileError, quoted } from '../input/file-error.ts';
-import { hasAddress } from '../input/spelling.ts';
+import { hasAddress, networkIn } from '../input/spelling.ts';
 import type { HeadingCounter, Row, Table } from '../input/table.ts';
 import type { Warn } from '../input/decode.ts';
+import { shellQuoted } from '../shell-quote.ts';
 import type { Progress } from './progress.ts';
 import { AddressRows } from './address-rows.ts';
 import { rangeTextOf, saysInUse, valuesOf } from './cells.ts';
-import { FileRows } from './file-rows.ts';
+import { type Converted, FileRows } from './file-rows.ts';
 import { VrfNames } from './foreign-names.ts';
-import { type Beginning, inferColumns, SAMPLE_ROWS } from './inferred-columns.ts';
+import { type Beginning, type DescribeReading, inferColumns, SAMPLE_ROWS } from './inferred-columns.ts';
 import { ANY_LABEL, labelKeyOf, withLabels } from './label-columns.ts';
 import {
   counterOf,
   FIELDS,
   guessedFieldsOf,
+  hasPlaces,
   hasVmNames,
   isAddressHeader,
   type Layout,
@@ -23,8 +27,13 @@ import {
 } from './layout.ts';
 import { convertNetworks } from './network-rows.ts';
 import type { ReadChoices } from './choices.ts';
+import { isRvTools, rvToolsColumns } from './rvtools.ts';
+import { splitByAddress } from './split-row.ts';
 import { checkChoices, headingsOf, nameOf, warnOfUnused } from './tables.ts';
 import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
+
+/** Under ippool's own headings, any other unknown network is a mistake. */
+const BRIDGE_OR_PORT_GROUP = /^(?:vm|vir|lxd|incus|xen|ovs)?br(?:idge)?[\d-]|\s/;
 
 export interface ReadOptions {
   readonly file: string;
@@ -33,6 +42,7 @@ export interface ReadOptions {
   readonly warn: Warn;
   /** Starts to show the progress through a number of lines. */
   readonly progress?: (lines: number) => Promise<Progress>;
+  readonly describeReading?: DescribeReading;
   /** Learns of all tables of the file, before any is interpreted. */
   readonly onTables?: (tables: readonly Table[]) => void;
   /** Learns how each header is understood. */
@@ -40,18 +50,15 @@ export interface ReadOptions {
 }
 
 /** Reads the networks and allocations of tables. @throws PoolError `import_refused`, `usage` */
-export async function rowsOfTables(tables: readonly Table[], options: ReadOptions): Promise<FileRows> {
+export async function rowsOfTables(
+  tables: readonly Table[],
+  options: ReadOptions,
+  count: HeadingCounter = counterOf(options.choices.columns),
+): Promise<FileRows> {
   const { file, choices, warn } = options;
   checkChoices(choices.columns, tables, [...FIELDS, ANY_LABEL]);
-  const count = counterOf(choices.columns);
   const known = tables.filter(({ header }) => count(header.cells) > 0);
-  if (known.length === 0) {
-    const remedy = "add a header, or name the column with --map 'HEADING=ip'";
-    throw fileError(
-      file,
-      `needs a column ip, address, prefix, network, or vm_id (${headingsOf(tables[0])}): ${remedy}`,
-    );
-  }
+  if (known.length === 0) throw noColumnError(tables, file);
   for (const table of tables)
     if (count(table.header.cells) === 0) warn(`Ignored ${nameOf(table, file)}: ${whyIgnored(table)}`);
   const rows = new FileRows();
@@ -59,6 +66,7 @@ export async function rowsOfTables(tables: readonly Table[], options: ReadOption
   rows.hasLabelColumns = choices.columns.some(({ field }) => labelKeyOf(field) !== undefined);
   const vrfs = new VrfNames(file, choices.vrfs, warn);
   let offset = 0;
+  let hasSections = false;
   for (const table of known) {
     if (table.sheet !== undefined) rows.beginSheet(table.sheet, offset);
     const progress = await options.progress?.(table.lines);
@@ -67,7 +75,9 @@ export async function rowsOfTables(tables: readonly Table[], options: ReadOption
       for (const part of partsOf(table, count)) {
         if ('sample' in part) {
           const titled = sections.length === 0 ? titledNetworkOf(table) : sections.at(-1)?.titled();
-          sections.push(startSection({ table, ...part, titled, offset, rows, vrfs }, options));
+          const section = startSection({ table, ...part, titled, offset, rows, vrfs }, options);
+          if (section) sections.push(section);
+          else if (known.length > 1) warn(`Ignored ${nameOf(table, file)}: it has no column of addresses or networks`);
         } else sections.at(-1)?.add(part);
         progress?.advance(1);
       }
@@ -75,10 +85,17 @@ export async function rowsOfTables(tables: readonly Table[], options: ReadOption
       progress?.stop();
     }
     for (const { finish } of sections) finish();
+    hasSections ||= sections.length > 0;
     offset += table.lines;
   }
+  if (!hasSections) throw noColumnError(tables, file);
   rows.appendSeconds();
   return rows;
+}
+
+function noColumnError([first]: readonly Table[], file: string): Error {
+  const remedy = "add a header, or name the column with --map 'HEADING=ip'";
+  return fileError(file, `needs a column ip, address, prefix, or network (${headingsOf(first)}): ${remedy}`);
 }
 
 function whyIgnored({ header, rows }: Table): string {
@@ -123,14 +140,26 @@ interface Section {
   readonly finish: () => void;
 }
 
-function startSection({ table, header, sample, titled, offset, rows, vrfs }: Reading, options: ReadOptions): Section {
+/** Returns undefined for a sheet without addresses and networks. */
+function startSection(
+  { table, header, sample, titled, offset, rows, vrfs }: Reading,
+  options: ReadOptions,
+): Section | undefined {
   const { purpose, choices, warn } = options;
   const file = nameOf(table, options.file);
   const isAllInUse = saysInUse([table.sheet ?? '', ...table.titles.flatMap(({ cells }) => cells)]);
   const isInUse = (row: Row) => isAllInUse || saysInUse(row.cells);
-  const inferred = purpose === 'import' ? inferColumns({ header, sample }, isInUse, choices.columns, file) : [];
+  const isImport = purpose === 'import';
+  const preset = isImport && isRvTools(table) ? rvToolsColumns(table, choices.columns) : undefined;
+  const inferred =
+    preset ??
+    (isImport ? inferColumns({ header, sample }, isInUse, choices.columns, file, options.describeReading) : []);
   const isPlan = inferred.some(({ field }) => field === 'ranges');
-  const layout = layoutOf(header, [...choices.columns, ...inferred], purpose, file);
+  const meanings = [...choices.columns, ...inferred];
+  // In a CSV file with a known header, the missing column is more likely misspelled, which has a better message.
+  const mayBeSkipped = table.sheet !== undefined || counterOf(choices.columns)(header.cells) === 0;
+  if (isImport && mayBeSkipped && header === table.header && !hasPlaces(header, meanings, file)) return undefined;
+  const layout = { ...layoutOf(header, meanings, purpose, file), ...(preset && { isForeign: true, isNetBox: false }) };
   options.onLayout?.(table, header, layout);
   rows.isForeign &&= layout.isForeign;
   for (const field of guessedFieldsOf(layout)) rows.guessed.add(field);
@@ -143,8 +172,34 @@ function startSection({ table, header, sample, titled, offset, rows, vrfs }: Rea
     onBareRange: (line, range) => rows.bareRanges.set(offset + line, range),
   });
   const networks: { line: number; values: Fields }[] = [];
-  const isVmList = purpose === 'import' && hasVmNames(layout);
+  const isVmList = isImport && hasVmNames(layout);
+  rows.hasVmNames ||= isVmList;
+  const hasIps = layout.columns.some(({ field }) => field === 'ip');
+  const mayNameBridges = hasIps || (isVmList && table.sheet !== undefined);
+  const isOurNetwork = !isVmList && header.cells.includes('network');
   const isOurHost = !isVmList && layout.columns.some(({ heading }) => heading === 'host');
+  const addAllocations = (values: Fields, row: Row) => {
+    const line = offset + row.line;
+    const { vm_id, network } = values;
+    if (isVmList && vm_id !== undefined) {
+      if (values.hostname === undefined) rows.withoutHostname.add(line);
+      if (!VM_ID.test(vm_id)) rows.invalidNames.add(vm_id);
+    }
+    if (!isOurHost && values.host !== undefined) rows.withHypervisor.add(line);
+    if (
+      mayNameBridges &&
+      network !== undefined &&
+      !networkIn(network) &&
+      (!isOurNetwork || BRIDGE_OR_PORT_GROUP.test(network))
+    )
+      rows.possibleBridges.add(network);
+    const [first = values, ...others] = isImport ? splitByAddress(values) : [];
+    if (others.length > 0 && first.ip !== values.ip) rows.withAddressList.add(line);
+    const converted = addresses.convert(first, row);
+    const isOpen = isImport && !('skipped' in converted);
+    rows.add('allocations', line, (isOpen ? withoutAddress(first, row, layout) : undefined) ?? converted);
+    for (const other of others) rows.addSecond(line, addresses.convert(other, row));
+  };
   const add = (row: Row) => {
     const line = offset + row.line;
     const values = withLabels(valuesOf(reader.read(row), layout), choices.columns);
@@ -159,13 +214,7 @@ function startSection({ table, header, sample, titled, offset, rows, vrfs }: Rea
       warn(`${file}: line ${row.line} says that its range is in use, so that range is excluded from the new network`);
       networks.push({ line, values: withRangeExcluded(values) });
     } else if (layout.list === 'networks') networks.push({ line, values });
-    else {
-      if (isVmList && values.vm_id !== undefined && values.hostname === undefined) rows.withoutHostname.add(line);
-      if (!isOurHost && values.host !== undefined) rows.withHypervisor.add(line);
-      const [first, second] = splitByAddress(values);
-      rows.add('allocations', line, addresses.convert(first, row));
-      if (second) rows.addSecond(line, addresses.convert(second, row));
-    }
+    else addAllocations(values, row);
   };
   const finish = () => {
     for (const { line, row } of convertNetworks(networks, layout, vrfs)) rows.add('networks', line, row);
@@ -174,8 +223,7 @@ function startSection({ table, header, sample, titled, offset, rows, vrfs }: Rea
     warnOfUnused(isLater ? { ...table, titles: [], remarks: [] } : table, reader.ignored, warn);
     const owner = possibleOwnerOf(layout);
     if (owner !== undefined) warn(`If the column ${owner} has the IDs of VMs, add --map '${owner}=vm_id'`);
-    if (purpose === 'import')
-      for (const name of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(name, layout)}`);
+    if (isImport) for (const column of reader.ignoredAddresses) warn(`${file}: ${unreadAddresses(column, layout)}`);
     if (isPlan) warn(`${file} ${readAsPlan(layout)}`);
     addresses.warnOfRows(warn);
   };
@@ -186,19 +234,30 @@ function withRangeExcluded({ ranges, end_ip, excluded, ...others }: Fields): Fie
   return { ...others, excluded: [rangeTextOf(ranges, end_ip), excluded].filter(Boolean).join(',') };
 }
 
-/** A row with a second address is two rows that share their owner and description, but not their network. */
-function splitByAddress(values: Fields): [first: Fields, second?: Fields] {
-  if (values.second_ip === undefined) return [values];
-  const { second_ip, ...first } = values;
-  const { ip, end_ip, count, prefix, prefix_length, network, network_id, cidr, subnet, netmask, gateway, ...shared } =
-    first;
-  const second = { ...shared, ip: second_ip };
-  // Without its own address, a row that names a network asks for any address in it.
-  return (ip ?? prefix ?? network ?? network_id ?? cidr) === undefined ? [second] : [first, second];
+/** What becomes of a row without an address. Returns undefined if it has one, or asks for a free one. */
+function withoutAddress(values: Fields, { cells }: Row, { columns }: Layout): Converted | undefined {
+  const { ip, prefix, end_ip, network, network_id, cidr, subnet } = values;
+  const name = values.vm_id ?? values.hostname ?? 'it';
+  if (ip !== undefined) return saysNoAddress(ip) ? { skipped: `${name} has no fixed address (${ip})` } : undefined;
+  if (hasAddress(prefix ?? '') || end_ip !== undefined) return undefined;
+  const hasIps = columns.some(({ field }) => field === 'ip');
+  if ((network ?? network_id ?? cidr ?? (hasIps ? undefined : subnet)) === undefined)
+    return hasIps ? { skipped: `${name} has no address` } : undefined;
+  const unread = columns.find(
+    ({ field, isChosen, isJudged, index }) =>
+      field === undefined && !isChosen && !isJudged && hasAddress(cells[index] ?? ''),
+  );
+  if (!unread) return undefined;
+  const heading = unread.heading || `#${unread.index + 1}`;
+  const remedy = `add --map ${shellQuoted(`${heading}=ip`)} or --map ${shellQuoted(`${heading}=${IGNORE}`)}`;
+  return { invalid: `${name} would get a new address, but has one under ${quoted(heading)}: ${remedy}`, field: 'ip' };
 }
 
-function unreadAddresses(name: string, { list, columns }: Layout): string {
-  const mapTo = (field: string) => `add --map '${name}=${field}'`;
+function unreadAddresses({ heading, index, isJudged }: Column, { list, columns }: Layout): string {
+  const name = heading || `#${index + 1}`;
+  if (isJudged)
+    return `the column ${quoted(name)} is not imported, because its addresses are not those of the listed machines`;
+  const mapTo = (field: string) => `add --map ${shellQuoted(`${name}=${field}`)}`;
   const hasFirst = columns.some(({ field }) => field === 'ip');
   const remedy =
     list === 'networks'

@@ -4,9 +4,11 @@ import { isZip, textOf, type Warn } from '../input/decode.ts';
 import { fileError, quoted, reading } from '../input/file-error.ts';
 import { formatOf, type TextFormat } from '../input/format.ts';
 import { textProblemOf } from '../input/other-kinds.ts';
+import { readPrintedTable } from '../input/printed-table.ts';
 import type { HeadingCounter, Table } from '../input/table.ts';
 import { choiceError } from './choices.ts';
 import { ANY_LABEL, checkLabelField, labelKeyOf } from './label-columns.ts';
+import { isRvTools } from './rvtools.ts';
 
 // What all commands that read tables share.
 
@@ -36,7 +38,7 @@ export async function tablesOf(content: Content, file: string, count: HeadingCou
 
 /** @throws PoolError `import_refused` that names the kind of a text that is not a table */
 function textTableOf(text: string, file: string, count: HeadingCounter): Table {
-  const table = readCsv(text, file, count);
+  const table = readPrintedTable(text, file, count) ?? readCsv(text, file, count);
   const { cells } = table.header;
   // In other kinds of text, a line such as `network:` or `[Network]` is a known heading by chance.
   const hasHeader = count(cells) > 1 || (count(cells) === 1 && !cells.some((cell) => /^[[-]|[:{=]$/.test(cell)));
@@ -45,7 +47,7 @@ function textTableOf(text: string, file: string, count: HeadingCounter): Table {
   return table;
 }
 
-/** The tables that --sheet names, in any case, or else all. @throws PoolError `usage` */
+/** The tables that --sheet names, in any case, or else all that are worth reading. @throws PoolError `usage` */
 export function chosenSheets(tables: readonly Table[], names: readonly string[]): readonly Table[] {
   const isNamed = ({ sheet }: Table, name: string) => sheet?.toLowerCase() === name.toLowerCase();
   const missing = names.find((name) => !tables.some((table) => isNamed(table, name)));
@@ -53,7 +55,8 @@ export function chosenSheets(tables: readonly Table[], names: readonly string[])
     const found = tables.map(({ sheet = '' }) => quoted(sheet)).join(', ');
     throw choiceError('sheet', `names ${quoted(missing)}, which is missing or empty (found: ${found.slice(0, 1000)})`);
   }
-  return names.length === 0 ? tables : tables.filter((table) => names.some((name) => isNamed(table, name)));
+  if (names.length > 0) return tables.filter((table) => names.some((name) => isNamed(table, name)));
+  return tables.some(isRvTools) ? tables.filter(isRvTools) : tables;
 }
 
 /** The name of a table in a message. */

@@ -14,7 +14,7 @@ type Known = Pick<NetworkAllocation, 'vm_id' | 'nic' | 'hostname' | 'host' | 'la
 /** Gives the VMs of a sheet their names as host names, and keeps the sheet from overwriting what the service knows better. */
 export async function completeVms(rows: FileRows, client: ImportClient): Promise<void> {
   const { allocations, withoutHostname, withHypervisor, hasLabelColumns } = rows;
-  if (withoutHostname.size + withHypervisor.size === 0 && !hasLabelColumns) return;
+  if (!rows.hasVmNames && withHypervisor.size === 0 && !hasLabelColumns) return;
   const all = await readKnown(rows, client);
   const resendsMarks = hasLabelColumns && (await erasesMarks(client));
   for (const index of allocations.indexes()) {

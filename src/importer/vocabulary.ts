@@ -7,7 +7,7 @@ const VRF: readonly string[] = ['vrf name', 'namespace name', 'parent namespace 
 const DESCRIPTION: readonly string[] = ['descr', 'desc', 'comment', 'comments', 'note', 'notes', 'remark', 'remarks'];
 const NETMASK: readonly string[] = ['subnet mask', 'network mask', 'mask', 'mask length'];
 const GATEWAY: readonly string[] = ['default gateway', 'gateway address', 'gateway ip', 'gw'];
-const STATUS: readonly string[] = ['status name', 'state', 'ip state', 'ip status'];
+const STATUS: readonly string[] = ['status name', 'state', 'ip state', 'ip status', 'address state', 'lease state'];
 
 /** The headings of a range, or of its first address. */
 export const RANGE_HEADINGS: readonly string[] = ['start ip', 'start address', 'first ip', 'ip range'];

@@ -1,5 +1,5 @@
 import { lineError, quoted } from './file-error.ts';
-import { hasAddress } from './spelling.ts';
+import { hasAddress, onOneLine } from './spelling.ts';
 import type { HeadingCounter, Row } from './table.ts';
 
 // Decides what each column of a table means.
@@ -13,6 +13,8 @@ export interface ColumnChoice {
   readonly column: string;
   /** A field, or {@link IGNORE}. */
   readonly field: string;
+  /** Set if the values of the column have decided, instead of the user. */
+  readonly isJudged?: true;
 }
 
 export const IGNORE = 'ignore';
@@ -26,6 +28,8 @@ export interface Column {
   readonly field: string | undefined;
   /** Whether the user chose its meaning. */
   readonly isChosen: boolean;
+  /** Whether its values decided its meaning. */
+  readonly isJudged: boolean;
 }
 
 /** The cells of a row that are not empty, by field. */
@@ -37,6 +41,14 @@ export function keyOf(heading: string): string {
     .normalize('NFC')
     .toLowerCase()
     .replaceAll(/[^\p{L}\p{N}]/gu, '');
+}
+
+/** The name by which a choice refers to a column: its heading if that is unique, and otherwise its position. */
+export function columnNameOf({ cells }: Row, index: number): string {
+  const heading = cells[index] ?? '';
+  const key = keyOf(heading);
+  const isUnique = key !== '' && !/^#\d+$/.test(heading) && cells.filter((cell) => keyOf(cell) === key).length === 1;
+  return isUnique ? onOneLine(heading) : `#${index + 1}`;
 }
 
 /** Whether a choice is about a column. */
@@ -98,7 +110,8 @@ export function matchColumns(
     index,
     heading,
     field: winners.get(index),
-    isChosen: winners.has(index) ? choice !== undefined : choice?.field === IGNORE,
+    isChosen: !choice?.isJudged && (winners.has(index) ? choice !== undefined : choice?.field === IGNORE),
+    isJudged: choice?.isJudged === true,
   }));
 }
 
@@ -137,11 +150,9 @@ export class ColumnReader {
       .map(({ heading, index }) => heading.toLowerCase().replaceAll(/[\s-]+/g, '_') || `#${index + 1}`);
   }
 
-  /** Those of the {@link ignored} columns that contain addresses, by their headings or positions. */
-  get ignoredAddresses(): string[] {
-    return this.#columns
-      .filter(({ index, isChosen }) => this.#withAddresses.has(index) && !isChosen)
-      .map(({ heading, index }) => heading || `#${index + 1}`);
+  /** Those of the {@link ignored} columns that contain addresses. */
+  get ignoredAddresses(): Column[] {
+    return this.#columns.filter(({ index, isChosen }) => this.#withAddresses.has(index) && !isChosen);
   }
 }
 

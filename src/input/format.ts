@@ -1,3 +1,4 @@
+import { NETSH_LINE } from './other-kinds.ts';
 import { addressIn } from './spelling.ts';
 
 /** The kinds of text that are told apart by their content. */
@@ -51,6 +52,7 @@ export function formatOf(text: string): TextFormat {
   if (/^\[\s*(?:[[{\]]|$)/.test(start))
     return text.includes('"ip-address"') && text.includes('"expiry-time"') ? 'libvirt-leases' : 'json';
   if (/^<(?:[?!]|[\w:-]+[\s>])/.test(start) && /<\/|\/>/.test(text)) return 'libvirt';
+  if (NETSH_LINE.test(first)) return 'table'; // it resembles a hosts file, and is refused by name
   if (DNSMASQ_LEASE.test(first)) return 'dnsmasq-leases';
   if (lines.slice(0, 10).some((line) => KEA_HEADER.test(line))) return 'kea-leases';
   if (DHCPD.test(start) || lines.some((line) => DHCPD_LINE.test(line))) return 'dhcpd';

@@ -3,13 +3,23 @@
 export const SAVE_AS_UTF8 = 'save it as UTF-8 (in Excel: "CSV UTF-8")';
 const SAVE = 'save it as .xlsx or CSV';
 const COPY = 'put its addresses into a CSV file with a header such as ip,hostname';
+const COPY_HOSTS = 'put its static hosts into a CSV file with the header ip,mac,hostname';
 const UNPACK = 'unpack it first';
+
+/** A client or a reservation in the output of `netsh dhcp server`. */
+export const NETSH_LINE =
+  /^ *[\d.]{7,15}[ \t]+-[ \t]*(?:255\.[\d.]+[ \t]+-|(?:[\da-f]{2}-){5})|^Dhcp Server .* Add reservedip /im;
 
 type Kinds = readonly (readonly [sign: RegExp, problem: string])[];
 
 function kind(name: string, remedy = COPY): string {
   return `is ${name}, which this command does not read: ${remedy}`;
 }
+
+const WINDOWS_DHCP = kind(
+  'a list of Windows DHCP',
+  'in PowerShell, run Get-DhcpServerv4Scope | Get-DhcpServerv4Lease | Export-Csv leases.csv, and import that file',
+);
 
 /** The first bytes, in hexadecimal. */
 const BINARY: Kinds = [
@@ -43,6 +53,9 @@ const ZIPPED: Kinds = [
 
 /** The name of the root element. */
 const XML: Kinds = [
+  [/^pfsense$/, kind('a configuration of pfSense', COPY_HOSTS)],
+  [/^opnsense$/, kind('a configuration of OPNsense', COPY_HOSTS)],
+  [/^DHCPServer$/, WINDOWS_DHCP],
   [/^(?:html|head|meta|body|table|div)$/i, kind('an HTML page', `open it in a spreadsheet program, and ${SAVE}`)],
   [/^(?:ss:)?Workbook$/, kind('an XML spreadsheet of Excel 2003', SAVE)],
   [/^office:document$/, kind('an OpenDocument file in XML (.fods)', SAVE)],
@@ -50,6 +63,14 @@ const XML: Kinds = [
 
 /** Lines that only one kind of text has. */
 const TEXT: Kinds = [
+  [NETSH_LINE, WINDOWS_DHCP],
+  [
+    /^ *Expiry Time +MAC address |^ *[\d-]{10} [\d:]{8} +[\da-f:]{17} +ipv[46] /m,
+    kind(
+      'the output of virsh net-dhcp-leases',
+      "pass libvirt's lease file, such as /var/lib/libvirt/dnsmasq/virbr0.status, to ippool observe",
+    ),
+  ],
   [
     /^\$(?:TTL|ORIGIN)[ \t]|(?:^|[ \t])IN[ \t]+(?:\d+[ \t]+)?(?:SOA|NS|A|AAAA|PTR|CNAME)[ \t]|^[\w.@*-]+[ \t]+(?:\d+[ \t]+)?(?:A|AAAA)[ \t]+[\da-f]+[.:]/m,
     kind('a DNS zone file'),
@@ -59,8 +80,9 @@ const TEXT: Kinds = [
   [/^-----BEGIN [A-Z ]+-----$/m, kind('a certificate or a key', 'choose the file with the addresses')],
   [/^(?:resource|variable|provider|module) "[^\n]*\{$/m, kind('a Terraform configuration')],
   [/^iface \S+ inet6? /m, kind('an interfaces file of ifupdown')],
-  [/^config (?:host|dnsmasq|dhcp|interface)\b/m, kind('a configuration of OpenWrt')],
-  [/^\/ip(?:v6)?[ /][a-z]|^ ?ip (?:address \d|dhcp )/m, kind('the configuration of a router')],
+  [/^config (?:host|dnsmasq|dhcp|interface)\b|^dhcp\.\S+=host$/m, kind('a configuration of OpenWrt', COPY_HOSTS)],
+  [/^\/ip(?:v6)?[ /][a-z]|^#.* by RouterOS /m, kind('the configuration of a router (MikroTik RouterOS)', COPY_HOSTS)],
+  [/^ ?ip (?:address \d|dhcp )/m, kind('the configuration of a router', COPY_HOSTS)],
   [/^\d+: \S+: <[A-Z]/m, kind('the output of ip address')],
   [/^[\da-f.:]+ dev \S+ |^\S+ \([\d.]+\) at |^Address +HWtype /m, kind('the output of arp or ip neighbor')],
   [/^(?:Nmap scan report for|# Nmap) /m, kind('the output of Nmap')],

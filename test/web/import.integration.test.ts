@@ -40,6 +40,17 @@ describe('the import page', () => {
     await shows('Would import 2 networks');
   });
 
+  it('asks which reading is right, and shows only the sheets of RVTools that it reads', async (t) => {
+    const { choose, meaningOf, shows } = await start(t);
+    await choose('vms.csv', 'VM,Front,Back\nweb1,10.6.0.10,10.6.0.11');
+    await shows('Set "Back" to "Address"');
+    await meaningOf('Back').selectOption('ip');
+    await shows('Would import 0 networks and 1 allocation');
+    await choose('rvtools.xlsx', fixture('site/06-rvtools.xlsx'));
+    await shows('birch has no address');
+    assert.deepEqual([await meaningOf('IPv4 Address').inputValue(), await meaningOf('CPUs').count()], ['ip', 0]);
+  });
+
   it('offers the missing network, and turns a column into a label', async (t) => {
     const { client, page, choose, meaningOf, press, shows, importButton } = await start(t);
     await choose('vms.csv', 'VM,IP,Hypervisor,Cost center\nweb1,10.8.0.10,hv1,7\nweb2,10.8.0.11,hv2,8');

@@ -5,6 +5,8 @@ import { FORMATS, type ReadChoices } from '../../importer/choices.ts';
 import type { ExportFile } from '../../importer/import-file.ts';
 import type { ImportClient, ImportStop } from '../../importer/import-run.ts';
 import { choicesOf, DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
+import { commandWith, printAmbiguity, showLayout } from '../exchange/readings.ts';
+import { EXIT_REFUSED } from '../exit.ts';
 import type { Totals } from '../../importer/totals.ts';
 import { startProgress } from '../output/progress.ts';
 
@@ -39,7 +41,11 @@ export const importing: Command = {
     'import ippool.json',
   ],
   missingFolder: 'create',
-  run: (context) => importFile(context, choicesOf(context.input)),
+  run: (context) =>
+    importFile(context, choicesOf(context.input)).catch((error: unknown) => {
+      printAmbiguity(context.out, error);
+      return EXIT_REFUSED;
+    }),
 };
 
 /** @param warned the warnings of an earlier reading of the file, which are not repeated */
@@ -57,7 +63,18 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
     if (!warned.includes(text)) out.warn(text);
   };
   const progress = (total: number, what = 'reading') => startProgress(out.stderr, total, what);
-  const source = await openImportFile({ file, purpose: 'import', choices, warn, progress });
+  const layouts: (() => void)[] = [];
+  const source = await openImportFile({
+    file,
+    purpose: 'import',
+    choices,
+    warn,
+    progress,
+    describeReading: (columns) => commandWith(input, columns),
+    onLayout: (table, _, layout) => layouts.push(() => showLayout(out, table, layout)),
+  });
+  // The progress bar is gone by now.
+  for (const show of layouts) show();
   const isDry = input.on('dry-run');
   if ('records' in source) return reportImport(out, { file, totals: await restore(context, source), isDry });
 

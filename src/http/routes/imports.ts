@@ -4,6 +4,7 @@ import { AllocationRow, type ImportBody, type ImportResponse, NetworkRow } from 
 import { NetworkAllocation } from '../../api/schemas/allocations.ts';
 import { type Handling, type Ignored, rowChecker } from '../../api/names.ts';
 import { NETWORK_END } from '../../api/operations/networks.ts';
+import { fromProxmoxIpam } from '../../api/proxmox-row.ts';
 import { Network } from '../../api/schemas/networks.ts';
 import type { Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
@@ -109,7 +110,8 @@ function* importRowsOf(
     const row = yield* readRowStepwise(checkNetwork(acceptExported(network), ignored, handling), newNetworkOf);
     rows.push({ list: 'networks', index, row });
   }
-  const read = (index: number) => readRowStepwise(checkAllocation(allocations[index], ignored, handling), importRowOf);
+  const read = (index: number) =>
+    readRowStepwise(checkAllocation(fromProxmoxIpam(allocations[index]), ignored, handling), importRowOf);
   // Twins come first, because a cluster accepts them only in the same commit.
   const twins = yield* findSpellingTwins(allocations);
   for (const index of twins) {

@@ -1,7 +1,7 @@
 import { useMemo } from 'preact/hooks';
 import { labelFieldFor } from '../../importer/label-columns.ts';
 import { FIELDS } from '../../importer/layout.ts';
-import { type ColumnChoice, IGNORE, isChoiceOf, keyOf } from '../../input/columns.ts';
+import { type ColumnChoice, columnNameOf, IGNORE, isChoiceOf } from '../../input/columns.ts';
 import type { Row } from '../../input/table.ts';
 import type { Understood } from './preview.ts';
 import { titleOf } from './wording.ts';
@@ -22,11 +22,8 @@ export function Columns({ understood, choices, onChange }: ColumnsProps) {
   const examples = useMemo(() => firstRowsOf(understood), [table, header]);
   const fields = FIELDS.toSorted((a, b) => titleOf(a).localeCompare(titleOf(b)));
   const choose = (heading: string, index: number, field: string) => {
-    const key = keyOf(heading);
-    const isUnique =
-      key !== '' && !/^#\d+$/.test(heading) && header.cells.filter((cell) => keyOf(cell) === key).length === 1;
     const others = choices.filter((choice) => !isChoiceOf(choice, heading, index));
-    onChange(field === '' ? others : [...others, { column: isUnique ? heading : `#${index + 1}`, field }]);
+    onChange(field === '' ? others : [...others, { column: columnNameOf(header, index), field }]);
   };
   return (
     <table class="meanings">

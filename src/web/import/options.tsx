@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { chosenSheets } from '../../importer/tables.ts';
 import { isChoiceOf } from '../../input/columns.ts';
 import { DATE_ORDERS } from '../../input/date.ts';
 import type { Table } from '../../input/table.ts';
@@ -29,7 +30,8 @@ export function Options({ choices, tables, onChange }: OptionsProps) {
     });
     onChange({ vrfs: new Map(pairs) });
   };
-  const read = choices.sheets.length === 0 ? sheets : choices.sheets;
+  const usual = chosenSheets(tables, []).flatMap(({ sheet }) => sheet ?? []);
+  const read = choices.sheets.length === 0 ? usual : choices.sheets;
   const toggle = (sheet: string, isOn: boolean) => {
     const next = sheets.filter((each) => (each === sheet ? isOn : read.includes(each)));
     const headers = tables.filter((table) => next.includes(table.sheet ?? '')).map(({ header }) => header.cells);
@@ -37,8 +39,8 @@ export function Options({ choices, tables, onChange }: OptionsProps) {
     const columns = choices.columns.filter((choice) =>
       headers.some((cells) => cells.some((heading, index) => isChoiceOf(choice, heading, index))),
     );
-    // The last sheet stays, because an empty list means all sheets.
-    onChange(next.length === 0 ? {} : { sheets: next.length === sheets.length ? [] : next, columns });
+    // The last sheet stays, because an empty list means the usual sheets.
+    onChange(next.length === 0 ? {} : { sheets: next.join('/') === usual.join('/') ? [] : next, columns });
   };
   return (
     <div class="folds">

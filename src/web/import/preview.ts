@@ -12,6 +12,7 @@ import type { Warn } from '../../input/decode.ts';
 import { fileError } from '../../input/file-error.ts';
 import { FILE_BYTES, MIB } from '../../input/limits.ts';
 import type { Row, Table } from '../../input/table.ts';
+import { titleOf } from './wording.ts';
 
 export interface ImportChoices extends ReadChoices {
   /** Whether an invalid row in the file of another program stops the import. */
@@ -69,6 +70,8 @@ async function check(client: ImportClient, file: File, preview: Preview): Promis
     purpose: 'import',
     choices: validated(choices),
     warn,
+    describeReading: (columns) =>
+      `Set ${columns.map(({ column, field }) => `"${column}" to "${titleOf(field)}"`).join(' and ')}`,
     onTables: (tables) => (preview.tables = tables),
     onLayout: (table, header, layout) => preview.understood.push({ table, header, layout }),
   });

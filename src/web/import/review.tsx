@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Client } from '../../client/client.ts';
 import { describeNothing, outcomeOf, sentenceOf } from '../../importer/outcome.ts';
+import { chosenSheets } from '../../importer/tables.ts';
 import type { Totals } from '../../importer/totals.ts';
 import { Check, CommandLine, counted, Pending } from '../parts.tsx';
 import { urlOf } from '../root.ts';
@@ -153,12 +154,10 @@ interface UnderstandingProps {
 
 function Understanding({ preview: { format, tables, understood }, choices, onChange }: UnderstandingProps) {
   if (tables.length > 0) {
-    const sections = tables
-      .filter(({ sheet = '' }) => choices.sheets.length === 0 || choices.sheets.includes(sheet))
-      .flatMap((table): Understood[] => {
-        const own = understood.filter((each) => each.table === table);
-        return own.length > 0 ? own : [{ table, header: table.header }];
-      });
+    const sections = chosenSheets(tables, choices.sheets).flatMap((table): Understood[] => {
+      const own = understood.filter((each) => each.table.sheet === table.sheet);
+      return own.length > 0 ? own : [{ table, header: table.header }];
+    });
     return (
       <>
         {sections.map((section, index) => (

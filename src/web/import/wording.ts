@@ -37,7 +37,7 @@ const REMEDIES: readonly (readonly [RegExp, (...found: string[]) => string])[] =
   [/name the column with --map 'HEADING=ip'/, () => 'set the column of addresses to "Address"'],
   [/add --map 'HEADING=cidr'/, () => 'set its column to "CIDR"'],
   [
-    /add --map '(.+?)=(\w+)' or --map '.+=ignore'/,
+    /add --map '(.+?)=(\w+)' or --map '.+?=ignore'/g,
     (_, column, field) => `set "${column}" to "${titleOf(field)}" or "Ignore"`,
   ],
   [/add --map '(.+)=(\w+)'/, (_, column, field) => `set "${column}" to "${titleOf(field)}"`],

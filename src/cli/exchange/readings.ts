@@ -1,0 +1,37 @@
+import { PoolError } from '../../errors.ts';
+import type { Layout } from '../../importer/layout.ts';
+import type { ColumnChoice } from '../../input/columns.ts';
+import { quoted } from '../../input/file-error.ts';
+import type { Table } from '../../input/table.ts';
+import { shellWord } from '../../shell-quote.ts';
+import type { Output } from '../output/output.ts';
+import { oneLine } from '../output/printable.ts';
+import type { Input } from '../parse/input.ts';
+
+/** Shows how the columns of a table are read, but only on a terminal. */
+export function showLayout(out: Output, { sheet }: Table, { columns }: Layout): void {
+  if (out.isJson || out.stdout.isTTY !== true) return;
+  const read = columns.flatMap(({ heading, index, field }) =>
+    field === undefined ? [] : `${quoted(heading || `#${index + 1}`)} as ${field}`,
+  );
+  out.note(oneLine(`Reading ${sheet === undefined ? '' : `sheet ${quoted(sheet)}: `}${read.join(', ')}`));
+}
+
+/** The user's command with further choices. A token is not repeated. */
+export function commandWith({ operands, flags }: Input, choices: readonly ColumnChoice[]): string {
+  const given = Object.entries(flags).flatMap(([name, values]) =>
+    [values ?? []].flat().flatMap((value) => {
+      if (typeof value === 'boolean') return value ? `--${name}` : `--no-${name}`;
+      return `--${name}=${name === 'token' ? 'TOKEN' : String(value)}`;
+    }),
+  );
+  const added = choices.flatMap(({ column, field }) => ['--map', `${column}=${field}`]);
+  return ['ippool', 'import', ...operands, ...given, ...added].map(shellWord).join(' ');
+}
+
+/** Prints the refusal of an ambiguous table, which unlike other errors needs several lines. Throws any other error again. */
+export function printAmbiguity(out: Output, error: unknown): void {
+  if (out.isJson || !(error instanceof PoolError) || error.details.readings === undefined) throw error;
+  for (const line of `ippool: ${error.message}`.split('\n'))
+    out.note(line.startsWith(' ') ? `  ${oneLine(line.trim())}` : oneLine(line));
+}

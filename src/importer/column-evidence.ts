@@ -1,0 +1,66 @@
+import { addressesIn, saysNoAddress } from '../input/address-list.ts';
+import type { Column } from '../input/columns.ts';
+import type { Row } from '../input/table.ts';
+
+/** A column, with what its heading and its first values reveal. */
+export interface Evidence extends Column {
+  /** See {@link wordsOf}. */
+  readonly words: string;
+  /** One for each row of the sample. A placeholder such as `n/a` is empty. */
+  readonly values: readonly string[];
+}
+
+export function evidenceOf(column: Column, sample: readonly Row[]): Evidence {
+  const cells = sample.map((row) => row.cells[column.index] ?? '');
+  return { ...column, words: wordsOf(column.heading), values: cells.map((cell) => (saysNoAddress(cell) ? '' : cell)) };
+}
+
+/** A heading as lowercase words: `Guest.IPAddress` is `guest ip address`. */
+export function wordsOf(heading: string): string {
+  const spaced = heading
+    .slice(0, 100)
+    .replaceAll(/IP(?:[vV][46]|s\b|(?!MI))|(?<=[a-z]{2})(?=[A-Z])|^VM(?=[A-Z])/g, ' $& ')
+    .toLowerCase();
+  return spaced.match(/ipv[46]|\p{L}+|\d+/gu)?.join(' ') ?? '';
+}
+
+/** Whether the words of a heading announce addresses, as in `Primary IP` or `IP 1`. */
+export function namesAddresses(words: string): boolean {
+  return /\b(?:ips?|ipv[46]|(?:ip)?add?r(?:ess(?:es?|en)?)?)\b/.test(words) && !/\b(?:mac|e?mail)\b/.test(words);
+}
+
+export function isEmpty({ values }: Evidence): boolean {
+  return values.every((value) => value === '');
+}
+
+/** Whether at least half of the cells that have a value pass a test. An empty column does not. */
+export function mostly({ values }: Evidence, test: (value: string, row: number) => boolean): boolean {
+  const results = values.flatMap((value, row) => (value === '' ? [] : test(value, row)));
+  return results.length > 0 && 2 * results.filter(Boolean).length >= results.length;
+}
+
+export function hasAddresses(column: Evidence): boolean {
+  return mostly(column, (value) => addressesIn(value).length > 0);
+}
+
+/**
+ * Whether different machines usually share a value. An occasional duplicate is a mistake in a row, and says nothing about the column.
+ *
+ * @param machine tells the machines apart; without it, each row is one
+ * @param vrf values in different VRFs are not the same
+ */
+export function repeats(column: Evidence, machine: Evidence | undefined, vrf?: Evidence): boolean {
+  const keyAt = (row: number) => `${vrf?.values[row] ?? ''} ${column.values[row] ?? ''}`;
+  const machines = new Map<string, Set<unknown>>();
+  for (const row of column.values.keys()) {
+    const name = machine?.values[row] ?? row;
+    if (name !== '') machines.set(keyAt(row), (machines.get(keyAt(row)) ?? new Set()).add(name));
+  }
+  return mostly(column, (_, row) => (machines.get(keyAt(row))?.size ?? 0) > 1);
+}
+
+/** Whether two columns mostly name the same thing, as `web1` and `WEB1.example.com` do. */
+export function agree(one: Evidence, other: Evidence): boolean {
+  const short = (name = '') => name.toLowerCase().replace(/\.[a-z].*/s, '');
+  return mostly(one, (value, row) => short(value) === short(other.values[row]));
+}

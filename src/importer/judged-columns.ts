@@ -1,0 +1,237 @@
+import { macsIn } from '../input/address-list.ts';
+import { type Column, IGNORE, keyOf } from '../input/columns.ts';
+import { hasAddress } from '../input/spelling.ts';
+import type { Row } from '../input/table.ts';
+import {
+  agree,
+  type Evidence,
+  evidenceOf,
+  hasAddresses,
+  isEmpty,
+  mostly,
+  namesAddresses,
+  repeats,
+} from './column-evidence.ts';
+import { HYPERVISOR_HEADINGS } from './vocabulary.ts';
+
+// Decides which columns have the address, the name, and the MAC of a machine, by their values as well as their headings. It never
+// overrules the user's choices or ippool's own headings.
+
+/** The meanings of some columns. */
+export type Reading = readonly (readonly [column: Column, field: string])[];
+
+// Words in a heading that say whose address a column has.
+const OF_GUEST = /\b(?:vm|guest)\b(?! host)/;
+const MAIN = /\b(?:primary|main)\b/;
+const OF_HYPERVISOR = /\b(?:host|hypervisor|hv|esxi?|node|pve|kvm|cluster|vcenter|sdk)\b/;
+const OF_NO_MACHINE =
+  /\b(?:gateway|gw|router|dns|name ?servers?|ntp|wins|dhcp server|scope(?:id)?|subnet|broadcast|version|firmware)\b/;
+const ADDITIONAL =
+  /\b(?:ilo|idrac|ipmi|bmc|oob|nat|public|external|vip|floating|backup|old|previous|second(?:ary)?|other|additional|[2-9])\b/;
+
+/** The keys of headings that may stand above the names of machines, best first. */
+const NAMES: readonly string[] = ['vmname', 'name', 'vm', 'virtualmachine', 'guestname', 'displayname'];
+const VAGUE_NAMES: readonly string[] = ['guest', 'machine', 'machinename', 'instance', 'instancename', 'server'];
+const HYPERVISOR_NAME = /(?:^|[^a-z])(?:esxi?|hv|hyper-?v|pve|kvm|xen)(?![a-z])/i;
+
+const AS_HEADINGS_SAY: readonly Reading[] = [[]];
+
+export interface Judgment {
+  readonly certain: Reading;
+  /** Empty, or the readings between which only the user can decide. */
+  readonly alternatives: readonly Reading[];
+}
+
+/** @param matched the meanings of the columns by their headings and the user's choices */
+export function judgeColumns(matched: readonly Column[], sample: readonly Row[]): Judgment {
+  const columns = matched.map((column) => evidenceOf(column, sample));
+  if (listsNetworks(columns)) return { certain: [], alternatives: [] };
+  const questions = [addressReadings(columns), nameReadings(columns)];
+  const open = questions.filter((readings) => readings.length > 1);
+  const settled = questions.filter((readings) => readings.length === 1).flat(2);
+  const combine = (some: readonly Reading[], others: readonly Reading[]) =>
+    some.flatMap((one) => others.map((other) => [...one, ...other]));
+  return {
+    certain: [...settled, ...macReading(columns), ...formerHostReading(columns), ...unrelatedReading(columns)],
+    alternatives: open.length === 0 ? [] : open.reduce(combine),
+  };
+}
+
+function withField(columns: readonly Evidence[], ...fields: string[]): Evidence | undefined {
+  return columns.find(({ field = '' }) => fields.includes(field));
+}
+
+function unreadOf(columns: readonly Evidence[]): Evidence[] {
+  return columns.filter(({ field, isChosen }) => field === undefined && !isChosen);
+}
+
+function unreadWithKey(columns: readonly Evidence[], keys: readonly string[]): Evidence | undefined {
+  const unread = unreadOf(columns).filter((column) => !isEmpty(column));
+  return keys.flatMap((key) => unread.filter(({ heading }) => keyOf(heading) === key))[0];
+}
+
+/** The column that tells the machines apart. */
+function machineOf(columns: readonly Evidence[]): Evidence | undefined {
+  return withField(columns, 'vm_id') ?? unreadWithKey(columns, NAMES) ?? withField(columns, 'hostname');
+}
+
+function hypervisorOf(columns: readonly Evidence[]): Evidence | undefined {
+  return unreadWithKey(columns, ['host', ...HYPERVISOR_HEADINGS].map(keyOf));
+}
+
+function isOwnAddress({ words }: Evidence): boolean {
+  return namesAddresses(words) && (OF_GUEST.test(words) || MAIN.test(words)) && !OF_NO_MACHINE.test(words);
+}
+
+function isUnrelated({ words }: Evidence): boolean {
+  return OF_NO_MACHINE.test(words) || OF_HYPERVISOR.test(words);
+}
+
+function listsNetworks(columns: readonly Evidence[]): boolean {
+  if (withField(columns, 'ip', 'vm_id', 'hostname', 'mac') ?? columns.some(isOwnAddress)) return false;
+  const isOfNetworks = ({ field = '', words }: Evidence) =>
+    /^(?:network|cidr|subnet|prefix)$/.test(field) || /^(?:network|subnet) address$/.test(words);
+  return columns.some((column) => isOfNetworks(column) && mostly(column, hasAddress));
+}
+
+/** Those that pass a test, or all if none does. */
+function preferring(columns: readonly Evidence[], test: (column: Evidence) => boolean): readonly Evidence[] {
+  return columns.some(test) ? columns.filter(test) : columns;
+}
+
+function hasIpv4(column: Evidence): boolean {
+  return mostly(column, (value) => value.includes('.'));
+}
+
+function asAddress(column: Evidence): Reading {
+  return [[column, 'ip']];
+}
+
+function addressReadings(columns: readonly Evidence[]): readonly Reading[] {
+  const known = withField(columns, 'ip');
+  if (known && (known.isChosen || known.words === 'ip')) return AS_HEADINGS_SAY;
+  const [machine, vrf] = [machineOf(columns), withField(columns, 'vrf')];
+  const isShared = (column: Evidence) => repeats(column, machine, vrf);
+  const unread = unreadOf(columns).filter((column) => !isUnrelated(column));
+  const candidates = unread.filter((column) => hasAddresses(column) && !(known && agree(column, known)));
+  const isMain = ({ words }: Evidence) => !ADDITIONAL.test(words);
+  const best = [hasIpv4, (column: Evidence) => !isShared(column), isOwnAddress].reduce(preferring, candidates);
+  if (known) return contestedReadings(columns, known, best.filter(isMain), isShared);
+
+  const hasNetwork = withField(columns, 'network', 'network_id', 'cidr', 'subnet', 'prefix') !== undefined;
+  // Of `IP 1` and `IP 2`, the first is the main one. Of `Old IP` and `New IP`, either may be.
+  const plausible = preferring(best, ({ words }) => !/\b(?:[2-9]|secondary|ilo|idrac|ipmi|bmc)\b/.test(words));
+  const [only, other] = plausible;
+  if (other) return plausible.map(asAddress);
+  if (!only) {
+    // The first rows may be VMs that are switched off.
+    const empty = unread.find((column) => isEmpty(column) && isOwnAddress(column));
+    if (empty) return [asAddress(empty)];
+    // A node may be a VM too, which must not get a new address.
+    const node = unreadOf(columns).find(
+      (column) =>
+        OF_HYPERVISOR.test(column.words) && namesAddresses(column.words) && hasAddresses(column) && !isShared(column),
+    );
+    return node ? [asAddress(node), [[node, IGNORE]]] : AS_HEADINGS_SAY;
+  }
+  const isClear = isMain(only) && (namesAddresses(only.words) || (!hasNetwork && !isShared(only)));
+  // A duplicate in the VMs' own column must not make another column win.
+  const loser = candidates.find((column) => isOwnAddress(column) && !isOwnAddress(only) && hasIpv4(column));
+  if (loser) return [loser, only].map(asAddress);
+  return isClear ? [asAddress(only)] : [asAddress(only), [[only, IGNORE]]];
+}
+
+/** Decides between the column that has a known heading for addresses and other columns with addresses. */
+function contestedReadings(
+  columns: readonly Evidence[],
+  known: Evidence,
+  others: readonly Evidence[],
+  isShared: (column: Evidence) => boolean,
+): readonly Reading[] {
+  const [machine, hypervisor] = [machineOf(columns), hypervisorOf(columns)];
+  const replaceBy = (rivals: readonly Evidence[]) =>
+    rivals.map((rival): Reading => [...asAddress(rival), [known, IGNORE]]);
+  if (OF_HYPERVISOR.test(known.words)) {
+    const hasVms = withField(columns, 'vm_id') !== undefined;
+    const hasHosts = hasVms && machine !== undefined && hypervisor !== undefined && !agree(hypervisor, machine);
+    const rivals = others.filter((column) => isOwnAddress(column) || !isShared(column));
+    if (rivals.length === 0) {
+      const empty = unreadOf(columns).find((column) => isEmpty(column) && isOwnAddress(column));
+      if (empty) return replaceBy([empty]);
+      return hasHosts ? [asAddress(known), [[known, IGNORE]]] : AS_HEADINGS_SAY;
+    }
+    if (hasHosts || isShared(known) || rivals.some(isOwnAddress)) return replaceBy(rivals);
+    return hasVms || hypervisor ? [...rivals, known].map(asAddress) : AS_HEADINGS_SAY;
+  }
+  const rivals = others.filter(
+    (column) => (namesAddresses(column.words) || isShared(known)) && hasIpv4(column) && !isShared(column),
+  );
+  if (rivals.length === 0) return AS_HEADINGS_SAY;
+  if (known.words.includes('ipv6')) return rivals.map(asAddress);
+  if (!isEmpty(known) && !known.values.some(hasAddress)) return replaceBy(rivals);
+  if (isShared(known) && rivals.some(isOwnAddress)) return replaceBy(rivals);
+  const isInDoubt = isShared(known) || rivals.some(({ words }) => OF_GUEST.test(words));
+  return isInDoubt ? [...rivals, known].map(asAddress) : AS_HEADINGS_SAY;
+}
+
+function nameReadings(columns: readonly Evidence[]): readonly Reading[] {
+  const vm = withField(columns, 'vm_id');
+  const known = withField(columns, 'hostname') ?? (vm ? undefined : unreadWithKey(columns, ['host']));
+  // Several machines may share a name in DNS.
+  if (known && (known.isChosen || /^(?:hostname|dns ?name|fqdn)$/.test(known.words))) return AS_HEADINGS_SAY;
+  if (vm) {
+    const name = keyOf(vm.heading).endsWith('id') ? unreadWithKey(columns, NAMES) : undefined;
+    const named: Reading = name && !repeats(name, vm) ? [[name, 'hostname']] : [];
+    if (!known) return [named];
+    // In the output of Hyper-V's commands, ComputerName is the hypervisor.
+    const isHyperV = vm.heading === 'VMName' && known.heading === 'ComputerName' && !agree(known, vm);
+    return isHyperV || namesHypervisors(known, vm) ? [[...named, [known, IGNORE]]] : AS_HEADINGS_SAY;
+  }
+  const name = unreadWithKey(columns, [...NAMES, ...VAGUE_NAMES]);
+  if (!known || !name || agree(known, name) || repeats(name, known)) return AS_HEADINGS_SAY;
+  const replaced: Reading = [
+    [name, 'hostname'],
+    [known, IGNORE],
+  ];
+  if (namesHypervisors(known, name)) return [replaced];
+  // A name with spaces is more likely that of a person, or a description.
+  const isInDoubt = known.words === 'host' && name.words === 'name' && !mostly(name, (value) => value.includes(' '));
+  return isInDoubt ? [replaced, [[known, 'hostname']]] : AS_HEADINGS_SAY;
+}
+
+function namesHypervisors(column: Evidence, machine: Evidence): boolean {
+  const looksSo = (each: Evidence) => mostly(each, (value) => HYPERVISOR_NAME.test(value));
+  return !agree(column, machine) && (repeats(column, machine) || (looksSo(column) && !looksSo(machine)));
+}
+
+function macReading(columns: readonly Evidence[]): Reading {
+  if (withField(columns, 'mac')) return [];
+  // Twelve digits without separators may be a serial number.
+  const hasMacs = (column: Evidence) =>
+    mostly(
+      column,
+      (value) =>
+        macsIn(value).length > 0 && (/[:-]..[:-]/.test(value) || /\b(?:macs?|client|unique)\b/.test(column.words)),
+    );
+  const [only, other] = unreadOf(columns).filter(
+    (column) =>
+      !isUnrelated(column) && !ADDITIONAL.test(column.words) && hasMacs(column) && !repeats(column, machineOf(columns)),
+  );
+  return only && !other ? [[only, 'mac']] : [];
+}
+
+/** No agent runs on a host of VMware, so a VM that is entered for one could not start anywhere. */
+function formerHostReading(columns: readonly Evidence[]): Reading {
+  const host = withField(columns, 'vm_id') && hypervisorOf(columns);
+  if (!host || host.heading === 'host') return [];
+  const hasPowerState = columns.some((column) => mostly(column, (value) => /^poweredO(?:n|ff)$/i.test(value)));
+  return hasPowerState || mostly(host, (value) => /(?<![a-z])esx/i.test(value)) ? [[host, IGNORE]] : [];
+}
+
+/** The addresses of hypervisors, DNS servers, and the like. */
+function unrelatedReading(columns: readonly Evidence[]): Reading {
+  const hypervisor = hypervisorOf(columns);
+  return unreadOf(columns)
+    .filter((column) => column !== hypervisor && isUnrelated(column) && hasAddresses(column))
+    .map((column) => [column, IGNORE]);
+}

@@ -1,0 +1,100 @@
+import { addressesIn, isLinkLocal } from '../input/address-list.ts';
+import { type ColumnChoice, IGNORE, keyOf } from '../input/columns.ts';
+import type { Row, Table } from '../input/table.ts';
+
+// RVTools exports a VMware site as some twenty sheets. vNetwork has a row for each NIC, and vInfo has one for each VM.
+
+/** The keys of the headings that are read. The ESXi host is not, because the VM could then start on no other host. */
+const HEADINGS = {
+  vm_id: ['vm'],
+  ip: ['ipv4address', 'ipaddress', 'primaryipaddress'],
+  second_ip: ['ipv6address'],
+  mac: ['macaddress'],
+  nic: ['nic'],
+  hostname: ['dnsname'],
+} as const;
+
+function indexOf({ header }: Table, keys: readonly string[]): number {
+  return header.cells.findIndex((heading) => keys.includes(keyOf(heading)));
+}
+
+function readerOf(table: Table | undefined, keys: readonly string[]): (row: Row | undefined) => string {
+  const index = table ? indexOf(table, keys) : -1;
+  return (row) => row?.cells[index] ?? '';
+}
+
+/** Whether a table is vInfo or vNetwork, in a workbook or as a CSV file. */
+export function isRvTools(table: Table): boolean {
+  const has = (...keys: string[]) => indexOf(table, keys) !== -1;
+  if (!has('vm')) return false;
+  if (/^(?:tab)?v(?:Info|Network)$/i.test(table.sheet ?? '')) return true;
+  return has('powerstate') && has(...HEADINGS.ip) && has('visdkserver', 'niclabel', 'network1');
+}
+
+/** The meaning of each column of such a table, except for the fields that the user has chosen. */
+export function rvToolsColumns(table: Table, chosen: readonly ColumnChoice[]): ColumnChoice[] {
+  const open = Object.entries(HEADINGS).filter(([name]) => !chosen.some(({ field }) => field === name));
+  const fields = new Map(open.map(([field, keys]) => [indexOf(table, keys), field]));
+  return table.header.cells.map((_, index) => ({ column: `#${index + 1}`, field: fields.get(index) ?? IGNORE }));
+}
+
+/** Completes vNetwork from vInfo, which keeps only the rows that add an address or a VM. Other tables stay as they are. */
+export function joinRvTools(tables: readonly Table[]): readonly Table[] {
+  const own = tables.filter(isRvTools);
+  const nics = own.find((table) => /vNetwork/i.test(table.sheet ?? '') || indexOf(table, HEADINGS.mac) !== -1);
+  const info = own.find((table) => table !== nics);
+  const hasIds = own.every((table) => indexOf(table, ['vmid']) !== -1);
+  const [ofInfo, ofNics] = [rowsByVm(info, hasIds), rowsByVm(nics, hasIds)];
+  const [primaryOf, dnsNameOf] = [readerOf(info, HEADINGS.ip), readerOf(info, HEADINGS.hostname)];
+  const joined = new Map<Table, Table>();
+  if (nics) {
+    const [at, ipv6Of] = [indexOf(nics, HEADINGS.ip), readerOf(nics, HEADINGS.second_ip)];
+    const headings = nics.header.cells;
+    const ipAt = at === -1 ? headings.length + 2 : at;
+    const rows = [...ofNics].flatMap(([key, some]) => {
+      const vm = ofInfo.get(key)?.[0];
+      const [primary = ''] = addressesIn(primaryOf(vm)).filter((ip) => !isLinkLocal(ip));
+      const ipsOf = (row: Row) => addressesIn(row.cells[at] ?? '');
+      const hasPrimary = (row: Row) => [...ipsOf(row), ...addressesIn(ipv6Of(row))].includes(primary);
+      const main = some.length === 1 ? some[0] : some.find(hasPrimary);
+      if (main !== undefined || primary === '') ofInfo.delete(key);
+      return some.map((row, position) => {
+        const cells = [
+          ...headings.map((_, index) => row.cells[index] ?? ''),
+          position === 0 ? '' : `eth${position}`,
+          dnsNameOf(vm),
+        ];
+        if (row === main && primary !== '') cells[ipAt] = [...new Set([primary, ...ipsOf(row)])].join(', ');
+        return { ...row, cells };
+      });
+    });
+    const cells = [...headings, 'NIC', ...(info ? ['DNS Name', ...(at === -1 ? ['IP Address'] : [])] : [])];
+    joined.set(nics, { ...nics, header: { ...nics.header, cells }, rows });
+  }
+  if (info) joined.set(info, { ...info, rows: [...ofInfo.values()].flat() });
+  return tables.map((table) => joined.get(table) ?? table);
+}
+
+/** The rows of each VM, by a name that no other VM has. Running VMs come first, so that a stopped clone does not get their address. */
+function rowsByVm(table: Table | undefined, hasIds: boolean): Map<string, Row[]> {
+  const byVm = new Map<string, Row[]>();
+  if (!table) return byVm;
+  const [nameAt, dnsNameAt] = [indexOf(table, HEADINGS.vm_id), indexOf(table, HEADINGS.hostname)];
+  const [idOf, stateOf] = [readerOf(table, hasIds ? ['vmid'] : []), readerOf(table, ['powerstate'])];
+  const rankOf = (row: Row) => Number(stateOf(row) !== 'poweredOn');
+  const rows = [...table.rows].sort((a, b) => rankOf(a) - rankOf(b));
+  const lastIds = new Map(rows.map((row) => [row.cells[nameAt], idOf(row)]));
+  const shared = new Set(
+    rows.filter((row) => lastIds.get(row.cells[nameAt]) !== idOf(row)).map((row) => row.cells[nameAt]),
+  );
+  for (const row of rows) {
+    const cells = [...row.cells];
+    if (shared.has(cells[nameAt])) cells[nameAt] = `${cells[nameAt] ?? ''} (${idOf(row)})`;
+    if (/^localhost(?:\.|$)/.test(cells[dnsNameAt] ?? '')) cells[dnsNameAt] = '';
+    const name = cells[nameAt] ?? '';
+    const own = byVm.get(name) ?? [];
+    own.push({ ...row, cells });
+    byVm.set(name, own);
+  }
+  return byVm;
+}

@@ -1,0 +1,207 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import type { Lease } from '../../../src/cli/observe/lease.ts';
+import { fileClues, lastLeaseNotes } from '../../../src/cli/setup/adoption/evidence.ts';
+import { fixture } from '../../input/samples.ts';
+import { workbookOf } from '../../input/workbook.ts';
+import { ippool } from '../in-process.ts';
+import { startSite } from './site.ts';
+
+const [A, B, C] = ['10.0.1.50', '10.0.1.51', '10.0.1.52'];
+const [M1, M2, M3] = ['52:54:00:00:00:01', '52:54:00:00:00:02', '52:54:00:00:00:03'];
+const UUID = 'abcdef00-0000-4000-8000-000000000001';
+const BOTH = [`${A} alder alder`, `${B} birch birch`];
+const NAMED = [`${A} alder`, `${B} birch`];
+
+/** @param input the name of a fixture, or a text */
+function contentOf(input: string) {
+  return /^\d\d-/.test(input) ? fixture(`site/${input}`) : input;
+}
+
+async function start(t: TestContext) {
+  const site = await startSite(t);
+  const { networks, hosts } = site.client;
+  await networks.add({ cidr: '10.0.1.0/24', name: 'lan', gateway: '10.0.1.1', unique_mac: true });
+  /** Starts a domain whose NICs are in these networks, by their MACs. Returns what DHCP serves. */
+  const boot = async (wanted: Record<string, string>) => {
+    await networks.update('default', { unique_mac: true });
+    await hosts.report('kvm1', { bindings: [{ networks: ['lan'] }, { networks: ['default'] }] });
+    const nics = Object.entries(wanted).map(([mac, network]) => ({ mac, networks: [network] }));
+    return (await hosts.declareVm('kvm1', UUID, { reason: 'start', nics })).dhcp
+      .map(({ mac, ip }) => `${mac} ${ip}`)
+      .sort();
+  };
+  return { ...site, boot, all: () => site.held('vm_id', 'nic', 'hostname', 'mac', 'host') };
+}
+
+const IMPORTED: [input: string, held: string[], output?: RegExp][] = [
+  ['02-network-and-unknown-heading.csv', [`${A} alder alder`]],
+  ['03-host-ip.csv', [`${A} alder alder hv1`, `${B} birch birch hv2`], /"Host IP" is not imported/],
+  ['04-name-and-host.csv', NAMED],
+  ['05-computer-name.csv', [`${A} alder alder ${M1}`, `${B} birch birch ${M2}`]],
+  ['06-rvtools.xlsx', [`${A} alder alder.example.net ${M1}`], /birch has no address\n.*1 left out/],
+  ['07-several-addresses.csv', BOTH],
+  ['08-vm-without-address.csv', [`${A} alder alder ${M1}`], /Left out line 3: birch.*\nLeft out line 4: cedar/],
+  ['09-bridge-as-network.csv', [`${A} alder alder`], /no network "br0"/],
+  ['10-two-nics.csv', [`${A} alder alder ${M1}`, `${B} alder eth1 alder ${M2}`]],
+  ['11-name-with-spaces.csv', [`${A} Mail-Server Mail-Server ${M1}`], /"Mail Server" gets the ID/],
+  ['12-vmid-and-name.csv', [`${A} 100 alder pve1`]],
+  ['13-ntp-column.csv', [], /ntp_server.*Imported 1 network/s],
+  ['14-windows-dhcp.csv', [`${A} alder.example.net ${M1}`], /"ScopeId" is not imported/],
+  ['19-incus-list.txt', [`${A} alder`]],
+  ['20-proxmox-ipam.json', [`${A} 100 alder ${M1}`]],
+  [`{"data":[{"ip":"10.0.1.1","gateway":1,"vnet":"v"},{"ip":"${A}","vmid":100,"vnet":"v"}]}`, [`${A} 100`]],
+  ['cidr,name,NTP Servers\n10.20.1.0/24,office,ntp.example.net', [], /without ntp_servers.*Imported 1 network/s],
+  [`Host Address;Reachable at;VM\n10.0.1.2;${A};alder\n10.0.1.2;${B};birch`, BOTH],
+  [`VM,Parent,LAN,NICs\nalder,10.0.1.2,${A},1\nbirch,10.0.1.2,${B},1`, BOTH],
+  [`VM,Address,Guest IP\nalder,10.0.1.2,${A}\nbirch,10.0.1.2,${B}`, BOTH],
+  [`Name,Guest.IPAddress,VMHost\nalder,${A},one\nbirch,${B},one`, NAMED],
+  [`Name,Host Name,IP\nalder,rack1,${A}\nbirch,rack1,${B}`, NAMED],
+  [`VMName,ComputerName,IPAddresses\nalder,ONE,"{fe80::1, ${A}}"\nbirch,TWO,{${B}}\ncedar,SIX,{}`, BOTH],
+  [`VM,Host,IP\nalder,esx1,${A}\nbirch,esx2,${B}\ncedar,esx2,169.254.3.4`, BOTH],
+  [`vm_id,ip,hostname,VM IP\na,${A},www,${C}\nb,${B},www,`, [`${A} a www`, `${B} b www`]],
+  [`VM,IP Address\nalder,"172.17.0.1\n${A}\n${B}"`, [`${A} alder alder`, `${B} alder #2 alder`], /without.*172.17.0.1/],
+  [`VM,IPs,MACs\nalder,${A} ${B},${M1} ${M2}`, [`${A} alder alder ${M1}`, `${B} alder eth1 alder ${M2}`]],
+  [`VM,IP,MAC\nalder,${A},${M1} ${M2}`, [`${A} alder alder`], /without a MAC/],
+  ['VM,IP\nalder,0.0.0.0\nbirch,DHCP (reserved)\ncedar,n/a', [], /3 left out/],
+  ['VM,Network,IP\nalder,lan,\nbirch,VM Network,\ncedar,lan,DHCP', ['10.0.1.2 alder alder'], /2 left out/],
+  [`alder,RUNNING,${A} (eth0),,CONTAINER,0\nbirch,STOPPED,,,CONTAINER,0`, [`${A} alder`], /line 2: birch/],
+  [`+--+--+\n| NAME | IPV4 |\n+--+--+\n| alder | 172.17.0.1 (docker0) |\n| | ${A} (eth0) |\n+--+--+`, [`${A} alder`]],
+];
+
+const REFUSED: [input: string, message: RegExp][] = [
+  ['15-netsh.txt', /list of Windows DHCP/],
+  ['21-firewall.xml', /pfSense.*ip,mac,hostname/],
+  ['22-router.txt', /MikroTik.*ip,mac,hostname/],
+  [`VM,VM IP\nalder,${A}\nbirch,${A}`, /address_taken/],
+  [`VM,IP\nalder,${A} ${B}\nbirch,${B}`, /address_taken/],
+  [`VM,Network,Node IP\nalder,lan,${A}`, /Node IP=ip/],
+  [`VM,Address,LAN\nalder,${C},${A}\nbirch,${C},${B}`, /LAN=ip/],
+  [`VM,IPv4,iLO\nalder,${A},${B}\nbirch,${A},${C}`, /address_taken/],
+  [`VM,IP\nalder,${A}\nbirch,"${B}, 10.0.1.256"`, /not an IP address/],
+  [`VM,IP,MAC\nalder,${A},${M1}\nalder,${B},${M1}`, /earlier row/],
+  [`vm_id,network,ip\nalder,lna,${A}`, /network_not_found/],
+  [`VM,Network,IP,Was\nalder,lan,,${A}`, /has one under "Was"/],
+  ['VM,Host,Host IP\nalder,hv1,10.0.1.2', /2 ways/],
+  [`Name,Host,IP\nalder,one,${A}\nbirch,two,${B}`, /Name=hostname.*\n.*Host=hostname/],
+];
+
+describe('ippool import of an inventory', () => {
+  for (const [input, held, output = /Imported/] of IMPORTED) {
+    it(`reads ${input.split('\n')[0]}, and changes nothing the second time`, async (t) => {
+      const site = await start(t);
+      assert.match(await site.import(contentOf(input)), output);
+      assert.deepEqual(await site.all(), held);
+      assert.match(await site.import(contentOf(input)), /Imported 0 networks and 0 allocations/);
+    });
+  }
+
+  it('imports nothing of a file that is wrong or unknown', async (t) => {
+    const site = await start(t);
+    for (const [input, message] of REFUSED) {
+      const { code, stderr } = await site.tryImport(contentOf(input));
+      assert.match(stderr, message, `${input}\n${stderr}`);
+      assert.deepEqual([code, await site.all()], [1, []]);
+    }
+  });
+
+  it('offers a complete command for each plausible reading, and shows the columns on a terminal', async (t) => {
+    const site = await start(t);
+    const { code, stderr } = await site.tryImport(`VM,Front,Back\nalder,${A},${B}`, '--strict');
+    assert.deepEqual([code, await site.all()], [1, []]);
+    assert.ok(stderr.includes(`\n  VM: "alder"\n  Front: "${A}"\n  Back: "${B}"\n`), stderr);
+    const [, second = ''] = stderr.match(/(?<=ippool )import .*--strict.*/g) ?? [];
+    assert.match((await ippool(second.split(' '), { columns: 80 })).stderr, /Reading "VM" as vm_id, "Back" as ip\n/);
+    assert.deepEqual(await site.held(), [B]);
+  });
+
+  it('never gives different names one ID, in any order and across files', async (t) => {
+    const site = await start(t);
+    const rows = ['a b', 'a-b', 'a/b', '邮件', '网站', 'c d'].map((name, at) => `${name},10.0.1.${10 + at}`);
+    await site.import(['VM,IP', ...rows].join('\n'));
+    assert.match(await site.import(['VM,IP', ...rows.toReversed()].join('\n')), /6 already there/);
+    await site.import('VM,IP\nc/d,10.6.0.9');
+    assert.equal(new Set((await site.held('vm_id')).map((each) => each.split(' ')[1])).size, 7);
+  });
+
+  it('skips the sheets of a workbook that have no addresses', async (t) => {
+    const site = await start(t);
+    const book = sheetsOf({ Disks: 'VM;NICs\nalder;1', VMs: `VM;IP\nalder;${A}\nbirch;${B}` });
+    assert.match(await site.import(book), /Ignored .*"Disks"/);
+    assert.deepEqual(await site.all(), BOTH);
+  });
+
+  it('joins the sheets of RVTools, and tells VMs of one name apart', async (t) => {
+    const site = await start(t);
+    const vInfo = `VM;Primary IP Address;DNS Name;VM ID\nweb;${A};localhost;vm-1\nweb;${B};;vm-2\ndb;${C};;vm-3`;
+    const nics = [
+      `copy;poweredOff;${M3};${A};vm-4`,
+      `web;poweredOn;${M1};${A};vm-1`,
+      `web;poweredOn;${M2};unknown;vm-2`,
+    ];
+    const book = sheetsOf({ vInfo, vNetwork: ['VM;Powerstate;Mac Address;IP Address;VM ID', ...nics].join('\n') });
+    assert.equal((await site.tryImport(book, '--strict')).code, 1);
+    assert.match(await site.import(book), /Left out line 2 of sheet "vNetwork": .*taken/);
+    assert.deepEqual(await site.held('hostname', 'mac'), [`${A} web-vm-1 ${M1}`, `${B} web-vm-2 ${M2}`, `${C} db`]);
+  });
+
+  it("accepts the rows of Proxmox VE's IPAM in the API", async (t) => {
+    const site = await start(t);
+    await site.client.import({ allocations: JSON.parse(String(contentOf('20-proxmox-ipam.json'))) });
+    assert.deepEqual(await site.all(), [`${A} 100 alder ${M1}`]);
+  });
+});
+
+describe('an imported VM that starts with its old MACs', () => {
+  for (const [input, nics, served] of [
+    ['01-row-without-vm.csv', { [M1]: 'lan' }, [`${M1} ${A}`]],
+    ['06-rvtools.xlsx', { [M1]: 'lan' }, [`${M1} ${A}`]],
+    ['10-two-nics.csv', { [M2]: 'lan', [M1]: 'lan' }, [`${M1} ${A}`, `${M2} ${B}`]],
+    [`VM,IP,MAC\nalder,${B} ${A},${M1}`, { [M1]: 'lan' }, [`${M1} ${B}`]],
+    [
+      `VM,IPv4,MAC\nalder,${A},${M1}\nalder,10.6.0.9,${M2}`,
+      { [M1]: 'lan', [M2]: 'default' },
+      [`${M1} ${A}`, `${M2} 10.6.0.9`],
+    ],
+  ] as const) {
+    it(`keeps its addresses from ${input.split('\n')[0]}`, async (t) => {
+      const site = await start(t);
+      await site.import(contentOf(input));
+      const before = await site.held();
+      assert.deepEqual(await site.boot(nics), served);
+      assert.deepEqual(await site.held(), before);
+      assert.match(await site.import(contentOf(input)), /Imported 0 networks and 0 allocations/);
+    });
+  }
+});
+
+describe('a lease file that yields nothing', () => {
+  it('says why', async (t) => {
+    const site = await start(t);
+    for (const [input, reason] of [
+      ['16-expired.leases', /Warning: All leases .* have expired/],
+      ['17-odhcpd.leases', /Warning: .*no leases that ippool can read.*odhcpd/],
+      ['18-virsh-leases.txt', /virbr0\.status/],
+      ['', /Warning: .*has no leases/],
+    ] as const)
+      assert.match((await site.run('observe', '--name', 'old', site.write(contentOf(input)))).stderr, reason);
+  });
+
+  it('still tells setup the last lease of a stopped VM', async (t) => {
+    const file = (await start(t)).write(contentOf('16-expired.leases'));
+    const expired: Lease[] = [];
+    const clues = await fileClues(
+      [file],
+      () => undefined,
+      (lease) => expired.push(lease),
+    );
+    const vms = [{ id: UUID, name: 'alder', isRunning: false, macs: [M1], clues: async () => [] }];
+    assert.match(lastLeaseNotes(vms, expired, clues).join(), /last lease of alder was 10.0.1.50/);
+    assert.deepEqual(lastLeaseNotes(vms, expired, [{ ip: B, mac: M1, source: 'static host' }]), []);
+  });
+});
+
+function sheetsOf(texts: Record<string, string>): Buffer {
+  const rowsOf = (text: string) => text.split('\n').map((line) => line.split(';'));
+  return workbookOf(Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, rowsOf(text)])));
+}
