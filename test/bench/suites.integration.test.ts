@@ -296,6 +296,12 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(stdout, { heading: "The service's CPU", rows: ['add', 'restart', 'remove'], columns: 4 });
   });
 
+  it('measures imports of two sizes', async () => {
+    const { code, stdout, stderr } = await bench('import', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assertTable(stdout, { heading: 'CPU time of an import', rows: ['CSV', 'RVTools'], columns: 3 });
+  });
+
   it('measures the cost of sightings', async () => {
     const { code, stdout, stderr } = await bench('sightings', '--quick', '--markdown');
     assert.equal(code, 0, stderr);

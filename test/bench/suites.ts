@@ -8,6 +8,7 @@ const SUITES = {
   restart: async () => (await import('./restart/suite.ts')).restart,
   memory: async () => (await import('./memory/suite.ts')).memory,
   bulk: async () => (await import('./bulk/suite.ts')).bulk,
+  import: async () => (await import('./import/suite.ts')).importSuite,
   tree: async () => (await import('./tree/suite.ts')).tree,
   console: async () => (await import('./console/suite.ts')).consoleSuite,
   plan: async () => (await import('./plan/suite.ts')).plan,
