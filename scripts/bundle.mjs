@@ -99,7 +99,7 @@ export async function bundle() {
     sourcesContent: false,
     // The package `debug` tries to load this one, which only the development tools install.
     external: ['supports-color'],
-    loader: { '.service': 'text', '.sh': 'text' },
+    loader: { '.service': 'text', '.timer': 'text', '.sh': 'text' },
     // licenseTexts() has them all.
     legalComments: 'none',
     plugins: [

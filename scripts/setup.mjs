@@ -70,6 +70,8 @@ function compile() {
   const embedded = [
     'ippool.service',
     'ippool-agent.service',
+    'ippool-backup.service',
+    'ippool-backup.timer',
     'ippool-dnsmasq@.service',
     'libvirt/hook.sh',
     'proxmox/hookscript.sh',

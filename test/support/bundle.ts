@@ -37,7 +37,7 @@ export async function bundle(
     format: 'esm',
     platform: 'node',
     packages: 'external',
-    loader: { '.service': 'text', '.sh': 'text' },
+    loader: { '.service': 'text', '.timer': 'text', '.sh': 'text' },
     sourcemap: 'linked',
     plugins: [inPlace(observesJournals)],
     logLevel: 'silent',
