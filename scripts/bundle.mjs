@@ -21,7 +21,10 @@ export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const builtins = {
   name: 'builtins',
   setup({ onResolve, onLoad }) {
-    onResolve({ filter: new RegExp(`^(node:|(${builtinModules.join('|')})$)`) }, ({ path, importer }) => ({
+    const filter = new RegExp(`^(node:|(${builtinModules.join('|')})$)`);
+    // Behind an `import()`, the replacement would have only a default export.
+    onResolve({ filter }, ({ path, kind }) => (kind === 'dynamic-import' ? { path, external: true } : undefined));
+    onResolve({ filter }, ({ path, importer }) => ({
       namespace: 'builtin',
       path: path.replace(/^node:/, ''),
       // Each importer gets its own copy of the line below. A shared one would be one more file to load.
