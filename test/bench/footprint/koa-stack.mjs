@@ -14,3 +14,5 @@ const server = app.listen(0, '127.0.0.1', () => {
   const { port } = /** @type {import('node:net').AddressInfo} */ (server.address());
   process.stdout.write(`${JSON.stringify({ msg: 'ready on', url: `http://127.0.0.1:${port}` })}\n`);
 });
+// On a busy machine, a connection may be idle for seconds while ippool finishes its slice.
+server.keepAliveTimeout = 0;
