@@ -71,16 +71,22 @@ function onlyPrepares(hosts: HostTable, host: string, network: Network, after: N
   const isSame = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
   const rangesOf = ({ ranges }: NetworkSettings) => (ranges?.length ? ranges : [cidrText]);
   const { pools = [] } = after;
+  const added = pools.filter((pool) => !before.pools?.some((each) => isSame(each, pool)));
   const isShared = [...hosts.all.values()].some(({ report }) => report.name !== host && report.networks.includes(id));
   const allowed: Readonly<Record<string, boolean>> = {
     unique_mac: after.unique_mac === true,
     excluded: covers(after.excluded, before.excluded),
-    pools: (before.pools ?? []).every((pool) => pools.some((each) => isSame(each, pool))),
+    pools: pools.length - added.length === (before.pools?.length ?? 0) && added.every(hasNoSettings),
     // A new VM gets an address outside all pools.
     ranges: covers([...rangesOf(before), ...pools.map(({ range }) => range)], rangesOf(after)),
     labels: !isShared && isSame(after.meta?.labels, changeLabels(before.meta, { marks: { localTo: host } })),
   };
   return after.changed?.every((name) => allowed[name] === true) === true;
+}
+
+/** A setting such as `max_ttl` would apply to the VMs of other hosts too. */
+function hasNoSettings(pool: object): boolean {
+  return Object.keys(pool).every((name) => ['name', 'range', 'purpose'].includes(name));
 }
 
 function covers(outer: readonly string[], inner: readonly string[]): boolean {

@@ -219,6 +219,7 @@ describe('a join secret', () => {
       () => networks.update(network, { unique_mac: false }),
       () => networks.update(network, { excluded: [] }),
       () => networks.update(network, { pools: [] }),
+      () => networks.update('lan', { pools: [{ name: 'brief', range: '10.9.0.2-10.9.0.6', max_ttl: 60 }] }),
       () => networks.update('lan', { labels }),
     ])
       await assert.rejects(change(), FORBIDDEN, String(change));
