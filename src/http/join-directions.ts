@@ -3,7 +3,6 @@ import { hash, X509Certificate } from 'node:crypto';
 import type { Context } from 'koa';
 import { isJoinUrl, isLoopbackUrl, type JoinSecret, pemCertificates } from '../api/join-secret.ts';
 import { invalid, PoolError } from '../errors.ts';
-import { scopeOf } from './access.ts';
 import type { AppOptions } from './app-options.ts';
 
 export type Directions = Pick<AppOptions, 'cluster' | 'advertiseUrl' | 'tls'>;
@@ -19,7 +18,7 @@ export async function nodesFor(ctx: Context, directions: Directions, urls?: read
       throw invalid('urls', `${JSON.stringify(wrong)} must be an https URL such as https://ippool.example.com:8080`);
     return distinct(urls).map((url) => [url]);
   }
-  const members = (await directions.cluster?.status(scopeOf(ctx)))?.nodes ?? [];
+  const members = (await directions.cluster?.registered()) ?? [];
   // A node that listens on all addresses is known by its ID, which is its host name by default.
   const advertised = members.map(({ node, url }) => url.replace(/\/\/(?:0\.0\.0\.0|\[::\])/, `//${node}`));
   const nodes = members.length > 1 ? distinct(advertised).map((url) => [url]) : [ownUrls(ctx, directions)];

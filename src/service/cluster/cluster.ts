@@ -74,6 +74,11 @@ export class Cluster {
     };
   }
 
+  /** The nodes that have reported to the database recently, including those that this node cannot reach. */
+  async registered(): Promise<LiveNode[]> {
+    return (await this.#options.membership.nodes()).toSorted(byNode);
+  }
+
   /** The cluster as its database knows it, without asking each process: all nodes see the same. */
   async seen(): Promise<Seen> {
     const { membership, node } = this.#options;

@@ -1,0 +1,120 @@
+// Joining with certificates from openssl, and with a cluster. test/libvirt/join.integration.test.ts runs the whole setup.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { formatJoinSecret, type JoinSecret, parseJoinSecret } from '../../../src/api/join-secret.ts';
+import { Input } from '../../../src/cli/parse/input.ts';
+import { secretIn } from '../../../src/cli/setup/join/flags.ts';
+import { Join } from '../../../src/cli/setup/join/join.ts';
+import { Cluster } from '../../../src/service/cluster/cluster.ts';
+import { startLan } from '../../agent/service.ts';
+import { FakeMembership, UNPROBED } from '../../support/fake-membership.ts';
+import { type Certificates, makeCertificates } from '../../support/programs/certificates.ts';
+import { startEtcd } from '../../support/programs/etcd.ts';
+import { ippool, startService } from '../in-process.ts';
+
+function folderFor(t: TestContext): string {
+  const folder = mkdtempSync(join(tmpdir(), 'ippool-join-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+async function start(t: TestContext, { ca, cert, key }: Certificates, settings = {}) {
+  const { url, stop } = await startService({ memory: true, 'tls-cert': cert, 'tls-key': key, ...settings });
+  t.after(stop);
+  const env = { IPPOOL_SERVER: url, IPPOOL_CACERT: ca, IPPOOL_CERT: cert, IPPOOL_KEY: key };
+  const IPPOOL_TOKEN = (await ippool(['token', 'create', 'root', '--role', 'admin', '-q'], { env })).stdout.trim();
+  const add = (words: string) => ippool(['host', 'add', ...words.split(' ')], { env: { ...env, IPPOOL_TOKEN } });
+  const keyPath = join(folderFor(t), 'join.key');
+  const open = (secret: JoinSecret, more = {}) => Join.open(secret, { tls: {}, machine: [], keyPath, ...more });
+  const { stdout, stderr } = await add('hv2 --network default');
+  assert.match(stdout, /^ippool setup libvirt --bridge br0 --join \S+\n$/, stderr);
+  return { url, add, open, keyPath, secret: secretIn(new Input({ join: stdout }, [])) };
+}
+
+describe('joining', () => {
+  it('passes on a private CA that the service does not present, and refuses a clone', async (t) => {
+    const files = makeCertificates(folderFor(t));
+    const { open, secret, keyPath } = await start(t, files);
+    const joining = await open(secret);
+    assert.equal(joining.location.ca, readFileSync(files.ca, 'utf8'));
+    await joining.firstSteps()[0].run();
+    assert.equal(statSync(keyPath).mode & 0o777, 0o600);
+    assert.equal((await open(secret)).token, joining.token);
+    await assert.rejects(open(secret, { machine: ['dmi:22222222'] }), /already been used/);
+  });
+
+  it('sends nothing to a server that only shows the right CA, and uses a client certificate', async (t) => {
+    const [files, other] = [makeCertificates(folderFor(t)), makeCertificates(folderFor(t))];
+    for (const { cert } of [files, other]) appendFileSync(cert, readFileSync(files.ca));
+    const { url, open, secret } = await start(t, files, { 'tls-client-ca': files.ca });
+    assert.equal(secret.ca, undefined);
+    const pairOf = ({ cert, key }: Certificates) => ({ cert: readFileSync(cert), key: readFileSync(key) });
+    const handle = t.mock.fn((_, response) => response.end());
+    const stranger = createServer(pairOf(other), handle).listen(0, '127.0.0.1');
+    t.after(() => stranger.close());
+    await once(stranger, 'listening');
+    const wrong = `https://127.0.0.1:${stranger.address().port}`;
+    const locate = async (...nodes: string[][]) => (await open({ ...secret, nodes }, { tls: pairOf(files) })).location;
+
+    await assert.rejects(locate([wrong]), /the join secret was not sent/);
+    assert.deepEqual((await locate([wrong, url])).servers, [url]);
+    const { server, servers } = await locate([wrong], [url]);
+    assert.deepEqual([server, servers], [url, [wrong, url]]);
+    assert.equal(handle.mock.callCount(), 0);
+  });
+
+  it('lets only one of two machines join, although they ask different nodes of a cluster', async (t) => {
+    const [files, etcd] = [makeCertificates(folderFor(t)), await startEtcd()];
+    const node = (id: string) => ({ memory: false, etcd: etcd.endpoints.join(), 'node-id': id });
+    const other = await startService({ ...node('a'), 'tls-cert': files.cert, 'tls-key': files.key });
+    t.after(other.stop);
+    const { url, open, secret } = await start(t, files, node('b'));
+    t.after(() => etcd.stop());
+    assert.deepEqual(new Set((await open(secret)).location.servers), new Set([url, other.url]));
+    const machines = await Promise.all(secret.nodes.map((urls) => open({ ...secret, nodes: [urls] })));
+    const results = await Promise.allSettled(machines.map((each) => each.firstSteps()[0].run()));
+    assert.deepEqual(results.map(({ reason }) => reason?.details.reason).sort(), ['used', undefined]);
+  });
+
+  it('names a node that listens on all addresses by its ID', async (t) => {
+    const membership = new FakeMembership([]);
+    const nodes = [
+      { node: 'a', url: 'https://a.test:8080' },
+      { node: 'b', url: 'https://0.0.0.0:8080' },
+    ];
+    membership.nodes = () => Promise.resolve(nodes);
+    const { admin } = await startLan(t, { cluster: new Cluster({ membership, node: 'a', ...UNPROBED }) });
+    const { secret } = await admin.hosts.add('hv2', { networks: ['lan'] });
+    assert.deepEqual(parseJoinSecret(secret).nodes, [['https://a.test:8080'], ['https://b:8080']]);
+  });
+
+  it('explains bad input, and keeps the earlier secret', async (t) => {
+    const { add, open, secret } = await start(t, makeCertificates(folderFor(t)));
+    for (const [words, message] of [
+      ['hv2', /--network/],
+      ['hv2 -n nowhere', /nowhere/],
+      ['hv;2 -n default', /1 to 64 letters/],
+      ['hv2 -n default --url http://ippool.test', /must be an https URL/],
+      ['hv2 -n default --hypervisor xen', /libvirt/],
+    ]) {
+      const { stdout, stderr } = await add(words);
+      assert.equal(stdout, '');
+      assert.match(stderr, message);
+    }
+    await open(secret);
+
+    const [text, file] = [formatJoinSecret(secret), join(folderFor(t), 'secret')];
+    const read = (flags: object) => secretIn(new Input(flags, []));
+    writeFileSync(file, `\uFEFF${text}\r\n`, 'utf16le');
+    assert.deepEqual(read({ 'join-file': file }), secret);
+    for (const wrong of ['', text.slice(0, -4), secret.token, `${text} ${text}`])
+      assert.throws(() => read({ join: wrong }), /one complete join secret/);
+    assert.throws(() => read({ join: text, host: 'hv3' }), /is for hv2/);
+    assert.throws(() => read({ join: text, server: 'http://ippool.test' }), /https URL/);
+  });
+});
