@@ -1,14 +1,17 @@
 import { shellWord } from '../shell-quote.ts';
+import type { JoinSecretRequest, NewJoinSecret } from './schemas/joining.ts';
 
 export const USUAL_BRIDGES = { libvirt: 'br0', proxmox: 'vmbr0' } as const;
 
-/** The line to run on the new host. */
+/** The line to run on the host. A host that keeps its networks needs no bridge, because setup has recorded its segments. */
 export function joinCommand(
-  { secret, networks }: { readonly secret: string; readonly networks: readonly { readonly vrf: string }[] },
+  request: JoinSecretRequest,
+  { secret, networks }: NewJoinSecret,
   hypervisor: keyof typeof USUAL_BRIDGES,
-  bridge: string = USUAL_BRIDGES[hypervisor],
+  bridge: string | undefined = request.networks && USUAL_BRIDGES[hypervisor],
 ): string {
   const vrfs = networks.map(({ vrf }) => vrf);
-  const flags = vrfs.includes('default') ? [] : vrfs.slice(0, 1).flatMap((vrf) => ['--vrf', vrf]);
-  return ['ippool', 'setup', hypervisor, '--bridge', bridge, ...flags, '--join', secret].map(shellWord).join(' ');
+  const vrfFlag = vrfs.includes('default') ? [] : ['--vrf', ...vrfs.slice(0, 1)];
+  const segment = bridge === undefined ? [] : ['--bridge', bridge, ...vrfFlag];
+  return ['ippool', 'setup', hypervisor, ...segment, '--join', secret].map(shellWord).join(' ');
 }

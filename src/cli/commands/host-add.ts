@@ -25,7 +25,7 @@ export const hostAdd: Command = {
       help: 'libvirt or proxmox',
       fallback: 'libvirt',
     },
-    { name: 'bridge', kind: 'text', help: 'Bridge of its VMs (default: br0, or vmbr0 on Proxmox)' },
+    { name: 'bridge', kind: 'text', help: 'Bridge of its VMs (default with --network: br0 or vmbr0)' },
     { name: 'url', kind: 'list', help: 'URL at which it reaches the service; for a cluster, one per node' },
     { name: 'quiet', short: 'q', kind: 'switch', help: 'Print only the secret' },
   ],
@@ -37,7 +37,7 @@ export const hostAdd: Command = {
       throw flagError('hypervisor', 'must be libvirt or proxmox');
     const request = defined({ networks: input.list('network'), urls: input.list('url'), ca: trustedCa(context) });
     const added = await (await client()).hosts.add(input.operand ?? '', request);
-    const command = joinCommand(added, hypervisor, input.text('bridge'));
+    const command = joinCommand(request, added, hypervisor, input.text('bridge'));
     if (input.on('quiet')) await out.line(added.secret);
     else if (out.isJson) await out.json({ ...added, command });
     else {

@@ -1,0 +1,96 @@
+// Joins hosts to a service with its own CA. Each test continues from the one before.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
+import { assertFails, makeNode } from '../proxmox/node.ts';
+import { domainOf, macOf } from './site.ts';
+
+const FILES = 'find /etc/ippool /etc/systemd/system -type f -exec cksum {} + 2>/dev/null | sort';
+
+describe('ippool setup --join', { skip: missingHypervisor() }, () => {
+  /** It also runs the service. */
+  let pve1: Hypervisor;
+  let hv2: Hypervisor;
+  let line: string;
+  const admin = async (words: string) =>
+    (
+      await pve1.run(
+        `IPPOOL_TOKEN=$(cat token) ippool ${words} --server https://127.0.0.1:8080 --cacert data/tls/ca.pem`,
+      )
+    ).trim();
+  async function serve(): Promise<void> {
+    await pve1.machine.start(
+      `sh -c 'echo $$ > pid; exec ippool serve --host 0.0.0.0 --data data --tls-auto'`,
+      'service.log',
+    );
+    await pve1.machine.until('curl --silent --fail --cacert data/tls/ca.pem https://127.0.0.1:8080/readyz');
+  }
+
+  before(async () => {
+    [pve1, hv2] = [await makeNode('pve1'), await Hypervisor.make('hv2')];
+    await Hypervisor.connect([pve1, hv2], ['10.50.0.11/24', '10.50.0.12/24']);
+    await pve1.run('ippool token create root --role admin --db data --quiet > token');
+    await serve();
+    await admin('network add 10.50.0.0/24 --name lan --gateway 10.50.0.1 --range 10.50.0.100-10.50.0.199');
+    await hv2.define(domainOf(1));
+    await hv2.run(`virsh start vm1; ip neighbor add 10.50.0.20 lladdr ${macOf(1)} dev br0 nud stale`);
+    hv2.write('leases', `0 ${macOf(9)} 10.50.0.100 * *\n`);
+    line = `${await admin('host add hv2 --network lan')} --leases leases`;
+  });
+  after(() => Promise.all([pve1.stop(), hv2.stop()]));
+
+  it('changes nothing for a dry run, or for a network that the secret does not cover', async () => {
+    const files = await hv2.run(FILES);
+    assert.match(
+      await hv2.run(`${line} --dry-run`),
+      /Join https:\/\/10\.50\.0\.11:8080 as hv2[^]*Allocate 10\.50\.0\.20 to vm1/,
+    );
+    await assertFails(hv2, `${line} --vrf red`, /is for 10\.50\.0\.0\/24, not for any subnet of the bridge br0/);
+    await assertFails(hv2, line.replaceAll(/--(?:bridge|leases) \w+/g, ''), /which the libvirt network ippool needs/);
+    assert.equal(await hv2.run(FILES), files);
+  });
+
+  it('continues after a failure, refuses a second machine, and keeps the address of a running VM', async () => {
+    await assertFails(hv2, `mkdir -p /etc/ippool/.agent.token.tmp; ${line}`, /repeat the command/);
+    await assertFails(pve1, line.replace('libvirt', 'proxmox'), /has already been used/);
+    await hv2.run(`rmdir /etc/ippool/.agent.token.tmp; ${line}`);
+    assert.equal(await hv2.lease('br0', macOf(1)), '10.50.0.20');
+    assert.deepEqual(
+      JSON.parse(await admin('token list --json')).map(({ name }) => name),
+      ['root', 'hv2'],
+    );
+    assert.match(await hv2.run(line), /^Nothing to do/m);
+  });
+
+  it('joins again after the CA was lost', async () => {
+    await pve1.run('kill $(cat pid)');
+    await pve1.machine.until('! kill -0 $(cat pid)');
+    await pve1.run('rm -r data/tls');
+    await serve();
+    await assertFails(hv2, line, /the join secret was not sent.*another fingerprint/);
+    const again = await admin('host add hv2');
+    assert.match(again, /^ippool setup libvirt --join /);
+    await hv2.run(again);
+    await hv2.define(domainOf(2));
+    await hv2.run('virsh start vm2');
+    assert.deepEqual(
+      [await hv2.lease('br0', macOf(1)), await hv2.lease('br0', macOf(2))],
+      ['10.50.0.20', '10.50.0.101'],
+    );
+  });
+
+  it('joins a Proxmox node with a secret from a file', async () => {
+    await admin('host add pve1 --network lan --quiet > secret');
+    await pve1.run(`qm create 100 --name web --net0 virtio=${macOf(3)},bridge=br0 --ipconfig0 ip=10.50.0.30/24`);
+    assert.match(
+      await pve1.run('ippool setup proxmox --bridge br0 --join-file secret'),
+      /Allocate 10\.50\.0\.30 to web/,
+    );
+    assert.equal(JSON.parse(await admin('host show pve1 --json')).status, 'online');
+  });
+
+  it('leaves no file when it is undone', async () => {
+    await hv2.run('ippool setup libvirt --undo --force');
+    assert.equal(await hv2.run('ls -A /etc/ippool'), '');
+  });
+});
