@@ -10,6 +10,7 @@ import type { Column } from '../table/column.ts';
 import { TEXT_FILTER } from '../table/filter.ts';
 import { LocalTable } from '../table/table.tsx';
 import { MoveAllVms } from '../vm/move.tsx';
+import { AddHypervisor } from './add.tsx';
 import { DeclareDead, RemoveHost } from './forms.tsx';
 import { Holds, MissingVms } from './kept.tsx';
 import { AgentStatus } from './status.tsx';
@@ -122,7 +123,8 @@ function HowToConnect() {
   const setup = `ippool setup libvirt --server ${urlOf('')}`;
   return (
     <>
-      No agent has reported yet. To connect a libvirt host, run this on it as root:
+      No agent has reported yet. To connect another machine, an admin chooses Add hypervisor. If libvirt runs on the
+      service's own machine, run this there as root:
       <CommandText look="block" text={setup} />
       <CopyButton text={setup} />
       <p>
@@ -160,6 +162,7 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
     return () => clearTimeout(timer);
   }, [round]);
   const [chosen, choose] = useState<{ readonly action: Action; readonly name: string }>();
+  const [isAdding, setAdding] = useState(false);
   if (!value) return <Pending error={error} />;
   const actions: Column<Row> = {
     name: 'actions',
@@ -186,7 +189,14 @@ export function HypervisorsPage({ client, live, route, can }: PageProps) {
         note={<Problem error={error} />}
         path="/api/v1/hosts"
         empty={<HowToConnect />}
-      />
+      >
+        {can('admin') && (
+          <button type="button" class="primary" onClick={() => setAdding(true)}>
+            Add hypervisor
+          </button>
+        )}
+      </LocalTable>
+      {isAdding && <AddHypervisor client={client} onClose={() => setAdding(false)} />}
       {Form && <Form client={client} name={chosen.name} onClose={() => choose(undefined)} />}
     </div>
   );

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { parseJoinSecret } from '../../src/api/join-secret.ts';
+import { Client } from '../../src/client/client.ts';
+import { assertAccessible, openPage } from '../support/programs/chromium.ts';
+import { startServer } from '../support/server.ts';
+import { accessPage } from './pages/access.ts';
+import { consoleSite } from './site.ts';
+
+describe('Add hypervisor', () => {
+  it('explains a refusal, and shows a line with a valid secret', async (t) => {
+    const { browser } = await consoleSite();
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.stop());
+    const { page } = await openPage(browser, `${server.url}/#/access`);
+    const { form, press, act } = accessPage(page);
+    await act('Create a token', 'Create', { Name: 'root' });
+    await page.getByTitle('role admin').getByText('root').waitFor();
+    await page.goto(`${server.url}/#/hypervisors`);
+
+    await press('Add hypervisor');
+    await form.fill({ Name: 'pve2', Networks: 'default' });
+    await page.getByRole('dialog').getByRole('combobox').selectOption('proxmox');
+    assert.match(await form.refusal('Create command'), /no https URL/);
+    await assertAccessible(page);
+    await form.fill({ 'Service URLs': 'https://ippool.test' });
+    await press('Create command');
+    const [command, secret] = (await page.locator('.secret code').textContent()).split(' --join ');
+    await assertAccessible(page);
+    assert.equal(command, 'ippool setup proxmox --bridge vmbr0');
+    const { host, token } = parseJoinSecret(secret);
+    assert.equal(host, 'pve2');
+    assert.equal((await new Client({ server: server.url, token }).networks.list()).length, 1);
+    await form.send('Done');
+  });
+});
