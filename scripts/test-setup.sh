@@ -31,6 +31,8 @@ install_all() {
   cached dnsmasq-2.85 unpack_from_pool d/dnsmasq/dnsmasq-base_2.85-1_amd64.deb \
     5a253fa4d2944721fd2a49df7b6f3c6fefa7e01bc2d0004ade8f5bab247c7ced
   cached openvswitch unpack openvswitch-switch openvswitch-common libbpf1 libelf1 libevent-2.1-7 libnuma1 libunbound8 libxdp1
+  cached nftables unpack nftables libedit2 libjansson4 libmnl0 libnftables1 libnftnl11 libxtables12
+  cached chroot-keepalived make_chroot keepalived
   cached libfaketime unpack libfaketime
   cached chroot-neighbor make_chroot iproute2 busybox
   cached chroot-libvirt make_chroot libvirt-daemon libvirt-clients qemu-system-x86 dnsmasq-base iptables iproute2 busybox
