@@ -10,6 +10,9 @@ const SIZES = {
   quick: { warmUp: 0, measured: 1, requests: 200 },
 };
 
+/** It also limits how long the faster server waits for the next slice. */
+const TIMEOUT_MS = 60_000;
+
 /** Microseconds of server CPU for one request. */
 interface KoaCost {
   readonly ippool: number;
@@ -33,7 +36,7 @@ async function costsOf(
   { warmUp, measured, requests }: typeof SIZES.full,
 ): Promise<number[]> {
   const connect = ({ url }: BenchServer) =>
-    Promise.all(Array.from({ length: CONNECTIONS }, () => Wire.open(new URL(url))));
+    Promise.all(Array.from({ length: CONNECTIONS }, () => Wire.open(new URL(url), TIMEOUT_MS)));
   const connections = await Promise.all(servers.map(connect));
   const send = async (name: string, slices: number) => {
     for (let slice = 0; slice < slices; slice++) {
