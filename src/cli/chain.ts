@@ -6,7 +6,7 @@ import { ApiError, type Client } from '../client/client.ts';
 import { PoolError } from '../errors.ts';
 import { parseAddress } from '../net/address.ts';
 import { parseMac } from '../net/mac.ts';
-import { vmIdOf } from './find-vm.ts';
+import { shownVmIdOf } from './find-vm.ts';
 import { wrap } from './help/wrap.ts';
 import type { Output } from './output/output.ts';
 import { printable } from './output/printable.ts';
@@ -16,11 +16,11 @@ const TITLE_WIDTH = 'Allocation'.length;
 /** How many VMs a message names. */
 const MAX_NAMED = 5;
 
-/** @param text an ID, which always wins, or a host name, an address, or a MAC @throws PoolError `allocation_not_found` */
+/** @param text an ID, which always wins, or a host name, a VMID, an address, or a MAC @throws PoolError `allocation_not_found` */
 export async function findChain(client: Client, text: string, vrf: string | undefined): Promise<Chain> {
   const mac = parseMac(text);
   const filter = parseAddress(text) ? { ip: text } : mac === undefined ? undefined : { mac };
-  if (!filter || (await isId(client, text))) return client.vms.why(await vmIdOf(client, text, vrf), { vrf });
+  if (!filter || (await isId(client, text))) return client.vms.why(await shownVmIdOf(client, text, vrf), { vrf });
   const owners = new Set<string>();
   for await (const { vm_id } of client.allocations.list({ ...filter, vrf })) if (vm_id) owners.add(vm_id);
   if (owners.size > 1) {

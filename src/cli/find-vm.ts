@@ -1,4 +1,4 @@
-// Finds a VM by its host name. The API takes only IDs.
+// Finds a VM by its host name or its VMID in Proxmox. Changes in the API take only IDs.
 import type { Client } from '../client/client.ts';
 import { ApiError } from '../client/errors.ts';
 import { PoolError } from '../errors.ts';
@@ -24,6 +24,21 @@ export async function vmIdOf(client: Client, text: string, vrf?: string): Promis
 }
 
 /**
+ * As {@link vmIdOf}, or else the guest with that VMID. Proxmox reuses VMIDs, so this is only for commands that read.
+ *
+ * @throws PoolError `allocation_not_found` if several guests have that VMID
+ */
+export async function shownVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
+  const id = await vmIdOf(client, text, vrf);
+  if (id !== text || !/^\d+$/.test(text) || (await wasId(client, text))) return id;
+  const found = await client.vms.getByVmid(text, { vrf }).catch(refusalOf);
+  if (!(found instanceof ApiError)) return found.vm_id;
+  const { vm_ids } = found.details;
+  if (vm_ids === undefined) return text;
+  throw new PoolError('allocation_not_found', found.message, { vm_ids });
+}
+
+/**
  * As {@link vmIdOf}, among all VMs of the history. Existing VMs count too, so that a repeated restore never reaches a second VM.
  *
  * @throws PoolError `allocation_not_found` if several VMs have had that name
@@ -38,9 +53,9 @@ export async function formerVmIdOf(client: Client, text: string, vrf?: string): 
   return ids[0] ?? text;
 }
 
-/** As {@link vmIdOf}, or else the deleted VM with that name. */
+/** As {@link shownVmIdOf}, or else the deleted VM with that name. */
 export async function anyVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
-  const id = await vmIdOf(client, text, vrf);
+  const id = await shownVmIdOf(client, text, vrf);
   return id === text ? formerVmIdOf(client, text, vrf) : id;
 }
 
@@ -48,7 +63,7 @@ export async function anyVmIdOf(client: Client, text: string, vrf?: string): Pro
  * The VM that `--vm` limits a list to. An ambiguous name is only a warning, because a list without matches succeeds. With `-o name`,
  * only an ID matches: that output feeds commands such as `release`, which must not reach another VM.
  */
-export async function vmFilterOf({ input, out, client }: Context, find = vmIdOf): Promise<string | undefined> {
+export async function vmFilterOf({ input, out, client }: Context, find = shownVmIdOf): Promise<string | undefined> {
   const text = input.text('vm');
   if (text === undefined) return undefined;
   const id = await find(await client(), text, input.text('vrf')).catch((error: unknown) => {
@@ -57,7 +72,8 @@ export async function vmFilterOf({ input, out, client }: Context, find = vmIdOf)
     return text;
   });
   if (id === text || !out.isNames) return id;
-  out.warn(`With -o name, --vm matches only IDs. ${hintOf(text, [id])}`);
+  const hint = /^\d+$/.test(text) ? `${text} stands for VM ${id}: use that ID` : hintOf(text, [id]);
+  out.warn(`With -o name, --vm matches only IDs. ${hint}`);
   return text;
 }
 

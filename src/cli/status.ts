@@ -50,6 +50,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
     ? [
         ...clusterAttention(summary),
         ...hostAttention(hosts),
+        ...guestAttention(hosts),
         ...(await deadHostAttention(service, hosts)),
         ...(await unknownHostAttention(service, hosts)),
         ...networkAttention(summary),
@@ -219,6 +220,16 @@ function hostAttention(hosts: readonly Host[]): Attention[] {
   return groups.flatMap(([kind, what, { length }]) =>
     length > 0 ? [{ kind, problem: `${what}: ${length}`, command: 'ippool host list' }] : [],
   );
+}
+
+/** The nodes of two guests with one address report the same problem. */
+function guestAttention(hosts: readonly Host[]): Attention[] {
+  const all = hosts.flatMap(({ name, guest_problems = [] }) => guest_problems.map((text) => [text, name] as const));
+  return [...new Map(all)].map(([problem, name]) => ({
+    kind: 'guest_problem',
+    problem,
+    command: `ippool host show ${shellWord(name)}`,
+  }));
 }
 
 function clusterAttention({ cluster_mode, cluster }: Summary): Attention[] {

@@ -89,6 +89,14 @@ export class VmsClient {
     return this.#transport.json('GET /api/v1/vms/{vm_id}', { params: { vm_id: vmId }, query: { ...options } });
   }
 
+  /** Finds a guest by its number in Proxmox. */
+  getByVmid(vmid: string, options: VmOptions = {}): Promise<Vm> {
+    return this.#transport.json('GET /api/v1/vms/{vm_id}', {
+      params: { vm_id: vmid },
+      query: { ...options, by: 'vmid' },
+    });
+  }
+
   /** Follows the chain from the VM's allocation to its lease and DNS name, and names the first broken link. */
   why(vmId: string, options: VmOptions = {}): Promise<Chain> {
     return this.#transport.json('GET /api/v1/vms/{vm_id}/why', { params: { vm_id: vmId }, query: { ...options } });

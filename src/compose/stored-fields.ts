@@ -113,6 +113,9 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced> 
   host_reported: event('hosts', 'name networks named_by_cidr addresses problems restored_at version machine seen_at', {
     reports_guests: 'hosts',
     peers: 'kinds',
+    inventory: fields('kinds', 'vm_id vmid kind name host left_out problem', {
+      addresses: fields('kinds', 'vrf ip mac dormant'),
+    }),
     subnets: fields('hosts', 'network cidr needs'),
     refused: fields('hosts', 'machine at'),
     kept: fields('hosts', 'id by name'),

@@ -13,7 +13,7 @@ export function renderProxmox(guest: Guest, warn: Warn): string[] {
     return `ipconfig${hasDeviceNames ? nic.name.slice('net'.length) : deviceNumberOf(guest, nic, warn)}: ${pairs.join(',')}`;
   });
   const servers = [...new Set(interfaces.flatMap(({ dnsServers }) => dnsServers))];
-  const domains = [...new Set(interfaces.flatMap((nic) => nic.domains))];
+  const domains = searchDomainsOf(guest, warn);
   if (interfaces.some(({ routes, mtu }) => routes.length > 0 || mtu !== undefined))
     warn('The format proxmox leaves out the routes and the MTU');
   if (interfaces.some(({ ntpServers }) => ntpServers.length > 0)) warn('The format proxmox leaves out the NTP servers');
@@ -26,4 +26,14 @@ export function renderProxmox(guest: Guest, warn: Warn): string[] {
     ...(servers.length === 0 ? [] : [`nameserver: ${servers.join(' ')}`]),
     ...(domains.length === 0 ? [] : [`searchdomain: ${domains.join(' ')}`]),
   ];
+}
+
+/** Proxmox appends the whole option to a name without a dot, as in `fqdn: db1.a.example b.example` (get_hostname_fqdn in Cloudinit.pm). */
+function searchDomainsOf({ hostname, interfaces }: Guest, warn: Warn): string[] {
+  const domains = [...new Set(interfaces.flatMap((nic) => nic.domains))];
+  if (domains.length < 2 || hostname?.includes('.')) return domains;
+  warn(
+    `The format proxmox leaves out the search domains ${domains.slice(1).join(', ')}, because Proxmox would append them to the VM's name: give the VM a name with its domain`,
+  );
+  return domains.slice(0, 1);
 }

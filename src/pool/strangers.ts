@@ -16,6 +16,12 @@ export interface Strangers {
   findWithheld(network: Network, span: Span, mac: string | undefined): bigint | undefined;
   /** Whether a credible sighting shows that another MAC than this one uses an address. */
   hasOtherMac(network: Network, offset: bigint, mac: string): boolean;
+  /** The static addresses in the configurations of guests. */
+  readonly configured?: {
+    /** @returns the offset of one in a span */
+    find(network: Network, span: Span): bigint | undefined;
+    isFor(network: Network, offset: bigint, mac: string | undefined): boolean;
+  };
 }
 
 /** The free offsets that can be suggested to a client, because nothing was seen at them. */

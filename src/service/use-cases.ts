@@ -52,6 +52,7 @@ import { THRESHOLDS, type Thresholds } from './core/thresholds.ts';
 import { Policies, type PoliciesOptions } from './policies.ts';
 import type { LocalDhcp } from './holds/dhcp-servers.ts';
 import { avoidingDisputes } from './holds/disputed-addresses.ts';
+import { avoidingStatic } from './holds/static-addresses.ts';
 import { GrowthGuard } from './holds/growth-guard.ts';
 import { Gate, type GateOptions } from './core/gate.ts';
 import { NameWarnings } from './vms/name-warnings.ts';
@@ -298,7 +299,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     findWait: (proposal) => executing.executor.findWait(proposal),
   });
   const seeing = sightingUseCases({ pool, observed, records, changes, now: () => transactions.now() }, feed);
-  pool.strangers = avoidingDisputes(seeing.strangers, hosts);
+  pool.strangers = avoidingStatic(avoidingDisputes(seeing.strangers, hosts), hosts);
   const comparing = { ...allocating, observed, records, changes, checks, destructions, keepDeletedMs, position };
   const {
     options: drift,

@@ -68,6 +68,14 @@ describe('a guest configuration', () => {
     assert.match(textOf(simpleVm(null, 'net3'), 'proxmox'), /^ipconfig3: /);
   });
 
+  it('for Proxmox has several search domains only if the name has a dot', () => {
+    const vm = withAddresses({ ...address('10.1.0.2', 24), domain: 'a.test', search_domains: ['b.test'] });
+    const short = renderConfig({ ...vm, hostname: 'db1' }, 'proxmox');
+    assert.match(short.text, /^searchdomain: a\.test$/m);
+    assert.match(String(short.warnings), /search domains b\.test/);
+    assert.match(textOf({ ...vm, hostname: 'db1.a.test' }, 'proxmox'), /^searchdomain: a\.test b\.test$/m);
+  });
+
   it('for Firecracker lists NICs by MAC', () => {
     refuses('format', simpleVm(null, 'eth0', null), 'firecracker');
     const nic = { 'device-number': '0', 'local-ipv4s': '10.1.0.2', addresses: '10.1.0.2/24', gateway: '10.1.0.1' };

@@ -74,7 +74,7 @@ export const VM_OPERATIONS = {
       permission: 'read',
       allowsHostTokens: true,
       rateClass: 'read',
-      parameters: [vmId, vrf],
+      parameters: [vmId, vrf, query('by', 'With vmid, vm_id is the number of a guest in Proxmox', oneOf('id', 'vmid'))],
       responses: { 200: Vm },
       errors: [400, 404, 503],
     },

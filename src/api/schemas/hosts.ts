@@ -1,6 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { Hostname } from '../schema.ts';
+import { ConfiguredGuest, INVENTORY_LIMITS } from './inventory.ts';
 import { ALLOCATION_METADATA, GUEST_METADATA } from './metadata.ts';
 import { Time, Vrf } from './networks.ts';
 import { NicRequest, Vm } from './vms.ts';
@@ -95,6 +96,9 @@ export const Host = Type.Object({
       description: 'the domains in its fenced groups, if any; only when a single host is read',
     }),
   ),
+  guest_problems: Type.Optional(
+    Type.Array(Type.String(), { description: 'those of the problems that concern single Proxmox guests' }),
+  ),
   missing_vms: Type.Optional(
     Type.Array(MissingVm, { description: 'VMs that keep their addresses although the hypervisor lacks them' }),
   ),
@@ -174,6 +178,12 @@ export const HostReport = Type.Object(
         maxItems: 256,
         description:
           'a list of at most 256 hosts of the Proxmox cluster, including this one; if empty, the previous list is kept',
+      }),
+    ),
+    inventory: Type.Optional(
+      Type.Array(ConfiguredGuest, {
+        maxItems: INVENTORY_LIMITS.guests,
+        description: `a list of at most ${INVENTORY_LIMITS.guests} Proxmox guests: those of this host, and all with static addresses; if omitted, the previous list is kept`,
       }),
     ),
     reports_guests: Type.Optional(

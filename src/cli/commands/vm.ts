@@ -3,7 +3,7 @@ import type { DeclaredVm, Vm } from '../../client/client.ts';
 import { VM_WIDTH } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { exitCodeOf } from '../exit.ts';
-import { formerVmIdOf, vmIdOf, warnOfNamesake } from '../find-vm.ts';
+import { formerVmIdOf, shownVmIdOf, vmIdOf, warnOfNamesake } from '../find-vm.ts';
 import { NAME_FLAGS, namesIn } from '../metadata.ts';
 import { nicsOf } from '../nic-flags.ts';
 import type { Listed } from '../output/table.ts';
@@ -193,7 +193,7 @@ const vmShow: Command = {
   examples: ['vm show web1'],
   run: async ({ input, out, client }) => {
     const [service, vrf] = [await client(), input.text('vrf')];
-    const vm = await service.vms.get(await vmIdOf(service, input.operand ?? '', vrf), { vrf });
+    const vm = await service.vms.get(await shownVmIdOf(service, input.operand ?? '', vrf), { vrf });
     await out.value(vm, `VM ${vm.vm_id}`, factsOf(vm));
     return 0;
   },
@@ -261,7 +261,7 @@ const vmConfig: Command = {
       throw flagError('seed', `cannot be combined with --format ${format}`);
     const family = input.oneOf('family', ['4', '6']);
     const options = { nic: input.text('nic'), family: family && FAMILIES[family], vrf: input.text('vrf') };
-    const id = await vmIdOf(await client(), input.operand ?? '', options.vrf);
+    const id = await shownVmIdOf(await client(), input.operand ?? '', options.vrf);
     const { vms } = await client();
     const config = await vms.config(id, format, options);
     if (folder === undefined) {

@@ -1,6 +1,7 @@
 import { addressField, macField, timeField } from '../../api/fields.ts';
 import type { HOST_OPERATIONS } from '../../api/operations/hosts.ts';
 import type { RegisteredHost } from '../../api/schemas/hosts.ts';
+import type { ConfiguredGuest } from '../../api/schemas/inventory.ts';
 import { formatAddress } from '../../net/address.ts';
 import type { Health } from '../../service/core/health.ts';
 import type { HostUseCases } from '../../service/hosts/use-cases.ts';
@@ -38,6 +39,7 @@ export function hostHandlers(
         bindings: body.bindings,
         subnets: body.subnets,
         peers: body.peers,
+        inventory: body.inventory?.map(guestOf),
         problems,
         addresses: body.addresses?.map((ip, index) => ipField(`addresses[${index}]`, ip)),
         confirmed,
@@ -145,6 +147,27 @@ export function hostHandlers(
       const release = { vmId: params.vm_id, epoch: epochOf(ctx), mac };
       respondJson(ctx, 200, view.vm(await hostVms.release(scopeOf(ctx), agentOf(ctx, params.host), release)));
     },
+  };
+}
+
+/** Leaves out unknown fields, which must not be stored. */
+function guestOf(guest: ConfiguredGuest, index: number): ConfiguredGuest {
+  const { vm_id, vmid, kind, name, host, left_out, problem } = guest;
+  const addresses = guest.addresses?.map(({ vrf, ip, mac, dormant }, at) => ({
+    vrf,
+    ip: ipField(`inventory[${index}].addresses[${at}].ip`, ip),
+    mac,
+    ...(dormant && { dormant }),
+  }));
+  return {
+    vm_id,
+    vmid,
+    kind,
+    name,
+    host,
+    ...(addresses && { addresses }),
+    ...(left_out && { left_out }),
+    ...(problem !== undefined && { problem }),
   };
 }
 

@@ -46,8 +46,10 @@ export function vmHandlers(
       );
     },
 
-    'GET /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf } }) => {
-      respondJson(ctx, 200, view.vm(await vmDirectory.get(scopeOf(ctx), { vmId: params.vm_id, vrf })));
+    'GET /api/v1/vms/{vm_id}': async (ctx, { params, query: { vrf, by } }) => {
+      const [scope, reference] = [scopeOf(ctx), { vmId: params.vm_id, vrf }];
+      const vm = await (by === 'vmid' ? vmDirectory.getByVmid(scope, reference) : vmDirectory.get(scope, reference));
+      respondJson(ctx, 200, view.vm(vm));
     },
 
     'GET /api/v1/vms/{vm_id}/config': async (ctx, { params, query: { format = 'cloud-init', nic, family, vrf } }) => {

@@ -14,6 +14,7 @@ export function viewHost(host: HostStatus): Host {
     name,
     status,
     last_seen: new Date(lastSeen).toISOString(),
+    ...(host.guestProblems.length > 0 && { guest_problems: [...host.guestProblems] }),
     in_step: isInStep,
     problems: [...problems],
     networks: networks.map(({ id, cidrText, vrf }) => ({ id, cidr: cidrText, vrf })),

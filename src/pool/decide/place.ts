@@ -86,7 +86,10 @@ function fixedFor(network: Network, assignable: AssignableTo, { owner, pool, mac
 
 /** Whether an owner's previous address needs another MAC, or another device has taken it. Without a MAC to compare, that device may be the owner. */
 function isLost(network: Network, { strangers, mac, macChoice, size }: Need, previous: bigint): boolean {
-  if (macChoice?.findObstacle({ first: previous, last: previous + size - 1n }) !== undefined) return true;
+  const span = { first: previous, last: previous + size - 1n };
+  if (macChoice?.findObstacle(span) !== undefined) return true;
+  if (strangers?.configured?.find(network, span) !== undefined)
+    return !strangers.configured.isFor(network, previous, mac ?? undefined);
   return (
     strangers !== undefined &&
     typeof mac === 'string' &&
@@ -204,8 +207,16 @@ function named(network: Network, ip: string, need: Need): Placement {
     throw new PoolError('conflict', `ip ${ip} is being allocated to another owner`, { field: 'ip' });
   const opened = held ?? (size === 1n ? ownOfHost(network, first, need) : undefined);
   const assignable = opened ? network.assignable.including([opened]) : network.assignable.to(owner);
-  refuseUnassignable(network, assignable, { first, last }, isPrefix);
+  if (!isStaticOutsideRanges(network, first, need)) refuseUnassignable(network, assignable, { first, last }, isPrefix);
   return { offset: first, last, requested: true };
+}
+
+/** Static addresses usually lie outside the ranges. The NIC that has one in its configuration gets it, unless it is reserved for another. */
+function isStaticOutsideRanges(network: Network, offset: bigint, { strangers, mac, owner, size }: Need): boolean {
+  if (size !== 1n || !strangers?.configured?.isFor(network, offset, mac ?? undefined)) return false;
+  const reservation = network.assignable.reservedAt(offset)?.reservation;
+  const isOpen = !reservation || (reservation.owner !== undefined && isSameVm(reservation.owner.vm_id, owner.vm_id));
+  return isOpen && network.assignable.unassignableAt(offset) === 'outside the ranges';
 }
 
 /** A guest may still be using an address that is held for its VM, so any NIC of that VM may ask for it. */
@@ -365,7 +376,9 @@ function exhausted(
   const waiting = addedRangeAdvice(network.reservationIndex.fromGrowth) ?? retiredAdvice(network, size, pool);
   let advice = waiting === undefined ? '' : `: ${waiting}`;
   if (strangers && hasRoom(macChoice?.findObstacle))
-    advice = ': unknown devices use the free addresses; see ippool drift list';
+    advice = hasRoom((span) => strangers.configured?.find(network, span))
+      ? ': unknown devices use the free addresses; see ippool drift list'
+      : ': the free addresses are static addresses of guests';
   else if (macChoice && hasRoom())
     advice =
       ': the free addresses have fixed MACs; give the NIC one of those MACs, after taking it from any other NIC that has it';

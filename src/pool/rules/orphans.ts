@@ -6,7 +6,7 @@ import type { NetworkShape } from '../network-shape.ts';
 
 /**
  * Allocations that a new shape of their network has no place for: outside its ranges, or on the network, broadcast, or
- * gateway address.
+ * gateway address. An allocation that is outside the ranges already, such as a guest's static address, may stay there.
  *
  * @param limit how many at most
  */
@@ -20,8 +20,8 @@ export function orphansOf(network: Network, { cidr, gateway, settings }: Network
     if (orphans.length >= limit) break;
     const { offset: first, last, attributes } = allocation;
     const isPrefix = attributes.prefix_length !== undefined;
-    if (!assignable.isInRanges({ first, last }) || !assignable.isForHosts({ first, last }, isPrefix))
-      orphans.push(allocation);
+    const leavesRanges = network.assignable.isInRanges({ first, last }) && !assignable.isInRanges({ first, last });
+    if (leavesRanges || !assignable.isForHosts({ first, last }, isPrefix)) orphans.push(allocation);
   }
   return orphans;
 }

@@ -16,6 +16,7 @@ import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addre
 import { decideExposed, withoutExposed } from './host-addresses.ts';
 import { withInheritedLinks } from './inherited-links.ts';
 import { isHostless, ServingHosts, type ServingHostsOptions } from './serving-hosts.ts';
+import { refuseStatic } from './static-addresses.ts';
 
 export interface AgentGuardOptions extends ServingHostsOptions {
   readonly store: Pick<Store, 'sharedFormat'>;
@@ -109,8 +110,10 @@ export class AgentGuard {
       const network = 'network' in event ? this.#pool.find(event.network) : undefined;
       if (!network) continue;
       if (event.type === 'ip_allocated' && !isRecovery) this.#refuseAwaited(network);
-      if ((event.type === 'ip_allocated' || event.type === 'ip_adopted') && !isRecovery)
+      if ((event.type === 'ip_allocated' || event.type === 'ip_adopted') && !isRecovery) {
         refuseDisputed(this.#hosts, network, event);
+        refuseStatic(this.#hosts, network, event);
+      }
       if (event.type === 'reservation_removed' && withdrawnOn === undefined) {
         const reservation = network.reservations.get(event.reservation);
         this.#refuseRemoval(holdOf(network, reservation));

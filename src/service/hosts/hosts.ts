@@ -75,6 +75,7 @@ export class Hosts {
     const subnets = agents.followsResizes ? report.subnets : undefined;
     const disputed = agents.guardsUnserved ? report.disputed : undefined;
     const peers = agents.guardsUnserved ? report.peers : undefined;
+    const inventory = agents.guardsUnserved ? report.inventory : undefined;
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
       await this.#holdAfterDisputes(scope, agent, { ...report, disputed });
@@ -88,7 +89,13 @@ export class Hosts {
         const remembered = report.subnets?.flatMap(({ cidr, vrf }) => visibility.named(scope, cidr, vrf)) ?? [];
         const served = [...former.flatMap((id) => visibility.find(scope, id) ?? []), ...remembered];
         bindings = report.bindings.map((binding) => resolveBinding(this.#options, scope, binding, served));
-        return decideReport(this.#options, agent, { ...report, addresses, subnets, disputed, peers }, bindings, origin);
+        return decideReport(
+          this.#options,
+          agent,
+          { ...report, addresses, subnets, disputed, peers, inventory },
+          bindings,
+          origin,
+        );
       });
       this.#seen.set(agent.host, transactions.now());
       await this.#followAddresses(scope, { name: agent.host, addresses }, former);

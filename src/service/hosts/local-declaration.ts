@@ -1,11 +1,13 @@
+import { outlivesDomain } from '../../pool/link.ts';
 import type { Scope } from '../core/scope.ts';
+import { isConfiguredFor } from '../holds/static-addresses.ts';
 import type { Declaration } from '../vms/declaration.ts';
 import { hasUniqueMacs, sharedMacsError } from './bindings.ts';
 import { type Domain, type LocalRequest, networksOfNics } from './domain.ts';
 import { type DomainVm, vmOf } from './domain-vm.ts';
 import { nameNics } from './nic-names.ts';
 import { termsOfRecovery } from './recovery-terms.ts';
-import { type LocalDeclarationOptions, situationOf } from './situation.ts';
+import { type LocalDeclarationOptions, type Situation, situationOf } from './situation.ts';
 import { refuseAwaited, termsOfAttachment, termsOfMigration, termsOfStart } from './start-terms.ts';
 
 const TERMS_BY_REASON = {
@@ -33,7 +35,21 @@ export function declarationFor(
   if (reason === 'link') return declarationOfLink(domain, vmOf(options, scope, domain));
   const situation = situationOf(options, scope, domain, request);
   const terms = TERMS_BY_REASON[reason](options, scope, situation);
-  return { ...situation.vm.subject, hostname, nics: nameNics(domain, situation.vm, reason), ...terms };
+  const replace = followsConfiguration(options, situation) || undefined;
+  return { ...situation.vm.subject, hostname, nics: nameNics(domain, situation.vm, reason), replace, ...terms };
+}
+
+/** A static address replaces the address that its NIC has, unless a user has entered that one: a host must not free it. */
+function followsConfiguration({ hosts }: LocalDeclarationOptions, { request, nics, existing, vm }: Situation): boolean {
+  const isEntered = vm.joining.length > 0 || existing.some(({ allocation }) => outlivesDomain(allocation.attributes));
+  if (request.reason !== 'start' || isEntered) return false;
+  const requested = nics.flatMap(({ ips = [], ...nic }) => ips.map((ip) => ({ ...nic, ip })));
+  const isConfigured = ({ ip, mac, resolved }: (typeof requested)[number]) =>
+    resolved.some((network) => {
+      const offset = network.offsetOf(ip);
+      return offset !== undefined && isConfiguredFor(hosts, network, offset, mac);
+    });
+  return requested.length > 0 && requested.every(isConfigured);
 }
 
 /** A stopped domain may be a forgotten copy of a guest on another host, so it is linked only if a user has named this host. */

@@ -47,6 +47,8 @@ export interface AgentReport {
   readonly reportsGuests?: boolean | undefined;
   /** See {@link HostReported.peers}. Empty: unchanged. */
   readonly peers?: readonly string[] | undefined;
+  /** Undefined: unchanged. */
+  readonly inventory?: HostReported['inventory'] | undefined;
   /** See {@link refuseLateReport}. */
   readonly epoch?: number | undefined;
 }
@@ -105,6 +107,7 @@ export function decideReport(
     before?.unserved ??
     [];
   const peers = report.peers?.length === 0 ? known?.report.peers : report.peers;
+  const inventory = report.inventory ?? before?.inventory;
   const event: HostReported = {
     type: 'host_reported',
     name,
@@ -122,6 +125,7 @@ export function decideReport(
     ...(missing.length > 0 && { missing }),
     ...(unserved.length > 0 && { unserved }),
     ...(peers && { peers }),
+    ...(inventory && { inventory }),
     ...(reportsGuests && { reports_guests: true }),
     ...origin,
   };
@@ -178,5 +182,6 @@ function contentOf(report: HostReported): string {
     report.unserved,
     report.reports_guests,
     report.peers,
+    report.inventory,
   ]);
 }

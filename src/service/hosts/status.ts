@@ -8,6 +8,7 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { guardedNetworksOf, networksOf } from './bindings.ts';
+import { guestProblemsOf } from './guest-problems.ts';
 import { conflictProblem, refusedMachineOf } from './identity.ts';
 import { peerProblems } from './peers.ts';
 
@@ -25,6 +26,8 @@ export interface HostStatus {
   readonly version: string | undefined;
   readonly networks: readonly Network[];
   readonly problems: readonly string[];
+  /** Those of them that concern single guests. They name other VMs, so the token of a host gets none. */
+  readonly guestProblems: readonly string[];
   /** Whether its DHCP and DNS are known to match the allocations. */
   readonly isInStep: boolean;
   /** When a backup was restored, while the networks of this host wait for its report; milliseconds since 1970. */
@@ -60,12 +63,14 @@ export function statusOf(
   const networks = networksOf(visibility, scope, host);
   // After a restore, a network allocates nothing and reserves nothing until its hosts have registered their VMs.
   const active = death || !report.addresses ? [] : networks.filter((network) => !hosts.awaitsAnyIn([network]));
+  const guestProblems = scope.host === undefined ? guestProblemsOf(hosts, name, networks) : [];
   const problems = [
     ...(refusedMachineOf(host, now) ? [conflictProblem(name)] : []),
     ...active.flatMap((network) => hostAddressProblems(network, report, scope.host === undefined)),
     ...(death ? [] : networks.flatMap((network) => growthProblems(network, report))),
     ...(death ? [] : peerProblems(hosts, report)),
     ...report.problems,
+    ...guestProblems,
   ];
   const reasons = new Map(kept.map((each) => [each.id, each]));
   const guarded = guardedNetworksOf(visibility, scope, host);
@@ -80,6 +85,7 @@ export function statusOf(
     version,
     networks,
     problems,
+    guestProblems,
     isInStep: !death && isOnline && problems.length === 0 && restored_at === undefined,
     restoredAt: hosts.isAwaited(name) ? restored_at : undefined,
     holdCount: guarded.reduce((sum, { reservationIndex }) => sum + reservationIndex.countHoldsFor(name), 0),

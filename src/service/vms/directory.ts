@@ -2,6 +2,7 @@ import { parseAddress } from '../../net/address.ts';
 import { parseRange } from '../../net/range.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import { isSameHost } from '../../pool/normalize.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
 import { formatListPosition } from '../allocations/list-position.ts';
 import { isPlacedIn } from '../allocations/list-span.ts';
 import type { Listing } from '../allocations/listing.ts';
@@ -12,6 +13,7 @@ import { readMac } from '../core/search-text.ts';
 import { formatSortKey, type Keyed, type SortedPage, type SortKey, sortList } from '../core/sorted-list.ts';
 import type { Transactions } from '../core/transactions.ts';
 import { factsOf, isSameAllocation, type Vm, type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
+import { findGuests, onlyGuest } from './vmids.ts';
 
 /** A VM is listed if one of its allocations matches every member. */
 interface VmFilter {
@@ -45,6 +47,7 @@ interface ListedVm {
 
 interface VmDirectoryOptions {
   readonly finder: VmFinder;
+  readonly hosts: HostTable;
   readonly listing: Listing;
   readonly transactions: Transactions;
 }
@@ -55,11 +58,13 @@ const FEW_ADDRESSES = 8;
 /** The use cases that read VMs. */
 export class VmDirectory {
   readonly #finder: VmFinder;
+  readonly #hosts: HostTable;
   readonly #listing: Listing;
   readonly #transactions: Transactions;
 
-  constructor({ finder, listing, transactions }: VmDirectoryOptions) {
+  constructor({ finder, hosts, listing, transactions }: VmDirectoryOptions) {
     this.#finder = finder;
+    this.#hosts = hosts;
     this.#listing = listing;
     this.#transactions = transactions;
   }
@@ -70,6 +75,17 @@ export class VmDirectory {
     const allocations = this.#current(scope, reference);
     if (allocations.length === 0) throw vmNotFoundError(reference.vmId);
     return this.#finder.assemble(reference.vmId, allocations);
+  }
+
+  /** Finds a guest of Proxmox by its VMID. @throws PoolError `allocation_not_found`, and as {@link onlyGuest} */
+  async getByVmid(scope: Scope, { vmId: number, vrf }: VmReference): Promise<Vm> {
+    await this.#transactions.latest();
+    const allocationsOf = (vmId: string) => this.#current(scope, { vmId, vrf });
+    const guest = onlyGuest(
+      findGuests(this.#hosts, ({ vmid, vm_id }) => vmid === number && allocationsOf(vm_id).length > 0),
+    );
+    if (!guest) throw vmNotFoundError(number);
+    return this.#finder.assemble(guest.vm_id, allocationsOf(guest.vm_id));
   }
 
   /**

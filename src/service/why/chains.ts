@@ -5,6 +5,7 @@ import { command, vrfFlagOf } from '../core/remedy.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import { epochOf, type Vm, type VmFinder, type VmReference } from '../vms/vm.ts';
+import { configurationLink, staticLinks } from './configuration.ts';
 import { followDelivery, serverOf } from './delivery.ts';
 import { ago, broken, type Finding, type Findings, type LinkName, LINKS, ok, unknown } from './finding.ts';
 import { nameLink } from './name.ts';
@@ -55,12 +56,14 @@ export class Chains {
       .filter(({ allocation }) => (allocation.attributes.expires_at ?? Infinity) > now);
     const vm = finder.assemble(reference.vmId, allocations);
     const refusal = latestRefusal(hosts, scope, vm);
+    const configuration = configurationLink(this.#options, scope, vm);
     if (allocations.length === 0) {
       const latest = refusal ?? refusalNamed(hosts, scope, vm.id);
-      const allocation = withoutAddress({ ...reference, vmId: vm.id }, latest, now);
+      const allocation = configuration ?? withoutAddress({ ...reference, vmId: vm.id }, latest, now);
       return { vmId: vm.id, links: linksOf([{ allocation }]), refusal: latest };
     }
     const all = this.#followAll(subjectsOf(scope, vm, now));
+    if (configuration) all.push({ allocation: configuration });
     // An epoch is the time of the last start or move.
     const isRefused = refusal && refusal.at >= epochOf(allocations) && !all.some(({ start }) => start?.status === 'ok');
     const start = isRefused ? { start: refusedLink('The last start', refusal, now) } : {};
@@ -90,7 +93,13 @@ export class Chains {
       const delivery = followDelivery(options, subject, leased);
       const dns = nameLink(options, subject, delivery);
       const seen = seenLink(options, subject);
-      return { allocation: ok(`${ip} in ${network.cidrText}`), ...delivery, ...(dns && { dns }), seen };
+      return {
+        allocation: ok(`${ip} in ${network.cidrText}`),
+        ...delivery,
+        ...(dns && { dns }),
+        seen,
+        ...staticLinks(options, subject, delivery),
+      };
     });
     const rest = subjects.length - all.length;
     return rest > 0 ? [...all, { allocation: unknown(`Further addresses that were not checked: ${rest}`) }] : all;

@@ -1,4 +1,5 @@
 import type { Origin } from '../events.ts';
+import type { ConfiguredGuest } from './inventory.ts';
 
 /** A hold that a host still needs, and what may be using its address. */
 export interface KeptHold {
@@ -79,6 +80,7 @@ export interface HostReported extends Origin {
   readonly unserved?: readonly UnservedNic[];
   /** The hosts of its Proxmox cluster, including itself. They can start its VMs without the service. */
   readonly peers?: readonly string[];
+  readonly inventory?: readonly ConfiguredGuest[];
   /** Whether the agent keeps the state of its guests up to date; see {@link ./guests.ts}. */
   readonly reports_guests?: true;
 }

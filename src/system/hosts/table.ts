@@ -2,6 +2,7 @@ import { SetMap } from '../../collections/set-map.ts';
 import type { HostDeclaredDead, HostEvent, HostReported } from './events.ts';
 import { FencedGroupTable } from './fenced-groups.ts';
 import { Guests, type GuestsReported } from './guests.ts';
+import { Inventory } from './inventory.ts';
 
 /** A hypervisor whose agent has registered. */
 export interface Host {
@@ -14,6 +15,7 @@ export class HostTable {
   readonly groups = new FencedGroupTable();
   readonly #hosts = new Map<string, Host>();
   readonly #guests = new Map<string, Guests>();
+  readonly #inventories = new Map<string, Inventory>();
   /** For each network, the names of the hosts that serve it, that it awaits, and that have left it. */
   readonly #serving = new SetMap<string, string>();
   readonly #awaited = new SetMap<string, string>();
@@ -35,6 +37,11 @@ export class HostTable {
   /** By the name of their host. */
   get guests(): ReadonlyMap<string, Guests> {
     return this.#guests;
+  }
+
+  /** Those of the living hosts, by name. */
+  get inventories(): ReadonlyMap<string, Inventory> {
+    return this.#inventories;
   }
 
   /** Whether the agent of a host may be serving addresses of a network, even if it is offline. */
@@ -107,7 +114,9 @@ export class HostTable {
 
   #index(method: 'add' | 'delete', host: Host | undefined): void {
     if (!host || host.death) return;
-    const { name, networks, former_networks = [], restored_at, disputed } = host.report;
+    const { name, networks, former_networks = [], restored_at, disputed, inventory } = host.report;
+    if (method === 'add' && inventory) this.#inventories.set(name, new Inventory(inventory));
+    else this.#inventories.delete(name);
     if (disputed) this.#disputing[method](name);
     for (const network of former_networks) this.#formerlyServing[method](network, name);
     for (const network of networks) this.#serving[method](network, name);

@@ -1,0 +1,90 @@
+/*
+ * A guest uses the static address in its configuration without asking anybody, so no other guest may get that address. Static addresses
+ * are part of the hosts' reports instead of reservations, because several guests can claim one, and the pool may have given it away.
+ */
+import type { Span } from '../../collections/span.ts';
+import { PoolError } from '../../errors.ts';
+import type { Allocation } from '../../pool/allocation.ts';
+import { allocationAt, allocationOf } from '../../pool/event-records.ts';
+import type { Attributes, IpAdopted, IpAllocated } from '../../pool/events.ts';
+import type { Network } from '../../pool/network.ts';
+import { isSameVm } from '../../pool/normalize.ts';
+import type { Strangers } from '../../pool/strangers.ts';
+import type { ConfiguredGuest, StaticUse } from '../../system/hosts/inventory.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+
+type Holder = Pick<Allocation, 'vm_id'> & Pick<Attributes, 'linked_uuid' | 'mac' | 'hostname'>;
+
+/** @param reporters the hosts whose reports count */
+export function staticUsesIn(
+  hosts: HostTable,
+  { id, vrf, origin, cidr }: Network,
+  { first, last }: Span,
+  reporters = hosts.namesServing(id),
+): StaticUse[] {
+  if (hosts.inventories.size === 0) return [];
+  const values = { first: origin + first, last: origin + last };
+  return reporters
+    .flatMap((name) => hosts.inventories.get(name)?.within(values) ?? [])
+    .filter((use) => use.vrf === vrf && use.family === cidr.family);
+}
+
+/** Whether a NIC has an address in its configuration. The address of a host never counts. */
+export function isConfiguredFor(hosts: HostTable, network: Network, offset: bigint, mac: string | undefined): boolean {
+  const use = staticUsesIn(hosts, network, { first: offset, last: offset }).find((each) => each.mac === mac);
+  if (!use) return false;
+  return !hosts.namesServing(network.id).some((name) => hosts.all.get(name)?.report.addresses?.includes(use.ip));
+}
+
+/** Whether an allocation stands for the guest with a static address. Users also record guests without a MAC: by name, or without an owner. */
+export function standsFor({ vm_id, linked_uuid, mac, hostname }: Holder, { guest, ...use }: StaticUse): boolean {
+  if (isSameVm(linked_uuid ?? vm_id, guest.vm_id)) return true;
+  if (mac !== undefined) return mac === use.mac;
+  const names = [vm_id, hostname].map((name) => name?.toLowerCase());
+  return vm_id === '' || vm_id === guest.vmid || names.includes(guest.name.toLowerCase());
+}
+
+/** @throws PoolError `address_reserved` if an event gives the static address of a guest to another owner */
+export function refuseStatic(hosts: HostTable, network: Network, event: IpAllocated | IpAdopted): void {
+  if (hosts.inventories.size === 0) return;
+  const place = event.type === 'ip_allocated' ? allocationOf(network, event) : allocationAt(network, event);
+  if (!place) return;
+  const uses = staticUsesIn(hosts, network, { first: place.offset, last: place.last });
+  const own = uses.filter((use) => standsFor({ ...place.attributes, ...event }, use));
+  // The report of an offline node may be outdated, so within a cluster the agent decides, which reads the current files.
+  const isSettled = (use: StaticUse) =>
+    own.some(({ ip, guest }) => ip === use.ip && isSameCluster(hosts, guest.host, use.guest.host));
+  const rival = uses.find((use) => !isSettled(use));
+  if (!rival) return;
+  const text = `${rival.ip} is a static address of ${describeGuest(rival.guest)}, with the MAC ${rival.mac}. Choose another address, or remove it from that guest and its snapshots`;
+  throw new PoolError('address_reserved', text, { field: 'ip', ip: rival.ip, network: network.id });
+}
+
+/** Makes the choice of an address skip the static ones, as it skips those of unknown devices. */
+export function avoidingStatic(strangers: Strangers, hosts: HostTable): Strangers {
+  const findStatic = (network: Network, span: Span) => {
+    const [use] = staticUsesIn(hosts, network, span);
+    return use && use.value - network.origin;
+  };
+  return {
+    get isEmpty() {
+      return strangers.isEmpty && hosts.inventories.size === 0;
+    },
+    findSuspected: (network, span) => findStatic(network, span) ?? strangers.findSuspected(network, span),
+    findWithheld: (network, span, mac) => findStatic(network, span) ?? strangers.findWithheld(network, span, mac),
+    hasOtherMac: (network, offset, mac) => strangers.hasOtherMac(network, offset, mac),
+    configured: {
+      find: findStatic,
+      isFor: (network, offset, mac) => isConfiguredFor(hosts, network, offset, mac),
+    },
+  };
+}
+
+export function describeGuest({ kind, vmid, name, host }: ConfiguredGuest): string {
+  return `${kind} ${vmid} (${name}) on ${host}`;
+}
+
+export function isSameCluster(hosts: HostTable, a: string, b: string): boolean {
+  const lists = (host: string, peer: string) => hosts.all.get(host)?.report.peers?.includes(peer) === true;
+  return a === b || lists(a, b) || lists(b, a);
+}

@@ -1,0 +1,23 @@
+import { PoolError } from '../../errors.ts';
+import type { ConfiguredGuest } from '../../system/hosts/inventory.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import { describeGuest } from '../holds/static-addresses.ts';
+
+/** The guests of Proxmox nodes that match, each as its own node has reported it. The newest report comes first. */
+export function findGuests(hosts: HostTable, matches: (guest: ConfiguredGuest) => boolean): ConfiguredGuest[] {
+  const timeOf = ({ host }: ConfiguredGuest) => hosts.all.get(host)?.report.at ?? 0;
+  return [...hosts.inventories]
+    .flatMap(([name, { guests }]) =>
+      guests.filter((guest) => (guest.host === name || !hosts.inventories.has(guest.host)) && matches(guest)),
+    )
+    .sort((a, b) => timeOf(b) - timeOf(a));
+}
+
+/** @throws PoolError `invalid_request` if several guests have the VMID, as they can in different clusters */
+export function onlyGuest([first, ...others]: readonly ConfiguredGuest[]): ConfiguredGuest | undefined {
+  const second = others.find(({ vm_id }) => vm_id !== first?.vm_id);
+  if (!first || !second) return first;
+  const both = [first, second].map((guest) => `${guest.vm_id} for ${describeGuest(guest)}`);
+  const text = `Several guests have the VMID ${first.vmid}. Use the ID ${both.join(', or ')}`;
+  throw new PoolError('invalid_request', text, { field: 'vm_id', vm_ids: [first.vm_id, second.vm_id] });
+}

@@ -1,0 +1,47 @@
+// What the configuration of a Proxmox guest explains.
+import { isSameHost, isSameVm } from '../../pool/normalize.ts';
+import { isLimited, type Scope } from '../core/scope.ts';
+import { describeGuest, isConfiguredFor } from '../holds/static-addresses.ts';
+import { conflictAt, problemOf } from '../hosts/guest-problems.ts';
+import type { Vm } from '../vms/vm.ts';
+import { findGuests } from '../vms/vmids.ts';
+import { broken, brokenBy, type Finding, type Findings, skipped } from './finding.ts';
+import type { Sources, Subject } from './subject.ts';
+
+const LEFT_OUT = {
+  ignored: ['has the tag ippool-ignore', 'Remove that tag if it should get an address'],
+  no_hookscript: ['has no hookscript', 'Set the hookscript, or run ippool setup proxmox --all-guests on each node'],
+} as const;
+
+/** Why a guest is not served as it is configured. One without an address is also found by its VMID or name. */
+export function configurationLink({ hosts, visibility }: Sources, scope: Scope, vm: Vm): Finding | undefined {
+  if (isLimited(scope)) return undefined;
+  const id = vm.linkedUuid ?? vm.id;
+  const isEmpty = vm.nics.length === 0;
+  const guests = findGuests(
+    hosts,
+    ({ vm_id, vmid, name }) => isSameVm(vm_id, id) || (isEmpty && (vmid === id || isSameHost(name, id))),
+  );
+  for (const guest of guests) {
+    const networks = (guest.addresses ?? []).flatMap(({ ip, vrf }) => visibility.containing(scope, ip, vrf));
+    const problem = problemOf(hosts, guest, networks);
+    if (problem !== undefined) return brokenBy(scope, problem, 'The guest cannot be served');
+    if (!isEmpty || guest.left_out === undefined) continue;
+    const [cause, remedy] = LEFT_OUT[guest.left_out];
+    return broken(`Nothing is allocated, because ${describeGuest(guest)} ${cause}`, remedy);
+  }
+  return undefined;
+}
+
+/** The links that a static address changes. */
+export function staticLinks({ hosts }: Sources, subject: Subject, { lease }: Findings): Findings {
+  const { scope, network, allocation, ip, host = '' } = subject;
+  const conflict = conflictAt(hosts, network, allocation.offset);
+  const isStatic = isConfiguredFor(hosts, network, allocation.offset, allocation.attributes.mac);
+  // An answer to a probe says more, because it may come from another device.
+  const isAnswered = typeof hosts.guests.get(host)?.at({ vrf: network.vrf, ip })?.answer === 'string';
+  return {
+    ...(conflict !== undefined && { allocation: brokenBy(scope, conflict, `Another guest claims ${ip}`) }),
+    ...(isStatic && lease && !isAnswered && { lease: skipped(`${ip} is static, so it needs no lease`) }),
+  };
+}

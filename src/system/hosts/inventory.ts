@@ -1,0 +1,53 @@
+import { SetMap } from '../../collections/set-map.ts';
+import type { Span } from '../../collections/span.ts';
+import { type Address, parseAddress } from '../../net/address.ts';
+
+/** An address in the configuration of a guest. */
+interface StaticAddress {
+  readonly vrf: string;
+  readonly ip: string;
+  readonly mac: string;
+  /** Only a snapshot, a pending change, or an unfinished clone has it. */
+  readonly dormant?: boolean;
+}
+
+/** A guest as the files of a Proxmox cluster describe it, whether or not ippool serves it. */
+export interface ConfiguredGuest {
+  readonly vm_id: string;
+  readonly vmid: string;
+  readonly kind: 'VM' | 'container';
+  readonly name: string;
+  /** The host that has its file. */
+  readonly host: string;
+  readonly addresses?: readonly StaticAddress[];
+  /** Why the agent allocates nothing for it. */
+  readonly left_out?: 'ignored' | 'no_hookscript';
+  readonly problem?: string;
+}
+
+export interface StaticUse extends StaticAddress, Address {
+  readonly guest: ConfiguredGuest;
+}
+
+/** The guests that one host has reported: its own, and those of other nodes that have static addresses. */
+export class Inventory {
+  readonly guests: readonly ConfiguredGuest[];
+  readonly uses: readonly StaticUse[];
+  readonly #byValue = new SetMap<bigint, StaticUse>();
+
+  constructor(guests: readonly ConfiguredGuest[]) {
+    this.guests = guests;
+    this.uses = guests.flatMap((guest) =>
+      (guest.addresses ?? []).flatMap((each) => {
+        const address = parseAddress(each.ip);
+        return address ? { ...each, ...address, guest } : [];
+      }),
+    );
+    for (const use of this.uses) this.#byValue.add(use.value, use);
+  }
+
+  /** The static addresses between two values, in any VRF and family. */
+  within({ first, last }: Span): readonly StaticUse[] {
+    return first === last ? this.#byValue.get(first) : this.uses.filter(({ value }) => first <= value && value <= last);
+  }
+}

@@ -1,0 +1,111 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { shownVmIdOf } from '../../../src/cli/find-vm.ts';
+import { startLan } from '../../agent/service.ts';
+import { macOf } from '../../agent/site.ts';
+
+const RESERVED = { code: 'address_reserved' };
+const uuidOf = (number: number) => `abcdef00-0000-4000-8000-00000000000${number}`;
+
+function container(number: number, ip?: string, host = 'pve1') {
+  const addresses = ip === undefined ? [] : [{ vrf: 'default', ip, mac: macOf(number) }];
+  return { vm_id: uuidOf(number), vmid: `20${number}`, kind: 'container', name: `ct${number}`, host, addresses };
+}
+
+async function start(t: TestContext) {
+  const { admin } = await startLan(t);
+  const report = (inventory?: object[], host = 'pve1', more = {}) =>
+    admin.hosts.report(host, { bindings: [{ networks: ['lan'] }], inventory, ...more });
+  const boot = async (number: number, ip?: string, host = 'pve1') => {
+    const nics = [{ mac: macOf(number), networks: ['lan'], ips: ip && [ip] }];
+    return (await admin.hosts.declareVm(host, uuidOf(number), { reason: 'start', nics })).dhcp[0]?.ip;
+  };
+  const allocate = async (vm_id: string, ip?: string) =>
+    (await admin.allocations.create({ network: 'lan', vm_id, ip })).ip;
+  return { admin, report, boot, allocate };
+}
+
+describe('the static address of a guest', () => {
+  it('goes to no other owner until it is no longer reported', async (t) => {
+    const { report, boot, allocate } = await start(t);
+    await report([container(1, '10.9.0.2')]);
+    await report();
+    assert.deepEqual([await boot(2), await allocate('other')], ['10.9.0.3', '10.9.0.4']);
+    await assert.rejects(allocate('third', '10.9.0.2'), /static address of container 201 \(ct1\) on pve1/);
+    await report([]);
+    assert.equal(await allocate('third'), '10.9.0.2');
+  });
+
+  it('does not return to its previous owner, but can be recorded under the name of its guest', async (t) => {
+    const { admin, report, allocate } = await start(t);
+    await admin.networks.update('lan', { sticky_seconds: 600 });
+    await allocate('former');
+    await admin.vms.delete('former');
+    await report([container(1, '10.9.0.2')]);
+    assert.deepEqual([await allocate('former'), await allocate('ct1', '10.9.0.2')], ['10.9.0.3', '10.9.0.2']);
+    assert.deepEqual((await admin.hosts.get('pve1')).problems, []);
+  });
+
+  it('is allocated outside the ranges, unless it is excluded, reserved, or the address of a host', async (t) => {
+    const { admin, report, boot } = await start(t);
+    await admin.networks.reserve('lan', { range: '10.9.0.5', reason: 'printer' });
+    await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.2'], excluded: ['10.9.0.4'] });
+    await assert.rejects(
+      report().then(() => boot(3, '10.9.0.3')),
+      RESERVED,
+    );
+    await report(
+      [3, 4, 5, 6].map((number) => container(number, `10.9.0.${number}`)),
+      'pve1',
+      { addresses: ['10.9.0.6'] },
+    );
+    assert.equal(await boot(3, '10.9.0.3'), '10.9.0.3');
+    for (const number of [4, 5, 6]) await assert.rejects(boot(number, `10.9.0.${number}`), RESERVED);
+    await admin.networks.update('lan', { ranges: ['10.9.0.1-10.9.0.2'] });
+    assert.equal(await boot(1), '10.9.0.2');
+  });
+
+  it('replaces the address that an agent has allocated, but not one that a user has entered', async (t) => {
+    const { admin, report, boot } = await start(t);
+    await admin.import({ allocations: [{ vm_id: 'web', ip: '10.9.0.3', mac: macOf(2) }] });
+    await report([container(1, '10.9.0.5'), container(2, '10.9.0.6')]);
+    await boot(1);
+    assert.equal(await boot(1, '10.9.0.5'), '10.9.0.5');
+    assert.equal((await admin.hosts.get('pve1')).holds?.[0]?.ip, '10.9.0.2');
+    await assert.rejects(boot(2, '10.9.0.6'), { code: 'address_mismatch' });
+    await boot(2);
+    await assert.rejects(boot(2, '10.9.0.6'), { code: 'address_mismatch' });
+  });
+
+  it('is refused to a guest of another cluster that has it too', async (t) => {
+    const { report, boot } = await start(t);
+    await report([container(1, '10.9.0.2')]);
+    await report([container(2, '10.9.0.2', 'lab1')], 'lab1');
+    await assert.rejects(boot(2, '10.9.0.2', 'lab1'), RESERVED);
+  });
+
+  it('is reported with both guests if another one has it', async (t) => {
+    const { admin, report, boot } = await start(t);
+    await report();
+    await boot(1);
+    await report([container(1), container(2, '10.9.0.2')]);
+    const both = /10\.9\.0\.2 is claimed by container 201 \(ct1\) on pve1 and container 202 \(ct2\) on pve1/;
+    assert.match(String((await admin.hosts.get('pve1')).guest_problems), both);
+    for (const id of [uuidOf(1), '202', 'ct2']) assert.match((await admin.vms.why(id)).links[0]?.text ?? '', both);
+  });
+});
+
+describe('a VMID', () => {
+  it('finds its guest, unless it is the ID of a VM or several clusters use it', async (t) => {
+    const { admin, report, boot, allocate } = await start(t);
+    await report([container(1)]);
+    await boot(1);
+    assert.deepEqual([await shownVmIdOf(admin, '201'), await shownVmIdOf(admin, '999')], [uuidOf(1), '999']);
+    await assert.rejects(admin.vms.delete('201'), { code: 'allocation_not_found' });
+    await report([{ ...container(2, undefined, 'lab1'), vmid: '201' }], 'lab1');
+    await boot(2, undefined, 'lab1');
+    await assert.rejects(shownVmIdOf(admin, '201'), /Several guests have the VMID 201/);
+    await allocate('201');
+    assert.equal(await shownVmIdOf(admin, '201'), '201');
+  });
+});
