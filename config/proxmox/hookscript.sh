@@ -34,6 +34,9 @@ fail() {
     printf 'ippool: Starting by force, despite this problem: %s\n' "$1" >&2
     options=$(options_of "$vmid")
     uuid=$(printf '%s\n' "$options" | sed -n 's/^smbios1:.*uuid=\([0-9a-fA-F-]*\).*/\1/p' | tr A-F a-f)
+    # Only the agent's records know the ID of a guest without a UUID.
+    [ -n "$uuid" ] || uuid=$(grep -rhsF "\"definition\":{\"vmid\":\"$vmid\"" "$IPPOOL_HOOK_STATE" |
+      sed -n '1s/.*"content":{"id":"\([0-9a-f-]*\)".*/\1/p')
     withdraw_temporary "$options"
     note forced
     exit 0
@@ -46,9 +49,13 @@ fail() {
   exit 1
 }
 
-# Prints the options of a VM of this node, without its snapshots.
+is_local() {
+  [ -e "/etc/pve/qemu-server/$vmid.conf" ] || [ -e "/etc/pve/lxc/$vmid.conf" ]
+}
+
+# Prints the options of a VM or container of this node, without its snapshots.
 options_of() {
-  sed '/^\[/,$d' "/etc/pve/qemu-server/$1.conf"
+  sed '/^\[/,$d' "/etc/pve/qemu-server/$1.conf" "/etc/pve/lxc/$1.conf" 2>/dev/null
 }
 
 # Ends the permits that are five minutes old, and the one that is given. Without any permit, no folder is left to check.
@@ -133,31 +140,29 @@ post() {
 # Replaces the name in $vmid with the VMID.
 find_by_name() {
   name=$vmid vmid=''
-  files=$(grep -rlsxF --include='*.conf' "name: $name" /etc/pve/qemu-server/)
+  files=$(grep -rlsxF --include='*.conf' -e "name: $name" -e "hostname: $name" /etc/pve/qemu-server/ /etc/pve/lxc/)
   for file in $files; do
     id=$(basename "$file" .conf)
-    options_of "$id" | grep -qxF "name: $name" || continue
+    options_of "$id" | grep -qxF -e "name: $name" -e "hostname: $name" || continue
     [ -z "$vmid" ] || fail "VMs $vmid and $id are both named \"$name\". Use the VMID"
     vmid=$id
   done
-  [ -n "$vmid" ] || fail "This node has no VM named \"$name\". Use a name or VMID from qm list"
+  [ -n "$vmid" ] || fail "This node has no VM named \"$name\". Use a name or VMID from qm list or pct list"
 }
 
 force() {
   if (load_settings); then load_settings; fi
   post 10 || body=''
-  [ -e "/etc/pve/qemu-server/$vmid.conf" ] || [ "$status" = 200 ] || fail "${body:-This node has no VM $vmid. Use a name or VMID from qm list}"
+  is_local || [ "$status" = 200 ] || fail "${body:-This node has no VM $vmid. Use a name or VMID from qm list or pct list}"
   permit "$vmid" "VM $vmid"
 }
 
 case $action:$vmid in force:*[!0-9]*) find_by_name ;; esac
 case $vmid in '' | *[!0-9]*) usage ;; esac
-# Containers are left alone.
-case $action in pre-* | post-*) [ ! -e "/etc/pve/lxc/$vmid.conf" ] || exit 0 ;; esac
 case $action in
   pre-start)
     # During an incoming migration, the source has the file.
-    [ ! -e "/etc/pve/qemu-server/$vmid.conf" ] || starting=$vmid
+    if is_local; then starting=$vmid; fi
     [ ! -d "$permits" ] || use_permit "$starting"
     ;;
   show | ipconfig) ;;

@@ -177,7 +177,7 @@ export const LAYERS = {
     imports: [
       ...['net/', 'errors.ts', 'retry.ts', 'api/', 'client/', 'dnsmasq/', 'guest/', 'host/', 'pool/uuid.ts'],
       ...['provider/libvirt/definition.ts', 'provider/libvirt/ticket.ts', 'provider/libvirt/virsh.ts'],
-      'pool/nic-name.ts',
+      ...['pool/nic-name.ts', 'collections/set-map.ts', 'provider/canonical.ts'],
       'provider/proxmox/properties.ts',
       'config/input-file.ts',
       'collections/keyed-hash.ts',

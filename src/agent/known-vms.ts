@@ -148,12 +148,12 @@ export class KnownVms {
     return {
       nics: (running, exists) => this.#unserved.update(running, exists),
       images: async (id, images, isStarting) => {
-        // A running guest may have been put into a snapshot after the list was made.
+        // A running guest may have been put into a snapshot after the list was made, and one without a hook may have started.
         await this.#change(id, (record) =>
           withImages(
             isStarting ? record : withRun(record),
             images,
-            isLive(record) ? (before.get(record.id) ?? []) : record.unchecked,
+            isLive(record) || record.definition?.startsUnseen ? (before.get(record.id) ?? []) : record.unchecked,
           ),
         );
         void this.#tell(id);

@@ -17,6 +17,7 @@ import {
   isGuarded,
   isLive,
   keyOf,
+  mayBeLive,
   type Place,
   type Remembered,
   type VmRecord,
@@ -35,7 +36,7 @@ export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boo
   const merged = (...lists: (readonly Remembered[])[]) => without(unique(lists.flat()), floating);
   const foreign = foreignHolds(before, after);
   const images = after.images.map((image) => ({ ...image, addresses: merged(image.addresses, foreign) }));
-  const had = isLive(before) || before.state === 'unknown' ? [...servedOf(before), ...before.retired] : [];
+  const had = mayBeLive(before) ? [...servedOf(before), ...before.retired] : [];
 
   // A guest that starts may be resuming from any image: libvirt and Proxmox do not tell a hook that it reverts to a snapshot.
   const inherited = isLive(before)
@@ -46,7 +47,7 @@ export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boo
   // A NIC keeps an address that has gone to another NIC of the same VM.
   const isRetired = (address: Remembered) => isPlugged(address) && !served.some((each) => isSameUse(address, each));
   const retired = isLive(after) ? merged(after.retired, inherited, foreign).filter(isRetired) : [];
-  const inUse = isLive(after) || state === 'unknown' ? [...served, ...retired] : [];
+  const inUse = mayBeLive(after) ? [...served, ...retired] : [];
   const unchecked = hasHypervisor ? merged(after.unchecked, without([...had, ...foreign], inUse)) : [];
   const lastRun = after.lastRun && merged(after.lastRun, isLive(after) ? inUse : []);
   return { ...after, retired: isSame(before.retired, retired) ? before.retired : retired, unchecked, images, lastRun };

@@ -79,6 +79,13 @@ export interface VmRecord {
   readonly forcedStarts?: readonly ForcedStart[] | undefined;
   /** Whether the VM has started with the addresses of a peer, and the service does not know that yet; see peers.ts. */
   readonly isBorrowed?: true | undefined;
+  /** Its configuration file in Proxmox. */
+  readonly definition?: {
+    readonly vmid: string;
+    readonly macs: readonly string[];
+    /** Whether it can start without a hook, so that it may be running although its state is `stopped`. */
+    readonly startsUnseen: boolean;
+  };
   /** What the service has yet to learn. */
   readonly news: {
     readonly hasArrived?: boolean;
@@ -103,6 +110,11 @@ export function includes(places: readonly Place[], { vrf, ip }: Place): boolean 
 /** Whether the guest is running, paused, or arriving. */
 export function isLive({ state }: VmRecord): boolean {
   return state === 'running' || state === 'incoming';
+}
+
+/** Whether a guest may have the addresses that are served for it. */
+export function mayBeLive(record: VmRecord): boolean {
+  return isLive(record) || record.state === 'unknown' || record.definition?.startsUnseen === true;
 }
 
 /** Whether there is no reason to remember a VM. */

@@ -26,6 +26,7 @@ export class Records {
   readonly #hasHypervisor: boolean;
   /** Whether they were compared with the hypervisor since the agent started. Until then, nothing is confirmed or released. */
   areChecked: boolean;
+  #changes = 0;
 
   constructor({ folder, book, hasHypervisor, now }: RecordsOptions) {
     this.#folder = folder;
@@ -44,6 +45,11 @@ export class Records {
 
   get all(): VmRecord[] {
     return [...this.#records.values()];
+  }
+
+  /** Rises whenever a record changes. */
+  get changes(): number {
+    return this.#changes;
   }
 
   find(id: string): VmRecord | undefined {
@@ -92,13 +98,13 @@ export class Records {
     this.#unsaved.delete(record.id);
     if (after) this.#records.set(record.id, after);
     else this.#records.delete(record.id);
-    if (isChanged) this.#book.changeVm(before, record);
+    if (isChanged) this.#publish(before, record);
     return record;
   }
 
   /** Hands a record to dnsmasq although it cannot be written; the next {@link put} writes it. It must not add an address. */
   putUnsaved(record: VmRecord): VmRecord {
-    this.#book.changeVm(this.#records.get(record.id), record);
+    this.#publish(this.#records.get(record.id), record);
     this.#records.set(record.id, record);
     this.#unsaved.add(record.id);
     return record;
@@ -107,5 +113,10 @@ export class Records {
   /** Resolves when the changes that are under way have ended. */
   async idle(): Promise<void> {
     await Promise.all([...this.#mutexes.values()].map((mutex) => mutex.waitForUnlock()));
+  }
+
+  #publish(before: VmRecord | undefined, after: VmRecord): void {
+    this.#changes++;
+    this.#book.changeVm(before, after);
   }
 }

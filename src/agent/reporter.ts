@@ -5,6 +5,7 @@ import {
   MAX_SUBNETS,
   type RegisteredHost,
 } from '../api/schemas/hosts.ts';
+import type { ConfiguredGuest } from '../api/schemas/inventory.ts';
 import { ApiError } from '../client/client.ts';
 import type { HostsClient } from '../client/hosts.ts';
 import type { AddressBook } from './address-book.ts';
@@ -45,6 +46,8 @@ export class Reporter {
   #hasDeadPeer = false;
   /** The host's own addresses in the last report that has arrived. */
   #addresses: readonly string[] = [];
+  #inventory: ConfiguredGuest[] | undefined;
+  #reportedInventory: ConfiguredGuest[] | undefined;
 
   constructor(options: ReporterOptions) {
     this.#options = options;
@@ -53,6 +56,15 @@ export class Reporter {
   /** When a backup was restored, while the service waits for this host's VMs. */
   get restoredAt(): string | undefined {
     return this.#restoredAt;
+  }
+
+  get hasNewInventory(): boolean {
+    return this.#inventory !== this.#reportedInventory;
+  }
+
+  /** Adds the guests in the hypervisor's files to the following reports. */
+  setInventory(guests: ConfiguredGuest[]): void {
+    if (JSON.stringify(guests) !== JSON.stringify(this.#inventory)) this.#inventory = guests;
   }
 
   /** Sends a report. Calls that arrive during one share the next. @throws ApiError, Unreachable */
@@ -65,9 +77,10 @@ export class Reporter {
     return this.#next;
   }
 
-  /** Sends a report if this host has a new address, which the service might otherwise give to a VM. @throws as {@link report} */
+  /** Sends a report if this host or a guest may have a new address, which the service might otherwise give to a VM. @throws as {@link report} */
   async reportNewAddresses(): Promise<void> {
-    if (this.#options.ownAddresses().some((ip) => !this.#addresses.includes(ip))) await this.report();
+    if (this.hasNewInventory || this.#options.ownAddresses().some((ip) => !this.#addresses.includes(ip)))
+      await this.report();
   }
 
   /** Tells the service that this host does not need some holds. @throws as {@link report} */
@@ -116,8 +129,11 @@ export class Reporter {
       ...(unserved && { unserved: unserved.slice(0, MAX_KEPT) }),
       ...(reports_guests && { reports_guests }),
     };
+    const inventory = this.#inventory;
+    const withPeers = { ...newest, ...(disputed && { disputed }), ...(peers && { peers }) };
     const versions = [
-      { ...newest, ...(disputed && { disputed }), ...(peers && { peers }) },
+      { ...withPeers, ...(inventory && { inventory }) },
+      withPeers,
       newest,
       { ...report, ...details, addresses },
       { ...report, ...details },
@@ -129,6 +145,7 @@ export class Reporter {
     });
     await ownership.decide({ isRefused: false });
     this.#addresses = addresses;
+    this.#reportedInventory = inventory;
     this.#options.peers()?.onReport(response.peers, response.restored_at ?? undefined);
     this.#hasDeadPeer = Object.values(response.peers ?? {}).includes('dead');
     for (const id of confirmed) this.#confirmed.delete(id);

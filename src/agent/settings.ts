@@ -59,6 +59,8 @@ const SettingsFile = Type.Object(
     host: Type.Optional(Type.String({ pattern: '^[!-~]{1,255}$', description: HOST_RULE })),
     /** Whose hooks the agent answers. Absent: `libvirt`. */
     hypervisor: Type.Optional(Type.Enum(['libvirt', 'proxmox'], { description: 'libvirt or proxmox' })),
+    /** On Proxmox: whether guests without the hookscript are served too. Absent: false. */
+    all_guests: Type.Optional(Type.Boolean({ description: 'true or false' })),
     socket: Type.Optional(Path),
     state_dir: Type.Optional(Path),
     bindings: Type.Array(Binding, { minItems: 1, maxItems: 256, description: 'a list of 1 to 256 bindings' }),

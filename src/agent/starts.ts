@@ -41,6 +41,10 @@ export interface LocalNic {
   readonly mac: string;
   /** One of the agent's settings. */
   readonly binding: Binding;
+  /** The CIDRs in which it needs addresses. Undefined: all networks of its binding. */
+  readonly networks?: readonly string[];
+  /** The addresses that it asks for. */
+  readonly ips?: readonly string[];
 }
 
 /** A VM as its hypervisor knows it, with the NICs that belong to a binding. */
@@ -70,6 +74,8 @@ interface StartOptions {
   readonly loan?: Loan | undefined;
   /** Whether the guest resumes from a saved state. Undefined: the hook cannot tell. */
   readonly resumes?: boolean | undefined;
+  /** Whether the guest is not about to boot, because it is stopped or was found running. */
+  readonly isUnseen?: boolean | undefined;
 }
 
 interface Intent extends StartOptions {
@@ -103,7 +109,7 @@ export class Starts {
   /** Serves a VM that starts. It releases nothing. @throws ApiError, PoolError with a message for the user of the hypervisor */
   async start(vm: LocalVm, options: StartOptions = {}): Promise<Served> {
     const served = await this.#serve(vm, { reason: 'start', ...options });
-    this.#options.guests.started(vm.id, options);
+    if (!options.isUnseen) this.#options.guests.started(vm.id, options);
     return served;
   }
 
@@ -239,7 +245,9 @@ export class Starts {
     };
     const ask = (isLate?: () => boolean) =>
       this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request, isLate)));
-    const view = (cached ?? loan) ? await this.#unlessAway(ask) : await retry(ask, pauseAfter).catch(refuseUnknown);
+    // Without a waiting hook, the caller tries again by itself.
+    const pause = intent.isUnseen ? () => undefined : pauseAfter;
+    const view = (cached ?? loan) ? await this.#unlessAway(ask) : await retry(ask, pause).catch(refuseUnknown);
     if (!view && loan) {
       await loan.claim();
       return { record: withLoan(started, loan, this.#options.now()), isCached: true };
@@ -342,7 +350,8 @@ export class Starts {
   #nicsOf({ nics }: LocalVm): HostVmRequest['nics'] {
     return nics.map((nic) => {
       const { vrf, binding, networks } = this.#segmentOf(nic);
-      return { mac: nic.mac, vrf, networks: binding.networks ?? networks.map(({ cidr }) => cidr) };
+      const { mac, ips = [], networks: wanted = binding.networks ?? networks.map(({ cidr }) => cidr) } = nic;
+      return { mac, vrf, networks: [...wanted], ...(ips.length > 0 && { ips: [...ips] }) };
     });
   }
 

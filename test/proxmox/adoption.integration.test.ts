@@ -1,6 +1,7 @@
 // A replayed node whose VMs had their addresses before ippool. Each test continues from the one before.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { brokenLinks } from '../libvirt/checks.ts';
 import { type Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
 import { assertFails, macOf, makeNode } from './node.ts';
 
@@ -48,6 +49,7 @@ describe('a Proxmox node with existing VMs', { skip: missingHypervisor() }, () =
     assert.equal(output.match(/web103\. Use them\?/g)?.length, 1);
     assert.equal(await node.lease('vmbr0', macOf(101)), '10.1.0.21');
     await node.run(/connect the adopted VMs: (.*)/.exec(output)?.[1] ?? assert.fail(output));
+    assert.match((await brokenLinks(node, 'Proxmox')).join(), /Hooks: these VMs .* no hookscript.*: 104, 900/);
     const starts = await node.run(`qm set 104 --hookscript local:snippets/ippool; qm stop 102
       for vmid in 100 102 103 104; do qm start $vmid; done`);
     assert.deepEqual(starts.match(/10\.1\.0\.\d+/g), ['10.1.0.20', '10.1.0.100', '10.1.0.23', '10.1.0.101']);

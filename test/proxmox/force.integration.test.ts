@@ -56,8 +56,8 @@ describe('ippool force on Proxmox', { skip: missingHypervisor() }, () => {
     await node.machine.until(`grep -ri ${macOf(101)} /var/lib/ippool-dnsmasq/*/dhcp`);
   });
 
-  it('starts a VM without a UUID', async () => {
-    await node.run('qm set 102 --smbios1 serial=abc');
+  it('starts a VM with the static address of another', async () => {
+    await node.run('qm set 102 --ipconfig0 ip=10.1.0.100/24');
     await refused(102);
     await node.run('ippool force 102; qm start 102');
   });

@@ -24,6 +24,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
   async function runNextBlock(): Promise<void> {
     const [, block] = blocks.shift() ?? assert.fail('the guide has no further block');
     for (const [command = '', ...expected] of block.split(/\n(?!# >)/).map((text) => text.split('\n# > '))) {
+      if (command.startsWith('ippool vm show')) await reconciled(node);
       const output = await node.run(command);
       for (const line of expected) assert.ok(output.includes(line), `${command}\n${output}`);
     }
@@ -49,6 +50,13 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await assertFails(node, 'ippool setup libvirt', /has been set up for proxmox/);
   });
 
+  it('tells a script the address, and makes a start wait with the hookscript', async () => {
+    await runNextBlock();
+    node.write('program', /<<-END\n(.*)/.exec(pageText('docs/guides/proxmox.md'))?.[1] ?? '');
+    assert.deepEqual(JSON.parse(await node.run('sh -c "$(cat program)" 100')), { ip: '10.1.0.100' });
+    await runNextBlock();
+  });
+
   it('serves a NIC by its VLAN tag, and leaves other tags alone', async () => {
     await runNextBlock();
     await node.run(`${create(120, 'bridge=vmbr0,tag=20')} --net1 e1000=${macOf(120, 1)},bridge=vmbr0,tag=30`);
@@ -59,6 +67,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
 
   it('sets ipconfig0, and refuses a clone that has inherited it', async () => {
     await runNextBlock();
+    assert.match(await node.run('qm config 101'), /^nameserver: 10\.1\.0\.11$/m);
     assert.match(await node.run(`${HOOK} 101 show`), /^VM_NIC0_IP='?10\.1\.0\.101/m);
     await assertFails(node, 'qm clone 101 102; qm start 102', /ipconfig0 sets 10\.1\.0\.101, .* 102 ipconfig/);
     assert.match(await node.run(`${HOOK} 102 ipconfig; qm start 102; qm stop 102`), /has 10\.1\.0\.102/);
@@ -72,15 +81,14 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.doesNotMatch(await node.run('sh older-hook 120 ipconfig 2>&1; qm set 120 --delete ipconfig0'), /warning/);
   });
 
-  it('leaves containers and templates alone, and explains bad calls', async () => {
+  it('leaves templates and containers without an address alone, and explains bad calls', async () => {
     const allocations = await node.run('ippool list --json');
     await node.run(`echo 'net0: name=eth0,bridge=vmbr0,hwaddr=${macOf(200)}' > /etc/pve/lxc/200.conf
       ${create(900)} --template 1; ${HOOK} 200 pre-start; ${HOOK} 900 pre-start`);
     await assertFails(node, `${HOOK} 900 ipconfig`, /is a template/);
     await assertFails(node, `${HOOK} 555 show`, /no VM "555"/);
     await assertFails(node, `${HOOK} web1 show`, /usage/);
-    await assertFails(node, `${create(103)} --delete smbios1; qm start 103`, /has no UUID.*qm set 103 --smbios1/);
-    assert.equal(await node.run('qm destroy 103; ippool list --json'), allocations);
+    assert.equal(await node.run('ippool list --json'), allocations);
   });
 
   it('lets doctor name each broken link, and setup repair it', async () => {
@@ -92,7 +100,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     );
     await node.run('chmod 755 cluster/nodes; ippool setup proxmox; qm set 102 --delete hookscript');
     await reconciled(node);
-    assert.match((await faults()).join(), /^Hooks: these VMs .* no hookscript.*: 102$/);
+    assert.deepEqual(await faults(), []);
   });
 
   it('starts a known VM without the service, and only a backup without the agent', async () => {

@@ -11,12 +11,13 @@ export function members(nodename: string, nodes: string[]): string {
   return JSON.stringify({ nodename, nodelist: Object.fromEntries(nodes.map((name) => [name, { online: 1 }])) });
 }
 
-/** A host with stand-ins for qm, pvesm, and /etc/pve. @param peer a node whose cluster it joins */
+/** A host with stand-ins for qm, pct, pvesm, and /etc/pve. @param peer a node whose cluster it joins */
 export function makeNode(name: string, peer?: Hypervisor): Promise<Hypervisor> {
   return Hypervisor.makeBare(name, async (node) => {
     const shared = `${(peer ?? node).machine.folder}/cluster`;
     node.write('bin/pvesm', '#!/bin/sh\n[ "$1" = path ] && echo "/var/lib/vz/${2#local:}"\n');
     await node.run(`chmod +x bin/pvesm; ln -s /usr/local/lib/node_modules/ippool/test/proxmox/qm.sh bin/qm
+    ln -s qm bin/pct; mount -t tmpfs cgroups /sys/fs/cgroup
     mkdir -p ${shared}/nodes/${name}/{qemu-server,lxc} pve /etc/pve
     ln -s ${shared}/nodes ${shared}/.vmlist nodes/${name}/{qemu-server,lxc} pve/
     echo '${members(name, ['pve1', 'pve2'])}' > pve/.members

@@ -1,12 +1,16 @@
 #!/bin/bash
-# Stands in for qm. It writes the files of pmxcfs, and calls the hookscript, in the order of qemu-server 9.2. A process that sleeps
-# takes the place of QEMU. A live migration is `start VMID --migratedfrom NODE` on the target, and then `migrate` on the source.
+# Stands in for qm and pct. It writes the files of pmxcfs, and calls the hookscript, in the order of qemu-server 9.2 and pve-container 6.1.
+# A process that sleeps takes the place of QEMU, and a folder that of a container's cgroup. A live migration is
+# `start VMID --migratedfrom NODE` on the target, and then `migrate` on the source. `backup` stands for vzdump.
 set -euo pipefail
 shopt -s nullglob
 
 verb=$1 vmid=${2:-}
 shift $(($# > 1 ? 2 : 1))
-file=/etc/pve/qemu-server/$vmid.conf
+kind=qemu-server
+[ "${0##*/}" != pct ] || kind=lxc
+file=/etc/pve/$kind/$vmid.conf
+cgroup=/sys/fs/cgroup/lxc/$vmid
 pidfile=/var/run/qemu-server/$vmid.pid
 
 # Like pmxcfs, gives each file a version that changes with it.
@@ -39,8 +43,16 @@ hook() {
     { echo "hookscript error for $vmid on $1" >&2 && false; }
 }
 
-kill_qemu() { [ ! -e "$pidfile" ] || { kill "$(<"$pidfile")" && rm "$pidfile"; }; }
-new_uuid() { echo "uuid=$(</proc/sys/kernel/random/uuid)"; }
+kill_guest() {
+  [ ! -e "$cgroup" ] || rmdir "$cgroup"
+  [ ! -e "$pidfile" ] || { kill "$(<"$pidfile")" && rm "$pidfile"; }
+}
+
+# Replaces the file with the standard input.
+write() { cat >"$file.tmp" && mv "$file.tmp" "$file" && list; }
+
+identity=()
+[ "$kind" = lxc ] || identity=(--smbios1 "uuid=$(</proc/sys/kernel/random/uuid)")
 
 case $verb in
   list) list ;;
@@ -48,15 +60,31 @@ case $verb in
   # `guest cmd VMID network-get-interfaces` prints the answer that a test has left for it.
   guest) [ "$vmid $2" = 'cmd network-get-interfaces' ] && cat "/var/run/qemu-server/$1.interfaces" ;;
   set) set_options "$@" ;;
-  create) touch "$file" && set_options --smbios1 "$(new_uuid)" "$@" ;;
+  create) write <<<'lock: create' && set_options --delete lock "${identity[@]}" "$@" ;;
   clone)
-    source=$file file=/etc/pve/qemu-server/$1.conf
-    sed -E "/^\[/,\$d; /^template:/d; s/=BC:24:11:..:../=BC:24:11:0${1:0:1}:${1:1}/" "$source" >"$file"
-    set_options --smbios1 "$(new_uuid)" "${@:2}"
+    source=$file file=/etc/pve/$kind/$1.conf lock=clone
+    [ "$kind" != lxc ] || lock=create
+    sed -E "1i lock: $lock
+      /^\[/,\$d; /^(template|smbios1):/d; s/=BC:24:11:..:../=BC:24:11:0${1:0:1}:${1:1}/" "$source" | write
+    set_options --delete lock "${identity[@]}" "${@:2}"
     ;;
+  template) set_options --template 1 ;;
+  snapshot) printf '%s\n\n[%s]\n%s\n' "$(<"$file")" "$1" "$(sed '/^\[/,$d' "$file")" | write ;;
+  rollback)
+    set_options --lock rollback
+    printf '%s\n\n%s\n' "$(sed "1,/^\[$1\]/d; /^\[/,\$d" "$file")" "$(sed -n '/^\[/,$p' "$file")" | write
+    ;;
+  backup) sed '/^\[/,$d' "$file" >"$vmid.backup" && set_options --lock backup && set_options --delete lock ;;
+  begin-restore) set_options --lock create && write <<<'lock: create' ;;
+  end-restore) write <"$vmid.backup" ;;
   start)
     [ $# -eq 0 ] || file=/etc/pve/nodes/$2/qemu-server/$vmid.conf
     PVE_MIGRATED_FROM=${2:-} hook pre-start
+    if [ "$kind" = lxc ]; then
+      mkdir -p "$cgroup"
+      hook post-start || true
+      exit
+    fi
     mkdir -p "${pidfile%/*}"
     # Like QEMU, the process writes its own pid file.
     # shellcheck disable=SC2016
@@ -68,10 +96,10 @@ case $verb in
   stop)
     # The target of an aborted migration calls only post-stop.
     if [ $# -eq 0 ]; then hook pre-stop || true; else file=/etc/pve/nodes/$2/qemu-server/$vmid.conf; fi
-    kill_qemu
+    kill_guest
     hook post-stop || true
     ;;
-  migrate) mv "$file" "/etc/pve/nodes/$1/qemu-server/" && list && kill_qemu ;;
+  migrate) mv "$file" "/etc/pve/nodes/$1/$kind/" && list && kill_guest ;;
   destroy) echo 'lock: destroyed' >"$file" && list && rm "$file" && list ;;
   *) echo "qm $verb is not supported here" >&2 && exit 1 ;;
 esac

@@ -1,42 +1,39 @@
 // The static addresses that Proxmox passes to a guest through cloud-init.
 import type { Vm } from '../../client/client.ts';
+import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
 import { renderConfig } from '../../guest/render.ts';
 import type { Warn } from '../../guest/settings.ts';
-import { formatAddress, parseAddress } from '../../net/address.ts';
-import { parseProperties } from '../../provider/proxmox/properties.ts';
-import type { VmConfig } from './config.ts';
+import type { AddressBook } from '../address-book.ts';
+import type { Place } from '../record.ts';
+import { type Guest, isInNetwork } from './guests.ts';
 
-/** The arguments of `qm set` that give a guest its addresses, one on each line. @param vm whose NICs are named like `net0` */
-export function ipconfigArguments(vm: Vm, warn: Warn): string {
-  const { text, warnings } = renderConfig(vm, 'proxmox');
+/** The arguments of `qm set` that give a guest its addresses, one on each line. */
+export function ipconfigArguments(vm: Vm, guest: Guest, book: AddressBook, warn: Warn): string {
+  const { name = null, nameserver } = guest.config.options;
+  const withResolvers = (address: Vm['nics'][number]['addresses'][number]) =>
+    address.dns_servers?.length || nameserver !== undefined
+      ? address
+      : { ...address, dns_servers: defaultResolvers(book, address) };
+  // A NIC that has changed its bridge or VLAN may still have addresses in the former one.
+  const nics = guest.nics.flatMap(({ device, mac, binding }) =>
+    vm.nics
+      .filter((nic) => nic.mac === mac)
+      .map((nic) => {
+        const addresses = nic.addresses.filter((address) => book.isInBinding(binding, address));
+        return { ...nic, name: device, addresses: addresses.map(withResolvers) };
+      }),
+  );
+  const { text, warnings } = renderConfig({ ...vm, hostname: name, nics }, 'proxmox');
   for (const warning of warnings) warn(warning);
   return text.replaceAll(/^(\w+): /gm, '--$1\n');
 }
 
-/**
- * An option that gives a NIC an address other than its own, as after a clone or a restore.
- *
- * @param vm whose NICs are named like `net0`
- * @returns such as `ipconfig0 sets 10.0.0.5`
- */
-export function foreignAddress({ options }: VmConfig, vm: Vm): string | undefined {
-  for (const { name, addresses } of vm.nics) {
-    const option = name.replace('net', 'ipconfig');
-    const own = addresses.map(({ ip }) => ip);
-    for (const { family, value } of addressesIn(options[option])) {
-      const isManaged = own.some((each) => parseAddress(each)?.family === family);
-      const address = formatAddress(family, value);
-      if (isManaged && !own.includes(address)) return `${option} sets ${address}`;
-    }
-  }
-  return undefined;
-}
-
-export function hasStaticAddress({ options }: VmConfig): boolean {
-  return Object.entries(options).some(([key, value]) => key.startsWith('ipconfig') && addressesIn(value).length > 0);
-}
-
-function addressesIn(ipconfig = '') {
-  const { ip = '', ip6 = '' } = parseProperties(ipconfig);
-  return [ip, ip6].flatMap((text) => parseAddress(text.split('/')[0] ?? '') ?? []);
+/** What DHCP announces in a network without DNS servers: this node, and then other hosts of the network. */
+function defaultResolvers({ segments }: AddressBook, place: Place): string[] {
+  const network = segments
+    .find((each) => each.includes(place))
+    ?.networks.find(({ cidr }) => isInNetwork(cidr, place.ip));
+  if (!network) return [];
+  const own = readOwnAddresses().find(({ ip }) => isInNetwork(network.cidr, ip));
+  return [...(own ? [own.ip] : []), ...(network.other_resolvers ?? [])];
 }

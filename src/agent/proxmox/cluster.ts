@@ -16,14 +16,15 @@ export interface Membership {
   readonly isQuorate: boolean;
 }
 
-/** The VMs of a cluster at one moment. */
+/** The VMs and containers of a cluster at one moment. */
 export interface Cluster extends Membership {
   readonly vms: readonly VmConfig[];
 }
 
-/** The QEMU process of a VM on this node. It may be paused, or still receiving a migration. */
+/** A guest that runs on this node. It may be paused, or still receiving a migration. */
 export interface Process {
   readonly vmid: string;
+  /** The one with which QEMU was started. */
   readonly uuid: string | undefined;
 }
 
@@ -38,6 +39,9 @@ interface Members {
 }
 
 const ATTEMPTS = 5;
+const PID_FILES = 'run/qemu-server';
+/** Each has a folder for every running container: with cgroup v2, and with the legacy hierarchy. */
+const CGROUPS = ['sys/fs/cgroup/lxc', 'sys/fs/cgroup/pids/lxc'] as const;
 
 /** Reads the files of Proxmox. It never runs `qm`, which takes a second and may wait for the lock that a hookscript holds. */
 export class ProxmoxFiles {
@@ -73,8 +77,41 @@ export class ProxmoxFiles {
     return { node, nodes: nodelist ? Object.keys(nodelist) : [node], isQuorate };
   }
 
+  /** A text that changes when a guest's file does, or a guest starts or stops. It takes the same few calls for any number of guests. */
+  async fingerprint(): Promise<string> {
+    // pmxcfs counts the changes of all guests' files in `vmlist`. The other numbers of this file change all the time.
+    const { starttime, vmlist = await readFile(join(this.#root, 'etc/pve/.vmlist'), 'utf8') } = JSON.parse(
+      await readFile(join(this.#root, 'etc/pve/.version'), 'utf8'),
+    ) as { starttime: number; vmlist?: number | string };
+    const pidFiles = await ifPresent(stat(join(this.#root, PID_FILES)));
+    return JSON.stringify([starttime, vmlist, await this.membership(), pidFiles?.mtimeMs, await this.#cgroups()]);
+  }
+
   async processes(): Promise<Process[]> {
-    const folder = join(this.#root, 'run/qemu-server');
+    return [...(await this.#qemuProcesses()), ...(await this.#containers())];
+  }
+
+  async #cgroups(): Promise<{ folder: string; names: string[] }> {
+    for (const folder of CGROUPS.map((each) => join(this.#root, each))) {
+      const names = await ifPresent(readdir(folder));
+      if (names) return { folder, names };
+    }
+    return { folder: '', names: [] };
+  }
+
+  async #containers(): Promise<Process[]> {
+    const { folder, names } = await this.#cgroups();
+    const processes: Process[] = [];
+    for (const vmid of names.filter((name) => /^\d+$/.test(name))) {
+      // After a crash, the empty cgroup stays until the next start.
+      const events = await readFile(join(folder, vmid, 'cgroup.events'), 'utf8').catch(() => '');
+      if (!events.includes('populated 0')) processes.push({ vmid, uuid: undefined });
+    }
+    return processes;
+  }
+
+  async #qemuProcesses(): Promise<Process[]> {
+    const folder = join(this.#root, PID_FILES);
     const processes: Process[] = [];
     for (const name of (await ifPresent(readdir(folder))) ?? []) {
       if (!/^\d+\.pid$/.test(name)) continue;
@@ -96,10 +133,11 @@ export class ProxmoxFiles {
     const list = await read('.vmlist');
     const vms = new Map<string, VmConfig>();
     for (const [vmid, { node, type, version }] of Object.entries((JSON.parse(list) as VmList).ids ?? {})) {
-      if (type !== 'qemu') continue;
+      if (type !== 'qemu' && type !== 'lxc') continue;
+      const [kind, folder] = type === 'qemu' ? (['VM', 'qemu-server'] as const) : (['container', 'lxc'] as const);
       const key = `${starttime} ${vmid} ${version}`;
-      const file = join(this.#root, `etc/pve/nodes/${node}/qemu-server/${vmid}.conf`);
-      const vm = this.#cache.get(key) ?? { vmid, node, ...parseConfig(await readToEnd(file)) };
+      const file = join(this.#root, `etc/pve/nodes/${node}/${folder}/${vmid}.conf`);
+      const vm = this.#cache.get(key) ?? { vmid, node, ...parseConfig(await readToEnd(file), kind) };
       this.#cache.set(key, vm);
       vms.set(key, vm);
     }

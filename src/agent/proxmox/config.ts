@@ -1,21 +1,31 @@
-// The configuration file of a VM; see qm.conf(5).
+// The configuration file of a VM or a container; see qm.conf(5) and pct.conf(5).
+import { canonicalAddress } from '../../provider/canonical.ts';
 import { macIn, parseProperties } from '../../provider/proxmox/properties.ts';
 import type { LocalNic } from '../agent.ts';
 import type { ImageName } from '../record.ts';
 import type { Binding } from '../settings.ts';
+import { idFromMac } from './identity.ts';
 
 /** The volume that `ippool setup proxmox` installs. Every node has the storage `local`. */
 export const HOOKSCRIPT = 'local:snippets/ippool';
+export const IGNORE_TAG = 'ippool-ignore';
 
 type Options = Partial<Record<string, string>>;
 
 export interface VmConfig {
   readonly vmid: string;
   readonly node: string;
+  readonly kind: 'VM' | 'container';
+  /** See {@link ./identity.ts}. Undefined if it has neither a UUID nor a NIC. */
+  readonly id: string | undefined;
+  /** Those of all sections, on any bridge. */
+  readonly macs: readonly string[];
   /** What the VM runs with. Proxmox applies pending changes before it calls `pre-start`. */
   readonly options: Options;
   /** Its pending changes and its snapshots. */
   readonly otherSections: readonly Options[];
+  /** The former values of the options that have changed since its cloud-init drive was made. A running guest still has them. */
+  readonly cloudInitDrive: Options | undefined;
   /** The state of a hibernated guest, and the snapshots with memory. */
   readonly images: readonly ImageName[];
 }
@@ -23,24 +33,63 @@ export interface VmConfig {
 export interface BoundNic extends LocalNic {
   /** Such as `net0`. */
   readonly device: string;
+  /** What Proxmox configures in the guest: from `ipconfigN` of a VM, or `netN` of a container. */
+  readonly staticIps: readonly string[];
+  readonly dhcpFamilies: readonly (4 | 6)[];
 }
 
-export function parseConfig(text: string): Pick<VmConfig, 'options' | 'otherSections' | 'images'> {
-  const sections = `\n${text}`
-    .split(/\n(?=\[)/)
-    // This section only remembers what the cloud-init drive was made from.
-    .filter((section) => !section.startsWith('[special:'));
-  const all = sections.map((section): Options => {
-    const lines = [...section.matchAll(/\n([a-z][\w-]*):[ \t]*(.*\S)/g)];
-    return Object.fromEntries(lines.map(([, key = '', value]) => [key, value]));
-  });
+export function parseConfig(text: string, kind: VmConfig['kind'] = 'VM'): Omit<VmConfig, 'vmid' | 'node'> {
+  const parts = `\n${text}`.split(/\n(?=\[)/);
+  const sections = parts.filter((section) => !section.startsWith('[special:'));
+  const all = sections.map(parseSection);
   const images = all.flatMap(({ vmstate, snaptime }, index): ImageName[] => {
     if (vmstate === undefined) return [];
     const name = /^\[(.*)\]/.exec(sections[index] ?? '')?.[1];
     return [name === undefined ? { kind: 'saved' } : { kind: 'snapshot', name, created: snaptime }];
   });
   const [options = {}, ...otherSections] = all;
-  return { options, otherSections, images };
+  const macs = [
+    ...new Set(all.flatMap((each) => devicesOf(each).flatMap((device) => macIn(each[device] ?? '') ?? []))),
+  ];
+  const [cloudInitDrive] = parts.filter((section) => section.startsWith('[special:cloudinit]')).map(parseSection);
+  const id = uuidOf(options) ?? (macs[0] === undefined ? undefined : idFromMac(macs[0]));
+  return { kind, id, macs, options, otherSections, cloudInitDrive, images };
+}
+
+function parseSection(section: string): Options {
+  const lines = [...section.matchAll(/\n([a-z][\w-]*):[ \t]*(.*\S)/g)];
+  return Object.fromEntries(lines.map(([, key = '', value]) => [key, value]));
+}
+
+export function nameOf({ kind, vmid, options }: VmConfig): string {
+  return kind === 'VM' ? (options.name ?? `vm${vmid}`) : (options.hostname ?? `ct${vmid}`);
+}
+
+/** For the beginning of a sentence. */
+export function labelOf({ kind, vmid }: VmConfig): string {
+  return `${kind === 'VM' ? 'VM' : 'Container'} ${vmid}`;
+}
+
+export function isTemplate({ options }: VmConfig): boolean {
+  return options.template === '1';
+}
+
+export function isIgnored({ options: { tags } }: VmConfig): boolean {
+  return (
+    tags
+      ?.toLowerCase()
+      .split(/[;,\s]/)
+      .includes(IGNORE_TAG) ?? false
+  );
+}
+
+/** Whether every start of a guest waits for the agent. A container that reboots from inside calls no hook. */
+export function callsHook(config: VmConfig): boolean {
+  return config.kind === 'VM' && usesHookscript(config);
+}
+
+export function usesHookscript(config: VmConfig): boolean {
+  return config.options.hookscript === HOOKSCRIPT && !isIgnored(config);
 }
 
 export function uuidOf({ smbios1 = '' }: Options): string | undefined {
@@ -48,11 +97,11 @@ export function uuidOf({ smbios1 = '' }: Options): string | undefined {
 }
 
 /**
- * Whether a file may be about to get the UUID of a VM that exists. A restore replaces the file with `memory: 128` and a lock until it has
+ * Whether a file may be about to get the ID of a guest that exists. A restore replaces the file with `memory: 128` and a lock until it has
  * finished, and only removes the lock if it fails. An editor empties a file before it writes it.
  */
-export function isBlank({ options }: VmConfig): boolean {
-  if (uuidOf(options) !== undefined) return false;
+export function isBlank({ id, options }: VmConfig): boolean {
+  if (id !== undefined) return false;
   return (
     options.lock === 'create' || options.lock === 'restore' || Object.keys(options).every((key) => key === 'memory')
   );
@@ -60,15 +109,23 @@ export function isBlank({ options }: VmConfig): boolean {
 
 /** The NICs that get addresses from ippool. A node reaches VLAN 20 of vmbr0 as vmbr0.20 if that bridge is VLAN-aware, or else as vmbr0v20. */
 export function boundNics(options: Options, bindings: readonly Binding[]): BoundNic[] {
-  const devices = Object.keys(options).filter((key) => /^net\d+$/.test(key));
-  return devices
-    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
-    .flatMap((device) => {
-      const value = options[device] ?? '';
-      const { bridge = '', tag } = parseProperties(value);
-      const links = tag === undefined ? [bridge] : [`${bridge}.${tag}`, `${bridge}v${tag}`];
-      const binding = bindings.find((each) => each.bridge !== undefined && links.includes(each.bridge));
-      const mac = macIn(value);
-      return binding && mac !== undefined ? [{ device, mac, binding }] : [];
-    });
+  return devicesOf(options).flatMap((device) => {
+    const value = options[device] ?? '';
+    const { bridge = '', tag } = parseProperties(value);
+    const links = tag === undefined ? [bridge] : [`${bridge}.${tag}`, `${bridge}v${tag}`];
+    const binding = bindings.find((each) => each.bridge !== undefined && links.includes(each.bridge));
+    const mac = macIn(value);
+    if (!binding || mac === undefined) return [];
+    const { ip = '', ip6 = '' } = parseProperties(options[device.replace('net', 'ipconfig')] ?? value);
+    const staticIps = [ip, ip6].flatMap((text) => canonicalAddress(text.split('/')[0]) ?? []);
+    const dhcpFamilies = ([4, 6] as const).filter((family) => (family === 4 ? ip : ip6) === 'dhcp');
+    return { device, mac, binding, staticIps, dhcpFamilies };
+  });
+}
+
+function devicesOf(options: Options): string[] {
+  const numberOf = (device: string) => Number(device.slice('net'.length));
+  return Object.keys(options)
+    .filter((key) => /^net\d+$/.test(key))
+    .sort((a, b) => numberOf(a) - numberOf(b));
 }

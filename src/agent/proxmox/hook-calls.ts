@@ -1,12 +1,15 @@
-import { ApiError, type Vm } from '../../client/client.ts';
+import { ApiError } from '../../client/client.ts';
 import type { Warn } from '../../guest/settings.ts';
-import type { Agent, LocalVm, Served } from '../agent.ts';
+import type { Agent, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { refusalOf } from '../hooks/refusal.ts';
-import { foreignAddress, ipconfigArguments } from './cloud-init.ts';
+import { ipconfigArguments } from './cloud-init.ts';
 import { type Cluster, hostOf, type ProxmoxFiles } from './cluster.ts';
-import { type BoundNic, boundNics, HOOKSCRIPT, uuidOf, type VmConfig } from './config.ts';
+import { labelOf } from './config.ts';
+import { copyError } from './copies.ts';
+import { type Guest, Guests } from './guests.ts';
+import { refuseForeignAddress, withStaticAddresses } from './static-addresses.ts';
 import { type OfferedLoan, Takeovers } from './takeovers.ts';
 
 /*
@@ -21,24 +24,26 @@ import { type OfferedLoan, Takeovers } from './takeovers.ts';
  *     create, clone, restore, hot-plug, destroy          nothing
  *     start during the backup of a stopped VM            nothing; the paused process of the backup resumes
  *
+ * A container calls the same phases (LXC.pm), but none when it reboots from inside. It migrates by a stop and a start.
+ *
  * So a hook only allocates, and everything else is left to reconciler.ts.
  */
 
 /** How long after `pre-start` a VM counts as running without a process. */
 const START_MS = 120_000;
 
-/** A VM that gets addresses from ippool. */
-export interface Guest extends LocalVm {
-  readonly nics: readonly BoundNic[];
-  readonly config: VmConfig;
-  /** The others with its UUID and a bound NIC, as after a restore without `--unique`. They share its addresses. */
-  readonly twins: readonly VmConfig[];
+interface StartOptions {
+  /** Whether the guest resumes from hibernation. */
+  readonly resumes?: boolean;
+  /** Whether no hook has asked for this start. */
+  readonly isUnseen?: boolean;
 }
 
 /** Answers the hookscript, and remembers what reconciliation must not disturb. */
 export class HookCalls {
   readonly activity = new Activity();
   readonly takeovers: Takeovers;
+  readonly guests: Guests;
   readonly #agent: Agent;
   readonly #files: ProxmoxFiles;
   /** By UUID, the VMID that is between `pre-start` and `post-start`. */
@@ -48,18 +53,8 @@ export class HookCalls {
     this.#agent = agent;
     this.#files = files;
     this.takeovers = new Takeovers(agent, files);
+    this.guests = new Guests(agent, files, this.takeovers);
     agent.shareWith(this.takeovers);
-  }
-
-  /** @returns undefined for a template, and for a VM without a bound NIC @throws Error if it has no UUID */
-  guestOf(config: VmConfig, { vms }: Pick<Cluster, 'vms'>): Guest | undefined {
-    const nicsOf = ({ options }: VmConfig) =>
-      options.template === '1' ? [] : boundNics(options, this.#agent.settings.bindings);
-    const [id, nics] = [uuidOf(config.options), nicsOf(config)];
-    if (nics.length === 0) return undefined;
-    if (id === undefined) throw new Error(`VM ${config.vmid} has no UUID. Give it one with: ${newUuid(config.vmid)}`);
-    const twins = vms.filter((other) => other !== config && uuidOf(other.options) === id && nicsOf(other).length > 0);
-    return { id, hostname: config.options.name ?? `vm${config.vmid}`, nics, config, twins };
   }
 
   /** Resolves when dnsmasq serves the guest. @throws Error if it must not start */
@@ -70,24 +65,29 @@ export class HookCalls {
     return this.#agent.gate.pass(guest, { vm: isIncoming ? undefined : vmid, remove: 'destroy' }, (force) => {
       if (force) return this.#forceStart(guest, cluster, resumes);
       return this.#asStart(guest, async () => {
-        const served = await (isIncoming ? this.#agent.starts.receive(guest) : this.start(guest, cluster, resumes));
+        if (!isIncoming && this.#agent.settings.all_guests) this.refuseCopy(guest, cluster);
+        const served = await (isIncoming
+          ? this.#agent.starts.receive(guest)
+          : withStaticAddresses(this.guests, guest, (wanted) => this.start(wanted, cluster, { resumes })));
         if (served.failure !== undefined) throw new Error(served.failure);
-        if (!isIncoming) this.refuseForeignAddress(guest, served.vm);
+        if (isIncoming) await this.guests.remember(guest.id, guest.config);
+        else refuseForeignAddress(this.guests, guest);
         return served;
       });
     });
   }
 
-  /** @throws Error if cloud-init gives the guest an address that is not its own */
-  refuseForeignAddress(guest: Guest, vm: Vm): void {
-    const foreign = foreignAddress(guest.config, this.#withDevices(vm, guest));
-    if (foreign === undefined) return;
-    const remedy = `$(pvesm path ${HOOKSCRIPT}) ${guest.config.vmid} ipconfig`;
-    throw new Error(`${foreign}, which ippool has not allocated to this NIC. Correct it with: ${remedy}`);
+  /** @throws Error if the addresses of a guest are on record for another VMID */
+  refuseCopy({ id, config }: Guest, cluster: Cluster): void {
+    const owner = this.guests.ownerOf(id, cluster);
+    if (owner && owner.vmid !== config.vmid && !this.#agent.gate.isForced(config.vmid)) throw copyError(config, owner);
   }
 
   /** Allocates without a start. @returns the arguments of `qm set` */
   async ipconfig(guest: Guest, cluster: Cluster, warn: Warn): Promise<string> {
+    if (guest.config.kind !== 'VM')
+      throw new Error(`${labelOf(guest.config)} has no cloud-init options. Give its NIC ip=dhcp, or a free address`);
+    if (this.#agent.settings.all_guests) this.refuseCopy(guest, cluster);
     // A start would give up the addresses that are held for a running guest.
     const isRunning = this.#agent.vms.get(guest.id)?.state === 'running';
     const { vm } = await this.#asStart(guest, () =>
@@ -96,7 +96,7 @@ export class HookCalls {
       throw refusalOf(error, { vm: guest.config.vmid, remove: 'destroy' });
     });
     await this.settle(guest);
-    return ipconfigArguments(this.#withDevices(vm, guest), warn);
+    return ipconfigArguments(vm, guest, this.#agent.book, warn);
   }
 
   /** From here on, the VM's process tells whether it runs. */
@@ -114,17 +114,18 @@ export class HookCalls {
     this.#agent.gate.force(config.vmid);
   }
 
-  /**
-   * Serves a VM of this node. Only the node that has a VM's file can run it, so it takes the VM from any other node of its cluster.
-   *
-   * @param resumes whether its guest resumes from hibernation
-   */
-  async start(guest: Guest, cluster: Cluster, resumes = false): Promise<Served> {
+  /** Serves a VM of this node. Only the node that has a VM's file can run it, so it takes the VM from any other node of its cluster. */
+  async start(guest: Guest, cluster: Cluster, options: StartOptions = {}): Promise<Served> {
     const { takeovers } = this;
     const { id, config, twins } = guest;
     if (twins.length > 0) refuseTwinAmong(guest, await takeovers.claimants(id, cluster));
-    const served = await this.#take(guest, cluster, { resumes, loan: await takeovers.loanFor(id, config, cluster) });
+    const served = await this.#take(guest, cluster, {
+      resumes: false,
+      ...options,
+      loan: await takeovers.loanFor(id, config, cluster),
+    });
     if (twins.length > 0) refuseTwinAmong(guest, await takeovers.withdrawFromTwins(id, config.vmid, cluster));
+    await this.guests.remember(id, config);
     // This VM can run without an offer. The next pass tries again, and reports the error.
     await takeovers.update(id, config.vmid, cluster, true).catch(() => undefined);
     return served;
@@ -138,7 +139,7 @@ export class HookCalls {
   async #take(
     guest: Guest,
     cluster: Cluster,
-    options: { resumes: boolean; loan?: OfferedLoan | undefined },
+    options: StartOptions & { loan?: OfferedLoan | undefined },
   ): Promise<Served> {
     const { node, nodes, isQuorate } = cluster;
     const agent = this.#agent;
@@ -154,7 +155,7 @@ export class HookCalls {
       if (twin && !(await this.takeovers.hasClaimed(guest.id, guest.config.vmid, cluster))) {
         // The holder's offer shows that this VM ran there last, and the claim keeps the twins from starting meanwhile.
         const { loan } = options;
-        if (!loan || loan.lender !== error.details.host) throw twinError(guest, twin);
+        if (!loan || loan.lender !== error.details.host) throw copyError(guest.config, twin);
         await agent.records.lock(guest.id, () => loan.claim());
       }
       return agent.starts.start(guest, { takesOver: true, ...options });
@@ -166,23 +167,17 @@ export class HookCalls {
       this.#starting.set(guest.id, guest.config.vmid);
       if (this.#agent.vms.get(guest.id)?.state === 'incoming') await this.#agent.vms.stopped(guest.id);
       const loan = await this.takeovers.loanFor(guest.id, guest.config, cluster);
-      const served = await this.#agent.starts.start(guest, { force: true, resumes, loan });
+      const start = (wanted: Guest) => this.#agent.starts.start(wanted, { force: true, resumes, loan });
+      // If the service refused a static address, a guest with other addresses would not be taken from their host.
+      const isNew = !loan && !this.#agent.vms.get(guest.id);
+      const served = await (isNew
+        ? withStaticAddresses(this.guests, guest, start).catch(() => start(guest))
+        : start(guest));
+      // A forced start must succeed even if the record cannot be written.
+      await this.guests.remember(guest.id, guest.config).catch(() => undefined);
       if (guest.twins.length > 0) await this.takeovers.withdrawFromTwins(guest.id, guest.config.vmid, cluster);
       return served;
     });
-  }
-
-  /** A VM with its NICs named as in Proxmox. A NIC that has changed its bridge or VLAN may still have addresses in the former one. */
-  #withDevices(vm: Vm, guest: Guest): Vm {
-    const nics = guest.nics.flatMap(({ device, mac, binding }) =>
-      vm.nics
-        .filter((nic) => nic.mac === mac)
-        .map((nic) => {
-          const addresses = nic.addresses.filter((address) => this.#agent.book.isInBinding(binding, address));
-          return { ...nic, name: device, addresses };
-        }),
-    );
-    return { ...vm, nics };
   }
 
   /** Keeps twins from running on this node at once. The service does that between nodes. */
@@ -190,12 +185,12 @@ export class HookCalls {
     const { id, config, twins } = guest;
     return this.activity.track(id, async () => {
       const starting = twins.find(({ vmid }) => vmid === this.#starting.get(id));
-      if (starting) throw twinError(guest, starting);
+      if (starting) throw copyError(guest.config, starting);
       this.#starting.set(id, config.vmid);
       try {
         const processes = twins.length > 0 ? await this.#files.processes() : [];
         const running = twins.find(({ vmid }) => processes.some((each) => each.vmid === vmid));
-        if (running) throw twinError(guest, running);
+        if (running) throw copyError(guest.config, running);
         return await serve();
       } catch (error) {
         this.#starting.delete(id);
@@ -207,16 +202,5 @@ export class HookCalls {
 
 function refuseTwinAmong(guest: Guest, vmids: readonly string[]): void {
   const twin = guest.twins.find(({ vmid }) => vmids.includes(vmid));
-  if (twin) throw twinError(guest, twin);
-}
-
-export function twinError({ config }: Guest, { vmid, node }: VmConfig): Error {
-  const text =
-    `VM ${vmid} on ${node} has the same UUID as VM ${config.vmid}, and may be using its addresses. ` +
-    `Destroy one of the two, or give the copy new MACs and a new UUID with: ${newUuid('VMID')}`;
-  return new Error(text);
-}
-
-function newUuid(vmid: string): string {
-  return `qm set ${vmid} --smbios1 uuid=$(cat /proc/sys/kernel/random/uuid)`;
+  if (twin) throw copyError(guest.config, twin);
 }

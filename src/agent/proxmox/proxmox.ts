@@ -3,11 +3,13 @@ import { sleep } from '../../retry.ts';
 import type { Agent } from '../agent.ts';
 import { type Handler, serveSocket } from '../hooks/socket.ts';
 import { type Cluster, ProxmoxFiles } from './cluster.ts';
-import { type Guest, HookCalls } from './hook-calls.ts';
+import { IGNORE_TAG, isIgnored, labelOf } from './config.ts';
+import type { Guest } from './guests.ts';
+import { HookCalls } from './hook-calls.ts';
 import { Reconciler } from './reconciler.ts';
 
 /** Proxmox has no events, and inotify does not see what other nodes write. */
-const POLL_MS = 2000;
+const POLL_MS = 1000;
 
 interface ProxmoxOptions {
   readonly agent: Agent;
@@ -21,8 +23,8 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
   const reconciler = new Reconciler(agent, hooks, files);
   let status = { watching: false, passes: 0, error: null as string | null };
 
-  const reconcile = async () => {
-    const outcome = await reconciler.pass().then(
+  const reconcile = async (pass: Promise<string[]>) => {
+    const outcome = await pass.then(
       (problems) => ({ watching: true, error: problems.join('; ') || null }),
       (error: unknown) => ({ watching: false, error: (error as Error).message }),
     );
@@ -30,10 +32,10 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
     status = { ...outcome, passes: status.passes + 1 };
   };
   const find = async (vmid: string) => {
-    const cluster = await files.cluster();
+    const cluster = await hooks.guests.read();
     const config = cluster.vms.find((vm) => vm.vmid === vmid);
-    if (!config) throw new Error(`The cluster has no VM ${JSON.stringify(vmid)}. Use a VMID from qm list`);
-    return { cluster, guest: hooks.guestOf(config, cluster) };
+    if (!config) throw new Error(`The cluster has no VM ${JSON.stringify(vmid)}. Use a VMID from qm list or pct list`);
+    return { cluster, config, guest: hooks.guests.of(config, cluster) };
   };
   const settle: Handler = async (vmid) => {
     const { guest } = await find(vmid);
@@ -43,9 +45,12 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
   /** For what a user runs. */
   const command = (run: (guest: Guest, cluster: Cluster, hookVersion: number) => ReturnType<Handler>): Handler => {
     return async (vmid, hookVersion) => {
-      const { cluster, guest } = await find(vmid);
-      if (!guest) throw new Error(`VM ${vmid} is a template, or has no NIC on a bridge or VLAN that ippool serves`);
-      if (guest.config.node !== cluster.node) throw new Error(`VM ${vmid} is on ${guest.config.node}. Run this there`);
+      const { cluster, config, guest } = await find(vmid);
+      if (!guest && isIgnored(config))
+        throw new Error(`${labelOf(config)} gets no address. Remove its tag ${IGNORE_TAG}`);
+      if (!guest)
+        throw new Error(`${labelOf(config)} is a template, or has no NIC on a bridge or VLAN that ippool serves`);
+      if (config.node !== cluster.node) throw new Error(`${labelOf(config)} is on ${config.node}. Run this there`);
       return run(guest, cluster, hookVersion);
     };
   };
@@ -55,11 +60,11 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
       const { cluster, guest } = await find(vmid);
       if (!guest) return '';
       // A new VM may need the address or the MAC of one that was destroyed a moment ago.
-      if (!agent.vms.get(guest.id)) await reconcile();
+      if (!agent.vms.get(guest.id)) await reconcile(reconciler.pass());
       if (isForced) hooks.force(guest);
       const nics = (await hooks.preStart(guest, cluster))?.vm.nics ?? [];
       const ips = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
-      return `ippool: VM ${vmid} has ${ips.join(', ') || 'no address'}\n`;
+      return `ippool: ${labelOf(guest.config)} has ${ips.join(', ') || 'no address'}\n`;
     },
     'POST /proxmox/post-start': settle,
     'POST /proxmox/post-stop': settle,
@@ -72,14 +77,16 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
       });
       return [...warnings, args].join('');
     }),
-    'POST /proxmox/show': command(({ id, config }) => {
+    'POST /proxmox/show': command(async ({ id, config }) => {
+      if (!agent.vms.get(id)) await reconcile(reconciler.pass());
       const known = agent.vms.get(id);
       if (known?.vm.nics.length) return renderConfig(known.vm, 'env').text;
-      throw new Error(`VM ${config.vmid} has no address on this node. It gets one when it starts with the hookscript`);
+      throw new Error(`${labelOf(config)} has no address on this node. See: ippool why ${config.vmid}`);
     }),
     'POST /proxmox/force': command((guest) => {
       hooks.force(guest);
-      return agent.gate.forceText(guest.id, `VM ${guest.config.vmid}`);
+      reconciler.wake();
+      return agent.gate.forceText(guest.id, `${guest.config.kind} ${guest.config.vmid}`);
     }),
     'POST /new-hardware': () => agent.gate.acceptHardware(),
     'GET /status': () => `${JSON.stringify({ agent: agent.status(), proxmox: status })}\n`,
@@ -88,7 +95,7 @@ export async function startProxmox({ agent, log }: ProxmoxOptions): Promise<{ cl
   const stop = new AbortController();
   const watch = async () => {
     while (!stop.signal.aborted) {
-      await reconcile();
+      await reconcile(reconciler.poll());
       await sleep(POLL_MS, stop.signal);
     }
   };

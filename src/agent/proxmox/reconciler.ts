@@ -1,16 +1,36 @@
+import { isDeepStrictEqual } from 'node:util';
 import { Mutex } from 'async-mutex';
 import type { MissingVm } from '../../api/schemas/hosts.ts';
 import { ApiError } from '../../client/client.ts';
+import { SetMap } from '../../collections/set-map.ts';
 import type { Agent, Inspection, KnownVm, LocalVm } from '../agent.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { hasNic } from '../hooks/nics.ts';
-import { hasStaticAddress } from './cloud-init.ts';
+import { Admissions } from './admissions.ts';
 import { type Cluster, NO_QUORUM, type Process, type ProxmoxFiles } from './cluster.ts';
-import { boundNics, HOOKSCRIPT, isBlank, uuidOf, type VmConfig } from './config.ts';
-import { type Guest, type HookCalls, twinError } from './hook-calls.ts';
+import {
+  boundNics,
+  HOOKSCRIPT,
+  isBlank,
+  isIgnored,
+  isTemplate,
+  labelOf,
+  usesHookscript,
+  uuidOf,
+  type VmConfig,
+} from './config.ts';
+import { copyError, findCopies } from './copies.ts';
+import type { Guest } from './guests.ts';
+import type { HookCalls } from './hook-calls.ts';
+import { Schedule } from './schedule.ts';
+import { refuseForeignAddress } from './static-addresses.ts';
 
 /** A script can destroy this many VMs between two passes, so their loss is no reason for suspicion, even on a small node. */
 const MAX_DESTROYED_TOGETHER = 2;
+/** How many guests are admitted at once. */
+const BATCH = 16;
+/** After how many polls a pass with problems is repeated. */
+const RETRY_POLLS = 30;
 
 /** What Proxmox has with one UUID. */
 interface Observed {
@@ -21,78 +41,232 @@ interface Observed {
   readonly inspection: Inspection;
 }
 
+/** A guest of this node that lacks addresses. */
+interface Candidate {
+  readonly guest: Guest;
+  readonly isRunning: boolean;
+}
+
+/** Runs the steps for an ID, and notes their error as a problem of a guest. */
+type Run = (id: string, config: VmConfig | undefined, steps: Steps) => Promise<void>;
+
 /** Each step is decided after the previous one has finished. */
 type Steps = Generator<() => Promise<unknown>>;
 
-/** Tells the agent what no hook reports: deletions, renames, moves to other nodes, the end of a migration, and changed NICs. */
+/** Tells the agent what no hook reports: new guests, deletions, renames, moves to other nodes, the end of a migration, and changed NICs. */
 export class Reconciler {
   readonly #agent: Agent;
   readonly #hooks: HookCalls;
   readonly #files: ProxmoxFiles;
   readonly #mutex = new Mutex();
+  readonly #admissions: Admissions;
+  readonly #schedule = new Schedule();
+  #problems: string[] = [];
 
   constructor(agent: Agent, hooks: HookCalls, files: ProxmoxFiles) {
     this.#agent = agent;
     this.#hooks = hooks;
     this.#files = files;
+    this.#admissions = new Admissions(agent, hooks);
   }
 
   /** @returns the problems of single VMs @throws Error if the files cannot be trusted; nothing has been changed then */
   pass(): Promise<string[]> {
-    return this.#mutex.runExclusive(() => this.#hooks.activity.watch((touched) => this.#pass(touched)));
+    return this.#mutex.runExclusive(() => {
+      this.#schedule.retryNow();
+      return this.#watchedPass();
+    });
+  }
+
+  /** As {@link pass}, but it does little unless something has changed. Call it every second. */
+  poll(): Promise<string[]> {
+    return this.#mutex.runExclusive(async () => {
+      const { records, reporter, isConnected } = this.#agent;
+      const { takeovers } = this.#hooks;
+      // A pass explains why the files cannot be read.
+      const files = await this.#files.fingerprint().catch(() => '');
+      if (this.#schedule.isPassDue([files, records.changes, isConnected, takeovers.fingerprint].join()))
+        await this.#watchedPass();
+      else if (takeovers.isRefreshDue) await takeovers.refresh(await this.#files.membership());
+      if (isConnected && reporter.hasNewInventory) reporter.report().catch(() => undefined);
+      return this.#problems;
+    });
+  }
+
+  /** Makes the next poll a pass. */
+  wake(): void {
+    this.#schedule.passWithin(0);
+  }
+
+  async #watchedPass(): Promise<string[]> {
+    try {
+      this.#problems = await this.#hooks.activity.watch((touched) => this.#pass(touched));
+    } catch (error) {
+      this.wake();
+      throw error;
+    }
+    if (this.#problems.length > 0) this.#schedule.passWithin(RETRY_POLLS);
+    return this.#problems;
   }
 
   async #pass(touched: ReadonlySet<string>): Promise<string[]> {
-    const inspection = this.#agent.vms.inspect();
-    // In this order, the files show each image of a guest whose process has ended.
-    const running = await this.#files.processes();
-    const cluster = await this.#files.cluster();
-    if (!cluster.isQuorate) throw new Error(NO_QUORUM);
-    const byUuid = new Map<string | undefined, VmConfig[]>();
-    for (const config of cluster.vms.filter(({ options }) => options.template !== '1'))
-      for (const uuid of new Set([config.options, ...config.otherSections].map(uuidOf)))
-        byUuid.set(uuid, [...(byUuid.get(uuid) ?? []), config]);
-
-    const exists = (id: string) => byUuid.has(id) || running.some(({ uuid }) => uuid === id);
-    inspection.nics(this.#guestsOf(running, byUuid), exists);
-    await this.#linkStopped(cluster, running);
-    await this.#noteMissing(exists);
+    const { inventory } = this.#hooks.guests;
     const problems: string[] = [];
-    const shared = await this.#hooks.takeovers.refresh(cluster).catch((error: unknown) => {
-      problems.push((error as Error).message);
-      return [];
-    });
-    for (const id of new Set([
-      ...this.#agent.vms.list().map((vm) => vm.id),
-      ...running.flatMap(({ uuid }) => uuid ?? []),
-      ...shared,
-    ])) {
-      const observed = {
-        cluster,
-        configs: byUuid.get(id) ?? [],
-        processes: running.filter(({ uuid }) => uuid === id),
-        inspection,
-      };
-      const changes = observed.configs.length > 0 ? this.#steps(id, observed) : this.#deletion(id, observed);
-      for (const steps of [this.#loanSteps(id, observed), changes, this.#sharingSteps(id, observed)]) {
-        try {
-          for (const step of steps) {
-            // Nothing is awaited between this test and the call, and the agent keeps the calls for a VM in order.
-            if (touched.has(id)) break;
-            await step();
-          }
-        } catch (error) {
-          problems.push(`VM ${observed.configs[0]?.vmid ?? id}: ${(error as Error).message}`);
+    const inspection = await this.#inspect();
+    const { cluster, all } = await this.#observe(inspection, problems);
+    const byVmid = new Map<string, string>();
+    const run: Run = async (id, config, steps) => {
+      try {
+        for (const step of steps) {
+          // Nothing is awaited between this test and the call, and the agent keeps the calls for a VM in order.
+          if (touched.has(id)) break;
+          await step();
         }
+      } catch (error) {
+        const { message } = error as Error;
+        if (config && byVmid.has(config.vmid)) return;
+        problems.push(`${config ? labelOf(config) : `VM ${id}`}: ${message}`);
+        if (config?.node === cluster.node) byVmid.set(config.vmid, message);
       }
+    };
+    for (const [id, observed] of all) {
+      const [config] = observed.configs;
+      await run(id, config, this.#loanSteps(id, observed));
+      await run(id, config, config ? this.#steps(id, observed) : this.#deletion(id, observed));
     }
+    // New guests come last, because they may need the address or the MAC of a destroyed one.
+    const candidates = [...all].flatMap(([id, observed]) => this.#candidateOf(id, observed) ?? []);
+    await this.#admit(candidates, run);
+    for (const [id, observed] of all) await run(id, observed.configs[0], this.#finalSteps(id, observed));
     inspection.complete(
       this.#agent.vms
         .list()
         .filter(({ isMissing }) => isMissing)
         .map(missingVmOf),
     );
-    return problems;
+    inventory.setProblems(new Map([...byVmid, ...this.#copyProblems(cluster)]));
+    this.#schedule.passed(cluster.vms.length, new Set(candidates.map(({ guest }) => guest.config.vmid)));
+    if (touched.size > 0 || [...all.keys()].some((id) => this.#hooks.isStarting(id))) this.wake();
+    return [...problems, ...inventory.problems];
+  }
+
+  /** A guest that calls no hook can lease an address until dnsmasq has forgotten it, so only a later look shows that it has not. */
+  async #inspect(): Promise<Inspection> {
+    const { vms, records, reconciler } = this.#agent;
+    const inspection = vms.inspect();
+    if (!records.all.some(({ definition, unchecked }) => definition?.startsUnseen && unchecked.length > 0))
+      return inspection;
+    try {
+      await reconciler.withdraw();
+      return inspection;
+    } catch {
+      this.#schedule.passWithin(RETRY_POLLS);
+      return { ...inspection, images: () => Promise.resolve() };
+    }
+  }
+
+  /** What Proxmox has with each ID that concerns this node. */
+  async #observe(
+    inspection: Inspection,
+    problems: string[],
+  ): Promise<{ cluster: Cluster; all: Map<string, Observed> }> {
+    // In this order, the files show each image of a guest whose process has ended.
+    const processes = await this.#files.processes();
+    const cluster = await this.#hooks.guests.read();
+    if (!cluster.isQuorate) throw new Error(NO_QUORUM);
+    const idByVmid = new Map(cluster.vms.map(({ vmid, id }) => [vmid, id]));
+    const running = processes.map(({ vmid, uuid }) => ({ vmid, uuid: uuid ?? idByVmid.get(vmid) }));
+    const runningByUuid = new SetMap<string | undefined, Process>();
+    for (const each of running) runningByUuid.add(each.uuid, each);
+    const byUuid = new Map<string | undefined, VmConfig[]>();
+    for (const config of cluster.vms.filter((each) => !isTemplate(each)))
+      for (const uuid of new Set([config.id, ...config.otherSections.map(uuidOf)]))
+        if (uuid !== undefined) byUuid.set(uuid, [...(byUuid.get(uuid) ?? []), config]);
+
+    const exists = (id: string) => byUuid.has(id) || runningByUuid.has(id);
+    inspection.nics(this.#guestsOf(running, byUuid), exists);
+    await this.#linkStopped(cluster, running);
+    await this.#noteMissing(exists);
+    const shared = await this.#hooks.takeovers.refresh(cluster).catch((error: unknown) => {
+      problems.push((error as Error).message);
+      return [];
+    });
+    const ids = [
+      ...this.#agent.records.all.map(({ id }) => id),
+      ...running.flatMap(({ uuid }) => uuid ?? []),
+      ...shared,
+      ...cluster.vms.flatMap(({ id, node }) => (node === cluster.node ? (id ?? []) : [])),
+    ];
+    const observedOf = (id: string) => ({
+      cluster,
+      configs: byUuid.get(id) ?? [],
+      processes: runningByUuid.get(id),
+      inspection,
+    });
+    return { cluster, all: new Map([...new Set(ids)].map((id) => [id, observedOf(id)])) };
+  }
+
+  #candidateOf(id: string, { cluster, configs, processes }: Observed): Candidate | undefined {
+    const { guests } = this.#hooks;
+    const own = configs.filter((each) => each.id === id && guests.of(each, { vms: [] }));
+    const active = activeOf(own, processes);
+    const forced = own.find(({ vmid }) => this.#agent.gate.isForced(vmid));
+    const config = forced ?? guests.ownerOf(id, { vms: own }) ?? active ?? own[0];
+    if (config?.node !== cluster.node || this.#hooks.isStarting(id) || !this.#isOurs(id, config)) return undefined;
+    const guest = guests.of(config, { vms: own });
+    const isRunning = activeOf([config], processes) !== undefined;
+    // While only a copy runs, the record must stay as it is.
+    if (!guest || (active && !isRunning)) return undefined;
+    return this.#admissions.needOf(guest, isRunning) && { guest, isRunning };
+  }
+
+  /** Running guests come first, because they are waiting for DHCP. */
+  async #admit(candidates: readonly Candidate[], run: Run): Promise<void> {
+    const queue = candidates.toSorted((a, b) => Number(b.isRunning) - Number(a.isRunning));
+    while (queue.length > 0) {
+      // A pass can take long, and only the node that has a guest's file may take that guest.
+      const cluster = await this.#hooks.guests.read();
+      const isCurrent = ({ guest: { config } }: Candidate) =>
+        cluster.isQuorate &&
+        isDeepStrictEqual(
+          config,
+          cluster.vms.find(({ vmid }) => vmid === config.vmid),
+        );
+      const batch = queue.splice(0, BATCH).filter(isCurrent);
+      await Promise.all(
+        batch.map((each) => run(each.guest.id, each.guest.config, this.#admissionSteps(each, cluster))),
+      );
+    }
+  }
+
+  *#admissionSteps({ guest, isRunning }: Candidate, cluster: Cluster): Steps {
+    const { vms, gate, isConnected } = this.#agent;
+    const { vmid, options } = guest.config;
+    const need = this.#admissions.needOf(guest, isRunning);
+    if (!need) return;
+    const request = JSON.stringify([need, options, isRunning, isConnected, gate.isForced(vmid), guest.twins.length]);
+    yield () =>
+      this.#schedule.attempt(vmid, request, async () => {
+        await this.#admissions.admit(guest, cluster, need);
+        if (this.#admissions.needOf(guest, isRunning) === need)
+          throw new Error('The service has not granted all its addresses yet');
+      });
+    if (!isRunning) yield () => vms.stopped(guest.id);
+  }
+
+  /** With the hookscript alone, a copy is no problem until it starts, and the hook refuses that if it must. */
+  #copyProblems(cluster: Cluster): [vmid: string, problem: string][] {
+    const { all_guests, bindings } = this.#agent.settings;
+    if (!all_guests) return [];
+    const copies = findCopies(cluster, bindings);
+    const isOnRecord = (config: VmConfig) =>
+      config.id !== undefined && this.#hooks.guests.ownerOf(config.id, cluster) === config;
+    return cluster.vms.flatMap((config) => {
+      const others = copies.get(config.vmid) ?? [];
+      const other = others.find(isOnRecord) ?? others[0];
+      if (!other || config.node !== cluster.node || (isOnRecord(config) && !isOnRecord(other))) return [];
+      return [[config.vmid, copyError(config, other).message]];
+    });
   }
 
   #guestsOf(running: readonly Process[], byUuid: ReadonlyMap<string | undefined, readonly VmConfig[]>): LocalVm[] {
@@ -103,9 +277,11 @@ export class Reconciler {
     });
   }
 
-  /** A VM without the hookscript is left alone, unless the agent knows it already. */
-  #isOurs(id: string, active: VmConfig | undefined): boolean {
-    return this.#agent.vms.get(id) !== undefined || active?.options.hookscript === HOOKSCRIPT;
+  /** Unless all guests are served, one without the hookscript is left alone until it has addresses. */
+  #isOurs(id: string, config: VmConfig): boolean {
+    const { settings, records } = this.#agent;
+    if (records.find(id) || this.#hooks.guests.isOffered(id)) return true;
+    return !isIgnored(config) && (settings.all_guests === true || config.options.hookscript === HOOKSCRIPT);
   }
 
   async #linkStopped({ vms, node }: Cluster, running: readonly Process[]): Promise<void> {
@@ -113,7 +289,7 @@ export class Reconciler {
     if (unlinkedMacs(agent).size === 0) return;
     const domains = vms.flatMap((config) => {
       const { options } = config;
-      const id = options.template === '1' ? undefined : uuidOf(options);
+      const id = isTemplate(config) ? undefined : config.id;
       return id === undefined ? [] : { id, nics: boundNics(options, agent.settings.bindings), config };
     });
     for (const { config, ...vm } of linkable(agent, domains)) {
@@ -148,7 +324,7 @@ export class Reconciler {
       yield () => agent.vms.stopped(id);
       yield () => agent.vms.returnLoan(id);
     }
-    const guest = user && this.#hooks.guestOf(user, { vms: configs });
+    const guest = user && this.#hooks.guests.of(user, { vms: configs });
     // The service would take the request for the end of a migration.
     if (guest?.id !== id || !agent.isConnected || guest.config.options.lock === 'migrate') return;
     // If the service has lost the addresses, this registers them, whereas a start would get others.
@@ -156,9 +332,13 @@ export class Reconciler {
     if (isBorrowed()) yield () => this.#hooks.register(guest, cluster);
   }
 
-  *#sharingSteps(id: string, { cluster, configs, processes }: Observed): Steps {
-    const user = activeOf(configs, processes) ?? (configs.length === 1 ? configs[0] : undefined);
-    yield () => this.#hooks.takeovers.update(id, user?.vmid, cluster, processes.length > 0);
+  *#finalSteps(id: string, { cluster, configs, processes }: Observed): Steps {
+    const { guests, takeovers } = this.#hooks;
+    const record = this.#agent.records.find(id);
+    yield () => takeovers.update(id, record?.definition?.vmid, cluster, processes.length > 0);
+    const active = activeOf(configs, processes);
+    const guest = record && active?.node === cluster.node ? guests.of(active, { vms: configs }) : undefined;
+    if (guest?.id === id && !this.#hooks.isStarting(id)) this.#checkRunning(guest, processes);
   }
 
   *#deletion(id: string, { cluster, processes, inspection }: Observed): Steps {
@@ -170,7 +350,9 @@ export class Reconciler {
     if (this.#agent.vms.get(id)?.isMissing) return;
     const blank = cluster.vms.find(isBlank);
     if (blank)
-      throw new Error(`Its addresses stay until VM ${blank.vmid}, which may be the same VM, is restored or destroyed`);
+      throw new Error(
+        `Its addresses stay until ${blank.kind} ${blank.vmid}, which may be the same guest, is restored or destroyed`,
+      );
     yield () => this.#agent.vms.release(id);
   }
 
@@ -178,40 +360,44 @@ export class Reconciler {
     const agent = this.#agent;
     const { bindings } = agent.settings;
     const known = agent.vms.get(id);
-    if (this.#hooks.isStarting(id)) return;
+    if (!known || this.#hooks.isStarting(id)) return;
     // A copy that was restored to another bridge says nothing about the original.
     const bound = configs.filter(({ options }) => boundNics(options, bindings).length > 0);
     const relevant = bound.length > 0 ? bound : configs;
     const active = activeOf(relevant, processes);
     // A migration to this node is under way, or one from this node is about to stop its process.
     if (active && active.node !== cluster.node) return;
-    if (!this.#isOurs(id, active)) return;
+    const owner = this.#hooks.guests.ownerOf(id, cluster) ?? active ?? relevant[0];
+    if (owner && !isBlank(owner)) yield () => this.#hooks.guests.remember(id, owner);
 
-    if (active && known && known.state !== 'running') yield () => agent.vms.running(id);
-    if (!active && known?.state !== 'stopped') yield () => agent.vms.stopped(id);
+    if (active && known.state !== 'running') yield () => agent.vms.running(id);
+    if (!active && known.state !== 'stopped') yield () => agent.vms.stopped(id);
     if (!active && relevant.some(({ node }) => node !== cluster.node)) yield () => agent.vms.explain(id, 'migrated');
     // Snapshots move with a VM, so a node also keeps its holds for those of a VM that has left.
     const images = configs.flatMap((config) => config.images);
-    yield () => inspection.images(id, images);
+    const isAway = () => owner !== undefined && owner.node !== cluster.node && this.#mayRunUnreported(id, owner);
+    // The feed does not tell when another node registers a guest for which this node has only holds.
+    if (isAway() && known.isReleased && agent.isConnected) yield () => agent.reconciler.reconcile(id);
+    if (!isAway()) yield () => inspection.images(id, images);
 
     const [only, twin] = relevant;
     // While a VM is being restored, its copy on another bridge is the only VM with its UUID.
-    const mayBeCopy = bound.length === 0 && cluster.vms.some(isBlank);
+    const mayBeCopy = only !== owner || (bound.length === 0 && cluster.vms.some(isBlank));
     if (only && !twin && !mayBeCopy && only.node === cluster.node && only.options.lock === undefined) {
-      const { name } = only.options;
+      const name = only.options.name ?? only.options.hostname;
       if (name !== undefined) yield () => agent.vms.rename(id, name);
       if (!active) yield* this.#newMacSteps(id, only, cluster);
       // A running guest may keep its static address when its NIC is replaced or comes back.
       if (!active || !hasStaticAddress(active))
         for (const mac of this.#lostMacs(id, only)) yield () => agent.vms.removeNic(id, mac);
     }
+  }
 
-    const guest = active && this.#hooks.guestOf(active, { vms: configs });
-    if (guest?.id !== id) return;
-    if (!known) yield () => this.#hooks.start(guest, cluster);
-    const nics = guest.nics.filter((nic) => !hasNic(agent.vms.get(id)?.nics ?? [], nic));
-    if (nics.length > 0) yield () => agent.starts.addNic({ ...guest, nics });
-    this.#checkRunning(guest, processes);
+  /** Whether a guest whose file has left may be using addresses of this node, although no other node would inherit their holds. */
+  #mayRunUnreported(id: string, config: VmConfig): boolean {
+    const record = this.#agent.records.find(id);
+    if (!record || usesHookscript(config)) return false;
+    return record.view.vm.nics.length > 0 || record.view.epoch === 0;
   }
 
   /** Passes the addresses of a stopped VM to the MACs that have replaced its former ones, as its next start would. */
@@ -220,7 +406,7 @@ export class Reconciler {
     const served = agent.vms.get(id)?.nics ?? [];
     const lostMacs = this.#lostMacs(id, config);
     const lost = served.filter(({ mac }) => lostMacs.includes(mac));
-    const guest = lost.length > 0 ? this.#hooks.guestOf(config, cluster) : undefined;
+    const guest = lost.length > 0 ? this.#hooks.guests.of(config, cluster) : undefined;
     const added = guest?.nics.filter((nic) => !hasNic(served, nic)) ?? [];
     if (guest?.id !== id || !added.some((nic) => lost.some(({ binding }) => binding === nic.binding))) return;
     yield () =>
@@ -243,12 +429,18 @@ export class Reconciler {
   #checkRunning(guest: Guest, processes: readonly Process[]): void {
     const isRunning = ({ vmid, options }: VmConfig) =>
       options.lock !== 'backup' && processes.some((each) => each.vmid === vmid);
-    const vm = this.#agent.vms.get(guest.id)?.vm;
-    if (!vm || !isRunning(guest.config)) return;
+    if (!isRunning(guest.config)) return;
     const twin = guest.twins.find(isRunning);
-    if (twin) throw twinError(guest, twin);
-    this.#hooks.refuseForeignAddress(guest, vm);
+    if (twin) throw copyError(guest.config, twin);
+    refuseForeignAddress(this.#hooks.guests, guest);
   }
+}
+
+/** Proxmox itself removes the address of a container's NIC, whereas a VM keeps what cloud-init has configured. */
+function hasStaticAddress({ options }: VmConfig): boolean {
+  return Object.entries(options).some(
+    ([key, value]) => key.startsWith('ipconfig') && /(?:^|,)ip6?=[^,]*[.:]/.test(value ?? ''),
+  );
 }
 
 function activeOf(configs: readonly VmConfig[], processes: readonly Process[]): VmConfig | undefined {

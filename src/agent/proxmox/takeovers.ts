@@ -14,7 +14,7 @@ import type { Agent } from '../agent.ts';
 import type { Loan, Peers } from '../peers.ts';
 import { includes, type Place, type VmRecord } from '../record.ts';
 import { type Cluster, hostOf, type Membership, NO_QUORUM, type ProxmoxFiles } from './cluster.ts';
-import { boundNics, uuidOf, type VmConfig } from './config.ts';
+import { boundNics, type VmConfig } from './config.ts';
 import { formatOffer, isSameOffer, type Offer, offerOf, parseOffer } from './offer.ts';
 import type { Kind } from './shared-files.ts';
 
@@ -54,6 +54,28 @@ export class Takeovers implements Peers {
     this.#restoredAt = restoredAt;
     this.#states = states;
     this.#isCleanupDue = true;
+  }
+
+  /** Changes when this node's files may need an {@link update}. */
+  get fingerprint(): string {
+    return JSON.stringify([this.#states, this.#areNamesReported, this.#offers.size, this.#claims.size]);
+  }
+
+  /** Whether a report calls for a {@link refresh} although nothing else has changed. */
+  get isRefreshDue(): boolean {
+    return this.#isCleanupDue;
+  }
+
+  /** The newest offer of another node for each VM. @param isNeeded whether to read the offers of a VM, instead of only listing them */
+  async foreignOffers(cluster: Membership, isNeeded: (id: string) => boolean): Promise<Map<string, Offer | undefined>> {
+    const offers = new Map<string, Offer | undefined>();
+    const others = othersOf(cluster);
+    const lists = await Promise.all(others.map((node) => this.#files.shared.list(node, 'offer')));
+    for (const id of new Set(lists.flat())) {
+      const found = isNeeded(id) ? await this.#find(others, 'offer', id) : [];
+      offers.set(id, found.sort((a, b) => epochOf(b) - epochOf(a))[0]?.content);
+    }
+    return offers;
   }
 
   /** Call it in each pass. @returns the UUIDs for which this node has files */
@@ -202,8 +224,8 @@ export class Takeovers implements Peers {
 
   /** Whether another VM has the UUID or a MAC of this one. */
   #hasCopy(config: VmConfig, { vms }: Cluster): boolean {
-    const marksOf = ({ options }: VmConfig) => [
-      uuidOf(options),
+    const marksOf = ({ id, options }: VmConfig) => [
+      id,
       ...boundNics(options, this.#agent.settings.bindings).map(({ mac }) => mac),
     ];
     const marks = marksOf(config);

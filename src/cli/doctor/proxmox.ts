@@ -1,4 +1,4 @@
-import { boundNics, HOOKSCRIPT } from '../../agent/proxmox/config.ts';
+import { boundNics, HOOKSCRIPT, isIgnored } from '../../agent/proxmox/config.ts';
 import type { AgentSettings } from '../../agent/settings.ts';
 import type { Programs } from '../setup/programs.ts';
 import { Proxmox } from '../setup/proxmox/proxmox.ts';
@@ -29,9 +29,16 @@ function checkHookscript({ hook, hasCurrentHook, vms }: Proxmox, settings: Agent
   if (!hasCurrentHook) return problem(about, `${hook} is missing, outdated, or not executable`, repairOf(settings));
   const mismatch = checkHookSettings(settings);
   if (mismatch) return mismatch;
-  const bound = vms.filter(({ options }) => boundNics(options, settings.bindings).length > 0);
+  if (settings.all_guests) return ok(about, 'all guests are served, with or without the hookscript');
+  const bound = vms.filter(
+    (vm) => vm.kind === 'VM' && !isIgnored(vm) && boundNics(vm.options, settings.bindings).length > 0,
+  );
   const without = bound.filter(({ options }) => options.hookscript === undefined).map(({ vmid }) => vmid);
   if (without.length === 0) return ok(about, `${HOOKSCRIPT} is installed`);
   const what = `these VMs on a served bridge have no hookscript, and get no address from ippool: ${without.join(', ')}`;
-  return warning(about, what, `if they should get one: qm set VMID --hookscript ${HOOKSCRIPT}`);
+  return warning(
+    about,
+    what,
+    `if they should get one: ippool setup proxmox --all-guests, or qm set VMID --hookscript ${HOOKSCRIPT}`,
+  );
 }

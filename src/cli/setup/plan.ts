@@ -84,14 +84,17 @@ export async function planSegments(
   const { hypervisor, service, programs, adoption } = setup;
   const { client, ca } = service;
   const site = { client, host: former.host, networks: networks ?? [] };
+  const addsGuests = hypervisor.name === 'proxmox' && setup.input.on('all-guests') && former.all_guests !== true;
   const [adoptions, connections, notes]: [Step[], Step[], string[]] = [[], [], []];
   for (const segment of record.segments) {
     const plan = await hypervisor.planSegment(segment);
     const current = withCurrentCidrs(segment, site.networks);
     adoptions.push(...(await adoptionSteps(current, plan.used, site)));
+    // Guests without the hookscript have not been served so far, so they are adopted as on a new bridge.
+    const served = addsGuests ? [] : former.bindings;
     // The host's own token does not see the imported VMs and the reservations, and would try to adopt them again.
-    const isAdopted = service.join?.isFinished && former.bindings.some((each) => labelOf(each) === labelOf(segment));
-    const adopted = isAdopted ? planOf([]) : await adoption.plan(current, site, former.bindings);
+    const isAdopted = service.join?.isFinished && served.some((each) => labelOf(each) === labelOf(segment));
+    const adopted = isAdopted ? planOf([]) : await adoption.plan(current, site, served);
     adoptions.push(...adopted.steps);
     connections.push(...plan.steps);
     if (segment.libvirt_network === undefined) connections.push(...(await dnsmasqSteps(segment, programs)));
@@ -107,6 +110,7 @@ export async function planSegments(
   const settings = {
     ...rest,
     ...(hypervisor.name !== 'libvirt' && { hypervisor: hypervisor.name }),
+    ...(addsGuests && { all_guests: true }),
     ...(token?.file !== undefined && { token_file: token.file }),
     bindings: [
       ...bindings.filter((each) => !labels.includes(labelOf(each))),

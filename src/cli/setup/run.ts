@@ -1,4 +1,4 @@
-import { hypervisorOf } from '../../agent/settings.ts';
+import { type AgentSettings, hypervisorOf } from '../../agent/settings.ts';
 import { ApiError } from '../../client/errors.ts';
 import { ProviderError } from '../../provider/error.ts';
 import type { Context } from '../command.ts';
@@ -19,13 +19,13 @@ import { planUpgrade } from './upgrade.ts';
 export async function runSetup(
   context: Context,
   selected: Setup['selected'],
-  open: (programs: Programs) => Hypervisor | Promise<Hypervisor>,
+  open: (programs: Programs, settings: AgentSettings) => Hypervisor | Promise<Hypervisor>,
 ): Promise<number> {
   const { input, env, out } = context;
   requireRoot();
   const programs = new Programs(env);
   const service = new Service(input, env, await joinOf(input, env));
-  const hypervisor = await open(programs);
+  const hypervisor = await open(programs, service.settings);
   const adoption = Adoption.onThisHost(context, hypervisor, programs);
   const setup = { input, selected, programs, service, hypervisor, adoption };
   for (const node of await setup.service.chooseNode())

@@ -14,6 +14,11 @@ describe('the configuration of a Proxmox VM', () => {
     assert.deepEqual(otherSections, [{ name: 'next' }, { name: 'old' }]);
   });
 
+  it('derives the same ID from the first MAC in every release', () => {
+    const text = 'net10: hwaddr=BC:24:11:00:00:02\nnet2: name=eth0,hwaddr=BC:24:11:00:00:01\n';
+    assert.equal(parseConfig(text, 'container').id, 'e4e726a3-8475-886b-8d72-0f39a090a98c');
+  });
+
   it('binds NICs by bridge and tag, in the order of their numbers', () => {
     const bindings = ['vmbr0', 'vmbr0.20', 'vmbr1v30'].map((bridge) => ({ bridge, dnsmasq: `/${bridge}` }));
     const options = {

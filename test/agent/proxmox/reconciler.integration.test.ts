@@ -41,7 +41,7 @@ async function start(t: TestContext) {
     const ipconfig = async (vmid: string) => {
       const cluster = await root.files.cluster();
       const config = cluster.vms.find((vm) => vm.vmid === vmid) ?? assert.fail();
-      return hooks.ipconfig(hooks.guestOf(config, cluster) ?? assert.fail(), cluster, () => undefined);
+      return hooks.ipconfig(hooks.guests.of(config, cluster) ?? assert.fail(), cluster, () => undefined);
     };
     return { host, root, ipconfig, pass: () => reconciler.pass() };
   };
@@ -85,7 +85,7 @@ describe('a Proxmox VM with an image of its memory', () => {
       await admin.allocations.create({ network: 'lan', vm_id: 'other', ip: IP });
       const hooks = new HookCalls((await pve1.host.start()).agent, pve1.root.files);
       const cluster = await pve1.root.files.cluster();
-      const guest = hooks.guestOf(cluster.vms[0] ?? assert.fail(), cluster) ?? assert.fail();
+      const guest = hooks.guests.of(cluster.vms[0] ?? assert.fail(), cluster) ?? assert.fail();
       await assert.rejects(hooks.preStart(guest, cluster), /10\.9\.0\.2, which no longer belongs.*ippool force 100/);
       hooks.force(guest);
       assert.equal((await hooks.preStart(guest, cluster)).vm.nics[0]?.addresses[0]?.ip, '10.9.0.3');
@@ -250,12 +250,20 @@ describe('a changed NIC of a Proxmox VM', () => {
   it('keeps the static address of a running guest until it stops', async (t) => {
     const { pve1, addresses } = await start(t);
     pve1.root.run(100, `uuid=${uuidOf(1)}`);
-    pve1.root.define(100, configOf({ mac: 2, more: `ipconfig0: ip=${IP}/29\n` }));
+    pve1.root.define(100, configOf({ mac: 2, more: `ipconfig0: ip=${IP}/29\n` }).replace('net0', 'net1'));
     await pve1.pass();
     assert.deepEqual(await addresses(), [`${macOf(1)} ${IP}`, `${macOf(2)} 10.9.0.3`]);
     pve1.root.stop(100);
     await pve1.pass();
     assert.deepEqual(await addresses(), [`${macOf(2)} 10.9.0.3`]);
+  });
+
+  it('passes the static address of a running guest to its new MAC', async (t) => {
+    const { pve1, addresses } = await start(t);
+    pve1.root.run(100, `uuid=${uuidOf(1)}`);
+    pve1.root.define(100, configOf({ mac: 2, more: `ipconfig0: ip=${IP}/29\n` }));
+    await pve1.pass();
+    assert.deepEqual(await addresses(), [`${macOf(2)} ${IP}`]);
   });
 
   it('gives up the address in the VLAN that a running guest has left', async (t) => {
@@ -305,7 +313,7 @@ describe('a Proxmox VM that is forced to start', () => {
     root.setMembers(['pve2', 'pve3']);
     const hooks = new HookCalls(host.agent, root.files);
     const cluster = await root.files.cluster();
-    const [forced, copy] = cluster.vms.map((config) => hooks.guestOf(config, cluster) ?? assert.fail());
+    const [forced, copy] = cluster.vms.map((config) => hooks.guests.of(config, cluster) ?? assert.fail());
     hooks.force(forced);
     await assert.rejects(hooks.preStart(copy, cluster), /belong to host pve1/);
     assert.equal((await hooks.preStart(forced, cluster))?.vm.host, 'pve2');
@@ -327,8 +335,6 @@ describe('a Proxmox VM that was resumed during its backup, without a hook', () =
     const clone = configOf({ uuid: 2, mac: 2, more: `ipconfig0: ip=${IP}/29\n` });
     pve1.root.define(101, `lock: backup\n${clone}`);
     pve1.root.run(101, `uuid=${uuidOf(2)}`);
-    assert.deepEqual(await pve1.pass(), []);
-    pve1.root.define(101, clone);
     assert.match((await pve1.pass()).join(), /^VM 101: ipconfig0 sets 10\.9\.0\.2, .* 101 ipconfig/);
   });
 });

@@ -11,7 +11,7 @@ export class Root {
   readonly files: ProxmoxFiles;
   readonly #folder = mkdtempSync(join(tmpdir(), 'ippool-proxmox-'));
   readonly #node: string;
-  readonly #ids: Record<number, object | undefined> = { 200: { node: 'pve1', type: 'lxc', version: 0 } };
+  readonly #ids: Record<number, object | undefined> = {};
   #version = 0;
 
   /** @param peer a node with which it shares the folders in /etc/pve/nodes */
@@ -51,8 +51,18 @@ export class Root {
     this.#list(vmid, { node, type: 'qemu', version: this.#version + 1 });
   }
 
+  defineContainer(vmid: number, text: string, node = this.#node): void {
+    this.write(`etc/pve/nodes/${node}/lxc/${vmid}.conf`, text);
+    this.#list(vmid, { node, type: 'lxc', version: this.#version + 1 });
+  }
+
+  setContainerRunning(vmid: number, isRunning: boolean): void {
+    this.write(`sys/fs/cgroup/lxc/${vmid}/cgroup.events`, `populated ${Number(isRunning)}\nfrozen 0\n`);
+  }
+
   destroy(vmid: number): void {
-    this.remove(`etc/pve/nodes/${this.#node}/qemu-server/${vmid}.conf`);
+    for (const type of ['qemu-server', 'lxc'])
+      rmSync(this.pathOf(`etc/pve/nodes/${this.#node}/${type}/${vmid}.conf`), { force: true });
     this.#list(vmid, undefined);
   }
 

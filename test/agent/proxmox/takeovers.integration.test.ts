@@ -37,7 +37,7 @@ class Node {
   /** Starts a VM as Proxmox does. @returns the addresses that dnsmasq serves then */
   async start(vmid = 100, { force = false } = {}): Promise<string[]> {
     const cluster = await this.root.files.cluster();
-    const guest = this.hooks.guestOf(
+    const guest = this.hooks.guests.of(
       cluster.vms.find((vm) => vm.vmid === String(vmid))!,
       cluster,
     )!;

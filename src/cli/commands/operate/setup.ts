@@ -9,6 +9,7 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   range: ['name', 'adopt', 'undo'],
   gateway: ['name', 'adopt', 'undo'],
   observe: ['undo'],
+  'all-guests': ['undo'],
   domain: ['undo'],
   'dns-servers': ['undo'],
   vrf: ['undo'],
@@ -96,9 +97,10 @@ export const setupLibvirt: Command = {
 export const setupProxmox: Command = {
   words: 'setup proxmox',
   group: 'Service',
-  help: 'Make the VMs of this Proxmox VE node boot with their addresses',
+  help: 'Make the VMs and containers of this Proxmox VE node boot with their addresses',
   flags: [
     { name: 'bridge', kind: 'text', help: 'Bridge of the VMs, such as vmbr0; for a VLAN, vmbr0.20 or vmbr0v20' },
+    { name: 'all-guests', kind: 'switch', help: 'Serve every VM and container, without a hookscript' },
     { name: 'range', kind: 'list', help: 'Addresses a-b that no other DHCP server or host uses' },
     { name: 'gateway', kind: 'list', help: "The router (default: that of the bridge's default route)" },
     { name: 'domain', kind: 'text', help: 'DNS domain of the VMs' },
@@ -111,7 +113,7 @@ export const setupProxmox: Command = {
     ...SERVICE_FLAGS,
   ],
   examples: [
-    'setup proxmox --bridge vmbr0 --range 10.1.0.100-10.1.0.199',
+    'setup proxmox --all-guests --bridge vmbr0 --range 10.1.0.100-10.1.0.199',
     'setup proxmox --bridge vmbr0.20 --range 10.20.0.100-10.20.0.199 --gateway 10.20.0.1 --dry-run',
     'setup proxmox --bridge vmbr0 --join SECRET',
     'setup proxmox --undo',
@@ -123,7 +125,9 @@ export const setupProxmox: Command = {
       import('../../setup/run.ts'),
       import('../../setup/proxmox/proxmox.ts'),
     ]);
-    return runSetup(context, selected, (programs) => Proxmox.read(programs));
+    return runSetup(context, selected, (programs, { all_guests }) =>
+      Proxmox.read(programs, context.input.on('all-guests') || all_guests),
+    );
   },
 };
 

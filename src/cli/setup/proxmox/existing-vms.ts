@@ -1,42 +1,71 @@
 import type { Process } from '../../../agent/proxmox/cluster.ts';
-import { boundNics, HOOKSCRIPT, uuidOf, type VmConfig } from '../../../agent/proxmox/config.ts';
+import { boundNics, HOOKSCRIPT, isIgnored, isTemplate, nameOf, type VmConfig } from '../../../agent/proxmox/config.ts';
 import { isObject } from '../../../input/json.ts';
-import { canonicalAddress } from '../../../provider/canonical.ts';
 import { type Clue, type ExistingVm, type GuestAddress, guestAgentClues } from '../adoption/evidence.ts';
 import type { Programs } from '../programs.ts';
 import { bindingOf, type Segment } from '../record.ts';
 
-/** The VMs with a NIC on a bridge. Templates have no addresses, and the hookscript refuses a VM without a UUID. */
+interface Node {
+  readonly configs: readonly VmConfig[];
+  readonly processes: readonly Process[];
+  /** Whether guests need no hookscript. */
+  readonly servesAll: boolean;
+}
+
+/** The guests with a NIC on a bridge. Unless all are served, a container counts only if it has a hookscript. */
 export function existingVms(
-  configs: readonly VmConfig[],
-  processes: readonly Process[],
+  { configs, processes, servesAll }: Node,
   segment: Segment,
   programs: Programs,
 ): ExistingVm[] {
-  return configs.flatMap(({ vmid, options }) => {
-    const [id, nics] = [uuidOf(options), boundNics(options, [bindingOf(segment)])];
-    if (id === undefined || nics.length === 0 || options.template === '1') return [];
+  return configs.flatMap((config) => {
+    const { id, vmid, kind, options } = config;
+    const nics = boundNics(options, [bindingOf(segment)]);
+    const lacksHook = !servesAll && options.hookscript === undefined;
+    if (
+      id === undefined ||
+      nics.length === 0 ||
+      isTemplate(config) ||
+      isIgnored(config) ||
+      (lacksHook && kind === 'container')
+    )
+      return [];
     const macs = nics.map(({ mac }) => mac);
     const isRunning = processes.some((each) => each.vmid === vmid);
-    const clues = async () => {
-      const configured = nics.flatMap(({ device, mac }) =>
-        ipconfigClues(mac, options[device.replace('net', 'ipconfig')]),
-      );
-      if (!isRunning || options.agent === undefined) return configured;
-      const { stdout } = await programs.attempt('qm', 'guest', 'cmd', vmid, 'network-get-interfaces');
-      return [...configured, ...guestAgentClues(guestAddressesIn(stdout), macs)];
-    };
-    const missingHook = options.hookscript === undefined ? `qm set ${vmid} --hookscript ${HOOKSCRIPT}` : undefined;
-    return { id, vmid, name: options.name ?? `vm${vmid}`, isRunning, macs, clues, missingHook };
+    const clues = async () => [
+      ...nics.flatMap(({ mac, staticIps }) => staticIps.map((ip): Clue => ({ ip, mac, source: 'ipconfig' }))),
+      ...(isRunning ? guestAgentClues(await askGuest(config, programs), macs) : []),
+    ];
+    const missingHook = lacksHook ? `qm set ${vmid} --hookscript ${HOOKSCRIPT}` : undefined;
+    return { id, vmid, name: nameOf(config), isRunning, macs, clues, missingHook };
   });
 }
 
-/** @param ipconfig such as `ip=10.1.0.5/24,gw=10.1.0.1,ip6=auto` */
-function ipconfigClues(mac: string, ipconfig = ''): Clue[] {
-  return [...ipconfig.matchAll(/(?:^|,)ip6?=([^/,]+)/g)].flatMap(([, text]): Clue[] => {
-    const ip = canonicalAddress(text);
-    return ip === undefined ? [] : [{ ip, mac, source: 'ipconfig' }];
-  });
+async function askGuest({ kind, vmid, options }: VmConfig, programs: Programs): Promise<GuestAddress[]> {
+  if (kind === 'VM') {
+    if (options.agent === undefined) return [];
+    return guestAddressesIn((await programs.attempt('qm', 'guest', 'cmd', vmid, 'network-get-interfaces')).stdout);
+  }
+  if (programs.find('lxc-attach') === undefined) return [];
+  // This runs the node's own program, as Proxmox does when it changes a container's address.
+  const { stdout } = await programs.attempt(
+    'lxc-attach',
+    '-n',
+    vmid,
+    '-s',
+    'NETWORK',
+    '--',
+    programs.require('ip'),
+    '-json',
+    'address',
+  );
+  return objectsIn(jsonIn(stdout)).flatMap((nic) =>
+    objectsIn(nic.addr_info).map(({ local, prefixlen }) => ({
+      mac: textIn(nic.address),
+      ip: textIn(local),
+      prefixLength: prefixlen,
+    })),
+  );
 }
 
 /** Reads the result of `guest-network-get-interfaces`; see qemu-ga-ref(7). */

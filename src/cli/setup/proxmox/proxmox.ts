@@ -1,6 +1,6 @@
 import { HOOK_SETTINGS_PATH, hookSettings, installedHookSettings } from '../../../agent/hooks/hook-settings.ts';
 import { type Cluster, type Process, ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
-import { boundNics, HOOKSCRIPT, type VmConfig } from '../../../agent/proxmox/config.ts';
+import { boundNics, HOOKSCRIPT, IGNORE_TAG, isIgnored, type VmConfig } from '../../../agent/proxmox/config.ts';
 import { sharedFolderOf } from '../../../agent/proxmox/shared-files.ts';
 import type { AgentSettings } from '../../../agent/settings.ts';
 import type { Network } from '../../../client/client.ts';
@@ -26,30 +26,38 @@ export class Proxmox implements Hypervisor {
   readonly hook: string;
   readonly #processes: readonly Process[];
   readonly #programs: Programs;
+  readonly #servesAll: boolean;
 
-  private constructor(programs: Programs, cluster: Cluster, processes: readonly Process[], hook: string) {
+  private constructor(
+    programs: Programs,
+    cluster: Cluster,
+    processes: readonly Process[],
+    hook: string,
+    servesAll: boolean,
+  ) {
+    this.#servesAll = servesAll;
     this.#programs = programs;
     this.cluster = cluster;
     this.#processes = processes;
     this.hook = hook;
   }
 
-  /** @throws PoolError if this is not a working node */
-  static async read(programs: Programs): Promise<Proxmox> {
+  /** @param servesAll whether guests need no hookscript @throws PoolError if this is not a working node */
+  static async read(programs: Programs, servesAll = false): Promise<Proxmox> {
     for (const program of ['qm', 'pvesm', 'dnsmasq', 'curl', 'ip'] as const) programs.require(program);
     const files = new ProxmoxFiles();
     const cluster = await files.cluster().catch((error: unknown) => {
       throw refusal((error as Error).message);
     });
     const hook = (await programs.run('pvesm', 'path', HOOKSCRIPT)).trim();
-    return new Proxmox(programs, cluster, await files.processes(), hook);
+    return new Proxmox(programs, cluster, await files.processes(), hook, servesAll);
   }
 
   get hasCurrentHook(): boolean {
     return isWritten(this.hook, PROXMOX_HOOK, 0o755);
   }
 
-  /** The VMs and templates of this node. */
+  /** The VMs, containers, and templates of this node. */
   get vms(): VmConfig[] {
     return this.cluster.vms.filter(({ node }) => node === this.cluster.node);
   }
@@ -63,17 +71,27 @@ export class Proxmox implements Hypervisor {
   }
 
   planSegment(segment: Segment): ReturnType<Hypervisor['planSegment']> {
-    const note = `Only VMs with the hookscript get addresses. Set it on each VM or template: qm set VMID --hookscript ${HOOKSCRIPT}`;
+    const note = this.#servesAll
+      ? `Every VM and container on ${segment.bridge} gets an address. To leave one out, give it the tag ${IGNORE_TAG}.`
+      : `Only guests with the hookscript get addresses. Add --all-guests, or set it on each VM or template: qm set VMID --hookscript ${HOOKSCRIPT}`;
     return Promise.resolve({ steps: [], used: [], notes: bridgeNotes(segment, note) });
   }
 
   existingVms(segment: Segment): ReturnType<Hypervisor['existingVms']> {
-    return Promise.resolve(existingVms(this.vms, this.#processes, segment, this.#programs));
+    return Promise.resolve(
+      existingVms(
+        { configs: this.vms, processes: this.#processes, servesAll: this.#servesAll },
+        segment,
+        this.#programs,
+      ),
+    );
   }
 
   planRemoval(segment: Segment): Promise<Plan> {
-    const running = this.vms.filter(({ vmid, options }) => {
-      const isServed = options.hookscript !== undefined && boundNics(options, [bindingOf(segment)]).length > 0;
+    const running = this.vms.filter((config) => {
+      const { vmid, options } = config;
+      const isWanted = options.hookscript !== undefined || (this.#servesAll && !isIgnored(config));
+      const isServed = isWanted && boundNics(options, [bindingOf(segment)]).length > 0;
       return isServed && this.#processes.some((each) => each.vmid === vmid);
     });
     if (running.length === 0) return Promise.resolve({ steps: [], notes: [] });
@@ -107,9 +125,9 @@ export class Proxmox implements Hypervisor {
   hookRemovalSteps(): Step[] {
     const detachments = this.vms
       .filter(({ options }) => options.hookscript === HOOKSCRIPT)
-      .map(({ vmid }) => ({
-        text: `Remove the hookscript from VM ${vmid}`,
-        run: () => this.#programs.run('qm', 'set', vmid, '--delete', 'hookscript'),
+      .map(({ kind, vmid }) => ({
+        text: `Remove the hookscript from ${kind} ${vmid}`,
+        run: () => this.#programs.run(kind === 'VM' ? 'qm' : 'pct', 'set', vmid, '--delete', 'hookscript'),
       }));
     return [...detachments, ...removeSteps(this.hook, HOOK_SETTINGS_PATH)];
   }

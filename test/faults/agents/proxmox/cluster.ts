@@ -1,3 +1,4 @@
+import { idFromMac } from '../../../../src/agent/proxmox/identity.ts';
 import { Client } from '../../../../src/client/client.ts';
 import { SERVER } from '../host/agent-run.ts';
 import { UUID_PREFIX } from '../profile.ts';
@@ -5,7 +6,7 @@ import { Link } from '../service/link.ts';
 import type { Routes } from '../service/routes.ts';
 import { Service } from '../service/service.ts';
 import type { Stage } from '../stage.ts';
-import { Node } from './node.ts';
+import { Node, STATIC_IP } from './node.ts';
 import type { History } from './pmxcfs.ts';
 
 /** After this time without a fault, an agent has given up its lost requests and has connected again; milliseconds. */
@@ -18,6 +19,10 @@ export interface Vm {
   readonly vmid: string;
   readonly uuid: string;
   readonly mac: string;
+  readonly kind: 'VM' | 'container';
+  readonly hasHook: boolean;
+  /** Another object for each run of its guest; undefined while it is stopped. */
+  run?: object | undefined;
   /** The node that has its file. */
   node: Node;
   /** The address of its guest, which keeps it until it stops. */
@@ -35,16 +40,21 @@ export class Cluster {
   readonly history: History = [{ at: 0, files: new Map() }];
   readonly nodes: readonly Node[];
   readonly vms: readonly Vm[];
+  /** If so, only the first guest has the hookscript. */
+  readonly servesAll: boolean;
 
   constructor(stage: Stage, routes: Routes) {
     this.stage = stage;
     this.service = new Service(stage, routes);
     this.admin = new Client({ server: SERVER, fetch: new Link(stage, this.service, 'operator').fetchFor(undefined) });
     this.nodes = ['pve1', 'pve2', 'pve3'].map((name) => new Node(this, name));
+    this.servesAll = stage.chance(0.5);
     this.vms = [1, 2, 3].map((number) => ({
       name: `vm${number}`,
       vmid: `10${number}`,
-      uuid: `${UUID_PREFIX}${number}`,
+      kind: number === 3 ? 'container' : 'VM',
+      hasHook: number === 1 || !this.servesAll,
+      uuid: number === 3 ? idFromMac('52:54:00:00:03:00') : `${UUID_PREFIX}${number}`,
       mac: `52:54:00:00:0${number}:00`,
       node: stage.random.pick(this.nodes),
     }));
@@ -64,6 +74,7 @@ export class Cluster {
     const [stored] = this.service.ledger.grantsOf(vm.uuid);
     const isFailover = stored && stored.host !== node.name && !node.link.isWorking;
     stage.note('step', `START ${vm.name} on ${node.name}`);
+    if (!vm.hasHook) return this.#bootUnseen(vm);
     try {
       await node.start(vm);
       stage.count(isFailover ? 'start: taken over without the service' : 'start: done');
@@ -74,6 +85,28 @@ export class Cluster {
       if (isOffered || (wasSteady && node.disturbedAt < began))
         stage.fail('needless refusal', `${vm.name} on ${node.name}: ${(error as Error).message}`, vm.name);
     }
+  }
+
+  /** A guest without a hook asks for a lease until any node answers. That must take at most five seconds unless there is a fault. */
+  async #bootUnseen(vm: Vm): Promise<void> {
+    const { stage } = this;
+    const { node, grant, name } = vm;
+    const [run, began, wasSteady, wasOffered] = [(vm.run = {}), stage.time.now, this.#isSteady(node), grant?.isOffered];
+    let agent = node.hooks;
+    while (vm.ip === undefined) {
+      await stage.wait(1000);
+      if (vm.run !== run) return;
+      vm.ip = stage.any(this.nodes.flatMap(({ isOn, dnsmasq }) => (isOn && dnsmasq.entryOf(vm.mac)?.ip) || []));
+      this.check();
+      if (!node.replica.isQuorate || node.hooks !== agent || vm.node !== node) agent = undefined;
+      if (vm.ip !== undefined || !agent) continue;
+      const isLate = wasSteady && node.disturbedAt < began && stage.time.now - began >= FOLLOW_MS;
+      // A request that the service never answers can delay a pass.
+      const isFailoverLate = wasOffered && vm.grant === grant && stage.time.now - began >= STEADY_MS;
+      if (isLate || isFailoverLate) stage.fail('needless refusal', `${name} has no lease on ${node.name}`, name);
+    }
+    stage.note('step', `${name} leases ${vm.ip}`);
+    stage.count(vm.node.link.isWorking ? 'lease without a hook' : 'lease without a hook or the service');
   }
 
   /** What must hold at every moment. It also notes what {@link start} needs for its judgment. */
@@ -92,6 +125,7 @@ export class Cluster {
         if (!own.some((each) => each.ip === ip))
           stage.fail('unprotected address', `${name} has ${ip}, or can start with it`, name, ip);
       const [grant] = ledger.grantsOf(uuid);
+      if (grant?.ip === STATIC_IP) stage.fail('unprotected address', `${name} has a static address`, name, STATIC_IP);
       const holder = this.nodes.find((node) => node.name === grant?.host && !ledger.isDead(node.name));
       const text = `${grant?.ip} ${holder?.name}`;
       if (vm.grant?.text !== text) vm.grant = { text, since: now };

@@ -13,6 +13,14 @@ import { newProcess, type Process } from '../stage.ts';
 import type { Cluster, Vm } from './cluster.ts';
 import { Replica } from './pmxcfs.ts';
 
+/** The address of a container that ippool does not serve. */
+export const STATIC_IP = '10.0.0.3';
+const IGNORED = {
+  vmid: '200',
+  node: 'pve1',
+  ...parseConfig(`net0: bridge=vmbr0,hwaddr=52:54:00:00:09:00,ip=${STATIC_IP}/27\ntags: ippool-ignore`, 'container'),
+};
+
 /** A Proxmox node with the real agent. */
 export class Node {
   readonly name: string;
@@ -57,20 +65,22 @@ export class Node {
   powerOff(): void {
     this.isOn = false;
     this.crashAgent();
-    for (const vm of this.#vms) vm.ip = undefined;
+    for (const vm of this.#vms) vm.ip = vm.run = undefined;
   }
 
   /** As `qm start`. It never ends if the agent crashes. @throws Error if the hookscript refuses */
   async start(vm: Vm): Promise<void> {
-    const [hooks, cluster] = [this.hooks!, this.#read()];
-    const guest = hooks.guestOf(
-      cluster.vms.find(({ vmid }) => vmid === vm.vmid)!,
-      cluster,
-    )!;
+    const hooks = this.hooks!;
     vm.isStarting = true;
     try {
+      const cluster = await hooks.guests.read();
+      const guest = hooks.guests.of(
+        cluster.vms.find(({ vmid }) => vmid === vm.vmid)!,
+        cluster,
+      )!;
       await hooks.preStart(guest, cluster);
       vm.ip = this.dnsmasq.entryOf(vm.mac)?.ip ?? 'no address';
+      vm.run = {};
       await hooks.settle(guest);
     } finally {
       vm.isStarting = false;
@@ -83,40 +93,48 @@ export class Node {
 
   #read() {
     const { files, isQuorate } = this.replica;
-    const vms = this.#cluster.vms.flatMap(({ vmid, uuid, mac }) => {
+    const vms = this.#cluster.vms.flatMap(({ vmid, uuid, mac, kind, hasHook }) => {
       const node = files.get(`${vmid}.conf`);
-      const text = `hookscript: ${HOOKSCRIPT}\nnet0: virtio=${mac},bridge=vmbr0\nsmbios1: uuid=${uuid}\n`;
-      return node === undefined ? [] : { vmid, node, ...parseConfig(text) };
+      const nic = kind === 'VM' ? `virtio=${mac}\nsmbios1: uuid=${uuid}` : `hwaddr=${mac},ip=dhcp`;
+      const text = `${hasHook ? `hookscript: ${HOOKSCRIPT}\n` : ''}net0: bridge=vmbr0,${nic}\n`;
+      return node === undefined ? [] : { vmid, node, ...parseConfig(text, kind) };
     });
+    vms.push(IGNORED);
     return { node: this.name, nodes: this.#cluster.nodes.map(({ name }) => name), isQuorate, vms };
   }
 
   async #runAgent(process: Process): Promise<void> {
-    const { stage } = this.#cluster;
+    const { stage, servesAll: all_guests } = this.#cluster;
     const { name: host } = this;
     await stage.wait(stage.between(1, 300), process);
     const say = (text: string) => stage.note('detail', `${host} logs: ${text}`);
     const bindings = [{ bridge: 'vmbr0', networks: ['lan'], dnsmasq: '/dnsmasq' }];
-    const agent = await Agent.open(withDefaults({ host, server: SERVER, hypervisor: 'proxmox', bindings }), {
-      client: new Client({ server: SERVER, actor: host, fetch: this.link.fetchFor(process) }),
-      log: { info: say, warn: say },
-      now: Date.now,
-      hasHypervisor: true,
-      folder: this.#cache.open((write) => stage.wait(stage.between(1, 10), process).then(write)),
-      ownAddresses: () => [],
-      dnsmasqOf: () => this.dnsmasq.openFor(process),
-    });
+    const agent = await Agent.open(
+      withDefaults({ host, server: SERVER, hypervisor: 'proxmox', all_guests, bindings }),
+      {
+        client: new Client({ server: SERVER, actor: host, fetch: this.link.fetchFor(process) }),
+        log: { info: say, warn: say },
+        now: Date.now,
+        hasHypervisor: true,
+        folder: this.#cache.open((write) => stage.wait(stage.between(1, 10), process).then(write)),
+        ownAddresses: () => [],
+        dnsmasqOf: () => this.dnsmasq.openFor(process),
+      },
+    );
+    const running = () =>
+      this.#vms.flatMap(({ run, vmid, kind, uuid }) => (run ? { vmid, uuid: kind === 'VM' ? uuid : undefined } : []));
     const files = {
       shared: this.replica.sharedFor(process),
       cluster: async () => this.#read(),
       membership: async () => this.#read(),
-      processes: async () => this.#vms.filter(({ ip }) => ip !== undefined),
+      processes: async () => running(),
+      fingerprint: async () => JSON.stringify([this.#read(), running()]),
     } as unknown as ProxmoxFiles;
     this.hooks = new HookCalls(agent, files);
     const reconciler = new Reconciler(agent, this.hooks, files);
     for (;;) {
-      for (const problem of await reconciler.pass().catch((error: Error) => [error.message])) say(problem);
-      await stage.wait(2000, process);
+      for (const problem of await reconciler.poll().catch((error: Error) => [error.message])) say(problem);
+      await stage.wait(1000, process);
     }
   }
 }

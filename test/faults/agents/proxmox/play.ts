@@ -45,7 +45,7 @@ async function heal(cluster: Cluster): Promise<void> {
   for (const { name, isGone } of nodes) if (isGone) await admin.hosts.declareDead(name, { force: true });
   await stage.wait(1000);
   for (const vm of vms) {
-    vm.ip = undefined;
+    vm.ip = vm.run = undefined;
     cluster.move(vm, stage.random.pick(nodes.filter(({ isOn }) => isOn)));
   }
   await stage.wait(5000);

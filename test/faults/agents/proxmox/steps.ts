@@ -4,8 +4,9 @@ import type { Node } from './node.ts';
 /** A step gets a random VM and a random node, and does nothing if they do not suit it. */
 type Step = (cluster: Cluster, vm: Vm, node: Node) => unknown;
 
-const isStopped = ({ ip, isStarting }: Vm) => ip === undefined && !isStarting;
-const isReady = ({ hooks, replica }: Node) => hooks !== undefined && replica.isQuorate;
+const isStopped = ({ run, isStarting }: Vm) => !run && !isStarting;
+const isReady = ({ hooks, isOn, replica }: Node, { hasHook }: Vm) =>
+  (hasHook ? hooks !== undefined : isOn) && replica.isQuorate;
 /** The service may be down, or refuse. */
 const attempt = (request: Promise<unknown>) => request.catch(() => undefined);
 
@@ -17,9 +18,13 @@ function later({ stage }: Cluster, text: string, repair: () => unknown): void {
 }
 
 const moveAndStart: Step = (cluster, vm, node) => {
-  if (!isStopped(vm) || !isReady(node) || (vm.node.isOn && !vm.node.replica.isQuorate)) return undefined;
+  if (!isStopped(vm) || !isReady(node, vm) || (vm.node.isOn && !vm.node.replica.isQuorate)) return undefined;
   cluster.move(vm, node);
   return cluster.start(vm);
+};
+
+const migrateUnseen: Step = (cluster, vm, node) => {
+  if (!vm.hasHook && isReady(vm.node, vm) && isReady(node, vm) && (vm.kind === 'VM' || !vm.run)) cluster.move(vm, node);
 };
 
 const stopService: Step = async (cluster) => {
@@ -64,8 +69,9 @@ const replace: Step = ({ admin, stage }, { uuid, mac }) => {
 
 export const STEPS: readonly (readonly [name: string, weight: number, Step])[] = [
   ['start', 4, (cluster, vm) => moveAndStart(cluster, vm, vm.node)],
-  ['stop', 6, (_cluster, vm) => (vm.ip = undefined)],
+  ['stop', 6, (_cluster, vm) => (vm.ip = vm.run = undefined)],
   ['move and start', 8, moveAndStart],
+  ['migrate without a hook', 4, migrateUnseen],
   ['fail over', 4, failOver],
   ['partition', 5, partition],
   ['stop the service', 1, stopService],

@@ -1,0 +1,108 @@
+import { ApiError } from '../../client/client.ts';
+import { familyOf } from '../../guest/settings.ts';
+import type { Agent } from '../agent.ts';
+import { hasNic } from '../hooks/nics.ts';
+import { refusalOf } from '../hooks/refusal.ts';
+import type { Cluster } from './cluster.ts';
+import { type BoundNic, callsHook } from './config.ts';
+import type { Guest } from './guests.ts';
+import type { HookCalls } from './hook-calls.ts';
+import { unallocatedIps, withStaticAddresses } from './static-addresses.ts';
+
+/** `start`: all its addresses, on this node. `attach`: those of new NICs. `force`: a start that `ippool force` has allowed. */
+type Need = 'start' | 'attach' | 'force';
+
+/** Serves the guests of this node for which no hook has asked. */
+export class Admissions {
+  readonly #agent: Agent;
+  readonly #hooks: HookCalls;
+
+  constructor(agent: Agent, hooks: HookCalls) {
+    this.#agent = agent;
+    this.#hooks = hooks;
+  }
+
+  needOf(guest: Guest, isRunning: boolean): Need | undefined {
+    if (isRunning) return this.#needOfRunning(guest);
+    return this.#needsPreparation(guest) ? 'start' : undefined;
+  }
+
+  /** It leaves the guest recorded as running. @throws Error with the reason why the guest is not served */
+  async admit(guest: Guest, cluster: Cluster, need: Need): Promise<void> {
+    try {
+      await this.#serve(guest, cluster, need);
+    } catch (error) {
+      // No start is waiting, so force helps only to take the guest from another host.
+      const canForce = error instanceof ApiError && error.code === 'host_mismatch';
+      throw refusalOf(error, { vm: canForce ? guest.config.vmid : undefined, remove: 'destroy' });
+    }
+  }
+
+  async #serve(guest: Guest, cluster: Cluster, need: Need): Promise<void> {
+    const hooks = this.#hooks;
+    if (need === 'force') {
+      await hooks.preStart(guest, cluster);
+      return hooks.settle(guest);
+    }
+    hooks.refuseCopy(guest, cluster);
+    // Waiting for the service would delay the guests that need none.
+    if (
+      !this.#agent.isConnected &&
+      (need === 'attach' || !(await hooks.takeovers.loanFor(guest.id, guest.config, cluster)))
+    )
+      throw new Error('It gets its addresses when the agent reaches the service again');
+    if (need === 'start')
+      await withStaticAddresses(hooks.guests, guest, (wanted) => hooks.start(wanted, cluster, { isUnseen: true }));
+    else
+      await withStaticAddresses(hooks.guests, { ...guest, nics: this.#newNicsOf(guest) }, (wanted) =>
+        this.#agent.starts.addNic(wanted),
+      );
+  }
+
+  #needOfRunning(guest: Guest): Need | undefined {
+    const { records, gate, settings } = this.#agent;
+    const { config } = guest;
+    const record = records.find(guest.id);
+    // The target of a migration may have taken the guest already.
+    if (config.options.lock === 'migrate') return undefined;
+    if (config.options.hookscript === undefined && gate.isForced(config.vmid)) return 'force';
+    if (!record) return 'start';
+    const { view, dhcp, hasDeparted, isBorrowed } = record;
+    const isSettled = !isBorrowed && view.awaited === undefined && view.vm.migrating_to === null;
+    // A guest that a user has deleted in the pool has no epoch, and keeps its held addresses until it stops.
+    const isElsewhere = view.vm.host !== settings.host && ((view.epoch ?? 0) > 0 || dhcp.length === 0);
+    if (isSettled && (settings.all_guests || !callsHook(config)) && (hasDeparted || isElsewhere)) return 'start';
+    if (this.#newNicsOf(guest).length > 0) return 'attach';
+    return isSettled && !callsHook(config) && view.vm.nics.length > 0 && this.#lacksAddress(guest)
+      ? 'start'
+      : undefined;
+  }
+
+  /** A stopped guest gets its addresses in advance, because nothing will make its start wait. */
+  #needsPreparation(guest: Guest): boolean {
+    const { records, settings, isConnected } = this.#agent;
+    const { id, config, twins } = guest;
+    const record = records.find(id);
+    if (!isConnected || config.options.lock !== undefined || record?.view.awaited !== undefined) return false;
+    // A twin on another node makes a guest count as departed after each stop.
+    const isHere = record?.view.vm.host === settings.host && (!record.hasDeparted || twins.length > 0);
+    if (settings.all_guests) return !isHere || this.#newNicsOf(guest).length > 0 || this.#lacksAddress(guest);
+    return !isHere && !callsHook(config) && this.#hooks.guests.isOffered(id);
+  }
+
+  #newNicsOf({ id, nics }: Guest): BoundNic[] {
+    const served = this.#agent.vms.get(id)?.nics ?? [];
+    return nics.filter((nic) => !hasNic(served, nic));
+  }
+
+  /** Whether its configuration asks for another static address, or for DHCP in a further family. */
+  #lacksAddress(guest: Guest): boolean {
+    const { guests } = this.#hooks;
+    return guest.nics.some((nic) => {
+      const offered = (nic.networks ?? guests.networksOf(nic.binding)).map(familyOf);
+      const own = guests.addressesOf(guest.id, nic.mac).map(familyOf);
+      const lacksFamily = nic.dhcpFamilies.some((family) => offered.includes(family) && !own.includes(family));
+      return lacksFamily || unallocatedIps(guests, guest, nic).length > 0;
+    });
+  }
+}

@@ -1,0 +1,35 @@
+// Files that share a UUID or a MAC, as after a restore beside the original.
+import { SetMap } from '../../collections/set-map.ts';
+import type { Binding } from '../settings.ts';
+import type { Cluster } from './cluster.ts';
+import { boundNics, isTemplate, labelOf, uuidOf, type VmConfig } from './config.ts';
+
+/** By VMID, the other files with the same ID, or with the same MAC on the same bridge. Guests without a copy are left out. */
+export function findCopies({ vms }: Cluster, bindings: readonly Binding[]): Map<string, VmConfig[]> {
+  const users = new SetMap<string, VmConfig>();
+  const marked = vms.map((config) => {
+    const macs = isTemplate(config)
+      ? []
+      : boundNics(config.options, bindings).map(({ mac, binding }) => `${mac} ${binding.dnsmasq}`);
+    const marks = macs.length > 0 ? macs.concat(config.id ?? []) : [];
+    for (const mark of marks) users.add(mark, config);
+    return { config, marks };
+  });
+  return new Map(
+    marked.flatMap(({ config, marks }) => {
+      const others = marks.flatMap((mark) => users.get(mark)).filter((other) => other !== config);
+      return others.length > 0 ? [[config.vmid, others]] : [];
+    }),
+  );
+}
+
+export function copyError(config: VmConfig, other: VmConfig): Error {
+  const sharesUuid = uuidOf(config.options) !== undefined && config.id === (other.id ?? config.id);
+  const [mark, more] = sharesUuid
+    ? ['UUID', ' and a new UUID with: qm set VMID --smbios1 uuid=$(cat /proc/sys/kernel/random/uuid)']
+    : ['MAC', ''];
+  const text =
+    `${labelOf(other)} on ${other.node} has the same ${mark} as ${config.kind} ${config.vmid}, and may be using its addresses. ` +
+    `Destroy one of the two, or give the copy new MACs${more}`;
+  return new Error(text);
+}

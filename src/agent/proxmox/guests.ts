@@ -1,0 +1,143 @@
+import { SetMap } from '../../collections/set-map.ts';
+import { isIn } from '../../dnsmasq/datagrams.ts';
+import { familyOf } from '../../guest/settings.ts';
+import { parseCidr } from '../../net/cidr.ts';
+import type { Agent, LocalVm } from '../agent.ts';
+import type { Binding } from '../settings.ts';
+import type { Cluster, ProxmoxFiles } from './cluster.ts';
+import {
+  type BoundNic,
+  boundNics,
+  callsHook,
+  isBlank,
+  isIgnored,
+  isTemplate,
+  nameOf,
+  uuidOf,
+  type VmConfig,
+} from './config.ts';
+import { type Identity, idOnRecord } from './identity.ts';
+import { Inventory } from './inventory.ts';
+import type { Offer } from './offer.ts';
+import type { Takeovers } from './takeovers.ts';
+
+/** A VM or container that gets addresses from ippool. */
+export interface Guest extends LocalVm {
+  readonly nics: readonly BoundNic[];
+  readonly config: VmConfig;
+  /** The others with its ID and a bound NIC, as after a restore without `--unique`. They share its addresses. */
+  readonly twins: readonly VmConfig[];
+}
+
+/** Decides which guest a configuration file describes, and which addresses that guest needs. */
+export class Guests {
+  readonly inventory: Inventory;
+  readonly #agent: Agent;
+  readonly #files: ProxmoxFiles;
+  readonly #takeovers: Takeovers;
+  /** What other nodes have on record, by ID. An offer is undefined unless its content is needed. */
+  #offers: ReadonlyMap<string, Offer | undefined> = new Map();
+
+  constructor(agent: Agent, files: ProxmoxFiles, takeovers: Takeovers) {
+    this.#agent = agent;
+    this.#files = files;
+    this.#takeovers = takeovers;
+    this.inventory = new Inventory(agent);
+  }
+
+  /** The cluster, with the ID on record for each guest. It also updates the inventory. @throws as {@link ProxmoxFiles.cluster} */
+  async read(): Promise<Cluster> {
+    const listed = await this.#files.cluster();
+    const byId = new SetMap<string, VmConfig>();
+    for (const config of listed.vms) if (config.id !== undefined) byId.add(config.id, config);
+    const isNeeded = (id: string) => {
+      const [only, twin] = byId.get(id);
+      return !only || twin !== undefined || isIgnored(only) || (only.node === listed.node && !this.#isHere(id));
+    };
+    // An unreadable offer must not stop a start that the service or the cache allows.
+    this.#offers = await this.#takeovers.foreignOffers(listed, isNeeded).catch(() => this.#offers);
+    const known = this.#identitiesByVmid();
+    const vms = listed.vms.map((config) => {
+      const { id, vmid, macs, options } = config;
+      if (id === undefined || uuidOf(options) !== undefined) return config;
+      return { ...config, id: idOnRecord({ id, macs }, known.get(vmid)) };
+    });
+    const cluster = { ...listed, vms };
+    if (cluster.isQuorate) this.inventory.update(cluster);
+    return cluster;
+  }
+
+  /** @returns undefined for a template, and for a guest without a NIC to serve */
+  of(config: VmConfig, { vms }: Pick<Cluster, 'vms'>): Guest | undefined {
+    const { id } = config;
+    if (id === undefined) return undefined;
+    const nicsOf = (each: VmConfig) => (isTemplate(each) ? [] : boundNics(each.options, this.#agent.settings.bindings));
+    const nics = nicsOf(config).flatMap((nic) => this.#withNetworks(id, config, nic) ?? []);
+    if (nics.length === 0) return undefined;
+    const twins = vms.filter((other) => other.id === id && other.vmid !== config.vmid && nicsOf(other).length > 0);
+    return { id, hostname: nameOf(config), nics, config, twins };
+  }
+
+  /** Whether another node has the addresses of a guest. */
+  isOffered(id: string): boolean {
+    return this.#offers.has(id);
+  }
+
+  /** The addresses that the pool gives a NIC, on this node or another. */
+  addressesOf(id: string, mac: string): string[] {
+    const view = this.#isHere(id) ? this.#agent.records.find(id)?.view : this.#offers.get(id)?.view;
+    return view?.vm.nics.flatMap((nic) => (nic.mac === mac ? nic.addresses.map(({ ip }) => ip) : [])) ?? [];
+  }
+
+  /** The CIDRs of a binding; empty until the service has named them. */
+  networksOf(binding: Binding): string[] {
+    return this.#agent.book.segments.find((each) => each.binding === binding)?.networks.map(({ cidr }) => cidr) ?? [];
+  }
+
+  /** The file with the VMID on record for an ID. It may be blank, because that guest is being restored. */
+  ownerOf(id: string, { vms }: Pick<Cluster, 'vms'>): VmConfig | undefined {
+    const own = this.#agent.records.find(id)?.definition?.vmid;
+    const offered = this.#offers.get(id)?.vmid;
+    const vmid = this.#isHere(id) ? (own ?? offered) : (offered ?? own);
+    const config = vmid === undefined ? undefined : vms.find((each) => each.vmid === vmid);
+    return config && (isBlank(config) || (config.id === id && this.of(config, { vms: [] }))) ? config : undefined;
+  }
+
+  /** Records which file a guest has. */
+  async remember(id: string, config: VmConfig): Promise<void> {
+    const { records } = this.#agent;
+    const definition = { vmid: config.vmid, macs: config.macs, startsUnseen: !callsHook(config) };
+    if (JSON.stringify(definition) !== JSON.stringify(records.find(id)?.definition))
+      await records.change(id, () => ({ definition }));
+  }
+
+  #isHere(id: string): boolean {
+    return (this.#agent.records.find(id)?.view.vm.nics.length ?? 0) > 0;
+  }
+
+  #identitiesByVmid(): SetMap<string, Identity> {
+    const known = new SetMap<string, Identity>();
+    for (const { id, definition } of this.#agent.records.all)
+      if (definition) known.add(definition.vmid, { id, ...definition });
+    for (const [id, offer] of this.#offers)
+      if (offer) known.add(offer.vmid, { id, vmid: offer.vmid, macs: offer.view.dhcp.map(({ mac }) => mac) });
+    return known;
+  }
+
+  /** An ignored guest keeps only the addresses that it has, and a container gets only those that Proxmox configures in it. */
+  #withNetworks(id: string, config: VmConfig, nic: BoundNic): BoundNic | undefined {
+    if (config.kind === 'VM' && !isIgnored(config)) return nic;
+    const [ips, families] = isIgnored(config) ? [this.addressesOf(id, nic.mac), []] : [nic.staticIps, nic.dhcpFamilies];
+    const all = this.networksOf(nic.binding);
+    const networks = all.filter(
+      (cidr) => families.some((each) => each === familyOf(cidr)) || ips.some((ip) => isInNetwork(cidr, ip)),
+    );
+    if (ips.length + families.length > 0 && networks.length === all.length) return nic;
+    return networks.length > 0 ? { ...nic, networks } : undefined;
+  }
+}
+
+export function isInNetwork(text: string, ip: string): boolean {
+  const cidr = parseCidr(text);
+  return cidr !== undefined && isIn(cidr, ip);
+}

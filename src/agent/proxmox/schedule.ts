@@ -1,0 +1,59 @@
+/** Without a change, a pass follows after one poll for this many guests, so that an idle agent costs the same in any cluster. */
+const GUESTS_PER_POLL = 2;
+/** The longest pause before a refused request is repeated, in polls. */
+const MAX_PAUSE = 32;
+
+/** Decides which polls need a pass, and when a guest that was refused is tried again. */
+export class Schedule {
+  #polls = 0;
+  #due = 0;
+  #state: string | undefined;
+  /** By VMID. */
+  readonly #failures = new Map<
+    string,
+    { readonly request: string; readonly error: Error; readonly pause: number; readonly due: number }
+  >();
+
+  /** Call it at each poll. @param state changes with anything that a pass reads */
+  isPassDue(state: string): boolean {
+    const isChanged = state !== this.#state;
+    this.#state = state;
+    if (++this.#polls < this.#due && !isChanged) return false;
+    // A second pass sees what was half done at the first, such as a pid file that was still empty.
+    this.#due = isChanged ? 0 : Infinity;
+    return true;
+  }
+
+  /** Asks for a pass after at most this many polls. */
+  passWithin(polls: number): void {
+    this.#due = Math.min(this.#due, this.#polls + polls);
+  }
+
+  /** @param waiting the VMIDs that have needed a request in this pass */
+  passed(guests: number, waiting: ReadonlySet<string>): void {
+    this.passWithin(Math.max(2, guests / GUESTS_PER_POLL));
+    for (const [vmid, { due }] of this.#failures) {
+      if (waiting.has(vmid)) this.passWithin(due - this.#polls);
+      else this.#failures.delete(vmid);
+    }
+  }
+
+  retryNow(): void {
+    this.#failures.clear();
+  }
+
+  /** Sends a request, unless the same one has failed recently: the service logs and stores each refusal. @throws its last error */
+  async attempt(vmid: string, request: string, send: () => Promise<void>): Promise<void> {
+    const last = this.#failures.get(vmid);
+    const isRepeated = last?.request === request;
+    if (isRepeated && this.#polls < last.due) throw last.error;
+    this.#failures.delete(vmid);
+    try {
+      await send();
+    } catch (error) {
+      const pause = isRepeated ? Math.min(2 * last.pause, MAX_PAUSE) : 1;
+      this.#failures.set(vmid, { request, error: error as Error, pause, due: this.#polls + pause });
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,69 @@
+// Makes the allocations of a guest agree with the static addresses in its configuration.
+import { ApiError } from '../../client/client.ts';
+import { familyOf } from '../../guest/settings.ts';
+import { type BoundNic, HOOKSCRIPT, IGNORE_TAG, isIgnored } from './config.ts';
+import { type Guest, type Guests, isInNetwork } from './guests.ts';
+
+const UNAVAILABLE: ReadonlySet<string> = new Set(['address_taken', 'address_reserved', 'address_mismatch']);
+
+/** The static addresses of a NIC that are not allocated to it. Those of a family that ippool does not give it are left alone. */
+export function unallocatedIps(guests: Guests, { id, config }: Guest, nic: BoundNic): string[] {
+  if (nic.staticIps.length === 0 || isIgnored(config)) return [];
+  const families = (nic.networks ?? guests.networksOf(nic.binding)).map(familyOf);
+  const own = guests.addressesOf(id, nic.mac);
+  return nic.staticIps.filter(
+    (ip) => families.includes(familyOf(ip)) && !(own.includes(ip) && isOnBridge(guests, nic, ip)),
+  );
+}
+
+/** Serves a guest with its static addresses. @throws Error if it cannot have one; nothing has been allocated then */
+export async function withStaticAddresses<T>(
+  guests: Guests,
+  guest: Guest,
+  serve: (guest: Guest) => Promise<T>,
+): Promise<T> {
+  const nics = guest.nics.map((nic) => ({ ...nic, ips: unallocatedIps(guests, guest, nic) }));
+  for (const nic of nics) {
+    for (const ip of nic.ips) {
+      const rival = guests.inventory.findRival(guest.id, ip, nic.binding.vrf);
+      if (rival) throw staticError(guest, nic, ip, `${rival.kind} ${rival.vmid} on ${rival.host} has too`);
+      if (!isOnBridge(guests, nic, ip))
+        throw staticError(guest, nic, ip, `is not in ${guests.networksOf(nic.binding).join(' or ')}`);
+    }
+  }
+  try {
+    return await serve({ ...guest, nics });
+  } catch (error) {
+    if (!(error instanceof ApiError) || !UNAVAILABLE.has(error.code)) throw error;
+    const requested = nics.flatMap((nic) => nic.ips.map((ip) => ({ nic, ip })));
+    const refused = requested.find(({ ip }) => ip === error.details.ip) ?? requested[0];
+    if (!refused) throw error;
+    const link =
+      error.code === 'address_taken'
+        ? `; if that allocation stands for this guest, give it the MAC ${refused.nic.mac}`
+        : '';
+    throw staticError(guest, refused.nic, refused.ip, `it cannot have (${error.message}${link})`);
+  }
+}
+
+/** @throws Error if a guest is configured with an address other than its own */
+export function refuseForeignAddress(guests: Guests, guest: Guest): void {
+  for (const nic of guest.nics) {
+    const [ip] = guests.addressesOf(guest.id, nic.mac).length > 0 ? unallocatedIps(guests, guest, nic) : [];
+    if (ip !== undefined) throw staticError(guest, nic, ip, 'ippool has not allocated to this NIC');
+  }
+}
+
+function isOnBridge(guests: Guests, { binding }: BoundNic, ip: string): boolean {
+  return guests.networksOf(binding).some((cidr) => isInNetwork(cidr, ip));
+}
+
+function staticError({ config: { kind, vmid } }: Guest, { device }: BoundNic, ip: string, cause: string): Error {
+  const [option, remedy] =
+    kind === 'VM'
+      ? [device.replace('net', 'ipconfig'), `correct it with: $(pvesm path ${HOOKSCRIPT}) ${vmid} ipconfig`]
+      : [device, 'choose another address or DHCP'];
+  return new Error(
+    `${option} sets ${ip}, which ${cause}. If that is intended, add the tag ${IGNORE_TAG}; otherwise, ${remedy}`,
+  );
+}

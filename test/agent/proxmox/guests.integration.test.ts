@@ -1,0 +1,260 @@
+// Guests that call no hook, containers, and static addresses. Two agents and a real service run in this process.
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
+import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
+import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { startLan } from '../service.ts';
+import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
+import { Root } from './root.ts';
+
+const HOOK = `hookscript: ${HOOKSCRIPT}\n`;
+const IGNORE = 'tags: db;ippool-ignore\n';
+const uuidOf = (number: number) => `abcdef00-0000-4000-8000-00000000000${number}`;
+const vm = (number: number, more = '') =>
+  `net0: virtio=${macOf(number)},bridge=br0\nsmbios1: uuid=${uuidOf(number)}\n${more}`;
+const veth = (number: number, ip = 'ip=dhcp', device = 'net0') =>
+  `${device}: name=eth0,bridge=br0,hwaddr=${macOf(number)},${ip},type=veth\n`;
+
+async function start(t: TestContext, { all_guests = true, networks = ['lan'] } = {}) {
+  const { url, admin, tokenOf } = await startLan(t);
+  await admin.networks.add({
+    name: 'six',
+    cidr: 'fd00::/64',
+    gateway: 'fd00::1',
+    strategy: 'lowest',
+    unique_mac: true,
+  });
+  const nodeOf = async (name: string, peer?: Root) => {
+    const host = new Hypervisor(t, name, url, {
+      token: await tokenOf(name),
+      networks,
+      hasHypervisor: true,
+      dnsmasqOf: withoutProcess,
+    });
+    Object.assign(host.settings, { all_guests });
+    const root = new Root(t, name, peer);
+    root.define(900, vm(9, 'template: 1\nipconfig0: ip=10.9.0.2/29\n'), 'pve1');
+    const connect = () => {
+      const hooks = new HookCalls(host.agent, root.files);
+      return { hooks, reconciler: new Reconciler(host.agent, hooks, root.files) };
+    };
+    await host.start();
+    const node = {
+      host,
+      root,
+      ...connect(),
+      /** The second pass sees what the first has changed. */
+      async pass() {
+        await node.reconciler.pass();
+        const problems = await node.reconciler.pass();
+        if (host.agent.isConnected) await host.agent.reporter.report();
+        return problems.join();
+      },
+      async restart(how: 'cutOff' | 'reconnect') {
+        await host[how]();
+        Object.assign(node, connect());
+      },
+      async preStart(vmid: number) {
+        const cluster = await node.hooks.guests.read();
+        const guest = node.hooks.guests.of(
+          cluster.vms.find((each) => each.vmid === String(vmid)),
+          cluster,
+        );
+        await node.hooks.preStart(guest, cluster);
+        await node.hooks.settle(guest);
+      },
+    };
+    await node.pass();
+    return node;
+  };
+  const pve1 = await nodeOf('pve1');
+  const pve2 = await nodeOf('pve2', pve1.root);
+  const get = (vmid: number) => admin.vms.getByVmid(String(vmid));
+  return {
+    admin,
+    pve1,
+    pve2,
+    get,
+    roots: [pve1.root, pve2.root],
+    ips: async (vmid: number) =>
+      (await get(vmid)).nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip)).join(),
+    count: async () => (await admin.allocations.page({}, { limit: 10 })).rows.length,
+    holds: async (host: string) =>
+      (await admin.hosts.get(host)).holds.map(({ ip, kept_by }) => `${ip} ${kept_by}`).join(),
+    problems: async () => (await admin.hosts.get('pve1')).problems.join(),
+  };
+}
+
+describe('with the hookscript alone', () => {
+  it('a VM gets no static address of another guest, on any node or in any section', async (t) => {
+    const { pve1, ips, count } = await start(t, { all_guests: false });
+    pve1.root.defineContainer(200, `${veth(2, 'ip=10.9.0.2/29')}\n[pve:pending]\n${veth(2, 'ip=10.9.0.3/29')}`, 'pve3');
+    pve1.root.define(103, vm(3, 'ipconfig0: ip=10.9.0.4/29\n\n[special:cloudinit]\nipconfig0: ip=10.9.0.5/29\n'));
+    await pve1.pass();
+    pve1.root.defineContainer(200, 'lock: create\n', 'pve3');
+    pve1.root.define(100, vm(1, HOOK));
+    await pve1.preStart(100);
+    assert.deepEqual([await ips(100), await count()], ['10.9.0.6', 1]);
+  });
+
+  it('a VM gets its static address, and a refused one allocates nothing', async (t) => {
+    const { admin, pve1, ips, count } = await start(t, { all_guests: false });
+    await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.3'], excluded: ['10.9.0.6'] });
+    pve1.root.define(100, vm(1, `${HOOK}ipconfig0: ip=10.9.0.5/29\n`));
+    await pve1.preStart(100);
+    for (const [ip, cause] of [
+      ['10.9.0.5', /VM 100 on pve1 has too/],
+      ['10.9.0.6', /excluded/],
+      ['10.8.0.1', /not in 10\.9\.0\.0/],
+    ] as const) {
+      pve1.root.define(101, vm(2, `${HOOK}ipconfig0: ip=${ip}/29\n`));
+      await assert.rejects(pve1.preStart(101), cause);
+      await pve1.preStart(100);
+    }
+    assert.deepEqual([await ips(100), await count()], ['10.9.0.5', 1]);
+  });
+
+  it('a VM that loses its UUID and its hookscript keeps its address, also on another node', async (t) => {
+    const { pve1, pve2, roots, get, ips } = await start(t, { all_guests: false });
+    pve1.root.define(100, vm(1, HOOK));
+    await pve1.preStart(100);
+    const changed = vm(1).replace(/uuid=.*/, 'serial=abc');
+    pve1.root.define(100, changed);
+    await pve1.restart('reconnect');
+    await pve1.pass();
+    for (const root of roots) root.define(100, changed, 'pve2');
+    for (const node of [pve2, pve1]) await node.pass();
+    const { vm_id, host } = await get(100);
+    assert.deepEqual([vm_id, host, await ips(100)], [uuidOf(1), 'pve2', '10.9.0.2']);
+  });
+});
+
+describe('a guest without the hookscript', () => {
+  it('gets an address once its file has no lock, and then follows its static one', async (t) => {
+    const { pve1, ips, count, holds } = await start(t);
+    pve1.root.define(100, vm(1, 'lock: clone\n'));
+    await pve1.pass();
+    assert.equal(await count(), 0);
+    for (const [more, ip] of [
+      ['', '10.9.0.2'],
+      ['ipconfig0: ip=10.9.0.5/29\n', '10.9.0.5'],
+    ]) {
+      pve1.root.define(100, vm(1, more));
+      assert.deepEqual([await pve1.pass(), await ips(100)], ['', ip]);
+    }
+    await eventually(async () => assert.equal((await pve1.pass()) + (await holds('pve1')), ''));
+  });
+
+  it('gets nothing new with ippool-ignore, and takes what it has to another node', async (t) => {
+    const { admin, pve1, pve2, roots, get, count } = await start(t);
+    pve1.root.define(100, vm(1));
+    pve1.root.define(101, vm(2, IGNORE));
+    await pve1.pass();
+    for (const root of roots) root.define(100, vm(1, `${IGNORE}net1: virtio=${macOf(3)},bridge=br0\n`), 'pve2');
+    for (const node of [pve1, pve2]) await node.pass();
+    assert.deepEqual([(await get(100)).host, await count()], ['pve2', 1]);
+    assert.match((await admin.vms.why('101')).links[0].text, /has the tag ippool-ignore/);
+  });
+
+  it('keeps a hold on an address that was released before the agent saw it run', async (t) => {
+    const { admin, pve1, holds } = await start(t);
+    pve1.root.define(100, vm(1));
+    await pve1.pass();
+    await admin.vms.delete(uuidOf(1));
+    await eventually(async () => assert.equal(await holds('pve1'), '10.9.0.2 unchecked'));
+    pve1.root.define(100, vm(1), 'pve3');
+    await pve1.pass();
+    assert.equal(await holds('pve1'), '10.9.0.2 unchecked');
+  });
+
+  it('is taken over without the service', async (t) => {
+    const { pve1, pve2, get } = await start(t);
+    pve1.root.defineContainer(200, veth(1));
+    await pve1.pass();
+    await pve1.host.stop();
+    await pve2.restart('cutOff');
+    pve2.root.defineContainer(200, veth(1));
+    pve2.root.setContainerRunning(200, true);
+    assert.equal(await pve2.pass(), '');
+    assert.match(pve2.host.lines('dhcp').join(), /10\.9\.0\.2/);
+    await pve2.restart('reconnect');
+    await pve2.pass();
+    assert.equal((await get(200)).host, 'pve2');
+  });
+
+  it('is taken from a host outside the cluster only by force, and is not refused at every poll', async (t) => {
+    const { pve1, pve2, get } = await start(t);
+    pve1.root.define(100, vm(1));
+    await pve1.pass();
+    pve2.root.setMembers(['pve2']);
+    pve2.root.define(100, vm(1));
+    pve2.root.run(100, `uuid=${uuidOf(1)}`);
+    const starts = t.mock.method(pve2.host.agent.starts, 'start');
+    for (let polls = 0; polls < 20; polls++)
+      assert.match(String(await pve2.reconciler.poll()), /host pve1.*ippool force 100/);
+    assert.equal(starts.mock.callCount(), 5);
+    pve2.host.agent.gate.force('100');
+    assert.deepEqual([await pve2.pass(), (await get(100)).host], ['', 'pve2']);
+  });
+
+  for (const [mark, copy] of [
+    ['UUID', vm(1, 'name: copy\n')],
+    ['MAC', vm(1, 'name: copy\n').replace(uuidOf(1), uuidOf(2))],
+  ]) {
+    it(`is not displaced by a copy with its ${mark}`, async (t) => {
+      const { pve1, get, count, problems } = await start(t);
+      pve1.root.define(105, vm(1, 'name: web\n'));
+      await pve1.pass();
+      pve1.root.define(100, copy);
+      await pve1.pass();
+      assert.match(await problems(), new RegExp(`^Cannot serve VM 100 .* VM 105 on pve1 has the same ${mark}`));
+      await assert.rejects(pve1.preStart(100));
+      pve1.root.define(105, 'lock: create\n');
+      await pve1.pass();
+      assert.deepEqual([(await get(105)).hostname, await count()], ['web', 1]);
+    });
+  }
+});
+
+describe('a container', () => {
+  it('gets an address in each family that Proxmox configures', async (t) => {
+    const { pve1, ips, count } = await start(t, { networks: ['lan', 'six'] });
+    pve1.root.defineContainer(201, veth(2, 'ip=manual,ip6=auto'));
+    pve1.root.defineContainer(202, veth(3, 'ip=192.0.2.1/24'));
+    pve1.root.setContainerRunning(200, true);
+    for (const [options, expected] of [
+      ['ip=dhcp', '10.9.0.2'],
+      ['ip=dhcp,ip6=dhcp', '10.9.0.2,fd00::2'],
+      ['ip=dhcp,ip6=FD00:0::9/64', '10.9.0.2,fd00::9'],
+    ]) {
+      pve1.root.defineContainer(200, veth(1, options));
+      assert.deepEqual([await pve1.pass(), await ips(200)], ['', expected]);
+    }
+    assert.equal(await count(), 2);
+  });
+
+  it('keeps its ID while a MAC stays, and its static address even with a new MAC', async (t) => {
+    const { pve1, get, ips } = await start(t);
+    const ids: string[] = [];
+    const second = veth(2, 'ip=10.9.0.5/29', 'net1');
+    for (const text of [veth(1) + second, second, veth(3, 'ip=10.9.0.5/29')]) {
+      pve1.root.defineContainer(200, text);
+      assert.equal(await pve1.pass(), '');
+      ids.push((await get(200)).vm_id);
+    }
+    assert.deepEqual([ids[0] === ids[1], ids[1] === ids[2], await ips(200)], [true, false, '10.9.0.5']);
+  });
+
+  it('holds a released address until its cgroup is empty', async (t) => {
+    const { admin, pve1, get, holds, count } = await start(t, { all_guests: false });
+    pve1.root.defineContainer(200, HOOK + veth(1));
+    await pve1.preStart(200);
+    pve1.root.setContainerRunning(200, true);
+    await admin.vms.delete((await get(200)).vm_id);
+    await eventually(async () => assert.equal((await pve1.pass()) + (await holds('pve1')), '10.9.0.2 running'));
+    pve1.root.setContainerRunning(200, false);
+    await eventually(async () => assert.equal((await pve1.pass()) + (await holds('pve1')), ''));
+    assert.equal(await count(), 0);
+  });
+});
