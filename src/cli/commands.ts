@@ -51,6 +51,7 @@ import { resourceList } from './commands/cloud/resource.ts';
 import { restore } from './commands/operate/restore.ts';
 import { address, search } from './commands/search.ts';
 import { serve, server } from './commands/operate/serve.ts';
+import { setupServer } from './commands/operate/setup-server.ts';
 import { setupUpgrade } from './commands/operate/setup-upgrade.ts';
 import { setupLibvirt, setupProxmox } from './commands/operate/setup.ts';
 import { stats } from './commands/stats.ts';
@@ -162,6 +163,7 @@ export const COMMANDS: readonly Command[] = [
   install,
   setupLibvirt,
   setupProxmox,
+  setupServer,
   setupUpgrade,
   doctor,
   verify,

@@ -69,6 +69,7 @@ const MODULES: readonly CommandModule[] = [
   { nouns: ['migrate'], load: () => import('./commands/operate/migrate.ts') },
   { nouns: ['restore'], load: () => import('./commands/operate/restore.ts') },
   { nouns: ['serve', 'server'], load: () => import('./commands/operate/serve.ts') },
+  { nouns: ['setup'], load: () => import('./commands/operate/setup-server.ts') },
   { nouns: ['setup'], load: () => import('./commands/operate/setup-upgrade.ts') },
   { nouns: ['setup'], load: () => import('./commands/operate/setup.ts') },
   { nouns: ['verify'], load: () => import('./commands/operate/verify.ts') },

@@ -1,69 +1,81 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
-import { pageText, shellBlocks } from '../support/page.ts';
-import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { pageText } from '../support/page.ts';
+import { makeCertificates } from '../support/programs/certificates.ts';
+import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
 
-const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-const TOOLS = { 'systemd-analyze': 'systemd', setpriv: 'util-linux', openssl: 'openssl', groupadd: 'passwd' };
+const PAGE = 'docs/operate/production.md';
+const HOST_TOKEN = '-H "Authorization: Bearer $(cat hv-1.token)"';
 
-/** Gives the machine its own /etc, /usr/local, and /var/lib, with ippool where `npm install --global` puts it. */
-const SETUP = `set -e
-mkdir layers var-lib
-mount -t tmpfs tmpfs layers
-for folder in /etc /usr/local; do
-  layer=$PWD/layers$folder
-  mkdir -p "$layer/upper" "$layer/work"
-  mount -t overlay overlay -o "lowerdir=$folder,upperdir=$layer/upper,workdir=$layer/work" "$folder"
-done
-mount --bind var-lib /var/lib
-rm -rf /etc/ippool /etc/systemd/system/ippool* /etc/hosts /usr/local/bin/ippool /usr/local/lib/node_modules/ippool
-echo '127.0.0.1 localhost ippool.example.com' > /etc/hosts
-mkdir -p /usr/local/lib/node_modules/ippool
-mount --bind ${quoted(ROOT)} /usr/local/lib/node_modules/ippool
-touch /usr/local/lib/node
-mount --bind ${quoted(process.execPath)} /usr/local/lib/node
-printf '#!/bin/sh\\nexec /usr/local/lib/node /usr/local/lib/node_modules/ippool/dist/main.js "$@"\\n' > /usr/local/bin/ippool
-chmod 755 /usr/local/bin/ippool
-ln -s ${quoted(`${ROOT}test/docs/systemctl.sh`)} bin/systemctl
-touch variables`;
+/** The code blocks from a heading to the end of the page. */
+function blocksFrom(page: string, heading: string): string[] {
+  const [, text = ''] = pageText(page).split(`\n## ${heading}\n`);
+  return Array.from(text.matchAll(/^```sh(?:ell)?\n([^]*?)\n```$/gm), ([, block = '']) => block);
+}
 
-describe('docs/operate/production.md', { skip: missingMachine(TOOLS) }, () => {
-  it('sets up TLS, tokens, and backups from which the service can be restored', async (t) => {
-    const machine = await Machine.make();
-    t.after(() => machine.stop());
-    const setup = await machine.run(SETUP);
-    assert.equal(setup.code, 0, setup.stderr);
-    /** Keeps exported variables for the next line, as one shell would. */
-    const type = async (line: string) => {
-      const { code, stdout, stderr } = await machine.run(`set -e; . ./variables\n${line}\nexport -p > variables`);
-      assert.equal(code, 0, `${line}\n${stdout}${stderr}`);
-      return stdout;
-    };
+async function makeHost(t: TestContext): Promise<Hypervisor> {
+  const host = await Hypervisor.makeBare('hv1', async (bare) => {
+    await bare.run('echo 127.0.0.1 ippool.example.com >> /etc/hosts');
+  });
+  t.after(() => host.stop());
+  return host;
+}
 
-    const blocks = pageText('docs/operate/production.md').matchAll(/^```sh\n([^]*?)\n```$/gm);
-    const lines = [...blocks].flatMap(([, block = '']) => block.split('\n'));
+function statusOn(host: Hypervisor, flags = ''): Promise<string> {
+  return host.run(
+    `curl -so /dev/null -w '%{http_code}' --cacert ca.pem ${flags} https://ippool.example.com:8080/api/v1/ip/vm-1`,
+  );
+}
+
+describe(PAGE, { skip: missingHypervisor() }, () => {
+  it('sets up TLS, tokens, and backups, from which another machine takes over', async (t) => {
+    const host = await makeHost(t);
+    const lines = blocksFrom(PAGE, '1. Set up the server').slice(0, 4).join('\n').split('\n');
     const doctor = lines.pop();
-    for (const line of lines) await type(line);
+    for (const line of lines) await host.run(line);
 
     // The doctor also judges the clock and the speed of the disk, which the checklist does not control.
-    const report = await type(`${doctor} --json || [ $? = 1 ]`);
-    const { findings } = JSON.parse(report) as { findings: { about: string; level: string }[] };
-    for (const subject of ['Service', 'Tokens', 'Backups']) {
-      assert.equal(findings.find(({ about }) => about === subject)?.level, 'ok', report);
-    }
+    const report = await host.run(`${doctor} --json || [ $? = 1 ]`);
+    for (const subject of ['Service', 'Tokens', 'Backups'])
+      assert.equal(JSON.parse(report).findings.find(({ about }) => about === subject)?.level, 'ok', report);
 
-    const status = (token: string) =>
-      type(
-        `curl -so /dev/null -w '%{http_code}' --cacert server.pem ${token} https://ippool.example.com:8080/api/v1/ip/vm-1`,
-      );
-    assert.equal(await status(''), '401');
-    assert.equal(await status('-H "Authorization: Bearer $(cut -d= -f2 /etc/ippool/backup.env)"'), '403');
+    await host.run('cp /etc/ippool/server-ca.pem ca.pem');
+    assert.equal(await statusOn(host), '401');
+    assert.equal(
+      await statusOn(host, '-H "Authorization: Bearer $(. /etc/ippool/backup.env; echo $IPPOOL_TOKEN)"'),
+      '403',
+    );
+    // As with docker exec, the server's variables are enough to find its CA.
+    await host.run(
+      'HOME=/none IPPOOL_TLS_AUTO=true IPPOOL_DATA=/var/lib/ippool IPPOOL_TOKEN=$(cat prometheus.token) ippool stats',
+    );
 
-    const hypervisor = '-H "Authorization: Bearer $(cat hv-1.token)"';
-    await type('ippool release --vm vm-1');
-    assert.equal(await status(hypervisor), '404');
-    for (const line of shellBlocks('docs/operate/backup.md', '## Restore under systemd').flat()) await type(line);
-    assert.equal(await status(hypervisor), '200');
+    const [keepCa, putCaBack] = blocksFrom('docs/operate/certificates.md', "Keep the CA's key");
+    await host.run(
+      `${keepCa}; systemctl start ippool-backup; cp -rL /var/lib/ippool-backups /etc/ippool/admin.token .`,
+    );
+    const [other, from] = [await makeHost(t), host.machine.folder];
+    await other.run(
+      `cp ${from}/{ca.pem,hv-1.token,ippool-ca.tar} .; install -D -m 600 -t /etc/ippool ${from}/admin.token`,
+    );
+    await other.run(`${lines[0]}; rm /var/lib/ippool-backups/*; cp ${from}/ippool-backups/* /var/lib/ippool-backups/`);
+    await other.run(blocksFrom('docs/operate/backup.md', 'Restore under systemd')[0]!);
+    await other.run(putCaBack!);
+    assert.equal(await statusOn(other, HOST_TOKEN), '200');
+    await other.run('ippool stats; systemctl start ippool-backup');
+  });
+
+  it("keeps the user's own certificate, also when the setup is undone", async (t) => {
+    const host = await makeHost(t);
+    const { ca, cert, key } = makeCertificates(join(host.machine.folder, 'own'), { names: 'DNS:ippool.example.com' });
+    await host.run(`cp ${ca} ca.pem; cp ${cert} server.pem; cp ${key} server.key; ippool setup server`);
+    const [setUp, undo] = blocksFrom(PAGE, 'Use your own certificate');
+    await host.run(setUp!);
+    assert.equal(await statusOn(host), '401');
+    assert.match(await host.run('ippool setup server'), /^Nothing to do/);
+    await host.run(`${undo}; ippool stats`);
+    assert.equal(await statusOn(host), '401');
+    assert.match(await host.run('ss -Hltn sport = :8080'), /127\.0\.0\.1:8080/);
   });
 });

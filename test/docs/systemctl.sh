@@ -43,7 +43,7 @@ start() {
   # For an unknown key, systemd-analyze only prints a warning.
   problems=$(systemd-analyze verify --man=no "$unit" 2>&1 | grep -F ippool || true)
   [ -z "$problems" ] || { echo "$problems" >&2 && exit 1; }
-  [[ $unit == *.service ]] || return 0
+  [[ $unit == *.service ]] || { touch "$pidfile.exited" && return; }
 
   if [ "$(values DynamicUser)" = yes ]; then as_dynamic_user; else as_root; fi
   # A systemd-notify that writes to a file.
@@ -52,7 +52,7 @@ start() {
   printf '#!/bin/sh\necho "$*" >> %s/states\n' "$notify" >"$notify/systemd-notify"
   chmod 755 "$notify/systemd-notify"
 
-  mapfile -t variables < <(values Environment && values EnvironmentFile | sed 's/^-//' | xargs -r cat 2>/dev/null)
+  mapfile -t variables < <(values Environment && values EnvironmentFile | sed 's/^-//' | xargs -r grep -hs '^[A-Z]')
   read -ra program < <(values ExecStart | sed 's/^-//')
   command=(setpriv "${privileges[@]}" env -i "PATH=$notify:/usr/sbin:/usr/bin" "NOTIFY_SOCKET=$notify/socket" "${variables[@]}" "${program[@]}")
   mask=$(values UMask)

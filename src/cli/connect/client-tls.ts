@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { ClientTls } from '../../client/node-fetch.ts';
+import { autoCaIn } from '../../config/auto-tls.ts';
 import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/setting-values.ts';
 import { PoolError } from '../../errors.ts';
@@ -36,6 +37,8 @@ export function clientTls(flags: Raw, env: NodeJS.ProcessEnv, login?: SavedLogin
     const pinned = firstCertificate(readPem('IPPOOL_TLS_CERT', own));
     return trusting(own, { ca: pinned, allowPartialTrustChain: true, checkServerIdentity: () => undefined });
   }
+  const autoCa = isNamed || login?.ca !== undefined ? undefined : autoCaIn(env);
+  if (autoCa !== undefined) return trusting(autoCa, { ca: readPem('IPPOOL_TLS_AUTO: the CA', autoCa).content });
   if (login?.ca === undefined) return trusting(undefined, {});
   return trusting(login.path, { ca: login.ca, trustRemedy: 'if the service has a new CA, run ippool login again' });
 }

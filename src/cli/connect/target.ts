@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { autoCaIn } from '../../config/auto-tls.ts';
 import { setIn } from '../../config/environment.ts';
 import type { Raw } from '../../config/load.ts';
 import { PoolError } from '../../errors.ts';
@@ -29,6 +30,7 @@ const CHOOSING_VARIABLES = [
   'IPPOOL_PORT',
   'IPAM_PORT',
   'IPPOOL_TLS_CERT',
+  'IPPOOL_TLS_AUTO',
 ] as const;
 /** What a header may contain. */
 const TOKEN = /^[\x21-\x7e]+$/;
@@ -85,7 +87,7 @@ export function isLocalServer(server: string): boolean {
 /** The server of this container, one with the same variables, or the default. */
 function ownServer(env: NodeJS.ProcessEnv): string {
   const url = serverOfContainer() ?? serverIn(env) ?? DEFAULT_SERVER;
-  return setIn(env, 'IPPOOL_TLS_CERT') === undefined ? url : url.replace(/^http:/, 'https:');
+  return (setIn(env, 'IPPOOL_TLS_CERT') ?? autoCaIn(env)) === undefined ? url : url.replace(/^http:/, 'https:');
 }
 
 /**

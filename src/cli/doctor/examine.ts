@@ -13,6 +13,8 @@ import { oldestNode } from '../../host/version.ts';
 import { clientTls } from '../connect/client-tls.ts';
 import { defined } from '../parse/input.ts';
 import { serveFlags } from '../serve-flags.ts';
+import { autoCaOf, isThisService } from '../setup/server/endpoint.ts';
+import { usableLogin } from '../connect/login.ts';
 import { targetOf } from '../connect/target.ts';
 import { checkBackups } from './backups.ts';
 import { checkCertificates, checkServed, servedCertificate } from './certificates.ts';
@@ -49,7 +51,7 @@ export async function examine(
   const hasOwnService = findings.length > 0 || dir !== undefined || isShared || Object.keys(flags).length > 0;
   const isNamed = (server ?? setIn(env, 'IPPOOL_SERVER')) !== undefined;
   const target = hasOwnService || isNamed || !isHypervisor ? { server, cacert } : await agentsTarget();
-  const client = clientOf({ ...target, token }, config, env);
+  const client = await clientOf({ ...target, token }, config, env);
   const served = await servedCertificate(client.server, TIMEOUT_MS);
   const service = await checkService({ client, dir, hasHandshake: served !== undefined, now: now() });
   return [
@@ -86,20 +88,32 @@ async function agentsTarget(): Promise<Raw> {
 }
 
 /** A client of the service that has these settings, unless a flag or IPPOOL_SERVER names another one. */
-function clientOf(flags: Raw, { socket, host, port, tls }: Config, env: NodeJS.ProcessEnv): Client {
+async function clientOf(flags: Raw, config: Config, env: NodeJS.ProcessEnv): Promise<Client> {
   const given = defined(flags);
   const isNamed = (flags.server ?? setIn(env, 'IPPOOL_SERVER')) !== undefined;
-  const own = socket === undefined ? `${tls ? 'https' : 'http'}://${urlHost(host)}:${port}` : `unix:${resolve(socket)}`;
-  const { server, token } = targetOf(isNamed ? given : { ...given, server: own }, env);
-  // Exactly the certificate of that service, whatever names it has.
-  const pinned = tls?.current.cert &&
+  const { server, token, login } = targetOf(isNamed ? given : { ...given, server: await ownUrl(config, env) }, env);
+  // Trust exactly the service's certificate or its own CA, whatever names the certificate has.
+  const trusted = config.tls?.current.cert ?? autoCaOf(config);
+  const pinned = trusted &&
     !isNamed && {
-      ca: new X509Certificate(tls.current.cert).toString(),
+      ca: new X509Certificate(trusted).toString(),
       allowPartialTrustChain: true,
       checkServerIdentity: () => undefined,
     };
-  const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, pinned ? pinned : clientTls(given, env));
+  const fetch = server.startsWith('unix:')
+    ? undefined
+    : nodeFetch(undefined, pinned ? pinned : clientTls({ ...given, server }, env, login));
   return new Client({ server, token, fetch, timeout: TIMEOUT_MS });
+}
+
+/** Prefers the login's name for the service, because a saved token goes only to its own URL. */
+async function ownUrl({ socket, host, port, tls }: Config, env: NodeJS.ProcessEnv): Promise<string> {
+  if (socket !== undefined) return `unix:${resolve(socket)}`;
+  const scheme = tls ? 'https' : 'http';
+  const saved = usableLogin(env)?.server;
+  return saved?.startsWith(`${scheme}:`) && (await isThisService(saved, port))
+    ? saved
+    : `${scheme}://${urlHost(host)}:${port}`;
 }
 
 /** The address at which this machine reaches a service that may listen on all. */

@@ -37,18 +37,21 @@ export async function agentSteps(settings: AgentSettings, hasNewSecrets: boolean
     starts.push({ text: `Restart ippool agent, so that it ${purpose}` });
   }
 
-  const hasConfigs = () => settings.bindings.every(hasRanges);
+  const isReady = starts.length === 0 && settings.bindings.every(hasRanges);
+  return [...writes, ...starts, ...(isReady ? [] : [connectionStep(settings)])];
+}
+
+export function connectionStep(settings: AgentSettings): Required<Step> {
   const run = () =>
     waitFor(settings, ({ is_connected, problems, bindings }) => {
-      if (is_connected && hasConfigs()) return undefined;
+      if (is_connected && settings.bindings.every(hasRanges)) return undefined;
       return (
         problems[0] ??
         bindings.find(({ problem }) => problem)?.problem ??
         `The agent has not reached ${serversOf(settings).join(' or ')}`
       );
     });
-  const isReady = starts.length === 0 && hasConfigs();
-  return [...writes, ...starts, ...(isReady ? [] : [{ text: 'Wait until the agent has reached the service', run }])];
+  return { text: 'Wait until the agent has reached the service', run };
 }
 
 /** The agent sends each dnsmasq a query, and so knows whether it serves the networks. */
@@ -67,7 +70,7 @@ function hasRanges({ dnsmasq, networks = [] }: Binding): boolean {
 }
 
 /** Whether a file has changed since the agent created its socket. */
-function hasOldSettings({ socket, token_file = '', ca_file = '' }: AgentSettings): boolean {
+export function hasOldSettings({ socket, token_file = '', ca_file = '' }: AgentSettings): boolean {
   return [DEFAULT_SETTINGS_FILE, token_file, ca_file].some((path) => changedAt(path) > changedAt(socket));
 }
 

@@ -14,7 +14,7 @@ import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
 import { hasSystemd, Unit } from './systemd.ts';
 import { requireRunnable } from './unit-program.ts';
 
-const SETTINGS = '/etc/default/ippool';
+export const SETTINGS = '/etc/default/ippool';
 const PORT_LINES = '# From ippool setup --port.\nIPPOOL_PORT=';
 const DEFAULT_PORT = 8080;
 
@@ -42,6 +42,8 @@ export async function planServiceStart(
 ): Promise<Plan> {
   const { server } = error;
   const unit = serviceUnit(programs);
+  if (server === readRecord().server?.url && !(await unit.isActive()))
+    throw new Unreachable(server, `${unit.name} is stopped. Start it with: ippool setup server`);
   const port = loopbackPortOf(server);
   if (port === undefined || server !== `http://127.0.0.1:${port}` || !hasSystemd()) throw error;
   const configured = Number(environmentOf(unit).IPPOOL_PORT ?? DEFAULT_PORT);
@@ -54,6 +56,14 @@ export async function planServiceStart(
       server,
       `ippool does not answer there, and setup starts a service on that port only with --port ${port}`,
     );
+  const notes =
+    port === DEFAULT_PORT ? [] : [`Other ippool commands find the service after: export IPPOOL_PORT=${port}`];
+  return joined(await planServiceLaunch(port, programs, environmentOf(unit)), { steps: [], notes });
+}
+
+/** Installs, starts, and enables the stopped service. @param env its variables by then @throws PoolError */
+export async function planServiceLaunch(port: number, programs: Programs, env: NodeJS.ProcessEnv): Promise<Plan> {
+  const unit = serviceUnit(programs);
   const listener = await listenerOn(port, programs);
   if (listener)
     throw refusal(
@@ -65,15 +75,10 @@ export async function planServiceStart(
   const has_service = isOurService(programs) || (!unit.isUsers && !(await unit.isEnabled()));
   const preparations = [
     ...recordSteps({ ...readRecord(), has_service }, 'the service'),
-    ...(port === configured ? [] : [portStep(port)]),
+    ...(port === Number(env.IPPOOL_PORT ?? DEFAULT_PORT) ? [] : [portStep(port)]),
     ...unit.installSteps(),
   ];
-  const notes =
-    port === DEFAULT_PORT ? [] : [`Other ippool commands find the service after: export IPPOOL_PORT=${port}`];
-  return joined(planOf(preparations), await planDataCopy(unit, programs), {
-    steps: await unit.startSteps(false),
-    notes,
-  });
+  return joined(planOf(preparations), await planDataCopy(unit, programs, env), planOf(await unit.startSteps(false)));
 }
 
 function portStep(port: number): Step {

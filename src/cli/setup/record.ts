@@ -4,12 +4,12 @@ import type { Binding } from '../../agent/settings.ts';
 import type { NetworkRequest } from '../../api/schemas/networks.ts';
 import { readSettingsText } from '../../config/input-file.ts';
 import { PoolError } from '../../errors.ts';
-import { jsonText, SETTINGS_FOLDER, textOf, writeFile } from './files.ts';
+import { jsonText, removeSteps, SETTINGS_FOLDER, textOf, writeFile } from './files.ts';
 import { refusal, type Step } from './steps.ts';
 
 export const RECORD_PATH = join(SETTINGS_FOLDER, 'setup.json');
-/** A file without a version lacks `has_service`. */
-const VERSION = 1;
+/** A file without a version lacks `has_service`. Version 2 adds `server`. */
+const VERSION = 2;
 export const DNSMASQ_FOLDER = '/var/lib/ippool-dnsmasq';
 
 /** A bridge of this host whose VMs get their addresses from ippool. */
@@ -28,6 +28,16 @@ export interface Segment {
   readonly former_dhcp?: Readonly<Record<string, string>>;
 }
 
+/** What `ippool setup server` has set up. */
+interface ServerRecord {
+  /** The URL for programs on this machine. */
+  readonly url: string;
+  /** From `--name`. */
+  readonly names: readonly string[];
+  /** Whether setup has enabled the backup timer, and may therefore disable it. */
+  readonly has_timer: boolean;
+}
+
 /** What setup has been asked for on this host, so that it can repair and undo that. */
 export interface SetupRecord {
   readonly segments: readonly Segment[];
@@ -35,20 +45,22 @@ export interface SetupRecord {
   readonly has_token: boolean;
   /** Whether setup has started the service of this host, and may therefore restart and stop it. */
   readonly has_service: boolean;
+  readonly server?: ServerRecord;
 }
 
 /** @throws PoolError if the file is damaged, or from a newer version */
 export function readRecord(path = RECORD_PATH): SetupRecord {
   if (!existsSync(path)) return { segments: [], has_token: false, has_service: false };
-  const { version = VERSION, segments, has_token, has_service } = fieldsOf(path);
+  const { version = VERSION, segments, has_token, has_service, server } = fieldsOf(path);
   if (typeof version === 'number' && version > VERSION)
     throw new PoolError(
       'data_mismatch',
       `${path} has version ${version}, which is from a newer ippool. Install that one`,
     );
-  if (version !== VERSION || !Array.isArray(segments) || !segments.every(isSegment))
+  const isKnown = (version === 1 || version === VERSION) && (server === undefined || isServer(server));
+  if (!isKnown || !Array.isArray(segments) || !segments.every(isSegment))
     throw refusal(`${path} is damaged. Restore it from a backup of /etc`);
-  return { segments, has_token: has_token === true, has_service: has_service === true };
+  return { segments, has_token: has_token === true, has_service: has_service === true, ...(server && { server }) };
 }
 
 function fieldsOf(path: string): Readonly<Record<string, unknown>> {
@@ -64,14 +76,27 @@ function isSegment(value: unknown): value is Segment {
   return typeof bridge === 'string' && typeof vrf === 'string' && Array.isArray(networks) && Array.isArray(created);
 }
 
+function isServer(value: unknown): value is ServerRecord {
+  const { url, names, has_timer } = (value ?? {}) as Record<string, unknown>;
+  return typeof url === 'string' && URL.canParse(url) && Array.isArray(names) && typeof has_timer === 'boolean';
+}
+
+/** Uses the oldest version that can hold the record, so that an earlier release can still read it. */
 export function recordText(record: SetupRecord): string {
-  return jsonText({ version: VERSION, ...record });
+  return jsonText({ version: record.server ? VERSION : 1, ...record });
 }
 
 export function recordSteps(record: SetupRecord, subject = 'this setup'): Step[] {
   const text = recordText(record);
   if (textOf(RECORD_PATH) === text) return [];
   return [{ text: `Record ${subject} in ${RECORD_PATH}`, run: () => writeFile(RECORD_PATH, text) }];
+}
+
+/** Forgets the hypervisor's setup, but not the server's. */
+export function recordRemovalSteps(record: SetupRecord): Step[] {
+  return record.server
+    ? recordSteps({ ...record, segments: [], has_token: false }, 'the change')
+    : removeSteps(RECORD_PATH);
 }
 
 /** Such as `the libvirt network default` or `the bridge br0`. It also identifies the segment. */

@@ -10,6 +10,7 @@ import { planSetup, type Setup } from './plan.ts';
 import { Programs } from './programs.ts';
 import { Progress } from './progress.ts';
 import { labelOf, readRecord, type Segment } from './record.ts';
+import { withOwnServer } from './server/defaults.ts';
 import { Service } from './service.ts';
 import { refusal } from './steps.ts';
 import { planUndo } from './undo.ts';
@@ -21,8 +22,8 @@ export async function runSetup(
   selected: Setup['selected'],
   open: (programs: Programs, settings: AgentSettings) => Hypervisor | Promise<Hypervisor>,
 ): Promise<number> {
-  const { input, env, out } = context;
   requireRoot();
+  const { input, env, out } = withOwnServer(context);
   const programs = new Programs(env);
   const service = new Service(input, env, await joinOf(input, env));
   const hypervisor = await open(programs, service.settings);
@@ -53,7 +54,7 @@ export async function runUpgrade(context: Context): Promise<number> {
   return progress.finish([]);
 }
 
-function requireRoot(): void {
+export function requireRoot(): void {
   if (process.getuid?.() !== 0) throw refusal('Setup reads and changes system files. Run it as root');
 }
 

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs, parseEnv } from 'node:util';
+import type { Config } from '../../config/config.ts';
 import { loadConfig } from '../../config/load.ts';
 import { packageVersion } from '../../host/version.ts';
 import { serveFlags } from '../serve-flags.ts';
@@ -14,9 +15,9 @@ const STORE_FLAGS: readonly string[] = ['data', 'db', 'config'];
 const BACKUPS = '/var/backups/ippool';
 
 /** The variables that systemd gives a unit. Those in files win. */
-export function environmentOf(unit: Unit): NodeJS.ProcessEnv {
+export function environmentOf(unit: Unit, read = textOf): NodeJS.ProcessEnv {
   const text = unit.text('planned');
-  const files = valuesIn(text, 'EnvironmentFile').map((path) => textOf(path.replace(/^-/, '')) ?? '');
+  const files = valuesIn(text, 'EnvironmentFile').map((path) => read(path.replace(/^-/, '')) ?? '');
   return parseEnv([...wordsIn(text, 'Environment'), ...files].join('\n'));
 }
 
@@ -31,8 +32,8 @@ function wordsIn(unitText: string, key: string): string[] {
  *
  * @throws PoolError if there is no room for it, or if the data is newer than this version
  */
-export async function planDataCopy(unit: Unit, programs: Programs): Promise<Plan> {
-  const folder = dataFolderOf(unit);
+export async function planDataCopy(unit: Unit, programs: Programs, env = environmentOf(unit)): Promise<Plan> {
+  const folder = dataFolderOf(configOf(unit, env));
   if (folder === undefined) {
     const note = `${unit.name} keeps no data folder, so its data has not been copied. See docs/operate/upgrade.md.`;
     return { steps: [], notes: [note] };
@@ -68,8 +69,12 @@ export async function planDataCopy(unit: Unit, programs: Programs): Promise<Plan
 }
 
 /** Undefined unless the settings show that the service keeps its data in a folder. */
-function dataFolderOf(unit: Unit): string | undefined {
-  const env = environmentOf(unit);
+function dataFolderOf({ data, memory, etcd, postgres }: Config): string | undefined {
+  return memory || (etcd ?? postgres) !== undefined ? undefined : data;
+}
+
+/** The service's settings with these variables. Of the unit's flags, only those that can name a data folder count. */
+export function configOf(unit: Unit, env: NodeJS.ProcessEnv): Config {
   const args = wordsIn(unit.text('planned'), 'ExecStart');
   const options = Object.fromEntries(STORE_FLAGS.map((name) => [name, { type: 'string' } as const]));
   const given = Object.entries(parseArgs({ args, options, strict: false }).values);
@@ -77,8 +82,7 @@ function dataFolderOf(unit: Unit): string | undefined {
     .filter(([name]) => STORE_FLAGS.includes(name))
     .map(([name, value]) => [name, String(value)] as const);
   const { config: file, ...flags } = serveFlags(Object.fromEntries(chosen), env);
-  const { data, memory, etcd, postgres } = loadConfig(flags, file, env);
-  return memory || (etcd ?? postgres) !== undefined ? undefined : data;
+  return loadConfig(flags, file, env);
 }
 
 function requireRoomFor(folder: string): void {

@@ -124,7 +124,7 @@ export class Unit {
   }
 
   /** If the unit fails to start, the step stops it, because systemd would otherwise keep trying. */
-  launchStep(verb: 'Start' | 'Restart'): Step {
+  launchStep(verb: 'Start' | 'Restart'): Required<Step> {
     const command = verb.toLowerCase();
     const run = async () => {
       const { isSuccess, stderr } = await this.#programs.attempt('systemctl', command, this.name);
@@ -140,7 +140,7 @@ export class Unit {
   }
 
   /** Stops the unit, but leaves it enabled. */
-  pauseStep(): Step {
+  pauseStep(): Required<Step> {
     const run = () => {
       writeFile(this.#pauseMark, '');
       return this.#systemctl('stop', this.name);
@@ -187,7 +187,7 @@ export class Unit {
   }
 
   async #yieldToPackage(): Promise<void> {
-    const wants = join(FOLDER, 'multi-user.target.wants');
+    const wants = join(FOLDER, this.name.endsWith('.timer') ? 'timers.target.wants' : 'multi-user.target.wants');
     const links = existsSync(wants) ? readdirSync(wants, { withFileTypes: true }) : [];
     const enabled = links.filter((link) => link.isSymbolicLink() && readlinkSync(join(wants, link.name)) === this.path);
     rmSync(this.path, { force: true });

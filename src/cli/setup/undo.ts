@@ -13,7 +13,7 @@ import { JOIN_KEY_PATH } from './join/flags.ts';
 import { planServiceRemoval } from './local-service.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
 import { planSegments, type Setup } from './plan.ts';
-import { bindingOf, labelOf, readRecord, RECORD_PATH, type Segment } from './record.ts';
+import { bindingOf, labelOf, readRecord, recordRemovalSteps, type Segment } from './record.ts';
 import { CA_PATH, ifPermitted, type Service, TOKEN_PATH } from './service.ts';
 import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
 import { hasSystemd } from './systemd.ts';
@@ -27,7 +27,11 @@ export async function planUndo(setup: Setup): Promise<Plan> {
   // Without a record, an agent is the user's own, and may need the service.
   if (removed.length === 0 && existsSync(DEFAULT_SETTINGS_FILE)) return planOf([]);
   if (removed.length === 0)
-    return joined(await planServiceRemoval(programs), planOf(removeSteps(JOIN_KEY_PATH, RECORD_PATH)));
+    return joined(
+      await planServiceRemoval(programs),
+      planOf(removeSteps(JOIN_KEY_PATH)),
+      planOf(recordRemovalSteps(record)),
+    );
   const segments = record.segments.filter((each) => !removed.includes(each));
   const bindings = service.settings.bindings.filter((each) => !removed.map(labelOf).includes(labelOf(each)));
 
@@ -66,7 +70,8 @@ export async function planUndo(setup: Setup): Promise<Plan> {
     planOf(appArmorRemovalSteps()),
     folders,
     planOf(stateRemovalSteps(service.settings.state_dir)),
-    planOf(removeSteps(JOIN_KEY_PATH, TOKEN_PATH, CA_PATH, DEFAULT_SETTINGS_FILE, RECORD_PATH)),
+    planOf(removeSteps(JOIN_KEY_PATH, TOKEN_PATH, CA_PATH, DEFAULT_SETTINGS_FILE)),
+    planOf(recordRemovalSteps(record)),
   );
 }
 

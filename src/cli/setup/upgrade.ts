@@ -9,9 +9,9 @@ import { isOurService, planServiceUpgrade } from './local-service.ts';
 import type { Programs } from './programs.ts';
 import { Proxmox } from './proxmox/proxmox.ts';
 import { readRecord, recordSteps } from './record.ts';
-import { BACKUP_UNIT } from './shipped.ts';
+import { backupUnits } from './server/backups.ts';
 import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
-import { hasSystemd, Unit } from './systemd.ts';
+import { hasSystemd } from './systemd.ts';
 import { requireRunnable } from './unit-program.ts';
 
 /**
@@ -23,7 +23,7 @@ export async function planUpgrade(programs: Programs): Promise<Plan> {
     throw refusal('This host does not run systemd. Upgrade it by hand, as docs/operate/upgrade.md says');
   const record = { ...readRecord(), has_service: isOurService(programs) };
   const isBound = record.segments.length > 0;
-  const others = [new Unit('ippool-backup.service', BACKUP_UNIT, programs), dnsmasqUnit('', programs)];
+  const others = [...Object.values(backupUnits(programs)), dnsmasqUnit('', programs)];
   const migration = isBound || record.has_service ? recordSteps(record) : [];
   const shadow = shadowingProgram();
   return joined(

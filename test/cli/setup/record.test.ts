@@ -18,6 +18,11 @@ describe('setup.json', () => {
     });
   }
 
+  it('keeps all of fixture-v2/setup.json, which is from a server with one network', () => {
+    const path = fileURLToPath(new URL('fixture-v2/setup.json', import.meta.url));
+    assert.deepEqual(JSON.parse(recordText(readRecord(path))), JSON.parse(readFileSync(path, 'utf8')));
+  });
+
   it('is refused if it is damaged or newer', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-record-'));
     t.after(() => rmSync(folder, { recursive: true }));
@@ -25,8 +30,15 @@ describe('setup.json', () => {
       writeFileSync(join(folder, 'setup.json'), text);
       readRecord(join(folder, 'setup.json'));
     };
-    for (const text of ['', 'null', '{"segments":[', '{"segments":[null]}', '{"version":"1","segments":[]}'])
+    for (const text of [
+      '',
+      'null',
+      '{"segments":[',
+      '{"segments":[null]}',
+      '{"version":2,"segments":[],"server":{}}',
+      '{"version":"1","segments":[]}',
+    ])
       assert.throws(read(text), { code: 'precondition_failed' });
-    assert.throws(read('{"version":2}'), { code: 'data_mismatch' });
+    assert.throws(read('{"version":3}'), { code: 'data_mismatch' });
   });
 });

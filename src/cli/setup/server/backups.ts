@@ -1,0 +1,61 @@
+import { join } from 'node:path';
+import { parseEnv } from 'node:util';
+import { SETTINGS_FOLDER, textOf, writeFile } from '../files.ts';
+import type { Programs } from '../programs.ts';
+import { BACKUP_TIMER, BACKUP_UNIT } from '../shipped.ts';
+import type { Step } from '../steps.ts';
+import { Unit } from '../systemd.ts';
+import type { Admin } from './admin.ts';
+import { textWith, type Variables, writeOrRemove } from './variables.ts';
+
+/** config/ippool-backup.service names these paths. */
+export const BACKUP_FOLDER = '/var/lib/ippool-backups';
+const BACKUP_SETTINGS = join(SETTINGS_FOLDER, 'backup.env');
+
+export function backupUnits(programs: Programs): { readonly service: Unit; readonly timer: Unit } {
+  return {
+    service: new Unit('ippool-backup.service', BACKUP_UNIT, programs),
+    timer: new Unit('ippool-backup.timer', BACKUP_TIMER, programs),
+  };
+}
+
+export async function backupTokenSteps(admin: Admin): Promise<Step[]> {
+  const former = textOf(BACKUP_SETTINGS) ?? '';
+  const variables: NodeJS.ProcessEnv = parseEnv(former);
+  if (await admin.accepts(variables.IPPOOL_TOKEN)) return [];
+  // An existing token may be in use on another machine.
+  let name = 'backup';
+  for (let number = 2; admin.tokens.includes(name); number++) name = `backup-${number}`;
+  const others = former.replaceAll(/^\s*IPPOOL_TOKEN=.*\n?/gm, '');
+  const save = (secret: string) => writeFile(BACKUP_SETTINGS, `IPPOOL_TOKEN=${secret}\n${others}`, 0o600);
+  return [
+    {
+      text: `Create the token ${name} in ${BACKUP_SETTINGS}`,
+      run: () => admin.createToken({ name, role: 'backup' }, save),
+    },
+  ];
+}
+
+/** Makes one backup after any change, so that a mistake shows now and not at night. @param variables how to reach the service */
+export async function backupSteps(variables: Variables, programs: Programs): Promise<Step[]> {
+  const { service, timer } = backupUnits(programs);
+  const changes = [...settingsSteps(variables), ...service.installSteps(), ...timer.installSteps()];
+  const starts = await timer.startSteps(false);
+  if (changes.length + starts.length === 0) return [];
+  return [...changes, { ...service.launchStep('Start'), text: `Make a backup in ${BACKUP_FOLDER}` }, ...starts];
+}
+
+/** @param hasTimer whether setup has enabled the timer; the user's own timer keeps running */
+export async function backupRemovalSteps(hasTimer: boolean, programs: Programs): Promise<Step[]> {
+  const { service, timer } = backupUnits(programs);
+  const removals = hasTimer
+    ? [...(await timer.stopSteps()), ...timer.uninstallSteps(), ...service.uninstallSteps()]
+    : [];
+  return [...removals, ...settingsSteps({})];
+}
+
+function settingsSteps(variables: Variables): Step[] {
+  if (textWith(BACKUP_SETTINGS, variables) === (textOf(BACKUP_SETTINGS) ?? '')) return [];
+  const run = () => writeOrRemove(BACKUP_SETTINGS, textWith(BACKUP_SETTINGS, variables));
+  return [{ text: `Update ${BACKUP_SETTINGS}`, run }];
+}

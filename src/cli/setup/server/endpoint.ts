@@ -1,0 +1,125 @@
+// How the programs of this machine reach its service.
+import { X509Certificate } from 'node:crypto';
+import { lookup } from 'node:dns/promises';
+import { isIP, isIPv6 } from 'node:net';
+import { join } from 'node:path';
+import { rootCertificates } from 'node:tls';
+import { Client } from '../../../client/client.ts';
+import { nodeFetch } from '../../../client/node-fetch.ts';
+import { CA_CERTIFICATE, isCertifiable } from '../../../config/auto-tls.ts';
+import type { Config } from '../../../config/config.ts';
+import { machineAddresses } from '../../../config/machine-names.ts';
+import { isLoopback } from '../../../config/setting-parsers.ts';
+import { flagError } from '../../parse/input.ts';
+import { SETTINGS_FOLDER, textOf } from '../files.ts';
+import { CA_PATH } from '../service.ts';
+import { refusal } from '../steps.ts';
+import { LOOPBACK } from './settings.ts';
+
+/** A copy of the CA's certificate that every user can read. */
+export const PUBLIC_CA_PATH = join(SETTINGS_FOLDER, 'server-ca.pem');
+export const TIMEOUT_MS = 30_000;
+
+export interface Endpoint {
+  readonly url: string;
+  /** Returns the CA's certificate. There is none for HTTP, for a public CA, and before the service has created its CA. */
+  readonly ca: () => string | undefined;
+}
+
+/** @param givenCa from `--cacert` @throws PoolError if clients would not accept the user's certificate */
+export async function endpointOf(config: Config, givenCa?: string): Promise<Endpoint> {
+  const { tls, host, port } = config;
+  const chain = certificatesIn(tls?.current.cert?.toString());
+  const [leaf] = chain;
+  if (!leaf) return { url: urlOf(tls ? 'https' : 'http', host, port), ca: () => autoCaOf(config) };
+  if (Date.parse(leaf.validTo) < Date.now())
+    throw refusal(`The certificate in IPPOOL_TLS_CERT expired on ${leaf.validTo}. Renew it first`);
+  const ca = authorityOf(chain, givenCa);
+  return { url: urlOf('https', await localNameOf(leaf, config), port), ca: () => ca };
+}
+
+export function autoCaOf({ autoTls }: Config): string | undefined {
+  return autoTls && textOf(join(autoTls.dir, CA_CERTIFICATE));
+}
+
+export function urlOf(scheme: 'http' | 'https', host: string, port: number): string {
+  const name = isAny(host) ? LOOPBACK : host;
+  return `${scheme}://${isIPv6(name) ? `[${name}]` : name}:${port}`;
+}
+
+export async function answersAt({ url, ca }: Endpoint): Promise<boolean> {
+  const client = new Client({ server: url, fetch: nodeFetch(undefined, { ca: ca() }), timeout: TIMEOUT_MS });
+  return client.health().then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Whether a URL leads to this port of this machine. */
+export async function isThisService(url: string, port: number): Promise<boolean> {
+  return URL.canParse(url) && new URL(url).port === String(port) && leadsHere(hostnameOf(url));
+}
+
+export function hostnameOf(url: string): string {
+  return new URL(url).hostname.replace(/^\[|\]$/g, '');
+}
+
+/** Whether a name or an address leads to a service of this machine that listens on `host`. */
+async function leadsHere(name: string, host = '::'): Promise<boolean> {
+  const resolve = async (text: string) =>
+    (await lookup(text, { all: true }).catch(() => [])).map(({ address }) => address);
+  const own = isAny(host) ? machineAddresses() : await resolve(host);
+  return (await resolve(name)).some((address) => own.includes(address) || (isAny(host) && isLoopback(address)));
+}
+
+/** The names and addresses in a certificate, without wildcards. */
+export function namesIn({ subjectAltName = '' }: X509Certificate): string[] {
+  return subjectAltName
+    .split(', ')
+    .map((entry) => entry.replace(/^(?:DNS|IP Address):/, ''))
+    .filter(isCertifiable);
+}
+
+export function covers(certificate: X509Certificate, name: string): boolean {
+  return (isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name)) !== undefined;
+}
+
+function isAny(host: string): boolean {
+  return host === '0.0.0.0' || host === '::';
+}
+
+async function localNameOf(leaf: X509Certificate, { host, allowedHosts }: Config): Promise<string> {
+  const names = [LOOPBACK, 'localhost', ...namesIn(leaf), ...allowedHosts].filter(
+    (name) => isCertifiable(name) && covers(leaf, name),
+  );
+  for (const name of names) if (await leadsHere(name, host)) return name;
+  const name = names.find((each) => !isIP(each));
+  const remedy = name
+    ? `Add this line to /etc/hosts: ${isAny(host) ? LOOPBACK : host} ${name}`
+    : "Pass the service's name with --name";
+  throw refusal(`The certificate in IPPOOL_TLS_CERT has no name that leads to the service on ${host}. ${remedy}`);
+}
+
+function authorityOf(chain: readonly X509Certificate[], givenCa: string | undefined): string | undefined {
+  const hasSigned = (pem: string | undefined) =>
+    certificatesIn(pem).some((ca) => chain.some((each) => each.issuer === ca.subject && each.verify(ca.publicKey)));
+  if (givenCa !== undefined) {
+    if (hasSigned(givenCa)) return givenCa;
+    throw flagError('cacert', 'must contain the CA that has signed the certificate in IPPOOL_TLS_CERT');
+  }
+  const selfSigned = chain.find(({ issuer, subject }) => issuer === subject)?.toString();
+  const known = [textOf(PUBLIC_CA_PATH), textOf(CA_PATH), selfSigned].find(hasSigned);
+  if (known !== undefined || rootCertificates.some(hasSigned)) return known;
+  throw flagError('cacert', 'is missing: pass the certificate of the private CA that has signed IPPOOL_TLS_CERT');
+}
+
+/** Returns an empty list for a damaged file. */
+function certificatesIn(pem = ''): X509Certificate[] {
+  try {
+    return (pem.match(/-----BEGIN CERTIFICATE-----[^]*?-----END CERTIFICATE-----/g) ?? []).map(
+      (each) => new X509Certificate(each),
+    );
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,136 @@
+// `ippool setup server`. The order of the steps keeps the service closed: it gets its tokens before it listens for other hosts.
+import { X509Certificate } from 'node:crypto';
+import { serversOf } from '../../../agent/settings.ts';
+import { parseTlsNames, TLS_NAMES_RULE } from '../../../config/auto-tls.ts';
+import type { Config } from '../../../config/config.ts';
+import { isLoopback } from '../../../config/setting-parsers.ts';
+import type { Context } from '../../command.ts';
+import { readText } from '../../file.ts';
+import { flagError, type Input } from '../../parse/input.ts';
+import { removeSteps, textOf, writeFile } from '../files.ts';
+import { isOurService, planServiceLaunch, SETTINGS, trialServerAt } from '../local-service.ts';
+import type { Programs } from '../programs.ts';
+import { readRecord, recordSteps } from '../record.ts';
+import { joined, type Plan, planOf, refusal, type Step } from '../steps.ts';
+import { Admin } from './admin.ts';
+import { backupSteps, backupTokenSteps, backupUnits } from './backups.ts';
+import { answersAt, covers, type Endpoint, endpointOf, namesIn, PUBLIC_CA_PATH, urlOf } from './endpoint.ts';
+import { agentTokenSteps, isConnected, localAgent, planReconnection, readAgent } from './local-agent.ts';
+import { isLoggedIn, loginStep } from './root-login.ts';
+import { LOOPBACK, ServiceSettings } from './settings.ts';
+import type { Variables } from './variables.ts';
+
+/** The service as it should be after the setup. */
+export interface Goal {
+  readonly settings: ServiceSettings;
+  /** From `--name`, now or earlier. */
+  readonly names: readonly string[];
+  readonly variables: Variables;
+  readonly config: Config;
+  readonly endpoint: Endpoint;
+  /** Whether clients need a CA file, as opposed to trusting a public CA. */
+  readonly hasCa: boolean;
+}
+
+/** Checks the flags and the user's settings. @throws PoolError */
+export async function goalOf(input: Input, programs: Programs): Promise<Goal> {
+  const given = input.list('name')?.join(',');
+  const names = given === undefined ? (readRecord().server?.names ?? []) : parseTlsNames(given);
+  if (!names) throw flagError('name', `${JSON.stringify(given)} ${TLS_NAMES_RULE}`);
+  const settings = new ServiceSettings(programs);
+  const pem = settings.users.tls?.current.cert;
+  const own = pem && new X509Certificate(pem);
+  const uncovered = own && names.find((name) => !covers(own, name));
+  if (uncovered !== undefined)
+    throw flagError(
+      'name',
+      `${uncovered} is not in the certificate of IPPOOL_TLS_CERT: pass one of its names, or none`,
+    );
+  const cacert = input.text('cacert');
+  if (cacert !== undefined && !own)
+    throw flagError(
+      'cacert',
+      `is only for your own certificate: first set IPPOOL_TLS_CERT and IPPOOL_TLS_KEY in ${SETTINGS}`,
+    );
+
+  const variables = { ...settings.tlsVariables([...names, ...(own ? namesIn(own) : [])]), ...settings.openVariables() };
+  const config = { ...settings.configWith(variables), port: input.whole('port', 1024, 65_535) ?? settings.users.port };
+  const endpoint = await endpointOf(config, cacert && readText(cacert, '--cacert'));
+  return { settings, names, variables, config, endpoint, hasCa: !own || endpoint.ca() !== undefined };
+}
+
+/** Starts a stopped service, but only on loopback, because it may have no token. */
+export async function planStart({ settings, names, config: { port } }: Goal, programs: Programs): Promise<Plan> {
+  const { unit, users } = settings;
+  if (await unit.isActive()) {
+    if (port === users.port) return planOf(await unit.startSteps(false));
+    throw flagError('port', `differs from the port ${users.port} of the running ${unit.name}. Stop that first`);
+  }
+  const { server } = readRecord();
+  const agent = readAgent();
+  if (agent && !server && !(await localAgent(users.port)))
+    throw refusal(
+      `This host uses the service at ${serversOf(agent).join(' and ')}, and a second service would give out the same addresses. Run this command on that machine`,
+    );
+  const trial = await trialServerAt(urlOf('http', LOOPBACK, port), programs);
+  if (trial !== undefined)
+    throw refusal(`${trial}. Stop it first. Setup starts a permanent service with separate data`);
+  const variables = { ...(server && settings.tlsVariables(names)), ...settings.loopbackVariables() };
+  return joined(
+    planOf(settings.writeSteps(variables, `Listen only on ${LOOPBACK} until the tokens are checked`)),
+    await planServiceLaunch(port, programs, settings.environmentWith(variables)),
+  );
+}
+
+/** Plans everything after {@link planStart}. @throws PoolError, ApiError, Unreachable */
+export async function planServer(goal: Goal, { input, env }: Context, programs: Programs): Promise<Plan> {
+  const { names, variables, config, endpoint, hasCa } = goal;
+  // The start may have changed the port.
+  const settings = new ServiceSettings(programs);
+  const isRunning = !input.on('dry-run') || (await settings.unit.isActive());
+  const admin = isRunning ? await Admin.connect(settings, env) : Admin.ofStoppedService(settings);
+  const agent = (await localAgent(goal.settings.users.port)) ?? (await localAgent(config.port));
+  const isServed = isRunning && (await answersAt(endpoint));
+  // After an undo, hosts count as online for a while, and reconnect with the CA and the tokens that they have.
+  const isReopening = isLoopback(settings.host) && endpoint.ca() !== undefined;
+  const keepsHosts = (isServed || isReopening) && admin.tokens.length > 0;
+  if (isRunning && !keepsHosts && !input.on('force'))
+    await admin.requireNoOtherHosts(
+      agent?.host,
+      'Pass --force, and then let each one join again with: ippool host add NAME',
+    );
+
+  const former = readRecord();
+  const agentToken = agent ? await agentTokenSteps(agent, admin, former, programs) : [];
+  const has_timer = former.server?.has_timer === true || !(await backupUnits(programs).timer.isEnabled());
+  const record = {
+    ...former,
+    has_token: former.has_token || agentToken.length > 0,
+    has_service: isOurService(programs),
+    server: { url: endpoint.url, names, has_timer },
+  };
+  const isCurrent = isServed && settings.has(variables);
+  const backup = { IPPOOL_SERVER: endpoint.url, ...(hasCa && { IPPOOL_CACERT: PUBLIC_CA_PATH }) };
+  return joined(
+    planOf([...recordSteps(record), ...admin.firstTokenSteps(), ...agentToken, ...(await backupTokenSteps(admin))]),
+    isCurrent
+      ? planOf([])
+      : await settings.planRestart(variables, `Accept other hosts with TLS on port ${config.port}`),
+    agent && (agentToken.length > 0 || !isConnected(agent, endpoint))
+      ? await planReconnection(endpoint, programs)
+      : planOf([]),
+    planOf(hasCa ? publicCaSteps(endpoint) : removeSteps(PUBLIC_CA_PATH)),
+    planOf(isLoggedIn(endpoint, admin.secret, env) ? [] : [loginStep(endpoint, admin.secret, env)]),
+    planOf(await backupSteps(backup, programs)),
+  );
+}
+
+function publicCaSteps({ ca }: Endpoint): Step[] {
+  if (ca() !== undefined && ca() === textOf(PUBLIC_CA_PATH)) return [];
+  const run = () => {
+    const text = ca();
+    if (text === undefined) throw new Error('The service has not created its CA; see journalctl -u ippool');
+    writeFile(PUBLIC_CA_PATH, text);
+  };
+  return [{ text: `Copy the CA's certificate to ${PUBLIC_CA_PATH}`, run }];
+}

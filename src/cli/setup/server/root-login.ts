@@ -1,0 +1,33 @@
+import { statSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { isSameServer, type Login, readLogin, saveLogin } from '../../connect/login.ts';
+import type { Step } from '../steps.ts';
+import type { Endpoint } from './endpoint.ts';
+
+/** A damaged login counts as none, because setup replaces it. */
+export function rootLogin(env: NodeJS.ProcessEnv): Login | undefined {
+  try {
+    return readLogin(rootEnvironment(env));
+  } catch {
+    return undefined;
+  }
+}
+
+export function isLoggedIn({ url, ca }: Endpoint, token: string, env: NodeJS.ProcessEnv): boolean {
+  const login = rootLogin(env);
+  return login !== undefined && isSameServer(login.server, url) && login.token === token && login.ca === ca();
+}
+
+export function loginStep({ url, ca }: Endpoint, token: string | undefined, env: NodeJS.ProcessEnv): Step {
+  const former = rootLogin(env)?.server ?? url;
+  return {
+    text: `Log root in to ${url}${isSameServer(former, url) ? '' : ` instead of ${former}`}`,
+    run: () => saveLogin({ server: url, token, ca: ca() }, rootEnvironment(env)),
+  };
+}
+
+/** Under `sudo -E`, HOME is another user's folder. Under cloud-init, it is not set. */
+function rootEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const isRoots = statSync(env.HOME ?? '', { throwIfNoEntry: false })?.uid === 0;
+  return isRoots ? env : { HOME: userInfo().homedir };
+}

@@ -1,0 +1,63 @@
+import { X509Certificate } from 'node:crypto';
+import { clusterBackend } from '../../../config/cluster-backend.ts';
+import type { Context } from '../../command.ts';
+import { Programs } from '../programs.ts';
+import { Progress } from '../progress.ts';
+import { requireRoot } from '../run.ts';
+import { refusal } from '../steps.ts';
+import { hasSystemd } from '../systemd.ts';
+import { BACKUP_FOLDER } from './backups.ts';
+import { PUBLIC_CA_PATH, urlOf } from './endpoint.ts';
+import { type Goal, goalOf, planServer, planStart } from './plan.ts';
+import { planServerUndo } from './undo.ts';
+
+/** Opens this machine's service to other hosts, or undoes that, and prints each step. Returns the exit code. */
+export async function runServerSetup(context: Context): Promise<number> {
+  requireRoot();
+  if (!hasSystemd())
+    throw refusal(
+      'This host does not run systemd. Have your service manager run: ippool serve --tls-auto --host 0.0.0.0 --admin-token-file FILE',
+    );
+  const programs = new Programs(context.env);
+  const progress = new Progress(context);
+  if (context.input.on('undo')) {
+    const plan = await planServerUndo(context, programs);
+    await progress.run(plan);
+    return progress.finish(plan.steps.length > 0 ? ['The setup has been undone.'] : []);
+  }
+
+  const goal = await goalOf(context.input, programs);
+  await progress.run(await planStart(goal, programs));
+  const { steps, notes } = await planServer(goal, context, programs);
+  await progress.run({ steps, notes: steps.length > 0 ? [...notes, ...adviceFor(goal)] : notes });
+
+  const url = publicUrlOf(goal);
+  const ca = goal.config.autoTls && goal.endpoint.ca();
+  const fingerprint = ca ? new X509Certificate(ca).fingerprint256.replaceAll(':', '').toLowerCase() : null;
+  const trust = fingerprint ? ` --fingerprint ${fingerprint}` : goal.hasCa ? ' --cacert FILE' : '';
+  const summary = [`The service accepts other hosts at ${url}.`];
+  const code = await progress.finish(summary, { url, fingerprint });
+  // These lines are not wrapped, so that they can be copied.
+  if (!context.out.isJson && !context.input.on('dry-run')) {
+    await context.out.line('To add a hypervisor:  ippool host add NAME --network NETWORK');
+    await context.out.line(`To log in elsewhere:  ippool login ${url}${trust}`);
+  }
+  return code;
+}
+
+function publicUrlOf({ names, config: { autoTls, port }, endpoint }: Goal): string {
+  const name = names[0] ?? autoTls?.names[0] ?? autoTls?.machineNames[0];
+  return name === undefined ? endpoint.url : urlOf('https', name, port);
+}
+
+function adviceFor({ config, endpoint, hasCa }: Goal): string[] {
+  const { autoTls, port } = config;
+  const ca = hasCa ? `, the CA in ${PUBLIC_CA_PATH} (IPPOOL_CACERT)` : '';
+  const sharing = clusterBackend(config) ? ' All nodes of the cluster need the same copy.' : '';
+  return [
+    `Open TCP port ${port} in your firewall for the other hosts.`,
+    `Local scripts need the URL ${endpoint.url} (IPPOOL_SERVER, or IPPOOL_URL in hooks)${ca}, and a token from ippool token create (IPPOOL_TOKEN). Root's ippool commands use the saved login.`,
+    `Copy ${BACKUP_FOLDER} to another machine regularly.`,
+    ...(autoTls ? [`Keep a private copy of the CA in ${autoTls.dir}, which backups do not contain.${sharing}`] : []),
+  ];
+}

@@ -1,0 +1,122 @@
+// The settings of ippool.service that setup changes: where it listens, and with which certificate.
+import { isIP, isIPv6 } from 'node:net';
+import { isDeepStrictEqual } from 'node:util';
+import type { Config } from '../../../config/config.ts';
+import { machineAddresses } from '../../../config/machine-names.ts';
+import { isLoopback } from '../../../config/setting-parsers.ts';
+import { textOf } from '../files.ts';
+import { SETTINGS, serviceUnit } from '../local-service.ts';
+import type { Programs } from '../programs.ts';
+import { configOf, environmentOf, planDataCopy } from '../service-data.ts';
+import { type Plan, refusal, type Step } from '../steps.ts';
+import { type Unit, valuesIn } from '../systemd.ts';
+import { requireRunnable } from '../unit-program.ts';
+import { textWith, type Variables, writeOrRemove } from './variables.ts';
+
+export const LOOPBACK = '127.0.0.1';
+
+export class ServiceSettings {
+  readonly unit: Unit;
+  /** The settings without setup's lines. */
+  readonly users: Config;
+  readonly #programs: Programs;
+
+  /** @throws PoolError if setup cannot manage a service with the user's settings */
+  constructor(programs: Programs) {
+    this.#programs = programs;
+    this.unit = serviceUnit(programs);
+    this.users = this.configWith({});
+    const { name } = this.unit;
+    const command = valuesIn(this.unit.text('planned'), 'ExecStart').join(' ');
+    const [, flag] = /\s(--(?:host|port|address|socket|cluster|memory|tls-[\w-]+)|-[Hpa])\b/.exec(command) ?? [];
+    const byHand = 'or set up the service by hand, as docs/operate/security.md describes';
+    if (flag !== undefined)
+      throw refusal(`${name} runs ippool with ${flag}, which overrides ${SETTINGS}. Remove the flag, ${byHand}`);
+    if (this.environmentWith({ IPPOOL_HOST: 'probe' }).IPPOOL_HOST !== 'probe')
+      throw refusal(`${name} ignores or overrides ${SETTINGS}. Make that its last EnvironmentFile, ${byHand}`);
+    const { socket, memory, tls } = this.users;
+    const unsupported = { IPPOOL_SOCKET: socket, IPPOOL_MEMORY: memory, IPPOOL_TLS_CLIENT_CA: tls?.current.ca };
+    const [setting] = Object.entries(unsupported).find(([, value]) => Boolean(value)) ?? [];
+    if (setting !== undefined)
+      throw refusal(`Setup cannot manage a service with ${setting}. Remove it from ${SETTINGS}, ${byHand}`);
+  }
+
+  /** The address on which the service listens with the files as they are. */
+  get host(): string {
+    return environmentOf(this.unit).IPPOOL_HOST || this.users.host;
+  }
+
+  /** The variables that turn on TLS for these names. */
+  tlsVariables(names: readonly string[]): Variables {
+    const { tls, allowedHosts } = this.users;
+    if (tls?.current.cert)
+      return this.#extended(
+        'IPPOOL_ALLOW_HOST',
+        names.filter((name) => !isIP(name) && !allowedHosts.includes(name)),
+      );
+    return { IPPOOL_TLS_AUTO: 'true', ...this.#extended('IPPOOL_TLS_NAME', names) };
+  }
+
+  /** The variables that let other hosts connect. An address that the user has chosen for them stays. */
+  openVariables(): Variables {
+    const { host, insecureNoAuth } = this.users;
+    const any = this.host === '::' || machineAddresses().some((address) => isIPv6(address)) ? '::' : '0.0.0.0';
+    return {
+      ...(isLoopback(host) && { IPPOOL_HOST: any }),
+      ...(insecureNoAuth && { IPPOOL_INSECURE_NO_AUTH: 'false' }),
+    };
+  }
+
+  loopbackVariables(): Variables {
+    return isLoopback(this.users.host) ? {} : { IPPOOL_HOST: LOOPBACK };
+  }
+
+  configWith(variables: Variables): Config {
+    return configOf(this.unit, this.environmentWith(variables));
+  }
+
+  has(variables: Variables): boolean {
+    return isDeepStrictEqual(environmentOf(this.unit), this.environmentWith(variables));
+  }
+
+  /** For a stopped service. */
+  writeSteps(variables: Variables, purpose: string): Step[] {
+    const run = () => writeOrRemove(SETTINGS, textWith(SETTINGS, variables));
+    return this.has(variables) ? [] : [{ text: `${purpose}: change ${SETTINGS}`, run }];
+  }
+
+  /** For a running service. If it does not start with the new settings, it gets the former ones back. */
+  async planRestart(variables: Variables, purpose: string): Promise<Plan> {
+    const { unit } = this;
+    await requireRunnable(unit, this.#programs);
+    const copy = await planDataCopy(unit, this.#programs, this.environmentWith(variables));
+    const run = async () => {
+      const former = textOf(SETTINGS) ?? '';
+      // Stop first, so that an interruption cannot leave a running service with other settings than the file has.
+      await unit.pauseStep().run();
+      try {
+        writeOrRemove(SETTINGS, textWith(SETTINGS, variables));
+        await unit.launchStep('Start').run();
+      } catch (error) {
+        if ((textOf(SETTINGS) ?? '') !== former) writeOrRemove(SETTINGS, former);
+        // The first failure is the one to report.
+        await Promise.allSettled([unit.launchStep('Start').run()]);
+        throw error;
+      }
+    };
+    const copying = copy.steps.length === 0 ? [] : [unit.pauseStep(), ...copy.steps];
+    const restart = { text: `${purpose}: change ${SETTINGS}, and restart ${unit.name}`, run };
+    return { steps: [...unit.updateSteps(), ...copying, restart], notes: copy.notes };
+  }
+
+  #extended(variable: string, names: readonly string[]): Variables {
+    const users = (this.environmentWith({})[variable] ?? '')
+      .split(/[\s,]+/)
+      .filter((name) => !['', 'none'].includes(name));
+    return names.length === 0 ? {} : { [variable]: [...new Set([...names, ...users])].join(',') };
+  }
+
+  environmentWith(variables: Variables): NodeJS.ProcessEnv {
+    return environmentOf(this.unit, (path) => (path === SETTINGS ? textWith(path, variables) : textOf(path)));
+  }
+}

@@ -1,0 +1,24 @@
+// Setup's own lines in an environment file of systemd. They come last, so they override the user's lines without changing them.
+import { rmSync } from 'node:fs';
+import { rewriteFile, textOf } from '../files.ts';
+
+const BEGIN = '# Begin of ippool setup server, which rewrites these lines. Put your settings above them.';
+const END = '# End of ippool setup server';
+const BLOCK = /^# Begin of ippool setup server.*\n([^]*?)^# End of ippool setup server.*\n?/m;
+const OWN_LINE = /^IPPOOL_(?:HOST|ALLOW_HOST|TLS_AUTO|TLS_NAME|INSECURE_NO_AUTH|SERVER|CACERT)=.*\n/gm;
+
+export type Variables = Readonly<Record<string, string>>;
+
+/** The text that a file would have with these variables from setup. Other lines between the markers are moved above them. */
+export function textWith(path: string, variables: Variables): string {
+  const users = (textOf(path) ?? '')
+    .replace(BLOCK, (_, lines: string) => lines.replaceAll(OWN_LINE, ''))
+    .replace(/(?<=[^\n])$/, '\n');
+  const lines = Object.entries(variables).map(([name, value]) => `${name}=${value}\n`);
+  return lines.length === 0 ? users : `${users}${BEGIN}\n${lines.join('')}${END}\n`;
+}
+
+export function writeOrRemove(path: string, text: string): void {
+  if (text === '') rmSync(path, { force: true });
+  else rewriteFile(path, text);
+}

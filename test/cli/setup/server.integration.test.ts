@@ -1,0 +1,165 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { mac } from '../../libvirt/checks.ts';
+import { assertFails, create, macOf, makeNode } from '../../proxmox/node.ts';
+import { Hypervisor, missingHypervisor, nicXml } from '../../support/programs/hypervisor.ts';
+
+const skip = missingHypervisor();
+const SETUP = 'ippool setup server';
+const SECRETS = 'cat /etc/ippool/{admin,agent}.token /var/lib/ippool/tls/*; grep TOKEN /etc/ippool/backup.env';
+
+async function startNewVm(host: Hypervisor, number: number): Promise<void> {
+  await host.define({ name: `vm${number}`, nics: nicXml('network', 'ippool', mac(number)) });
+  await host.run(`virsh start vm${number}; virsh destroy vm${number}`);
+}
+
+async function listenerOf(host: Hypervisor, port = 8080): Promise<string | undefined> {
+  return (await host.run(`ss -Hltn sport = :${port}`)).split(/\s+/)[3];
+}
+
+describe('ippool setup server after setup libvirt', { skip }, () => {
+  let host: Hypervisor;
+  const state = () =>
+    host.run('cksum /etc/default/ippool /etc/ippool/* /etc/systemd/system/ippool* *.pid; ls /var/lib/ippool/');
+  before(async () => {
+    host = await Hypervisor.make();
+    await host.run('echo IPPOOL_STICKY=1h > /etc/default/ippool; ippool setup libvirt');
+    await startNewVm(host, 1);
+  });
+  after(() => host.stop());
+
+  it('changes nothing for bad input or a dry run', async () => {
+    const untouched = await state();
+    await assertFails(host, `${SETUP} --name https://a`, /--name "https:\/\/a" must be/);
+    await assertFails(host, `${SETUP} --port 9000`, /--port differs/);
+    await assertFails(host, `${SETUP} --cacert a.pem`, /--cacert is only for/);
+    assert.match(await host.run(`${SETUP} --undo`), /^Nothing to do/);
+    assert.match(await host.run(`${SETUP} --dry-run`), /Open TCP port 8080[^]*Local scripts[^]*Dry run/);
+    assert.equal(await state(), untouched);
+  });
+
+  it('stays on loopback if the first token cannot be saved', async () => {
+    await host.run('mkdir /etc/ippool/.admin.token.tmp');
+    await assertFails(host, SETUP, /admin\.token/);
+    assert.equal(await listenerOf(host), '127.0.0.1:8080');
+    await host.run('rmdir /etc/ippool/.admin.token.tmp; curl -f http://127.0.0.1:8080/api/v1/networks');
+  });
+
+  it('keeps starting VMs if the service fails with the new settings', async () => {
+    await host.run('touch /var/lib/ippool/tls');
+    await assertFails(host, SETUP, /Cannot write the CA/);
+    assert.equal(await listenerOf(host), '127.0.0.1:8080');
+    await startNewVm(host, 2);
+    await host.run('rm /var/lib/ippool/tls');
+  });
+
+  it('continues with the steps of a dry run, and then has nothing to do', async () => {
+    const planned = JSON.parse(await host.run(`${SETUP} --name ippool.example.com --dry-run --json`));
+    assert.deepEqual(JSON.parse(await host.run(`${SETUP} --name ippool.example.com --json`)).steps, planned.steps);
+    assert.equal(await listenerOf(host), '0.0.0.0:8080');
+    await startNewVm(host, 3);
+    await host.run('virsh start vm1; virsh destroy vm1');
+    assert.match(await host.run(SETUP), /^Nothing to do/);
+    assert.match(await host.run('ippool setup libvirt'), /^Nothing to do/);
+  });
+
+  it('covers a new address without a restart, and requires a token there', async () => {
+    await host.run('ip address add 10.50.0.11/32 dev lo');
+    await host.machine.until(
+      'curl -si --cacert /etc/ippool/server-ca.pem https://10.50.0.11:8080/api/v1/networks | grep "^HTTP/1.1 401"',
+    );
+  });
+
+  it('survives setup upgrade', async () => {
+    await host.run('ippool setup upgrade');
+    await startNewVm(host, 4);
+    assert.match(await host.run(SETUP), /^Nothing to do/);
+  });
+
+  it('reconnects the agent after the CA is lost', async () => {
+    await host.run(`rm -r /var/lib/ippool/tls; ${SETUP}; ippool stats`);
+    await startNewVm(host, 5);
+  });
+
+  it('is undone only by force while another host is online, and keeps the secrets and backups', async () => {
+    await host.run(`jq '.host = "hv2" | .socket = "/run/hv2.sock" | .state_dir = "/var/lib/hv2" | .token_file = "/etc/ippool/admin.token"
+      | .bindings = [{dnsmasq: "/var/lib/hv2-dnsmasq"}]' /etc/ippool/agent.json > hv2.json`);
+    await host.machine.start('ippool agent --config hv2.json', 'hv2.log');
+    await host.machine.until('ippool host list | grep hv2');
+    const secrets = await host.run(SECRETS);
+    await assertFails(host, `${SETUP} --undo`, /new VMs: hv2\./);
+    assert.match(await host.run(`${SETUP} --undo --force`), /^1\. Listen only on 127\.0\.0\.1/);
+    assert.equal(await listenerOf(host), '127.0.0.1:8080');
+    assert.equal(
+      await host.run('cat /etc/default/ippool; find /etc/systemd -name "ippool-backup*"'),
+      'IPPOOL_STICKY=1h\n',
+    );
+    await host.run('ippool stats; ls /var/lib/ippool-backups/*');
+    await startNewVm(host, 6);
+    await host.run(SETUP);
+    assert.equal(await host.run(SECRETS), secrets);
+  });
+});
+
+describe('ippool setup server before setup libvirt', { skip }, () => {
+  let host: Hypervisor;
+  before(async () => {
+    host = await Hypervisor.make();
+  });
+  after(() => host.stop());
+
+  it('starts no second service on a host that uses another one', async () => {
+    await host.run(
+      `mkdir /etc/ippool; echo '{"server":"https://192.0.2.1:8080","bindings":[{"dnsmasq":"/a"}]}' > /etc/ippool/agent.json`,
+    );
+    await assertFails(host, SETUP, /uses the service at https:\/\/192\.0\.2\.1/);
+    await host.run('rm /etc/ippool/agent.json');
+  });
+
+  it('starts on loopback even if the settings would open the service without a token', async () => {
+    await host.run(
+      'printf "IPPOOL_HOST=0.0.0.0\\nIPPOOL_INSECURE_NO_AUTH=true" > /etc/default/ippool; mkdir /etc/ippool/.admin.token.tmp',
+    );
+    assert.match(await host.run(`${SETUP} --port 9000 --dry-run`), /Start ippool\.service[^]*Create the token admin/);
+    await assertFails(host, `${SETUP} --port 9000`, /admin\.token/);
+    assert.equal(await listenerOf(host, 9000), '127.0.0.1:9000');
+    await host.run(`rmdir /etc/ippool/.admin.token.tmp; ${SETUP} --port 9000`);
+    assert.equal(await listenerOf(host, 9000), '0.0.0.0:9000');
+  });
+
+  it('lets setup libvirt find the service, even without a login', async () => {
+    await host.run('rm .config/ippool/login.json; ippool setup libvirt');
+    await startNewVm(host, 1);
+    assert.deepEqual(JSON.parse(await host.run(`${SETUP} --json`)).steps, ['Log root in to https://127.0.0.1:9000']);
+  });
+
+  it('stays when setup libvirt is undone', async () => {
+    await host.run('virsh undefine vm1; ippool setup libvirt --undo');
+    assert.match(await host.run(SETUP), /^Nothing to do/);
+  });
+
+  it('returns a stopped service to loopback, without starting it', async () => {
+    await host.run(`systemctl stop ippool; ${SETUP} --undo`);
+    assert.equal(await listenerOf(host, 9000), undefined);
+    await host.run('systemctl start ippool; ippool stats');
+    assert.equal(await listenerOf(host, 9000), '127.0.0.1:9000');
+  });
+});
+
+describe('ippool setup server on Proxmox', { skip }, () => {
+  const PROXMOX = 'ippool setup proxmox --bridge vmbr0 --range 10.1.0.100-10.1.0.110 --gateway 10.1.0.1';
+  for (const [order, commands] of Object.entries({ before: [SETUP, PROXMOX], after: [PROXMOX, SETUP] })) {
+    it(`works ${order} setup proxmox, on a node that also has IPv6`, async (t) => {
+      const node = await makeNode('pve1');
+      t.after(() => node.stop());
+      await node.run(
+        `ip link add vmbr0 up type bridge; ip address add 10.1.0.11/24 dev vmbr0; ip address add fd00::11 dev lo`,
+      );
+      for (const command of commands) await node.run(command);
+      await node.run(
+        `${create(100)}; qm start 100; curl -f --cacert /etc/ippool/server-ca.pem 'https://[fd00::11]:8080/readyz'`,
+      );
+      assert.equal(await node.lease('vmbr0', macOf(100)), '10.1.0.100');
+    });
+  }
+});
