@@ -6,6 +6,7 @@ import { type AllocationSpec, decideAllocate, withoutOwnLength } from '../../poo
 import { decideAddNetwork, type NetworkSpec } from '../../pool/decide/network.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import { PoolError } from '../../errors.ts';
+import { markOf } from '../../marks.ts';
 import type { NetworkAdded, Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import { AddressSpace } from '../../pool/address-space.ts';
@@ -109,13 +110,14 @@ export class ImportDraft {
     if (row.expires_at !== undefined && row.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
     const { pool, network } = this.#networkOf(row);
     const owner = row.keepsSpelling ? row.owner : (claimantOf(network, row) ?? storedOwner(network, row.owner));
-    const isNew = network.byOwner(owner) === undefined;
+    const current = network.byOwner(owner);
+    const isNew = current === undefined;
     const isInUse = row.ip !== undefined;
     // A lease that exists stays as it is.
     const lease = isNew || row.expires_at === undefined ? {} : { expires_at: undefined, ttl: undefined };
     // A linked VM may have migrated since the file was written, and its agents report where it runs.
     const report = this.#isLinked(network, owner) ? undefined : row.report;
-    const spec = withoutOwnLength(network, { ...row, owner, isInUse, report, ...lease });
+    const spec = withoutOwnLength(network, { ...asEntered(row, current), owner, isInUse, report, ...lease });
     const existing = isNew ? anonymousAt(network, spec) : undefined;
     const own = row.keepsSpelling ? spelledKey(network, owner) : ownerLockKey(network, owner, existing?.offset);
     // The allocation that a VM adopts is a subject too, because only one row can adopt it.
@@ -185,6 +187,14 @@ export class ImportDraft {
       field: 'ip',
     });
   }
+}
+
+/** A row makes an address that an agent has added the user's, so that no host can release it. An exported row keeps the agent's mark. */
+function asEntered(row: AllocationRow, current: Allocation | undefined): AllocationRow {
+  if (!markOf(current?.attributes.meta, 'addedByAgent')) return row;
+  const { meta } = row.attributes;
+  if (markOf({ labels: meta?.labels ?? {} }, 'addedByAgent')) return row;
+  return { ...row, attributes: { ...row.attributes, meta: { ...meta, marks: { addedByAgent: null } } } };
 }
 
 /** The key of an owner in exactly its spelling. It differs from every lock key. */

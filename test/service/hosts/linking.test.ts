@@ -199,6 +199,20 @@ describe('deleting a linked domain', () => {
     assert.equal((await list({ missing: true })).length, 1);
   });
 
+  it('keeps an address of the agent that a user has imported since, unless the row was exported', async (t) => {
+    const { hv1, enter, list } = await start(t);
+    await hv1.start({ nics: [nicOf(1), nicOf(2), nicOf(3)] });
+    const all = await list();
+    const { vm_id, nic, ip, mac } = all.find((each) => each.mac === macOf(2))!;
+    await enter(...all);
+    await enter({ vm_id, nic, ip, mac });
+    await hv1.remove();
+    assert.deepEqual(
+      (await list()).map((each) => each.ip),
+      [ip, IP],
+    );
+  });
+
   it('releases nothing that a user has entered, even through the call of a deletion hook', async (t) => {
     const { admin, hv1, list } = await start(t);
     await hv1.start();

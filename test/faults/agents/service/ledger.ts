@@ -128,7 +128,7 @@ export class Ledger {
       if (event.type === 'ip_updated' && event.before && 'linked_uuid' in event.before)
         this.#stage.count(event.linked_uuid ? 'link: made' : 'link: ended');
       // The token of an agent has the name of its host.
-      if (event.type === 'ip_released' && event.actor.startsWith('hv') && this.#wasImported(event.ip))
+      if (event.type === 'ip_released' && event.description === 'imported' && event.actor.startsWith('hv'))
         this.#stage.fail('entered address released', `${event.actor} has released ${event.ip}`, event.ip);
     }
     this.#replay(events);
@@ -144,12 +144,6 @@ export class Ledger {
     const [replayed, found] = [linesOf(this.#states.reducers), linesOf(live)];
     const odd = replayed.find((line) => !found.includes(line)) ?? found.find((line) => !replayed.includes(line));
     if (odd !== undefined) this.#stage.fail('state differs', `Only the log or only the live state has ${odd}`);
-  }
-
-  /** Whether an import has allocated an address. A later import that only describes an agent's address does not count. */
-  #wasImported(ip: string): boolean {
-    const allocated = (this.log as PoolEvent[]).findLast((event) => event.type === 'ip_allocated' && event.ip === ip);
-    return allocated?.type === 'ip_allocated' && allocated.description === 'imported';
   }
 
   #replay(events: readonly DomainEvent[]): void {
