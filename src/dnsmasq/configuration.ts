@@ -16,6 +16,8 @@ export interface Configuration {
   readonly hosts: string[];
   /** The values of `dhcp-hostsfile`. */
   readonly hostFiles: string[];
+  /** The values of `dhcp-option` and `dhcp-option-force`, and the lines of each `dhcp-optsfile`. */
+  readonly options: string[];
   /** The values of `server` and `local`. */
   readonly servers: string[];
   /** The values of `servers-file`. */
@@ -28,8 +30,10 @@ const LONG_NAMES: Readonly<Record<string, string>> = {
   7: 'conf-dir',
   F: 'dhcp-range',
   G: 'dhcp-host',
+  O: 'dhcp-option',
   S: 'server',
 };
+const RESOLVER_OPTIONS = { 4: ['6', 'option:dns-server'], 6: ['option6:23', 'option6:dns-server'] };
 
 /** The configuration of a process, as far as we may read it. */
 export function configurationOf(pid: number): Configuration {
@@ -50,12 +54,22 @@ export function parseConfiguration(args: readonly string[]): Configuration {
     return name === undefined ? [] : [[name, arg.length > 2 ? arg.slice(2) : (args[index + 1] ?? '')]];
   });
   if (!options.some(([name]) => name === 'conf-file')) options.push(['conf-file', DEFAULT_FILE]);
-  const found: Configuration = { files: [], ranges: [], hosts: [], hostFiles: [], servers: [], serverFiles: [] };
+  const found: Configuration = {
+    files: [],
+    ranges: [],
+    hosts: [],
+    hostFiles: [],
+    options: [],
+    servers: [],
+    serverFiles: [],
+  };
   // The loop also visits the options that it appends.
   for (const [name, value] of options) {
     if (name === 'dhcp-range') found.ranges.push(value);
     if (name === 'dhcp-host') found.hosts.push(value);
     if (name === 'dhcp-hostsfile') found.hostFiles.push(value);
+    if (name === 'dhcp-option' || name === 'dhcp-option-force') found.options.push(value);
+    if (name === 'dhcp-optsfile') found.options.push(...linesOf(value));
     if (name === 'server' || name === 'local') found.servers.push(value);
     if (name === 'servers-file') found.serverFiles.push(value);
     for (const file of name === 'conf-dir' ? filesIn(value) : name === 'conf-file' ? [value] : []) {
@@ -70,7 +84,21 @@ export function parseConfiguration(args: readonly string[]): Configuration {
 
 /** The static hosts that do not come from ippool. Their files may change while dnsmasq runs. */
 export function staticHostsOf({ hosts, hostFiles }: Configuration): string[] {
-  return [...hosts, ...hostFiles.flatMap((file) => textOf(file).match(/^[^#\r\n]+/gm) ?? [])];
+  return [...hosts, ...hostFiles.flatMap(linesOf)];
+}
+
+/** The address families for which a configuration tells DHCP clients their resolvers. */
+export function resolverFamiliesOf({ options }: Configuration): Cidr['family'][] {
+  // Tags come before the option. After `vendor:` or `encap:`, its number means something else.
+  const isOption = (field: string) => /^(?:\d+$|(?:option6?|vendor|encap|vi-encap):)/.test(field);
+  const names = options.map((option) =>
+    option
+      .toLowerCase()
+      .split(',')
+      .map((field) => field.trim())
+      .find(isOption),
+  );
+  return ([4, 6] as const).filter((family) => RESOLVER_OPTIONS[family].some((name) => names.includes(name)));
 }
 
 /** Whether dnsmasq may pick an address of a subnet by itself. @param range a value of `dhcp-range` */
@@ -107,6 +135,11 @@ function filesIn(value: string): string[] {
   } catch {
     return [];
   }
+}
+
+/** Without comments. */
+function linesOf(path: string): string[] {
+  return textOf(path).match(/^[^#\r\n]+/gm) ?? [];
 }
 
 /** Empty for a file that we cannot read, because this check must not keep us from serving guests. */

@@ -8,6 +8,7 @@ import {
   configurationOf,
   isDynamicIn,
   isStaticFor,
+  resolverFamiliesOf,
   staticHostsOf,
   systemConfiguration,
 } from './configuration.ts';
@@ -76,7 +77,7 @@ export class Dnsmasq {
   #version = NaN;
   /** How many changes of the files there have been. */
   #changes = 0;
-  #configuration: Configuration | undefined;
+  #lastRead: { readonly pid: number; readonly configuration: Configuration } | undefined;
   #isBehind = true;
   #isServing = false;
   #isSilent = false;
@@ -209,6 +210,8 @@ export class Dnsmasq {
     // Subnets that are set during this pass may not be in the files yet.
     const written = this.#files.subnets;
     const changes = this.#changes;
+    const running = findDnsmasq(this.#pidFile);
+    if (running !== undefined) this.#files.omitDefaultResolvers(resolverFamiliesOf(this.#configurationOf(running)));
     await this.#files.write(this.#note, () => parseLeases(this.#readLeases()).length);
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) {
@@ -221,20 +224,26 @@ export class Dnsmasq {
           : 'Start it, or the libvirt network that it belongs to';
       return `dnsmasq is not running: ${this.#pidFile} does not name a dnsmasq process. ${remedy}`;
     }
-    if (pid !== this.#pid || !this.#configuration) this.#configuration = configurationOf(pid);
-    this.#staticConflicts = this.#files.conflictsWith(staticHostsOf(this.#configuration));
+    const configuration = this.#configurationOf(pid);
+    this.#staticConflicts = this.#files.conflictsWith(staticHostsOf(configuration));
     if (pid === this.#pid && this.#changes === changes)
-      this.#needsReload ||= this.#localNames.update(this.#configuration, this.#version);
+      this.#needsReload ||= this.#localNames.update(configuration, this.#version);
     // A process that we have not reloaded yet may still know files that were removed before a crash.
     if (pid !== this.#pid || this.#needsReload) this.#reload(pid);
     if (!this.#isSettled) await this.#settle(pid);
     this.#isServing = true;
-    const { ranges } = this.#configuration;
-    const source = this.#sourceOf(this.#configuration);
+    const { ranges } = configuration;
+    const source = this.#sourceOf(configuration);
     const isLoaded = ({ cidr }: Subnet) =>
       source === 'foreign' ? ranges.some((range) => isStaticFor(cidr, range)) : source === 'current';
     this.#loaded = new Set(written.filter(isLoaded).map(({ cidr }) => formatCidr(cidr)));
-    return this.#misconfiguration(this.#configuration, source);
+    return this.#misconfiguration(configuration, source);
+  }
+
+  /** A process reads its configuration only when it starts. */
+  #configurationOf(pid: number): Configuration {
+    if (this.#lastRead?.pid !== pid) this.#lastRead = { pid, configuration: configurationOf(pid) };
+    return this.#lastRead.configuration;
   }
 
   /** Reads the files again, because what matters is the next start of dnsmasq. */

@@ -72,6 +72,7 @@ export class Files {
   #needsScan = true;
   /** As of the last scan. */
   #hasOtherServersFile = false;
+  #resolverFamilies: readonly Cidr['family'][] = [];
 
   /** @param dir absolute */
   constructor(dir: string, own: OwnFiles, surroundings: FileSurroundings) {
@@ -137,6 +138,12 @@ export class Files {
     this.#domains = new Domains(subnets);
     this.#entries = new Map(entries.map((entry) => [entry.ip, entry]));
     this.#isAllDirty = true;
+  }
+
+  /** Leaves out the default resolvers of the families for which dnsmasq has its own, because our tagged option would override those. */
+  omitDefaultResolvers(families: readonly Cidr['family'][]): void {
+    this.#isAllDirty ||= families.join() !== this.#resolverFamilies.join();
+    this.#resolverFamilies = families;
   }
 
   /** Makes the next {@link write} compare with what is really on disk. */
@@ -246,7 +253,7 @@ export class Files {
   #writeSubnets(onChange: (change: Change) => void): void {
     this.#updateConfig();
     const options = new Map<string, string | undefined>(
-      this.#subnets.map((subnet) => [formatCidr(subnet.cidr), optionLines(subnet)]),
+      this.#subnets.map((subnet) => [formatCidr(subnet.cidr), this.#optionLines(subnet)]),
     );
     this.#formerCidrs = [...this.#options.keys]
       .sort()
@@ -279,7 +286,12 @@ export class Files {
     const gateway = parseAddress(subnet.gateway ?? '');
     const isOutOfReach = gateway !== undefined && contains(subnet.cidr, gateway) && !contains(cidr, gateway);
     // After a split or a merge, the current options may not suit guests with the old netmask.
-    return another || isOutOfReach ? this.#options.get(formatCidr(cidr)) : optionLines({ ...subnet, cidr });
+    return another || isOutOfReach ? this.#options.get(formatCidr(cidr)) : this.#optionLines({ ...subnet, cidr });
+  }
+
+  #optionLines(subnet: Subnet): string {
+    const hasOwnResolvers = this.#resolverFamilies.includes(subnet.cidr.family);
+    return optionLines(hasOwnResolvers ? { ...subnet, other_resolvers: [] } : subnet);
   }
 
   #dhcpEdit(ip: string, onChange: (change: Change) => void): Edit[] {

@@ -101,6 +101,24 @@ describe('ippool agent', { skip: missingHost() }, () => {
     assert.deepEqual(await host.resolve('PTR', '10.88.0.11'), ['web2.vm.test']);
   });
 
+  it("adds the other host as a resolver, unless dnsmasq's own configuration names resolvers", async () => {
+    const offers = (resolvers: string) =>
+      host.machine.until(
+        `${IN.guest} busybox udhcpc -i eth0 -f -q -n -s $PWD/bin/resolvers | grep -x 'bound ${resolvers}'`,
+      );
+    host.install('resolvers', `sh -c 'echo $1 $dns' sh`);
+    await lease(1);
+    await kill('/var/lib/hv1/pid', 'TERM');
+    await dnsmasq('hv1', '--dhcp-option=option:dns-server,192.0.2.53');
+    // The agent finds the other host when it reports.
+    await kill('hv1.pid', 'TERM');
+    await startAgent('hv1');
+    await offers('192.0.2.53');
+    await kill('/var/lib/hv1/pid', 'TERM');
+    await dnsmasq('hv1');
+    await offers('10.88.0.1 10.88.0.2');
+  });
+
   it('resolves an alias on both hosts, unless a VM has it as its host name', async () => {
     const everywhere = async (name: string, ip: string) => {
       for (const server of ['10.88.0.1', '10.88.0.2'])

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { isDynamicIn, isStaticFor, parseConfiguration } from '../../src/dnsmasq/configuration.ts';
+import { isDynamicIn, isStaticFor, parseConfiguration, resolverFamiliesOf } from '../../src/dnsmasq/configuration.ts';
 import { configText } from '../../src/dnsmasq/format.ts';
 import { parseLeases } from '../../src/dnsmasq/leases.ts';
 import { parseCidr } from '../../src/net/cidr.ts';
@@ -52,4 +52,20 @@ describe('the configuration of a dnsmasq', () => {
     ]);
     assert.deepEqual(parseLeases(json.slice(0, 40)), []);
   });
+});
+
+describe('the families for which a configuration names resolvers', () => {
+  for (const [argument, expected] of [
+    ['--dhcp-option=6,192.0.2.53', [4]],
+    ['-Otag:lan, option:dns-server, 192.0.2.53', [4]],
+    ['--dhcp-option=lan,6', [4]],
+    ['--dhcp-option-force=option6:dns-server,[fd00::53]', [6]],
+    ['--dhcp-option=option6:23,[::]', [6]],
+    ['--dhcp-option=23,6', []],
+    ['--dhcp-option=vendor:PXEClient,6,2b', []],
+  ] as const) {
+    it(`are [${expected.join()}] with ${argument}`, () => {
+      assert.deepEqual(resolverFamiliesOf(parseConfiguration(['-C/dev/null', argument])), expected);
+    });
+  }
 });
