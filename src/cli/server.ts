@@ -1,4 +1,5 @@
 import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { type Running, start } from '../compose/compose.ts';
 import type { Config } from '../config/config.ts';
 import { loadConfig, type Raw } from '../config/load.ts';
@@ -12,6 +13,8 @@ import { SIGNALS, stopProcess } from './stop.ts';
  * more resident memory with a million allocations and is not faster. V8 reads the flag at each collection.
  */
 const GARBAGE_PERCENT = 75;
+/** After a usual start, but while the heap is still small enough for a short pause. */
+const FIRST_COLLECTION_MS = 2_000;
 /**
  * By default, SIGHUP would end the process when a terminal closes, or when an operator expects it to read its settings again.
  * SIGUSR1 would open the inspector of Node.js, through which any local user could run code.
@@ -32,12 +35,19 @@ export async function runServer(
 ): Promise<number> {
   const config = { ...loadConfig(flags, configFile, context.env), initialNetwork };
   setFlagsFromString(`--heap-growing-percent=${GARBAGE_PERCENT}`);
-  // The young generation has at most 16 MiB: waking several threads for it costs more than they save.
+  // The young generation is small: waking several threads for it costs more than they save.
   setFlagsFromString('--no-parallel-scavenge');
   // The objects of a request survive while it waits for a sync, so V8 may decide to create all such objects in the old generation.
   // They then keep the young objects of finished requests alive, which makes a request through Koa a fifth more expensive.
   setFlagsFromString('--no-allocation-site-pretenuring');
+  setTimeout(collectGarbage, FIRST_COLLECTION_MS).unref();
   return serveUntilSignal(context, (fatal) => start(config, fatal));
+}
+
+/** {@link GARBAGE_PERCENT} applies only after the first full collection, which V8 puts off for long if the server is busy at once. */
+function collectGarbage(): void {
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc()');
 }
 
 /**

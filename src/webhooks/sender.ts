@@ -1,6 +1,5 @@
 import { createHmac } from 'node:crypto';
-import { Agent as HttpAgent, type IncomingMessage, request as sendHttp } from 'node:http';
-import { Agent as HttpsAgent, request as sendHttps } from 'node:https';
+import type { Agent, IncomingMessage } from 'node:http';
 import { parseAddress } from '../net/address.ts';
 import type { Targets } from './target.ts';
 
@@ -42,7 +41,7 @@ const PREFIX = 'whsec_';
 /** Sends signed messages (https://github.com/standard-webhooks/standard-webhooks/blob/main/spec/standard-webhooks.md). */
 export class Sender {
   readonly #options: SenderOptions;
-  readonly #agents = { 'http:': new HttpAgent({ keepAlive: true }), 'https:': new HttpsAgent({ keepAlive: true }) };
+  readonly #agents: Record<string, Agent> = {};
 
   constructor(options: SenderOptions) {
     this.#options = options;
@@ -64,12 +63,15 @@ export class Sender {
       'webhook-timestamp': timestamp,
       'webhook-signature': signatureOf(secret, `${id}.${timestamp}.${body}`),
     };
-    const isHttps = target.protocol === 'https:';
+    // Loaded only here, because most servers never need TLS.
+    const http =
+      target.protocol === 'https:' ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http');
+    const agent = (this.#agents[target.protocol] ??= new http.Agent({ keepAlive: true }));
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const request = (isHttps ? sendHttps : sendHttp)(target, {
+      const request = http.request(target, {
         method: 'POST',
         headers,
-        agent: this.#agents[isHttps ? 'https:' : 'http:'],
+        agent,
         lookup: targets.lookup,
         signal: AbortSignal.timeout(timeoutMs),
       });

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { createServer, type Server, type ServerOptions } from 'node:https';
+import type { Server, ServerOptions } from 'node:https';
 import type { Socket } from 'node:net';
-import { createSecureContext, type SecureContextOptions, type TLSSocket } from 'node:tls';
+import type { SecureContextOptions, TLSSocket } from 'node:tls';
 import { PoolError } from '../../errors.ts';
 import { PROBE } from '../origin.ts';
 import type { Refuse } from '../send.ts';
@@ -33,6 +33,9 @@ const HANDSHAKE_MS = 5_000;
  * changed; connections that are open stay open.
  */
 export function secureServer(options: ServerOptions, { certificate, log, checkMs = CHECK_MS }: SecureOptions): Server {
+  // Loaded only here, so that a server without TLS saves their memory.
+  const { createServer } = process.getBuiltinModule('node:https');
+  const { createSecureContext } = process.getBuiltinModule('node:tls');
   const server = createServer({
     ...options,
     ...certificate.current,
