@@ -22,18 +22,24 @@ const builtins = {
   name: 'builtins',
   setup({ onResolve, onLoad }) {
     const filter = new RegExp(`^(node:|(${builtinModules.join('|')})$)`);
-    // Behind an `import()`, the replacement would have only a default export.
     onResolve({ filter }, ({ path, kind }) => (kind === 'dynamic-import' ? { path, external: true } : undefined));
-    onResolve({ filter }, ({ path, importer }) => ({
+    onResolve({ filter }, ({ path, importer, kind }) => ({
       namespace: 'builtin',
       path: path.replace(/^node:/, ''),
-      // Each importer gets its own copy of the line below. A shared one would be one more file to load.
+      // Each importer gets its own copy of the lines below. A shared one would be one more file to load.
       suffix: `?${importer.replace(ROOT, '')}`,
       sideEffects: false,
+      pluginData: kind,
     }));
-    onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => ({
-      contents: `module.exports = process.getBuiltinModule('node:${path}');`,
-    }));
+    onLoad({ filter: /./, namespace: 'builtin' }, ({ path, pluginData: kind }) => {
+      const builtin = `process.getBuiltinModule('node:${path}')`;
+      if (kind === 'require-call') return { contents: `module.exports = ${builtin};` };
+      // esbuild keeps only the exports that the importer uses.
+      const lines = Object.keys(process.getBuiltinModule(`node:${path}`) ?? {}).map(
+        (name) => `export const ${name} = /* @__PURE__ */ Reflect.get(builtin, '${name}');`,
+      );
+      return { contents: [`const builtin = ${builtin};`, 'export { builtin as default };', ...lines].join('\n') };
+    });
   },
 };
 

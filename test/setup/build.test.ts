@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
@@ -36,6 +36,18 @@ describe('dist/', () => {
     assert.match(licenses, /^koa 3.*\n\n.*MIT License/m);
   });
 
+  // esbuild gives such a file only a default export, so any other name would work in the sources and be undefined here.
+  it('puts CommonJS behind an import() only where the sources use its default export', () => {
+    const wrapped = readdirSync(join(ROOT, 'dist')).filter(
+      (file) => file.endsWith('.js') && /export default\s+require_/.test(read(`dist/${file}`)),
+    );
+    assert.deepEqual(
+      // Only OpenTelemetry's host detector imports getMachineId, and ippool does not use that detector.
+      wrapped.filter((file) => !file.startsWith('getMachineId')).map((file) => file.replace(/-\w+\.js$/, '')),
+      ['cli-progress', 'pino-pretty'],
+    );
+  });
+
   it('has no file that needs node_modules to load', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-dist-'));
     t.after(() => rmSync(folder, { recursive: true }));
@@ -51,7 +63,11 @@ describe('dist/', () => {
 
 describe('the compiled server', () => {
   it('loads no other command, and no package of a feature that is off', async () => {
-    const { packages, sources } = await loadedByPlainStart();
+    const { packages, sources, builtins } = await loadedByPlainStart();
+    assert.deepEqual(
+      builtins.filter((name) => /^node:tls$|undici/.test(name)),
+      [],
+    );
     assert.ok(packages.includes('koa'));
     const optional = /^(@grpc|@opentelemetry|@peculiar|pg$|ioredis|prom-client|pino-pretty|yaml|jose|openid-client)/;
     assert.deepEqual(
