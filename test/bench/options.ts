@@ -60,7 +60,8 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   durable    latency percentiles, and latency against how full a network is
   scale      a pool alone with its last address, and a large IPv6 network
   restart    time until ready with many allocations, and idle
-  memory     resident memory of a server and of an agent, with more and more VMs; Linux only
+  footprint  idle memory, and CPU time of a start and a command, beside bare programs; needs npm run test:setup
+  memory     resident memory of a server and of an agent, with more and more VMs; needs npm run test:setup
   bulk       many allocations in one request
   tree       carving beside 100,000 networks against allocating, and pages of the tree
   console    the pages for browsers: the map of a /8 in Chromium, and what ten of them cost
@@ -72,7 +73,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   peers      PostgreSQL, CNI host-local, Kea and etcd beside ippool; npm run test:setup installs them
   compare    CPU time of allocating and releasing, relative to the build that --against names
   instructions  of a durable allocation, relative to release 8af07f0 or to --against; needs npm run test:setup
-  guard      exits with 1 if these have grown by 3%, or a full network or a bulk has become twice as expensive
+  guard      exits with 1 if these have grown by 3%, a start loads more, or a full network or a bulk costs twice as much
   siege      latency of hooks beside 10,000 idle connections, and beside wrong tokens
   isolation  how long each operation holds up a hook, and what empty networks cost; Linux only
   boot       the libvirt hook against curl, and a storm of 500 starts with real dnsmasq; needs root
@@ -96,7 +97,8 @@ Without a name: ${USUAL.join(', ')}.
   --hosts 1000            of fleet
   --networks 100000       of tree and isolation, whose requests shrink in proportion
   --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'.
-                          The tables of fleet are 'connect' and 'steady'
+                          The tables of fleet are 'connect' and 'steady'. The parts of footprint are 'idle', 'list',
+                          'peak', and 'koa', each with the version of Node.js, as in 'idle on 24'
   --minutes 60            of churn
   --kills 5               of the leader
   --against DIR           another built checkout, which compare, cluster, postgres, and fleet measure in turn with this one

@@ -41,6 +41,8 @@ interface StartOptions {
   readonly wrapper?: readonly string[];
   /** Variables that are added to its environment. */
   readonly env?: NodeJS.ProcessEnv;
+  /** Replaces Node, its flags, and the script. */
+  readonly command?: readonly string[];
   /** Another built checkout, whose ippool is started instead. */
   readonly build?: string | undefined;
 }
@@ -63,10 +65,13 @@ export class Servers {
   readonly folder: string;
   /** Whether servers run on one core and the load on another, so that neither takes time from the other. */
   readonly pinned: boolean;
+  readonly #node: readonly string[];
   readonly #children = new Set<ChildProcess>();
   readonly #close = () => this.close();
 
-  constructor(parent: string) {
+  /** @param node the command that runs the servers */
+  constructor(parent: string, node: readonly string[] = [process.execPath]) {
+    this.#node = node;
     this.folder = mkdtempSync(join(parent, 'ippool-bench-'));
     this.pinned = canPin();
     process.once('exit', this.#close);
@@ -92,6 +97,7 @@ export class Servers {
       wrapper = [],
       env,
       build,
+      command,
     }: StartOptions,
   ): Promise<OwnServer> {
     const own = {
@@ -105,7 +111,7 @@ export class Servers {
     const watch = probe === undefined ? [] : ['--import', probe];
     const script = build === undefined ? SCRIPTS[kind] : join(build, 'dist/main.js');
     const child = this.#spawn(
-      [...wrapper, process.execPath, ...nodeArgs, ...watch, script, ...own],
+      [...wrapper, ...(command ?? [...this.#node, ...nodeArgs, ...watch, script]), ...own],
       pin ? SERVER_CORE : undefined,
       [...(['ignore', 'pipe', 'inherit'] as const), ...(probe === undefined ? [] : (['ipc'] as const))],
       env,

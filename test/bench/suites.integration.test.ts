@@ -248,6 +248,17 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(stdout, { heading: 'Resident memory', rows: ['agent', 'server', 'server, restarted'], columns: 4 });
   });
 
+  it('measures every row of the footprint', async () => {
+    const { code, stdout, stderr } = await bench('footprint', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    const rows = rowsOf(stdout, 'Footprint on Node.js 24');
+    assert.equal(rows.length, 8);
+    for (const [what = '', own = '', , ratio = ''] of rows) {
+      assert.match(own, /^[1-9][\d,]* \(.+–.+\)$/, what);
+      assert.match(ratio, what.startsWith('peak') ? /^–$/ : /^\d+\.\d\d \(/, what);
+    }
+  });
+
   it('carves, and lists a tree', async () => {
     const { code, stdout, stderr } = await bench('tree', '--quick', '--markdown');
     assert.equal(code, 0, stderr);

@@ -6,6 +6,7 @@ const SUITES = {
   durable: async () => (await import('./durable/suite.ts')).durable,
   scale: async () => (await import('./scale/suite.ts')).scale,
   restart: async () => (await import('./restart/suite.ts')).restart,
+  footprint: async () => (await import('./footprint/suite.ts')).footprint,
   memory: async () => (await import('./memory/suite.ts')).memory,
   bulk: async () => (await import('./bulk/suite.ts')).bulk,
   import: async () => (await import('./import/suite.ts')).importSuite,

@@ -1,3 +1,4 @@
+import { loadedByPlainStart } from '../../support/loaded.ts';
 import { measureSizes } from '../bulk/suite.ts';
 import { CONNECTIONS } from '../instructions/count.ts';
 import { countRound, RELEASE } from '../instructions/suite.ts';
@@ -9,16 +10,19 @@ import { type Figure, isWithin, lowest, ratioOf } from './figure.ts';
 
 /** By connections: 3% above the ratios of `npm run bench -- instructions`. Lower them when the path gets cheaper. */
 const REQUEST_LIMITS = { 1: 1.1, 64: 1.115 };
+/** What a plain start loads today. Raise these only for code that every server needs; put the rest behind an `import()`. */
+const START = { files: 126, KiB: 2742, packages: 83 };
 const BULK = 10_000;
 
 /**
  * Detects whether something has become more expensive, relative to a reference on the same machine. Exits with 1 if it has.
- * Only the instructions are independent of the load, so nothing else should run on the machine meanwhile.
+ * Only the start and the instructions are independent of the load, so nothing else should run on the machine meanwhile.
  */
 export const guard: Suite<readonly Figure[]> = {
   async measure(given, progress) {
     const options = { ...given, rounds: 1, seconds: 0.5 };
     const figures = [
+      ...(await plainStart(progress)),
       ...(await lowest(() => request(options, progress))),
       ...(await lowest(() => lastAddress({ ...options, batches: 100, realInLarge: 200_000 }, progress))),
       ...(await lowest(() => addressOfBulk({ ...options, rounds: 3 }, progress))),
@@ -41,6 +45,19 @@ export const guard: Suite<readonly Figure[]> = {
   ],
   plots: () => [],
 };
+
+/** The code that a server without optional features loads, relative to {@link START}. */
+async function plainStart(progress: Progress): Promise<Figure[]> {
+  progress('starting a server');
+  const { files, bytes, packages } = await loadedByPlainStart();
+  const loaded = { files: files.length, KiB: Math.round(bytes / 1024), packages: packages.length };
+  return (['files', 'KiB', 'packages'] as const).map((unit) => ({
+    what: `${loaded[unit]} ${unit} that a plain start loads, to ${START[unit]}`,
+    cost: loaded[unit],
+    beside: START[unit],
+    limit: unit === 'packages' ? 1 : 1.1,
+  }));
+}
 
 /** Instructions of a durable allocation over HTTP, relative to an earlier release on the same Node. */
 async function request(options: Options, progress: Progress): Promise<Figure[]> {

@@ -4,8 +4,9 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { Client } from '../../../src/client/client.ts';
+import { programsOf, shippedNode } from '../footprint/programs.ts';
+import { postEach } from '../footprint/single-requests.ts';
 import { peakMiB, residentMiB } from '../machine.ts';
 import { type OwnServer, Servers } from '../servers.ts';
 import { formatNumber } from '../spread.ts';
@@ -18,22 +19,28 @@ interface Figures {
   readonly peakMiB: number;
 }
 
-const MAIN = fileURLToPath(new URL('../../../dist/main.js', import.meta.url));
 const NETWORK = ['--network', '10.0.0.0/8'];
-const BATCH = 500;
+/** VMs between two reports of the progress. */
+const STEP = 10_000;
 /** The first VMs run on the host of the agent, and the others on hosts of the same size. */
 const VMS_PER_HOST = 100;
 /** Time for a process to return the memory that only its last task needed. */
 const SETTLE_MS = 1000;
 
-/** The resident memory of a real server and a real agent, as Linux reports it. */
+/** The resident memory of the image's server and agent, as Linux reports it. */
 export const memory: Suite<readonly Figures[]> = {
   async measure({ quick, folder, allocations }, progress) {
     const servers = new Servers(folder);
     try {
+      const { image } = programsOf(shippedNode(), servers.makeFolder());
       return [
-        ...(await measureAgent(servers, quick ? [100] : [100, 1000, 20_000], progress)),
-        ...(await measureServer(servers, quick ? [100] : [0, Math.ceil(allocations / 10), allocations], progress)),
+        ...(await measureAgent(servers, image, quick ? [100] : [100, 1000, 20_000], progress)),
+        ...(await measureServer(
+          servers,
+          image,
+          quick ? [100] : [0, Math.ceil(allocations / 10), allocations],
+          progress,
+        )),
       ];
     } finally {
       servers.close();
@@ -44,15 +51,22 @@ export const memory: Suite<readonly Figures[]> = {
       title: 'Resident memory',
       head: ['process', 'VMs', 'resident, MiB', 'peak, MiB'],
       rows: rows.map((row) => [row.process, ...[row.vms, row.residentMiB, row.peakMiB].map((n) => formatNumber(n, 0))]),
-      notes: [`Each VM has a UUID, a host name, a MAC, and a host. ${VMS_PER_HOST} of them run on the agent's host.`],
+      notes: [
+        `Each VM comes in its own request, with a UUID, a host name, a MAC, and a host. ${VMS_PER_HOST} of them run on the agent's host.`,
+      ],
     },
   ],
   plots: () => [],
 };
 
 /** One server grows through all sizes, and is then restarted on its data. */
-async function measureServer(servers: Servers, sizes: readonly number[], progress: Progress): Promise<Figures[]> {
-  const options = { args: NETWORK, pin: false, data: servers.makeFolder() };
+async function measureServer(
+  servers: Servers,
+  command: readonly string[],
+  sizes: readonly number[],
+  progress: Progress,
+): Promise<Figures[]> {
+  const options = { command, args: NETWORK, pin: false, data: servers.makeFolder() };
   const server = await servers.start('ippool', options);
   const rows: Figures[] = [];
   for await (const vms of grow(server, sizes, progress)) rows.push(await figuresOf('server', vms, server.pid));
@@ -62,13 +76,18 @@ async function measureServer(servers: Servers, sizes: readonly number[], progres
 }
 
 /** An agent starts anew for each size, and writes the files for a dnsmasq that does not run. */
-async function measureAgent(servers: Servers, sizes: readonly number[], progress: Progress): Promise<Figures[]> {
-  const server = await servers.start('ippool', { args: NETWORK, pin: false });
+async function measureAgent(
+  servers: Servers,
+  command: readonly string[],
+  sizes: readonly number[],
+  progress: Progress,
+): Promise<Figures[]> {
+  const server = await servers.start('ippool', { command, args: NETWORK, pin: false });
   const folder = servers.makeFolder();
   const rows: Figures[] = [];
   for await (const vms of grow(server, sizes, progress)) {
-    const args = [MAIN, 'agent', '--server', server.url, '--host', 'hv0', '--dnsmasq', folder];
-    const agent = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'inherit'] });
+    const [program = '', ...args] = [...command, 'agent', '--server', server.url, '--host', 'hv0', '--dnsmasq', folder];
+    const agent = spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'] });
     const exit = once(agent, 'exit');
     try {
       while (!mentions(folder, `vm${vms - 1}.vm.test`)) {
@@ -87,14 +106,14 @@ async function measureAgent(servers: Servers, sizes: readonly number[], progress
 
 /** Adds VMs, and yields each size when the server has reached it. */
 async function* grow(server: OwnServer, sizes: readonly number[], progress: Progress): AsyncGenerator<number> {
-  const { networks, allocations } = new Client({ server: server.url });
+  const { networks } = new Client({ server: server.url });
   await networks.update('default', { unique_mac: true, domain: 'vm.test' });
   let count = 0;
   for (const size of sizes) {
     while (count < size) {
       progress(`adding VMs: ${formatNumber(count, 0)} of ${formatNumber(size, 0)}`);
-      const requests = Array.from({ length: Math.min(BATCH, size - count) }, () => requestOf(count++));
-      await allocations.bulk({ atomic: true, requests });
+      const requests = Array.from({ length: Math.min(STEP, size - count) }, () => requestOf(count++));
+      await postEach(server, '/allocations', requests);
     }
     yield size;
   }
