@@ -151,4 +151,9 @@ describe('stored hosts and their held addresses', () => {
   it('are read from a backup of format 8', async () => assertFormat8(await fromBackup('fixture-v8.gz')));
   it('are read from a journal of format 9', async (t) => assertFormat9(await fromJournal(t, 'fixture-v9')));
   it('are read from a backup of format 9', async () => assertFormat9(await fromBackup('fixture-v9.gz')));
+  it('are read with the guests of a Proxmox node', async (t) => {
+    const { reducers } = await fromJournal(t, 'fixture-v9-inventory');
+    const [guest] = [...reducers.snapshot().events].find(({ type }) => type === 'host_reported').inventory;
+    assert.deepEqual([guest.vmid, guest.left_out, guest.addresses[0].ip], ['200', 'ignored', '10.9.0.2']);
+  });
 });
