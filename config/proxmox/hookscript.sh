@@ -144,6 +144,8 @@ find_by_name() {
   for file in $files; do
     id=$(basename "$file" .conf)
     options_of "$id" | grep -qxF -e "name: $name" -e "hostname: $name" || continue
+    # The clone of a container has the name of its template.
+    if options_of "$id" | grep -qx 'template: 1'; then continue; fi
     [ -z "$vmid" ] || fail "VMs $vmid and $id are both named \"$name\". Use the VMID"
     vmid=$id
   done
@@ -188,6 +190,8 @@ until post 60; do
   sleep 1
   waited=$((waited + 1))
 done
+# An agent of an earlier release knows no containers.
+case $action:$body in 'pre-start:The cluster has no VM'*'qm list') [ ! -e "/etc/pve/lxc/$vmid.conf" ] || exit 0 ;; esac
 [ "$status" = 200 ] || fail "$body"
 [ "$action" = ipconfig ] || exec printf %s "$body"
 

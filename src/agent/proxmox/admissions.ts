@@ -7,7 +7,7 @@ import type { Cluster } from './cluster.ts';
 import { type BoundNic, callsHook } from './config.ts';
 import type { Guest } from './guests.ts';
 import type { HookCalls } from './hook-calls.ts';
-import { unallocatedIps, withStaticAddresses } from './static-addresses.ts';
+import { leavesWantedAddress, unallocatedIps, withStaticAddresses } from './static-addresses.ts';
 
 /** `start`: all its addresses, on this node. `attach`: those of new NICs. `force`: a start that `ippool force` has allowed. */
 type Need = 'start' | 'attach' | 'force';
@@ -51,6 +51,10 @@ export class Admissions {
       (need === 'attach' || !(await hooks.takeovers.loanFor(guest.id, guest.config, cluster)))
     )
       throw new Error('It gets its addresses when the agent reaches the service again');
+    // Clones get addresses before their creator configures static ones, so two of them could wait for each other's.
+    for (const nic of guest.nics)
+      if (this.#agent.isConnected && leavesWantedAddress(hooks.guests, guest, nic))
+        await this.#agent.vms.removeNic(guest.id, nic.mac);
     if (need === 'start')
       await withStaticAddresses(hooks.guests, guest, (wanted) => hooks.start(wanted, cluster, { isUnseen: true }));
     else

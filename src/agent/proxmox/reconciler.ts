@@ -186,7 +186,7 @@ export class Reconciler {
     const exists = (id: string) => byUuid.has(id) || runningByUuid.has(id);
     inspection.nics(this.#guestsOf(running, byUuid), exists);
     await this.#linkStopped(cluster, running);
-    await this.#noteMissing(exists);
+    await this.#noteMissing((id) => exists(id) || cluster.vms.some((each) => each.id === id && isTemplate(each)));
     const shared = await this.#hooks.takeovers.refresh(cluster).catch((error: unknown) => {
       problems.push((error as Error).message);
       return [];

@@ -16,6 +16,14 @@ export function unallocatedIps(guests: Guests, { id, config }: Guest, nic: Bound
   );
 }
 
+/** Whether a NIC is about to exchange an address that another guest is configured with. */
+export function leavesWantedAddress(guests: Guests, guest: Guest, nic: BoundNic): boolean {
+  const families = unallocatedIps(guests, guest, nic).map(familyOf);
+  return guests
+    .addressesOf(guest.id, nic.mac)
+    .some((ip) => families.includes(familyOf(ip)) && guests.inventory.findRival(guest.id, ip, nic.binding.vrf));
+}
+
 /** Serves a guest with its static addresses. @throws Error if it cannot have one; nothing has been allocated then */
 export async function withStaticAddresses<T>(
   guests: Guests,

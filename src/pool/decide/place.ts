@@ -3,6 +3,7 @@ import { PoolError } from '../../errors.ts';
 import { countOf } from '../../net/count.ts';
 import type { Owner } from '../events.ts';
 import { addedRangeAdvice } from '../growth.ts';
+import { isScattered } from '../scattered.ts';
 import { type AssignableTo, isOnRequest } from '../space/assignable.ts';
 import type { CoolingSpan } from '../space/cooling-span.ts';
 import type { Network } from '../network.ts';
@@ -214,6 +215,7 @@ function named(network: Network, ip: string, need: Need): Placement {
 /** Static addresses usually lie outside the ranges. The NIC that has one in its configuration gets it, unless it is reserved for another. */
 function isStaticOutsideRanges(network: Network, offset: bigint, { strangers, mac, owner, size }: Need): boolean {
   if (size !== 1n || !strangers?.configured?.isFor(network, offset, mac ?? undefined)) return false;
+  if (isScattered(network.cidr, network.settings)) return false;
   const reservation = network.assignable.reservedAt(offset)?.reservation;
   const isOpen = !reservation || (reservation.owner !== undefined && isSameVm(reservation.owner.vm_id, owner.vm_id));
   return isOpen && network.assignable.unassignableAt(offset) === 'outside the ranges';

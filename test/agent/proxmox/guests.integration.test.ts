@@ -146,6 +146,29 @@ describe('a guest without the hookscript', () => {
     await eventually(async () => assert.equal((await pve1.pass()) + (await holds('pve1')), ''));
   });
 
+  it('can swap its address with another one', async (t) => {
+    const { pve1, ips, problems } = await start(t);
+    for (const number of [1, 2]) pve1.root.define(100 + number, vm(number));
+    await pve1.pass();
+    const swapped = [await ips(102), await ips(101)];
+    for (const number of [1, 2])
+      pve1.root.define(100 + number, vm(number, `ipconfig0: ip=${swapped[number - 1]}/29\n`));
+    await eventually(async () => assert.equal(await pve1.pass(), ''));
+    assert.deepEqual([await ips(101), await ips(102), await problems()], [...swapped, '']);
+  });
+
+  it('is released as a template, even if all guests become templates at once', async (t) => {
+    const { pve1, count } = await start(t);
+    for (const [more, expected] of [
+      ['', 3],
+      ['template: 1\n', 0],
+    ] as const) {
+      for (const number of [1, 2, 3]) pve1.root.define(100 + number, vm(number, more));
+      await pve1.pass();
+      assert.equal(await count(), expected);
+    }
+  });
+
   it('gets nothing new with ippool-ignore, and takes what it has to another node', async (t) => {
     const { admin, pve1, pve2, roots, get, count } = await start(t);
     pve1.root.define(100, vm(1));

@@ -18,7 +18,7 @@ export const STATIC_IP = '10.0.0.3';
 const IGNORED = {
   vmid: '200',
   node: 'pve1',
-  ...parseConfig(`net0: bridge=vmbr0,hwaddr=52:54:00:00:09:00,ip=${STATIC_IP}/27\ntags: ippool-ignore`, 'container'),
+  ...parseConfig(`net0: bridge=vmbr0,hwaddr=52:54:00:00:09:00,ip=${STATIC_IP}/26\ntags: ippool-ignore`, 'container'),
 };
 
 /** A Proxmox node with the real agent. */
@@ -96,7 +96,7 @@ export class Node {
     const vms = this.#cluster.vms.flatMap(({ vmid, uuid, mac, kind, hasHook }) => {
       const node = files.get(`${vmid}.conf`);
       const nic = kind === 'VM' ? `virtio=${mac}\nsmbios1: uuid=${uuid}` : `hwaddr=${mac},ip=dhcp`;
-      const text = `${hasHook ? `hookscript: ${HOOKSCRIPT}\n` : ''}net0: bridge=vmbr0,${nic}\n`;
+      const text = `${hasHook ? `hookscript: ${HOOKSCRIPT}\n` : ''}net0: bridge=vmbr0,${nic}\n${files.get(`${vmid}.ipconfig`) ?? ''}`;
       return node === undefined ? [] : { vmid, node, ...parseConfig(text, kind) };
     });
     vms.push(IGNORED);

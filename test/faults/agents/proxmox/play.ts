@@ -10,7 +10,7 @@ export async function playProxmox(stage: Stage, routes: Routes): Promise<void> {
   await stage.wait(1);
   await service.start();
   const settings = { strategy: 'lowest', sticky_seconds: 0, cooldown_seconds: 0, unique_mac: true } as const;
-  await admin.networks.add({ name: 'lan', cidr: '10.0.0.0/27', gateway: '10.0.0.1', ...settings });
+  await admin.networks.add({ name: 'lan', cidr: '10.0.0.0/26', gateway: '10.0.0.1', ...settings });
   for (const node of nodes) node.boot();
   service.onCommit = () => cluster.check();
   stage.spawn(keepChecking(cluster));

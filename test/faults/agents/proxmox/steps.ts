@@ -27,6 +27,15 @@ const migrateUnseen: Step = (cluster, vm, node) => {
   if (!vm.hasHook && isReady(vm.node, vm) && isReady(node, vm) && (vm.kind === 'VM' || !vm.run)) cluster.move(vm, node);
 };
 
+/** The guest goes on using DHCP, so the address that this replaces must stay protected. */
+const setIpconfig: Step = ({ stage }, vm) => {
+  if (vm.hasHook || vm.kind !== 'VM' || !isReady(vm.node, vm)) return;
+  vm.node.replica.write(
+    `${vm.vmid}.ipconfig`,
+    `ipconfig0: ip=${stage.random.pick(['dhcp', '10.0.0.40/26', '10.0.0.41/26'])}`,
+  );
+};
+
 const stopService: Step = async (cluster) => {
   await cluster.service.crash();
   later(cluster, 'the service starts', () => cluster.service.start());
@@ -72,6 +81,7 @@ export const STEPS: readonly (readonly [name: string, weight: number, Step])[] =
   ['stop', 6, (_cluster, vm) => (vm.ip = vm.run = undefined)],
   ['move and start', 8, moveAndStart],
   ['migrate without a hook', 4, migrateUnseen],
+  ['set ipconfig', 3, setIpconfig],
   ['fail over', 4, failOver],
   ['partition', 5, partition],
   ['stop the service', 1, stopService],
