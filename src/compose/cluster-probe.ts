@@ -1,3 +1,4 @@
+import { nodeFetch } from '../client/node-fetch.ts';
 import type { Config } from '../config/config.ts';
 import { memberResponds } from '../etcd-member/bootstrap.ts';
 import type { ThisProcess } from '../host/process-identity.ts';
@@ -10,15 +11,20 @@ const LOCAL = /^(127\.|localhost$|0\.0\.0\.0$|\[::1?\]$)/;
 
 /** Probes the other nodes over the network, and those of this machine by their process. */
 export function clusterProbe({ member: settings }: Config, { hasEnded }: ThisProcess): Probe {
+  // A node may have a private CA. The probe sends no secret, and any response shows that the node is alive.
+  const fetch = nodeFetch(undefined, { rejectUnauthorized: false });
   return {
     member: settings && ((address) => memberResponds(settings, address, TIMEOUT_MS)),
     node: async ({ url, process }) => {
       if (hasEnded(process)) return false;
       if (!URL.canParse(url) || LOCAL.test(new URL(url).hostname)) return true;
-      return fetch(new URL('/livez', url), { method: 'HEAD', signal: AbortSignal.timeout(TIMEOUT_MS) }).then(
-        () => true,
-        () => false,
-      );
+      const request = { method: 'HEAD', headers: {}, signal: AbortSignal.timeout(TIMEOUT_MS) };
+      return fetch(new URL('/livez', url).href, request)
+        .then((response) => response.text())
+        .then(
+          () => true,
+          () => false,
+        );
     },
   };
 }

@@ -9,6 +9,7 @@ import { openAuthority } from '../../src/auto-tls/authority.ts';
 import { RenewingCertificate } from '../../src/auto-tls/renewing-certificate.ts';
 import { nodeFetch } from '../../src/client/node-fetch.ts';
 import { servedCertificate } from '../../src/cli/doctor/certificates.ts';
+import { clusterProbe } from '../../src/compose/cluster-probe.ts';
 import { start } from '../../src/compose/compose.ts';
 import { loadConfig } from '../../src/config/load.ts';
 import { machineNames } from '../../src/config/machine-names.ts';
@@ -74,6 +75,13 @@ describe('serve --tls-auto', () => {
     await openAuthority(first);
     copyFileSync(join(first, 'ca.key'), join(second, 'ca.key'));
     assert.equal(await statusOf(await serve(t, second), first), 200);
+  });
+
+  it('counts as alive for the other nodes of a cluster', async (t) => {
+    t.mock.method(AbortSignal, 'timeout', () => t.signal);
+    // The probe skips the usual spellings of loopback.
+    const url = (await serve(t, folder(t))).replace('127.0.0.1', '[::ffff:127.0.0.1]');
+    assert.equal(await clusterProbe({}, { hasEnded: () => false }).node({ url }), true);
   });
 
   it('still requires client certificates', async (t) => {
