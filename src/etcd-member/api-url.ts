@@ -8,7 +8,9 @@ const NAME = 'api-url';
 
 /** Writes the URL into the data folder. A failure is ignored: `cluster status` needs --server then. */
 export async function noteApiUrl(dataDir: string, url: string): Promise<void> {
-  await writeFile(join(dataDir, NAME), `${url}\n`).catch(() => undefined);
+  // No certificate covers the address that stands for all addresses.
+  const reachable = url.replace(/^https:\/\/(?:0\.0\.0\.0|\[::\]):/, 'https://127.0.0.1:');
+  await writeFile(join(dataDir, NAME), `${reachable}\n`).catch(() => undefined);
 }
 
 export function notedApiUrl(dataDir: string): string | undefined {

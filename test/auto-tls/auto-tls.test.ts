@@ -14,6 +14,7 @@ import { start } from '../../src/compose/compose.ts';
 import { loadConfig } from '../../src/config/load.ts';
 import { machineNames } from '../../src/config/machine-names.ts';
 import { ServerTls } from '../../src/config/server-tls.ts';
+import { noteApiUrl, notedApiUrl } from '../../src/etcd-member/api-url.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 
 const DAY = 86_400_000;
@@ -51,7 +52,7 @@ describe('serve --tls-auto', () => {
     for (const name of ['127.0.0.1', 'localhost', 'a.example', 'b.example', 'c.example', ...machineNames()])
       assert.equal(await statusOf(url, dir, name), 200, name);
     assert.ok((await servedCertificate(url, LIMIT_MS))!.checkIP('2001:db8::5'));
-    await assert.rejects(statusOf(url, dir, 'other.example'), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' });
+    await assert.rejects(statusOf(url, dir, 'other.example'), /certificate.*a\.example/);
   });
 
   it(
@@ -82,6 +83,12 @@ describe('serve --tls-auto', () => {
     // The probe skips the usual spellings of loopback.
     const url = (await serve(t, folder(t))).replace('127.0.0.1', '[::ffff:127.0.0.1]');
     assert.equal(await clusterProbe({}, { hasEnded: () => false }).node({ url }), true);
+  });
+
+  it('is found by cluster status if it listens on all addresses', async (t) => {
+    const dir = folder(t);
+    await noteApiUrl(dir, (await serve(t, dir)).replace('127.0.0.1', '0.0.0.0'));
+    assert.equal(await statusOf(notedApiUrl(dir)!, dir, new URL(notedApiUrl(dir)!).hostname), 200);
   });
 
   it('still requires client certificates', async (t) => {
