@@ -24,7 +24,7 @@ IPPOOL_HOOK_STATE=/var/lib/ippool-agent
 settings=${IPPOOL_HOOK_SETTINGS:-/etc/ippool/hook.conf}
 # `force` leaves a permit here, which needs neither the settings nor a writable disk. A hook with other settings has its own permits.
 permits=${IPPOOL_HOOK_SETTINGS:-/run/ippool}.force
-is_start='' forced='' status='' body=''
+is_start='' forced='' managed='' status='' body=''
 newline='
 '
 IFS=$newline
@@ -125,7 +125,8 @@ load_settings() {
 post() {
   # --disable and --noproxy: ignore .curlrc and proxies. Without Expect, a large domain needs no second round trip.
   body=$(curl --disable --silent --noproxy '*' --unix-socket "$IPPOOL_HOOK_SOCKET" --max-time "$2" --header Expect: \
-    --header 'X-Hook-Version: 2' --header "X-Forced: $forced" --data-binary @- --write-out '%{http_code}' "http://agent/libvirt/$1" <<END
+    --header 'X-Hook-Version: 2' --header "X-Forced: $forced" --header "X-Managed-Save: $managed" \
+    --data-binary @- --write-out '%{http_code}' "http://agent/libvirt/$1" <<END
 $input
 END
   ) || return
@@ -211,6 +212,8 @@ case $2 in
   prepare | restore | port-created)
     is_start=yes
     [ ! -d "$permits" ] || read_permit "$2"
+    # The agent may not read this folder, and cannot ask libvirt while a hook is running.
+    [ "$2" != restore ] || [ ! -e "/var/lib/libvirt/qemu/save/$1.save" ] || managed=yes
     ;;
   # A start that fails ends here instead of in `started`.
   release) [ -d "$permits" ] && read_uuid && [ -s "$permits/$uuid" ] && end_permits "$uuid" ;;

@@ -5,26 +5,38 @@ import { isProtected, isSaved } from './memory.ts';
 import type { Image, VmRecord } from './record.ts';
 import { hasUnseenRun } from './unseen.ts';
 
+interface Resume {
+  /** Those of the guest's NICs. */
+  readonly macs: readonly string[];
+  /** Whether the saved state may be in a user's file, of which the hypervisor keeps no track. */
+  readonly isFromFile: boolean;
+  /** Asks the service whether the VM has kept every address that it has had. */
+  readonly hasKeptAllAddresses: () => Promise<boolean>;
+}
+
 /**
  * Call it before the service gives the VM any new address.
  *
- * @param macs the NICs of the guest that resumes
- * @throws PoolError `address_mismatch` if it is unknown which address one of them has
+ * @throws PoolError `address_mismatch` if it is unknown which address a NIC of the guest has
  */
-export function refuseUnknownMemory(record: VmRecord, macs: readonly string[]): void {
-  const { images, dhcp, lastRun } = record;
-  const saved = images.filter(isSaved);
-  // After an unseen run, the pool still has every address that the guest may need.
-  const isTraced = saved.length > 0 || lastRun !== undefined || hasUnseenRun(record);
-  const known = isTraced
-    ? [...saved.flatMap(({ addresses }) => addresses), ...(lastRun ?? []), ...dhcp, ...record.unchecked]
-    : [];
-  const mac = macs.find((each) => !known.some((address) => (address.mac ?? each) === each));
+export async function refuseUnknownMemory(record: VmRecord, resume: Resume): Promise<void> {
+  const { images, dhcp, lastRun = [], unchecked } = record;
+  const saved = images.filter(isSaved).flatMap(({ addresses }) => addresses);
+  const known = (await isTraced(record, resume)) ? [...saved, ...lastRun, ...dhcp, ...unchecked] : [];
+  const mac = resume.macs.find((each) => !known.some((address) => (address.mac ?? each) === each));
   if (mac === undefined) return;
   const text =
     `This guest would resume with the address that ${mac} had when it was saved, but this host cannot tell which one that was. ` +
     'Discard the saved state, and boot the VM instead';
   throw new PoolError('address_mismatch', text, { mac });
+}
+
+/** Whether the record has every address that the saved guest may have. */
+async function isTraced(record: VmRecord, { isFromFile, hasKeptAllAddresses }: Resume): Promise<boolean> {
+  if (record.images.some(isSaved) || record.lastRun !== undefined) return true;
+  if (!record.wasForgotten) return hasUnseenRun(record);
+  // Before it lost its cache, the agent kept the holds of each state that the hypervisor listed. It may have missed a user's file.
+  return !isFromFile || (await hasKeptAllAddresses());
 }
 
 /**

@@ -74,6 +74,8 @@ interface StartOptions {
   readonly loan?: Loan | undefined;
   /** Whether the guest resumes from a saved state. Undefined: the hook cannot tell. */
   readonly resumes?: boolean | undefined;
+  /** Whether that state may be in a user's file, of which the hypervisor keeps no track. */
+  readonly isFromFile?: boolean;
   /** Whether the guest is not about to boot, because it is stopped or was found running. */
   readonly isUnseen?: boolean | undefined;
 }
@@ -155,7 +157,7 @@ export class Starts {
 
   async #admit(stored: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {
     const { book, records } = this.#options;
-    const { reason, resumes, force } = intent;
+    const { reason, resumes, force, isFromFile = false } = intent;
     if (reason === 'attach' && isLive(stored) && this.#covers(stored.dhcp, vm))
       return { record: stored, isCached: false };
     // After a crash of the host, no hook has reported the end of the previous guest.
@@ -164,10 +166,11 @@ export class Starts {
     const before = resumes ? withResumedImage(stopped) : stopped;
     if (force) return this.#force(stored, before, vm, intent);
     if (resumes)
-      refuseUnknownMemory(
-        stopped,
-        vm.nics.map(({ mac }) => mac),
-      );
+      await refuseUnknownMemory(stopped, {
+        macs: vm.nics.map(({ mac }) => mac),
+        isFromFile,
+        hasKeptAllAddresses: () => this.#hasKeptAllAddresses(vm),
+      });
     // After a crash in the middle of the request, this lets us abort the migration that the service may have begun.
     if (reason === 'migrate') await records.put({ ...before, state: 'incoming' });
     try {
@@ -178,6 +181,18 @@ export class Starts {
     } catch (error) {
       await records.put(stored, stored);
       throw error;
+    }
+  }
+
+  async #hasKeptAllAddresses({ id }: LocalVm): Promise<boolean> {
+    const { hosts, host } = this.#options;
+    try {
+      const view = await retry(() => hosts.getVm(host, id, { history: true }), pauseAfter);
+      return view.kept_all_addresses === true;
+    } catch (error) {
+      // An older service does not know the parameter.
+      if (error instanceof ApiError && error.status === 400) return false;
+      return refuseUnknown(error);
     }
   }
 

@@ -166,9 +166,10 @@ export class HostsClient {
     }
   }
 
-  getVm(host: string, vmId: string): Promise<HostVm> {
+  getVm(host: string, vmId: string, { history }: { readonly history?: boolean } = {}): Promise<HostVm> {
     return this.#transport.json('GET /api/v1/hosts/{host}/vms/{vm_id}', {
       params: { host, vm_id: vmId },
+      query: { history },
       headers: this.#headers,
     });
   }

@@ -11,8 +11,14 @@ import { PoolError } from '../../errors.ts';
  *
  * @param hookVersion 1 for a hook that does not state its version
  * @param isForced whether the hook has a permit from `ippool force` for this start. It outlives a restart of the agent
+ * @param hasManagedSave whether the hook has found a managed save of a libvirt domain that resumes
  */
-export type Handler = (body: string, hookVersion: number, isForced: boolean) => string | Promise<string>;
+export type Handler = (
+  body: string,
+  hookVersion: number,
+  isForced: boolean,
+  hasManagedSave: boolean,
+) => string | Promise<string>;
 
 /** By method and path, such as `GET /status`. */
 export type Routes = Readonly<Record<string, Handler>>;
@@ -50,8 +56,8 @@ async function answer(request: IncomingMessage, routes: Routes): Promise<[status
   const handler = routes[route];
   if (!handler) return [404, `The agent does not know ${route}. Run ippool setup again to update the hook`];
   try {
-    const { 'x-hook-version': version = 1, 'x-forced': forced } = request.headers;
-    return [200, await handler(await text(request), Number(version), forced === 'yes')];
+    const { 'x-hook-version': version = 1, 'x-forced': forced, 'x-managed-save': managed } = request.headers;
+    return [200, await handler(await text(request), Number(version), forced === 'yes', managed === 'yes')];
   } catch (error) {
     return [error instanceof SyntaxError ? 400 : 409, (error as Error).message];
   }

@@ -78,11 +78,12 @@ export class HookCalls {
   }
 
   /** Refuses a saved guest whose addresses are no longer its own. A `force` also applies to the `prepare` that follows. */
-  async restore(domain: DomainDefinition): Promise<void> {
+  async restore(domain: DomainDefinition, hasManagedSave: boolean): Promise<void> {
     this.#migrations.delete(domain.uuid);
     await this.#serve(domain, async (vm, force) => {
       if (force) this.force(vm.id);
-      const served = await this.#start(vm, () => this.#agent.starts.start(vm, { force, resumes: true }));
+      const options = { force, resumes: true, isFromFile: !hasManagedSave };
+      const served = await this.#start(vm, () => this.#agent.starts.start(vm, options));
       this.#restores.set(vm.id, true);
       return served;
     });

@@ -97,11 +97,11 @@ export function connectLibvirt(
   const hook =
     (
       parse: (xml: string) => DomainDefinition,
-      call: (domain: DomainDefinition, xml: string, hookVersion: number) => Promise<string>,
+      call: (domain: DomainDefinition, xml: string, hookVersion: number, hasManagedSave: boolean) => Promise<string>,
     ): Handler =>
-    (xml, hookVersion, isForced) => {
+    (xml, hookVersion, isForced, hasManagedSave) => {
       const domain = domainIn(xml, parse);
-      const run = () => call(domain, xml, hookVersion);
+      const run = () => call(domain, xml, hookVersion, hasManagedSave);
       return isForced ? hooks.whileForced(domain.uuid, run) : run();
     };
 
@@ -111,9 +111,9 @@ export function connectLibvirt(
       return answer(await hooks.prepare(domain, version >= 2 ? { ticket: ticketOf(domain, xml) } : undefined));
     }),
     // A failure of dnsmasq is left to `prepare`, after which libvirt reports that the start or the migration has failed.
-    'POST /libvirt/restore': hook(parseDomain, async (domain) => {
+    'POST /libvirt/restore': hook(parseDomain, async (domain, _xml, _version, hasManagedSave) => {
       await beforeStart(domain);
-      await hooks.restore(domain);
+      await hooks.restore(domain, hasManagedSave);
       return '';
     }),
     'POST /libvirt/migrate': hook(parseDomain, async (domain, xml, version) => {

@@ -150,7 +150,7 @@ export const HOST_OPERATIONS = {
     get: {
       summary: 'For agents: get what the host serves of a VM; nothing if the VM is not on it',
       ...FOR_AGENTS,
-      parameters: [host, vmId, ...AGENT],
+      parameters: [host, vmId, query('history', 'also search the history, and set kept_all_addresses', FLAG), ...AGENT],
       responses: { 200: HostVm },
       errors: [400, 404, 409, 503],
     },

@@ -336,6 +336,12 @@ export const HostVm = Type.Object({
       description: "after a restore, which agents of this host's networks have yet to register their VMs",
     }),
   ),
+  kept_all_addresses: Type.Optional(
+    Type.Boolean({
+      description:
+        'with history=true: whether the VM has started, and the history shows that all its addresses, past and present, are allocated or held for it on this host',
+    }),
+  ),
 });
 export type HostVm = Static<typeof HostVm>;
 

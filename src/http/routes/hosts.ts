@@ -106,8 +106,12 @@ export function hostHandlers(
       respondJson(ctx, 200, { disputed, other_host });
     },
 
-    'GET /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params }) => {
-      respondJson(ctx, 200, view.vm(await hostVms.get(scopeOf(ctx), agentOf(ctx, params.host), params.vm_id)));
+    'GET /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params, query }) => {
+      const [scope, agent] = [scopeOf(ctx), agentOf(ctx, params.host)];
+      const vm = await hostVms.get(scope, agent, params.vm_id);
+      const body = view.vm(vm);
+      if (query.history) body.kept_all_addresses = await hostVms.hasKeptAllAddresses(scope, agent, vm);
+      respondJson(ctx, 200, body);
     },
 
     'PUT /api/v1/hosts/{host}/vms/{vm_id}': async (

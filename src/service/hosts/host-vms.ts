@@ -13,6 +13,7 @@ import type { Scope } from '../core/scope.ts';
 import { affectedOf, type VmChanges } from '../vms/changes.ts';
 import { isLinked, isSameAllocation } from '../vms/vm.ts';
 import { requireHost, requireRegistered } from './access.ts';
+import { hasKeptAllAddresses } from './address-history.ts';
 import { domainOf, type LocalRequest } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { FencedTakeovers } from './fenced-takeovers.ts';
@@ -68,6 +69,11 @@ export class HostVms {
       await this.#options.transactions.latest();
       requireRegistered(this.#options.hosts, scope, agent);
     });
+  }
+
+  /** Searches the history; see address-history.ts. @param vm from {@link get} */
+  hasKeptAllAddresses(scope: Scope, agent: Agent, vm: LocalVm): Promise<boolean> {
+    return hasKeptAllAddresses(this.#options.history, scope, this.#local(scope, agent), vm);
   }
 
   /** Gives the NICs of a VM their addresses, and releases nothing. @throws PoolError as {@link declarationFor} and {@link VmChanges.add} */

@@ -49,6 +49,20 @@ describe('an agent that has lost its cache', () => {
     assert.deepEqual([hv1.hv.agent.vms.list().length, hv1.hv.lines('dhcp')], [1, SERVED]);
   });
 
+  it('resumes a managed save before it has reached libvirt, even if the VM once had another address', async (t) => {
+    const { admin, hv1, loseCache, keptBy } = await start(t);
+    await hv1.destroy(1);
+    await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.3'] });
+    await keptBy();
+    await hv1.start(1);
+    await hv1.managedSave(1);
+    await loseCache();
+    await admin.vms.delete(uuidOf(1));
+    hv1.stopLibvirtd();
+    await hv1.startAgent();
+    assert.equal(await hv1.start(1), '10.9.0.3');
+  });
+
   it('confirms the hold of an entered VM that never had a domain', async (t) => {
     const { admin, hv1, loseCache, keptBy } = await start(t);
     await admin.vms.set('entered', { host: 'hv1', nics: [{ name: 'eth0', networks: ['lan'], mac: macOf(2) }] });
@@ -96,6 +110,26 @@ describe('a save file that the agent has never seen', () => {
     await admin.vms.set(uuidOf(1), { host: 'hv1', nics: [{ name: 'eth0', mac: macOf(1), networks: ['lan'] }] });
     await eventually(() => assert.deepEqual(hv1.hv.lines('dhcp'), [`${macOf(1)},id:*,10.9.0.3`]));
     await assert.rejects(hv1.hook('restore', xmlOf(1)), /cannot tell which one that was.*ippool force/);
+  });
+
+  it('resumes after the loss of the cache if its VM has never lost an address', async (t) => {
+    const { hv1, loseCache } = await save(t);
+    await loseCache();
+    await hv1.startAgent();
+    await hv1.reconciled();
+    await hv1.hook('restore', xmlOf(1));
+    assert.equal(await hv1.start(1), IP);
+  });
+
+  it('is refused after the loss of the cache and of its address, before the agent has reached libvirt', async (t) => {
+    const { admin, hv1, hv2, loseCache, keptBy } = await save(t);
+    await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.3'] });
+    await keptBy();
+    assert.equal(await hv2.start(2), IP);
+    await loseCache();
+    hv1.stopLibvirtd();
+    await hv1.startAgent();
+    await assert.rejects(hv1.hook('restore', xmlOf(1)), /cannot tell which one that was/);
   });
 
   for (const fate of ['allocated', 'held'])

@@ -74,6 +74,17 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await remove(hv1, 2);
   });
 
+  it('tells the agent whether a domain that resumes has a managed save', async () => {
+    const traceRestore = () => hv1.run(`sh -x ${HOOK} vm39 restore begin - < vm39.xml 2>&1`);
+    await boot(39);
+    await hv1.run('virsh managedsave vm39');
+    assert.match(await traceRestore(), /X-Managed-Save: yes/);
+    await hv1.run('virsh managedsave-remove vm39');
+    assert.doesNotMatch(await traceRestore(), /X-Managed-Save: yes/);
+    await hv1.run('virsh start --paused vm39');
+    await remove(hv1, 39);
+  });
+
   it('follows a rename, and keeps the address of an undefined domain until it stops', async () => {
     const ips = await boot(3);
     await hv1.run("virsh 'destroy vm3; domrename vm3 renamed'");

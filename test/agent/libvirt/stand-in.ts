@@ -79,7 +79,8 @@ export class LibvirtHost {
 
   /** Sends what the hook sends. @returns what it prints */
   async hook(operation: string, input: string, isForced = false): Promise<string> {
-    return (this.#routes[`POST /libvirt/${operation}`] ?? assert.fail(operation))(input, 2, isForced);
+    const hasManagedSave = [...this.domains.values()].some(({ xml, state }) => xml === input && state === 'managed');
+    return (this.#routes[`POST /libvirt/${operation}`] ?? assert.fail(operation))(input, 2, isForced, hasManagedSave);
   }
 
   async status() {

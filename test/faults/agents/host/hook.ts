@@ -6,6 +6,11 @@ export interface HookResult {
   readonly text: string;
 }
 
+interface Headers {
+  readonly isForced?: boolean;
+  readonly hasManagedSave?: boolean;
+}
+
 /** How many seconds the hook waits for an agent that is not running. */
 const WAIT = 5;
 /** How long a permit of `ippool force` lasts; milliseconds. */
@@ -18,7 +23,8 @@ export async function runHook(machine: Machine, operation: string, input: string
   const isForced = stage.time.now < (permits.get(uuid) ?? 0);
   if (isForced) permits.set(uuid, stage.time.now + PERMIT_MS);
   if (isForced && operation === 'prepare') machine.usedPermits.add(uuid);
-  const result = await ask(machine, `libvirt/${operation}`, input, isForced);
+  const hasManagedSave = operation === 'restore' && machine.libvirt.domains.get(uuid)?.managed !== undefined;
+  const result = await ask(machine, `libvirt/${operation}`, input, { isForced, hasManagedSave });
   if (result.isOk) return result;
   if (isForced) {
     cache.forced.set(uuid, machine.now());
@@ -45,9 +51,9 @@ export function runNewHardware(machine: Machine): Promise<HookResult> {
   return ask(machine, 'new-hardware', '');
 }
 
-async function ask(machine: Machine, path: string, input: string, isForced = false): Promise<HookResult> {
+async function ask(machine: Machine, path: string, input: string, headers: Headers = {}): Promise<HookResult> {
   for (let waited = 0; ; waited++) {
-    const result = await post(machine, path, input, 60_000, isForced);
+    const result = await post(machine, path, input, 60_000, headers);
     if (result) return result;
     if (waited === WAIT) return { isOk: false, text: 'The agent is not running' };
     await machine.stage.wait(1000, machine.power);
@@ -66,7 +72,7 @@ function post(
   path: string,
   input: string,
   limitMs: number,
-  isForced = false,
+  { isForced = false, hasManagedSave = false }: Headers = {},
 ): Promise<HookResult | undefined> {
   const { stage, power } = machine;
   return new Promise((resolve) => {
@@ -84,7 +90,7 @@ function post(
       run.hooks.add(end);
       const answer = async () => {
         await stage.wait(1, run.process);
-        return handler(input, 2, isForced);
+        return handler(input, 2, isForced, hasManagedSave);
       };
       answer().then(
         (text) => end({ isOk: true, text }),

@@ -1,0 +1,61 @@
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { latestStartOf } from '../../pool/epoch.ts';
+import type { PoolEvent } from '../../pool/events.ts';
+import { foldVm } from '../../pool/uuid.ts';
+import type { History } from '../../store/history.ts';
+import type { Scope } from '../core/scope.ts';
+import type { LocalVm, LocalVms } from './local-vm.ts';
+
+const TYPES = ['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released', 'reservation_added'] as const;
+
+type AddressEvent = Extract<PoolEvent, { readonly type: (typeof TYPES)[number] }>;
+
+/**
+ * Whether a VM has started, and every address that it has had in a host's networks is still allocated or held for it on that host. Its
+ * guest can then resume from any save file. It is not enough to look back to the last start, because that may have failed.
+ *
+ * The answer is no if the history does not reach back to when the VM got its addresses.
+ */
+export async function hasKeptAllAddresses(
+  history: Pick<History, 'search'>,
+  scope: Scope,
+  { guarded }: LocalVms,
+  { vm, dhcp, held }: LocalVm,
+): Promise<boolean> {
+  const kept = new Set([
+    ...dhcp.filter(({ isGuarded }) => isGuarded).map(({ network, ip }) => `${network.id} ${ip}`),
+    ...held.map(({ network, offset }) => `${network.id} ${network.ipAt(offset)}`),
+  ]);
+  if (kept.size === 0) return false;
+  const gained = new Set<string>();
+  let hasStarted = false;
+  for (const subject of [{ vm_id: vm.id }, { linked_uuid: foldVm(vm.id) }]) {
+    for await (const recorded of history.search({ ...subject, types: TYPES }, scope.isAbandoned)) {
+      const event = recorded.event as AddressEvent;
+      const ip = servedAddressOf(event);
+      if (ip === undefined) continue;
+      // The network may have been split, merged, or moved to another VRF since.
+      const network = guarded.find(
+        (each) =>
+          (each.id === event.network || each.vrf === (event.vrf ?? DEFAULT_VRF)) && each.offsetOf(ip) !== undefined,
+      );
+      if (!network) continue;
+      const key = `${network.id} ${ip}`;
+      if (!kept.has(key)) return false;
+      if (isGain(event)) gained.add(key);
+      hasStarted ||= 'epoch' in event && latestStartOf(event.epoch) !== undefined;
+    }
+  }
+  return hasStarted && gained.size === kept.size;
+}
+
+/** Undefined unless the event is about a hold, or about a fixed address that DHCP can serve. */
+function servedAddressOf(event: AddressEvent): string | undefined {
+  if (event.type === 'reservation_added') return event.held_for && event.range;
+  return event.mac === undefined || event.floating ? undefined : event.ip;
+}
+
+function isGain(event: AddressEvent): boolean {
+  if (event.type === 'ip_updated') return event.before?.linked_uuid !== undefined;
+  return event.type === 'ip_allocated' || event.type === 'ip_adopted';
+}
