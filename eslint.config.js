@@ -16,6 +16,7 @@ export default defineConfig(
     ignores: [
       'dist/',
       'coverage/',
+      'site/{dist,.vitepress/.temp}/',
       // Scripts that are not linted.
       'src/bin.cjs',
       'scripts/{build,bundle,setup}.mjs',
