@@ -21,23 +21,35 @@ export function missingRealHost(): string | false {
 
 /**
  * Debian 13 with systemd as process 1 and libvirt, but without Node.js, in systemd-nspawn. Its network has no way out. All its
- * changes go to a temporary folder, and survive a reboot. scripts/test-host.sh builds it.
+ * changes are kept in memory, and survive a reboot. scripts/test-host.sh builds it.
  */
 export class RealHost {
   readonly #folder = mkdtempSync(join(tmpdir(), 'host-'));
   readonly #cgroup = join(CGROUPS, `ippool-test-${process.pid}-${basename(this.#folder)}`);
   readonly #shared: Readonly<Record<string, string>>;
+  readonly #name: string;
+  /**
+   * Keeps a mount namespace with a tmpfs for the host's changes, until its standard input closes. The temporary folder cannot hold
+   * them: in a container it is on an overlay, which cannot be the upper layer of another.
+   */
+  readonly #layers = spawn(
+    'unshare',
+    ['--mount', 'sh', '-ec', 'mkdir layers; mount -t tmpfs none layers; echo; exec cat'],
+    { cwd: this.#folder, stdio: ['pipe', 'pipe', 'inherit'] },
+  );
   #nspawn!: ChildProcess;
   #exited!: Promise<unknown>;
 
-  private constructor(shared: Readonly<Record<string, string>>) {
+  private constructor(shared: Readonly<Record<string, string>>, name: string) {
     this.#shared = shared;
+    this.#name = name;
   }
 
   /** @param shared files and folders of this machine that the host can read, by their names in its /srv */
-  static async make(shared: Readonly<Record<string, string>>): Promise<RealHost> {
+  static async make(shared: Readonly<Record<string, string>>, name = 'hv1'): Promise<RealHost> {
     removeAbandonedCgroups();
-    const host = new RealHost(shared);
+    const host = new RealHost(shared, name);
+    await once(host.#layers.stdout, 'readable');
     await host.#boot().catch(async (error: unknown) => {
       await host.stop();
       throw error;
@@ -89,6 +101,12 @@ export class RealHost {
     await this.run(`printf %s ${quoted(text)} > ${path}`);
   }
 
+  /** Connects two hosts with a cable, whose interface is `lan0` on both. */
+  connect(other: RealHost): void {
+    const link = `ip link add lan0 type veth peer name lan0 netns ${other.#init()}`;
+    execFileSync('nsenter', ['--target', this.#init()!, '--net', ...link.split(' ')]);
+  }
+
   async reboot(): Promise<void> {
     await this.attempt('systemctl poweroff');
     await this.#exited;
@@ -102,6 +120,7 @@ export class RealHost {
     else process.kill(Number(pid), 'SIGKILL');
     await this.#exited;
     removeCgroup(this.#cgroup);
+    this.#layers.stdin.end();
     rmSync(this.#folder, { recursive: true, maxRetries: 10 });
   }
 
@@ -114,12 +133,17 @@ export class RealHost {
       echo $$ > ${this.#cgroup}/cgroup.procs
       mount -t tmpfs none /run
       mount -t cgroup2 none /sys/fs/cgroup
-      mkdir -p upper work root
-      mount -t overlay none -o lowerdir=${cached('real-host')}/root,upperdir=upper,workdir=work root
+      mkdir -p layers/upper layers/work root
+      mount -t overlay none -o lowerdir=${cached('real-host')}/root,upperdir=layers/upper,workdir=layers/work root
+      sed -i '/^hv1$\\|^127/s/hv1/${this.#name}/' root/etc/hostname root/etc/hosts
+      echo ${this.#name} | md5sum | cut -c -32 > root/etc/machine-id
       LD_LIBRARY_PATH=${tools}/usr/lib/${machine()}-linux-gnu/systemd exec ${tools}/usr/bin/systemd-nspawn --quiet --boot \\
-        --directory root --machine hv1 --register=no --keep-unit --private-network --resolv-conf=off --timezone=off \\
+        --directory root --machine ${this.#name} --register=no --keep-unit --private-network --resolv-conf=off --timezone=off \\
         --link-journal=no --console=read-only --system-call-filter=bpf ${binds.join(' ')}`;
-    this.#nspawn = spawn('unshare', ['--mount', '--net', 'sh', '-ec', script], { cwd: this.#folder, stdio: 'ignore' });
+    const enter = ['--target', String(this.#layers.pid), '--mount', '--wd'];
+    this.#nspawn = spawn('nsenter', [...enter, 'unshare', '--mount', '--net', 'sh', '-ec', script], {
+      stdio: 'ignore',
+    });
     this.#exited = once(this.#nspawn, 'exit');
     await this.until(`systemctl is-system-running | grep -E 'running|degraded'`, 2 * LIMIT_MS);
   }
