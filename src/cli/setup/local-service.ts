@@ -1,13 +1,15 @@
 // The ippool service on this host, as a unit of systemd.
 import { existsSync } from 'node:fs';
 import { Unreachable } from '../../client/errors.ts';
+import type { Config } from '../../config/config.ts';
 import { packageVersion } from '../../host/version.ts';
 import { flagError } from '../parse/input.ts';
 import { removeSteps, rewriteFile, textOf } from './files.ts';
 import { isHandStartedIppool, listenerOn, loopbackPortOf } from './listener.ts';
 import type { Programs } from './programs.ts';
 import { readRecord, recordSteps } from './record.ts';
-import { environmentOf, planDataCopy } from './service-data.ts';
+import { isThisService } from './server/endpoint.ts';
+import { configOf, environmentOf, planDataCopy } from './service-data.ts';
 import type { Service } from './service.ts';
 import { SERVICE_UNIT } from './shipped.ts';
 import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
@@ -42,8 +44,13 @@ export async function planServiceStart(
 ): Promise<Plan> {
   const { server } = error;
   const unit = serviceUnit(programs);
-  if (server === readRecord().server?.url && !(await unit.isActive()))
-    throw new Unreachable(server, `${unit.name} is stopped. Start it with: ippool setup server`);
+  const secured = server.startsWith('https:') ? tlsConfigOf(unit) : undefined;
+  if (secured && (await isThisService(server, secured.port)) && !(await unit.isActive())) {
+    const notes = readRecord().server
+      ? ['To check the rest of the server, such as its backups, run: ippool setup server']
+      : [];
+    return joined(await planServiceLaunch(secured.port, programs, environmentOf(unit)), { steps: [], notes });
+  }
   const port = loopbackPortOf(server);
   if (port === undefined || server !== `http://127.0.0.1:${port}` || !hasSystemd()) throw error;
   const configured = Number(environmentOf(unit).IPPOOL_PORT ?? DEFAULT_PORT);
@@ -59,6 +66,17 @@ export async function planServiceStart(
   const notes =
     port === DEFAULT_PORT ? [] : [`Other ippool commands find the service after: export IPPOOL_PORT=${port}`];
   return joined(await planServiceLaunch(port, programs, environmentOf(unit)), { steps: [], notes });
+}
+
+/** The service's settings, if its variables turn on TLS. They outlast an uninstallation. */
+export function tlsConfigOf(unit: Unit): Config | undefined {
+  if (!hasSystemd() || !/^\s*IPPOOL_TLS_/m.test(textOf(SETTINGS) ?? '')) return undefined;
+  try {
+    const config = configOf(unit, environmentOf(unit));
+    return config.tls ? config : undefined;
+  } catch {
+    return undefined; // starting the service reports invalid settings
+  }
 }
 
 /** Installs, starts, and enables the stopped service. @param env its variables by then @throws PoolError */

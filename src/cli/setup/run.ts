@@ -23,7 +23,7 @@ export async function runSetup(
   open: (programs: Programs, settings: AgentSettings) => Hypervisor | Promise<Hypervisor>,
 ): Promise<number> {
   requireRoot();
-  const { input, env, out } = withOwnServer(context);
+  const { input, env, out } = await withOwnServer(context);
   const programs = new Programs(env);
   const service = new Service(input, env, await joinOf(input, env));
   const hypervisor = await open(programs, service.settings);

@@ -14,10 +14,10 @@ import { flagError } from '../../parse/input.ts';
 import { SETTINGS_FOLDER, textOf } from '../files.ts';
 import { CA_PATH } from '../service.ts';
 import { refusal } from '../steps.ts';
-import { LOOPBACK } from './settings.ts';
 
 /** A copy of the CA's certificate that every user can read. */
 export const PUBLIC_CA_PATH = join(SETTINGS_FOLDER, 'server-ca.pem');
+export const LOOPBACK = '127.0.0.1';
 export const TIMEOUT_MS = 30_000;
 
 export interface Endpoint {
@@ -96,7 +96,7 @@ async function localNameOf(leaf: X509Certificate, { host, allowedHosts }: Config
   const name = names.find((each) => !isIP(each));
   const remedy = name
     ? `Add this line to /etc/hosts: ${isAny(host) ? LOOPBACK : host} ${name}`
-    : "Pass the service's name with --name";
+    : 'Name the service with ippool setup server --name NAME';
   throw refusal(`The certificate in IPPOOL_TLS_CERT has no name that leads to the service on ${host}. ${remedy}`);
 }
 

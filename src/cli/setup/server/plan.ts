@@ -14,10 +14,10 @@ import { readRecord, recordSteps } from '../record.ts';
 import { joined, type Plan, planOf, refusal, type Step } from '../steps.ts';
 import { Admin } from './admin.ts';
 import { backupSteps, backupTokenSteps, backupUnits } from './backups.ts';
-import { answersAt, covers, type Endpoint, endpointOf, namesIn, PUBLIC_CA_PATH, urlOf } from './endpoint.ts';
+import { answersAt, covers, type Endpoint, endpointOf, namesIn, LOOPBACK, PUBLIC_CA_PATH, urlOf } from './endpoint.ts';
 import { agentTokenSteps, isConnected, localAgent, planReconnection, readAgent } from './local-agent.ts';
 import { isLoggedIn, loginStep } from './root-login.ts';
-import { LOOPBACK, ServiceSettings } from './settings.ts';
+import { ServiceSettings } from './settings.ts';
 import type { Variables } from './variables.ts';
 
 /** The service as it should be after the setup. */

@@ -11,9 +11,8 @@ import { configOf, environmentOf, planDataCopy } from '../service-data.ts';
 import { type Plan, refusal, type Step } from '../steps.ts';
 import { type Unit, valuesIn } from '../systemd.ts';
 import { requireRunnable } from '../unit-program.ts';
+import { LOOPBACK } from './endpoint.ts';
 import { textWith, type Variables, writeOrRemove } from './variables.ts';
-
-export const LOOPBACK = '127.0.0.1';
 
 export class ServiceSettings {
   readonly unit: Unit;

@@ -5,10 +5,10 @@ import { readRecord, RECORD_PATH, recordSteps } from '../record.ts';
 import { joined, type Plan, planOf } from '../steps.ts';
 import { Admin } from './admin.ts';
 import { BACKUP_FOLDER, backupRemovalSteps } from './backups.ts';
-import { endpointOf, hostnameOf, isThisService, PUBLIC_CA_PATH } from './endpoint.ts';
+import { endpointOf, hostnameOf, isThisService, LOOPBACK, PUBLIC_CA_PATH } from './endpoint.ts';
 import { localAgent, planReconnection } from './local-agent.ts';
 import { loginStep, rootLogin } from './root-login.ts';
-import { LOOPBACK, ServiceSettings } from './settings.ts';
+import { ServiceSettings } from './settings.ts';
 
 /** Closes the service to other hosts first, and changes the record last, so that a failed undo can be repeated. */
 export async function planServerUndo({ input, env }: Context, programs: Programs): Promise<Plan> {
