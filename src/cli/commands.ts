@@ -52,7 +52,7 @@ import { restore } from './commands/operate/restore.ts';
 import { address, search } from './commands/search.ts';
 import { serve, server } from './commands/operate/serve.ts';
 import { setupServer } from './commands/operate/setup-server.ts';
-import { setupUpgrade } from './commands/operate/setup-upgrade.ts';
+import { setupCheckRemoval, setupCopyData, setupUpgrade } from './commands/operate/setup-upgrade.ts';
 import { setupLibvirt, setupProxmox } from './commands/operate/setup.ts';
 import { stats } from './commands/stats.ts';
 import { status } from './commands/status.ts';
@@ -165,6 +165,8 @@ export const COMMANDS: readonly Command[] = [
   setupProxmox,
   setupServer,
   setupUpgrade,
+  setupCheckRemoval,
+  setupCopyData,
   doctor,
   verify,
   jobList,

@@ -104,6 +104,13 @@ describe('the Debian package', { skip }, () => {
     });
   }
 
+  it('enables the same units again when it is reinstalled', async () => {
+    await setOnly('setup.json', '{"segments":[]}');
+    assert.equal(await succeed(`${REMOVE} >&2; ${ENABLED}`), '');
+    await succeed(INSTALL);
+    assert.equal(await succeed(ENABLED), `${UNITS.join('\n')}\n`);
+  });
+
   it('is removed with its units once nothing is bound, and even a purge keeps the data', async () => {
     await setOnly('setup.json', '{"segments":[]}');
     await succeed('ippool network add 10.1.0.0/24 --db /var/lib/ippool');
@@ -117,5 +124,10 @@ describe('the Debian package', { skip }, () => {
     assert.deepEqual(await machine.run('find layers/upper/usr -path "*ippool*"'), { code: 0, stdout: '', stderr: '' });
     await succeed('dpkg --no-triggers --purge ippool');
     assert.equal(await succeed(checksums), data);
+  });
+
+  it('enables nothing when it is installed after a purge', async () => {
+    await succeed(INSTALL);
+    assert.equal(await succeed(ENABLED), '');
   });
 });

@@ -2,6 +2,16 @@
 # The settings, the data, and the backups stay, even after a purge: guests may still use the addresses recorded there.
 set -e
 
-if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
-  systemctl daemon-reload || true
-fi
+case $1 in
+  remove | abort-install)
+    rm -f /usr/lib/systemd/system/ippool.service.d/copy-data.conf
+    rmdir /usr/lib/systemd/system/ippool.service.d 2>/dev/null || true
+    if [ -d /run/systemd/system ]; then systemctl daemon-reload || true; fi
+    ;;
+  purge)
+    rm -rf /var/lib/ippool-package
+    if [ -d /var/lib/ippool ]; then
+      echo 'ippool: /var/lib/ippool, the backups, and the settings in /etc are kept. A new installation will use them.'
+    fi
+    ;;
+esac

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Refuses the removal while VMs need ippool to start. Otherwise, stops and disables the units. An upgrade passes through.
+# Refuses the removal while VMs, here or on other hosts, need ippool to start. Otherwise, stops and disables the units. An upgrade passes
+# through.
 set -e
 
 # Root's commands add files to the compile cache, which dpkg would leave behind. A refused removal keeps the cache.
@@ -35,9 +36,18 @@ if [ -n "$hooks" ]; then
 fi
 
 command -v systemctl >/dev/null || exit 0
-for unit in $(dpkg-query --listfiles ippool | sed -n 's|^/usr/lib/systemd/system/||p'); do
-  # To stop the instances of a template, systemctl needs a pattern such as ippool-dnsmasq@*.service.
-  if [ -d /run/systemd/system ]; then systemctl stop "$(echo "$unit" | sed 's/@/@*/')"; fi
-  # This only deletes links, including those of instances, so systemd need not be running.
-  systemctl --no-reload --quiet disable "$unit"
+if [ -d /run/systemd/system ] && systemctl --quiet is-active ippool.service; then /usr/bin/ippool setup check-removal; fi
+
+mkdir -p /var/lib/ippool-package
+# In reverse order, a timer stops before its service.
+units=$(dpkg-query --listfiles ippool | sed -n 's|^/usr/lib/systemd/system/||p' | sort --reverse)
+for unit in $units; do
+  # A pattern such as ippool-dnsmasq@*.service matches the instances of a template.
+  pattern=$(echo "$unit" | sed 's/@/@*/')
+  # postinst enables these units again after a reinstallation.
+  find /etc/systemd/system -path "*.wants/$pattern" -printf '%f\n' >>/var/lib/ippool-package/disabled-units
+  # Unlike systemctl, this obeys policy-rc.d.
+  if [ -d /run/systemd/system ]; then deb-systemd-invoke stop "$pattern"; fi
 done
+# This only deletes links, including those of instances, so systemd need not be running.
+for unit in $units; do systemctl --no-reload --quiet disable "$unit"; done

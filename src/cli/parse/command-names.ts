@@ -13,13 +13,14 @@ export function nounOf(name: string): string {
 
 /** The error for words that name no command: a misspelled command, or a noun such as `network` without a verb. */
 export function unknownCommandError([noun = '', verb]: readonly string[], commands: readonly Command[]): PoolError {
-  const names = commands.flatMap(({ words, aliases = [] }) => [words, ...aliases]);
+  const visible = commands.filter(({ isHidden }) => isHidden !== true);
+  const names = visible.flatMap(({ words, aliases = [] }) => [words, ...aliases]);
   const verbs = verbsOf(noun, names);
   if (verbs.length === 0) {
     const hint = didYouMean(noun, [...new Set(names.map(nounOf))]);
     return new PoolError('usage', `Unknown command ${noun}${hint || ': see ippool --help'}`);
   }
-  const withoutAliases = commands.map(({ words }) => words);
+  const withoutAliases = visible.map(({ words }) => words);
   const listed = verbsOf(noun, withoutAliases).join(', ');
   if (verb === undefined) return new PoolError('usage', `ippool ${noun} needs a verb: ${listed}`);
   const hint = didYouMean(verb, verbs) || `: the verbs are ${listed}`;

@@ -7,7 +7,7 @@ import { packageVersion } from '../../host/version.ts';
 import { serveFlags } from '../serve-flags.ts';
 import { textOf } from './files.ts';
 import type { Programs } from './programs.ts';
-import { type Plan, refusal } from './steps.ts';
+import { type Plan, planOf, refusal } from './steps.ts';
 import { type Unit, valuesIn } from './systemd.ts';
 
 /** The flags of `serve` that can name a data folder. */
@@ -66,6 +66,24 @@ export async function planDataCopy(unit: Unit, programs: Programs, env = environ
     steps: [{ text: `Copy ${folder} to ${copy}, because this version converts the data`, run }],
     notes: [`Delete ${copy} once you are sure that you will not go back.`],
   };
+}
+
+/**
+ * As {@link planDataCopy}, just before systemd starts the service. A service that keeps failing is restarted every few seconds, so data
+ * that has not changed since its last copy is not copied again.
+ */
+export async function planCopyBeforeStart(unit: Unit, programs: Programs): Promise<Plan> {
+  if (await unit.isActive()) throw refusal(`${unit.name} is running. Stop it first, or run ippool setup upgrade`);
+  const folder = dataFolderOf(configOf(unit, environmentOf(unit)));
+  const isCopied =
+    folder !== undefined && latestChange(BACKUPS, `before-${packageVersion()}-`) > latestChange(folder, 'journal-');
+  return isCopied ? planOf([]) : planDataCopy(unit, programs);
+}
+
+/** When a file with this prefix was last written or put in the folder, in milliseconds since 1970; 0 if there is none. */
+function latestChange(folder: string, prefix: string): number {
+  const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.startsWith(prefix)) : [];
+  return Math.max(0, ...names.map((name) => statSync(join(folder, name)).ctimeMs));
 }
 
 /** Undefined unless the settings show that the service keeps its data in a folder. */

@@ -12,3 +12,25 @@ export const setupUpgrade: Command = {
   isLocal: true,
   run: async (context) => (await import('../../setup/run.ts')).runUpgrade(context),
 };
+
+/** The package runs this before it is removed. */
+export const setupCheckRemoval: Command = {
+  words: 'setup check-removal',
+  group: 'Service',
+  isHidden: true,
+  help: 'Fail if other hosts use the service of this host',
+  flags: [],
+  isLocal: true,
+  run: async (context) => (await import('../../setup/package.ts')).checkRemoval(context),
+};
+
+/** Until the package has completed an upgrade, systemd runs this before each start of the service. */
+export const setupCopyData: Command = {
+  words: 'setup copy-data',
+  group: 'Service',
+  isHidden: true,
+  help: "Copy the stopped service's data, if this version will convert it",
+  flags: [],
+  isLocal: true,
+  run: async (context) => (await import('../../setup/package.ts')).copyData(context),
+};

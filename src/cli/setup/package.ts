@@ -1,0 +1,35 @@
+// What the scripts of the Debian package ask ippool to do, besides `ippool setup upgrade`.
+import type { Context } from '../command.ts';
+import { localAgent } from '../connect/agent-target.ts';
+import { serviceUnit } from './local-service.ts';
+import { Programs } from './programs.ts';
+import { Progress } from './progress.ts';
+import { Admin } from './server/admin.ts';
+import { ServiceSettings } from './server/settings.ts';
+import { planCopyBeforeStart } from './service-data.ts';
+
+const REMEDY = 'Undo the setup on those hosts first. To remove the package anyway, first run: systemctl stop ippool';
+
+/**
+ * Refuses the removal of the running service while other hosts are online. If the service cannot be asked, it only warns.
+ *
+ * @throws PoolError
+ */
+export async function checkRemoval({ env, out }: Context): Promise<number> {
+  let admin: Admin;
+  try {
+    admin = await Admin.connect(new ServiceSettings(new Programs(env)), env);
+  } catch {
+    out.warn('Cannot ask ippool.service which hosts use it. Once it is stopped, such hosts cannot start new VMs');
+    return 0;
+  }
+  await admin.requireNoOtherHosts(localAgent()?.host, REMEDY);
+  return 0;
+}
+
+/** Copies the service's data if its next start will convert it. @throws PoolError */
+export async function copyData(context: Context): Promise<number> {
+  const [programs, progress] = [new Programs(context.env), new Progress(context)];
+  await progress.run(await planCopyBeforeStart(serviceUnit(programs), programs));
+  return progress.finish([]);
+}
