@@ -26,6 +26,7 @@ import { jobList, jobRun, report } from './commands/operate/job.ts';
 import { journalExport, journalRepair, journalSetTime, journalVerify } from './commands/operate/journal.ts';
 import { LINK_COMMANDS } from './commands/cloud/link.ts';
 import { list } from './commands/list.ts';
+import { login, logout } from './commands/login.ts';
 import { man } from './commands/man.ts';
 import { migrate, migrateStatus } from './commands/operate/migrate.ts';
 import { networkAdd, networkList, networkShow, networkUpdate } from './commands/network.ts';
@@ -160,6 +161,8 @@ export const COMMANDS: readonly Command[] = [
   force,
   sweep,
   status,
+  login,
+  logout,
   install,
   setupLibvirt,
   setupProxmox,

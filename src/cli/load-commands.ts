@@ -23,6 +23,7 @@ const MODULES: readonly CommandModule[] = [
   { nouns: ['host', 'hosts'], load: () => import('./commands/host.ts') },
   { nouns: ['import'], load: () => import('./commands/import.ts') },
   { nouns: ['allocation', 'list', 'ls'], load: () => import('./commands/list.ts') },
+  { nouns: ['login', 'logout'], load: () => import('./commands/login.ts') },
   { nouns: ['man'], load: () => import('./commands/man.ts') },
   { nouns: ['network', 'networks'], load: () => import('./commands/network.ts') },
   { nouns: ['plan', 'plans'], load: () => import('./commands/plan.ts') },

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { connect, type DetailedPeerCertificate } from 'node:tls';
 import { Unreachable } from '../../client/errors.ts';
-import { type ClientTls, explainTls } from '../../client/tls-error.ts';
+import { type ClientTls, explainTls, TlsError } from '../../client/tls-error.ts';
 
 const TIMEOUT_MS = 5000;
 
@@ -23,7 +23,10 @@ export async function caWithFingerprint(url: string, fingerprint: string, tls: C
   });
   const found = chain.find((raw) => hash('sha256', raw) === wanted);
   if (found) return new X509Certificate(found).toString();
-  throw new Unreachable(url, 'its CA has another fingerprint, so it is another server or has a new CA');
+  throw new Unreachable(
+    url,
+    new TlsError('untrusted', 'its CA has another fingerprint, so it is another server or has a new CA'),
+  );
 }
 
 async function presentedChain({ hostname, port }: URL, tls: ClientTls): Promise<Buffer[]> {

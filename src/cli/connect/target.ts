@@ -33,7 +33,7 @@ const CHOOSING_VARIABLES = [
   'IPPOOL_TLS_AUTO',
 ] as const;
 /** What a header may contain. */
-const TOKEN = /^[\x21-\x7e]+$/;
+export const TOKEN = /^[\x21-\x7e]+$/;
 const ACTOR = /^[\x21-\x7e](?:[\x20-\x7e]{0,126}[\x21-\x7e])?$/;
 
 /**
@@ -105,9 +105,9 @@ function serverIn(env: NodeJS.ProcessEnv): string | undefined {
 }
 
 /** Adds the scheme that `host:port` lacks. */
-function urlOf(text: string, source: string): string {
+export function urlOf(text: string, source: string, scheme: 'http' | 'https' = 'http'): string {
   if (/^unix:\/./.test(text)) return text;
-  const written = /^(?:unix:|\w+:\/\/)/.test(text) ? text : `http://${text}`;
+  const written = /^(?:unix:|\w+:\/\/)/.test(text) ? text : `${scheme}://${text}`;
   const url = URL.canParse(written) ? new URL(written) : undefined;
   if (url && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '') return written;
   const rule = `must be an http or https URL without a password, such as ${DEFAULT_SERVER}, or a socket such as unix:/run/ippool.sock`;

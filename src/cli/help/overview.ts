@@ -37,8 +37,7 @@ const FEATURED: Readonly<Record<string, readonly Row[]>> = {
   ],
   'Hypervisors and clouds': [
     ['setup', 'Make the VMs of a libvirt host boot with their addresses'],
-    ['agent', 'Keep DHCP and DNS on a hypervisor up to date'],
-    ['host', 'List hypervisors with agents, or declare one dead'],
+    ['host', 'Add and list hypervisors, or declare one dead'],
     ['provider', 'Discover the networks of clouds and hypervisors'],
     ['drift', 'Find and fix differences between providers and ippool'],
   ],

@@ -1,0 +1,167 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { loginPath, readLogin, saveLogin } from '../../src/cli/connect/login.ts';
+import { type Finished, runCli } from '../support/cli.ts';
+import { makeCertificates } from '../support/programs/certificates.ts';
+import { missingTools } from '../support/programs/tools.ts';
+import { MAIN } from '../support/server.ts';
+import { ippool, type Service, startService } from './in-process.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'ippool-login-'));
+const ca = join(folder, 'tls/ca.pem');
+const others = makeCertificates(join(folder, 'others'), { names: 'DNS:ippool.example.com' });
+let service: Service;
+let open: Service;
+let token: string;
+
+before(async () => {
+  service = await startService({ memory: true, 'tls-auto': true, 'tls-dir': dirname(ca) });
+  open = await startService();
+  const create = ['token', 'create', 'admin', '--role', 'admin', '--quiet'];
+  token = (await ippool([...create, '--server', service.url, '--cacert', ca])).stdout.trim();
+});
+after(async () => {
+  await Promise.all([service.stop(), open.stop()]);
+  rmSync(folder, { recursive: true });
+});
+
+const newUser = () => ({ HOME: mkdtempSync(join(folder, 'home-')) });
+const fingerprintOf = (path: string) => new X509Certificate(readFileSync(path)).fingerprint256;
+
+function loggedIn(changes = {}) {
+  const env = newUser();
+  saveLogin({ server: service.url, token, ca: readFileSync(ca, 'utf8'), ...changes }, env);
+  return env;
+}
+
+function assertEnds({ code, stdout, stderr }: Finished, expected: number, text: string): void {
+  assert.equal(code, expected, stderr);
+  assert.ok((stdout + stderr).includes(text), stdout + stderr);
+}
+
+describe('ippool login', () => {
+  it('saves a private login that later commands use, until logout', async () => {
+    const env = newUser();
+    assertEnds(await runCli(['login', service.url, '--cacert', ca], { env, stdin: `${token}\r\n` }), 0, 'Logged in');
+    const path = loginPath(env)!;
+    assert.deepEqual(
+      [path, dirname(path)].map((each) => statSync(each).mode & 0o777),
+      [0o600, 0o700],
+    );
+    assertEnds(await ippool(['allocate', '--vm', 'web1'], { env }), 0, '172.16.0.2');
+    assertEnds(await ippool(['logout'], { env }), 0, path);
+    assert.equal(existsSync(path), false);
+    assertEnds(await ippool(['logout'], { env }), 0, 'not logged in');
+  });
+
+  it('finds the CA by its fingerprint, and assumes HTTPS', async () => {
+    const env = newUser();
+    const args = ['login', new URL(service.url).host, '--fingerprint', fingerprintOf(ca)];
+    assertEnds(await runCli(args, { env, stdin: token }), 0, service.url);
+    assertEnds(await ippool(['token', 'list'], { env }), 0, 'admin');
+  });
+
+  it('does not show the token at a terminal', { skip: missingTools({ script: 'bsdutils' }) }, async () => {
+    const env = loggedIn({ token: 'former' });
+    const child = spawn('script', ['-qfec', `"${process.execPath}" "${MAIN}" login ${service.url}`, '/dev/null'], {
+      env: { PATH: process.env.PATH, ...env },
+    });
+    let text = '';
+    child.stdout.on('data', (chunk) => {
+      text += chunk;
+      if (text.endsWith(`Token for ${service.url}: `)) child.stdin.write(`${token}\r`);
+    });
+    assert.deepEqual(await once(child, 'close'), [0, null], text);
+    assert.equal(text.includes(token), false);
+    assert.equal(readLogin(env)?.token, token);
+  });
+
+  it('asks for no token if the service has none, and warns of a variable that hides the login', async () => {
+    const env = { ...loggedIn(), IPPOOL_SERVER: service.url };
+    assertEnds(await ippool(['login', open.url], { env }), 0, 'unset IPPOOL_SERVER');
+    assert.deepEqual(readLogin(env), { server: open.url, path: loginPath(env) });
+  });
+
+  it('keeps the former login after any failure', async () => {
+    const env = loggedIn({ server: open.url });
+    const former = readLogin(env);
+    const failures = [
+      [[service.url], token, 3, '--fingerprint'],
+      [[service.url, '--fingerprint', fingerprintOf(others.ca)], token, 3, 'fingerprint'],
+      [[service.url, '--fingerprint', 'abc'], token, 2, '--fingerprint must be'],
+      [[service.url, '--cacert', ca], 'wrong', 1, 'expired, or revoked'],
+      [[service.url, '--cacert', ca], '', 2, 'requires a token'],
+      [[service.url, '--cacert', ca], `Secret: ${token}`, 2, 'only the secret'],
+      [[service.url.replace('https', 'http')], token, 2, 'write https://'],
+      [[open.url, '--cacert', ca], token, 2, 'begins with https://'],
+      [[`${open.url}/api/v1`], token, 2, 'does not answer as ippool'],
+    ] as const;
+    for (const [args, stdin, code, text] of failures)
+      assertEnds(await runCli(['login', ...args], { env, stdin }), code, text);
+    assert.deepEqual(readLogin(env), former);
+  });
+
+  it('needs a home folder', async () => assertEnds(await ippool(['login', open.url]), 2, 'set HOME'));
+});
+
+describe('a command with a login', () => {
+  it('does not advise a new service when its own is down', async () => {
+    const server = `unix:${folder}/missing.sock`;
+    assertEnds(await ippool(['list', '--server', server]), 3, 'ippool serve');
+    assertEnds(await ippool(['list'], { env: loggedIn({ server }) }), 3, 'check that the service is running');
+    assertEnds(await ippool(['list', '--server', server], { env: loggedIn() }), 3, `--server ${service.url}`);
+  });
+
+  it('names a damaged file without quoting it, and still obeys --server', async () => {
+    const env = loggedIn();
+    writeFileSync(loginPath(env)!, token);
+    const stderr = `ippool: ${loginPath(env)} is damaged: run ippool login again, or ippool logout\n`;
+    assert.deepEqual(await ippool(['list'], { env }), { code: 2, stdout: '', stderr });
+    assertEnds(await ippool(['status', '--server', open.url], { env }), 0, 'ready');
+    assertEnds(await ippool(['logout'], { env }), 0, 'Removed');
+  });
+});
+
+describe('a TLS error', () => {
+  const list = (url: string, ...flags: string[]) => ippool(['list', '--server', url, ...flags]);
+
+  it('names the file with the wrong CA', async () => {
+    assertEnds(await list(service.url, '--cacert', others.ca), 3, `the CA in ${others.ca}`);
+    assertEnds(await list(service.url, '--cacert', others.key), 3, `${others.key} contains no certificate`);
+    const env = loggedIn({ ca: readFileSync(others.ca, 'utf8') });
+    assertEnds(await ippool(['list'], { env }), 3, `the CA in ${loginPath(env)}`);
+  });
+
+  it('names the wrong file of a client certificate', async () => {
+    const wrongKey = join(folder, 'others/ca.key');
+    const pairs = [
+      [others.cert, wrongKey, `${wrongKey} does not match ${others.cert}`],
+      [wrongKey, others.key, `${wrongKey} must contain a certificate`],
+      [others.cert, ca, `${ca} must contain a key`],
+    ] as const;
+    for (const [cert, key, text] of pairs)
+      assertEnds(await list(service.url, '--cacert', ca, '--cert', cert, '--key', key), 3, text);
+  });
+
+  it('names the host whose certificate is for another name, or has expired', async (t) => {
+    const cases = [
+      [others, 'is for ippool.example.com, not for 127.0.0.1'],
+      [makeCertificates(join(folder, 'expired'), { days: -1 }), 'expired/ca.pem, has expired'],
+    ] as const;
+    for (const [files, text] of cases) {
+      const wrong = await startService({ memory: true, 'tls-cert': files.cert, 'tls-key': files.key });
+      t.after(() => wrong.stop());
+      assertEnds(await list(wrong.url, '--cacert', files.ca), 3, text);
+    }
+  });
+
+  it('names a port without TLS', async () => {
+    assertEnds(await list(open.url.replace('http', 'https')), 3, `${new URL(open.url).host} does not use TLS`);
+  });
+});
