@@ -16,6 +16,12 @@ export function newPackage(): Promise<string> {
   return buildPackage(mkdtempSync(join(tmpdir(), 'package-')));
 }
 
+/** The commands in a page's blocks of a kind, each with the lines of its output that the page shows. */
+export function commandsIn(text: string, kind: 'sh' | 'shell'): string[][] {
+  const blocks = text.matchAll(new RegExp(`^\`\`\`${kind}\\n([^]*?)\\n\`\`\`$`, 'gm'));
+  return [...blocks].flatMap(([, block = '']) => block.split(/\n(?!# >)/)).map((command) => command.split('\n# > '));
+}
+
 /** Defines the domain `vmN`. */
 export async function define(
   host: RealHost,

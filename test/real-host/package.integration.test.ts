@@ -7,16 +7,10 @@ import { LIMIT_MS } from '../support/limit.ts';
 import { pageText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingRealHost, RealHost } from './host.ts';
-import { complaints, define, failure, lease, newPackage, unitsInUse } from './libvirt.ts';
+import { commandsIn, complaints, define, failure, lease, newPackage, unitsInUse } from './libvirt.ts';
 
 const skip = missingRealHost();
 const deb = skip === false ? await newPackage() : '';
-
-/** The commands in a page's blocks of a kind, each with the lines of its output that the page shows. */
-function commandsIn(text: string, kind: 'sh' | 'shell'): string[][] {
-  const blocks = text.matchAll(new RegExp(`^\`\`\`${kind}\\n([^]*?)\\n\`\`\`$`, 'gm'));
-  return [...blocks].flatMap(([, block = '']) => block.split(/\n(?!# >)/)).map((command) => command.split('\n# > '));
-}
 
 /** br0 gets its address by DHCP from a router in a namespace, whose link comes up five seconds after the agent. */
 const LATE_BRIDGE = String.raw`cd /etc/systemd
@@ -105,7 +99,6 @@ describe('the package on a fresh Debian 13', { skip }, () => {
 
 describe('the package over an npm installation of release 568267cc', { skip }, () => {
   const DAEMONS = 'cat /run/libvirtd.pid /run/libvirt/network/ippool.pid /var/lib/ippool-dnsmasq/bridge-br0/pid';
-  const ADMIN = 'export IPPOOL_TOKEN=$(cat /etc/ippool/admin.token)';
   let host: RealHost;
   before(async () => {
     host = await RealHost.make({ 'ippool.deb': deb, old: cached('npm-568267cc'), node: process.execPath });
@@ -164,16 +157,13 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
   });
 
   it('follows the production checklist, and starts a VM over TLS with a token', async () => {
-    const page = pageText('docs/operate/production.md');
-    const [reconnect = ''] = /ippool setup libvirt --server [^`]+/.exec(page) ?? [];
-    // The page says to skip the units and step 1.
-    const lines = commandsIn(page.replace(/The Debian package has[^]*?## 2\./, ''), 'sh').flat();
+    const lines = commandsIn(pageText('docs/operate/production.md'), 'sh').flat();
     assert.match(lines.pop() ?? '', /^ippool doctor/);
-    await host.run(['echo 127.0.0.1 ippool.example.com >> /etc/hosts', ...lines, reconnect].join('\n'));
+    await host.run(['echo 127.0.0.1 ippool.example.com >> /etc/hosts', ...lines].join('\n'));
     await define(host, 2, 'bridge', 'br0');
     await host.run('virsh start --paused vm2');
     assert.equal(await lease(host, 2, 'br0'), '10.1.0.100');
-    assert.equal(await complaints(host, ADMIN), '');
+    assert.equal(await complaints(host), '');
   });
 
   it('refuses the next upgrade before it is unpacked, if there is no room for a copy', async () => {
@@ -190,9 +180,7 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
   });
 
   it('stops the configured service when it is removed', async () => {
-    await host.run(
-      `${ADMIN}; virsh destroy vm1; virsh destroy vm2; ippool setup libvirt --undo; systemctl is-active ippool`,
-    );
+    await host.run(`virsh destroy vm1; virsh destroy vm2; ippool setup libvirt --undo; systemctl is-active ippool`);
     assert.match(await failure(host, 'apt remove --yes ippool'), /hooks need the package[^]*hooks\/lxc/);
     await host.run('rm /etc/libvirt/hooks/lxc; apt remove --yes ippool; ls /var/lib/ippool/journal-*');
     assert.equal(await host.run(`systemctl list-units --no-legend --state active,activating 'ippool*'`), '');
