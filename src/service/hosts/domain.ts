@@ -3,6 +3,7 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Scope } from '../core/scope.ts';
 import { findResized } from './bindings.ts';
+import type { OutdatedHolds } from './holds.ts';
 import type { LocalVms, LocalVmsOptions } from './local-vm.ts';
 
 /** A NIC as a hypervisor knows it: by its MAC. */
@@ -33,6 +34,8 @@ export interface LocalRequest {
   readonly epoch: number | undefined;
   /** Set by the service: the hosts of a fenced group that no longer run the VM. */
   readonly vacated?: readonly string[];
+  /** Set by the service. */
+  readonly outdatedHolds?: OutdatedHolds | undefined;
 }
 
 /** A domain that an agent reports. */

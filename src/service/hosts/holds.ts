@@ -6,6 +6,12 @@ import type { KeptHold } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { type HeldAddress, heldOfVm } from '../holds/held-addresses.ts';
 
+/** The holds of a VM, and those of their hosts that it had left before its last start; see outdated-holds.ts. */
+export interface OutdatedHolds {
+  readonly ids: readonly string[];
+  readonly hosts: readonly string[];
+}
+
 /** What keeps a hold, according to the last report of a host. A hold that has changed since then has another ID, and no reason. */
 export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): KeptHold['by'] | undefined {
   return hosts.all.get(host)?.report.kept?.find((each) => each.id === id)?.by;
@@ -31,12 +37,22 @@ export function possiblyRunningOn(hosts: HostTable, held: HeldAddress): string[]
  * The hosts on which a VM may still be running although the pool has released it there. That includes an address which a user has
  * given to the VM again, until an agent starts the VM with it.
  */
-export function formerHostsOf(hosts: HostTable, vmId: string, networks: readonly Network[]): string[] {
+export function formerHostsOf(
+  hosts: HostTable,
+  vmId: string,
+  networks: readonly Network[],
+  outdated?: OutdatedHolds,
+): string[] {
   const held = networks
     .flatMap((network) => heldOfVm(vmId, network))
     .filter(({ network, offset }) => {
       const allocation = network.byOffset(offset);
       return !allocation || !isOfGuest(allocation, vmId) || isReturned(allocation.attributes);
     });
-  return [...new Set(held.flatMap((each) => possiblyRunningOn(hosts, each)))];
+  // A host that reports a running guest is believed, whatever the history says.
+  const hasLeft = (host: string, each: HeldAddress) =>
+    outdated?.hosts.includes(host) &&
+    outdated.ids.includes(each.id) &&
+    (keptBy(hosts, host, each) ?? 'unchecked') === 'unchecked';
+  return [...new Set(held.flatMap((each) => possiblyRunningOn(hosts, each).filter((host) => !hasLeft(host, each))))];
 }

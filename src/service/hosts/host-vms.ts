@@ -23,6 +23,7 @@ import { readLinkHistory, refuseUnchecked } from './link-history.ts';
 import { declarationFor } from './local-declaration.ts';
 import { type LocalVm, LocalVms, renewalOf } from './local-vm.ts';
 import { decideLostHolds, type RequestedAddress } from './lost-holds.ts';
+import { findOutdatedHolds } from './outdated-holds.ts';
 import type { LocalDeclarationOptions } from './situation.ts';
 
 /** Names the VM that an agent changes. */
@@ -83,10 +84,11 @@ export class HostVms {
     const prepare = async () => {
       const domain = domainNow();
       const { checked, past } = await readLinkHistory(options, scope, domain);
+      const outdatedHolds = await findOutdatedHolds(options, scope, domain, request);
       const cleared = await this.#takeovers.clear(scope, { ...domain, past }, request);
       return () => {
         const current = { ...domainNow(), past };
-        const decided = declarationFor(options, scope, current, cleared);
+        const decided = declarationFor(options, scope, current, { ...cleared, outdatedHolds });
         refuseUnchecked(scope, current, checked);
         return decided;
       };

@@ -130,3 +130,32 @@ describe('a VM that was started by force while its former host is off', () => {
     assert.deepEqual(await holds(), ['10.9.0.2 hv1']);
   });
 });
+
+describe('a VM that was forced away from a silent host, and then deleted', () => {
+  async function start(t: TestContext) {
+    const site = await startRunning(t);
+    site.app.pass(1000);
+    await site.hv2.declare(1, { force: true });
+    await site.admin.vms.delete('vm1');
+    return site;
+  }
+
+  it('starts without force, but only where it ran last', async (t) => {
+    const { hv2, hv3 } = await start(t);
+    await assert.rejects(hv3.declare(1), { code: 'host_mismatch' });
+    assert.equal((await hv2.declare(1)).vm.host, 'hv2');
+  });
+
+  it('is refused if the former host says that it still runs', async (t) => {
+    const { hv1, hv2 } = await start(t);
+    await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'running' })) });
+    await assert.rejects(hv2.declare(1), { code: 'host_mismatch' });
+  });
+
+  it('is refused if it has been assigned to the former host since', async (t) => {
+    const { admin, hv2, declare } = await start(t);
+    await declare({ host: 'hv1' });
+    await admin.vms.delete('vm1');
+    await assert.rejects(hv2.declare(1), { code: 'host_mismatch' });
+  });
+});
