@@ -12,6 +12,7 @@
 # IPPOOL_HOOK_SOCKET    the agent's socket
 # IPPOOL_HOOK_NETWORKS  the libvirt networks that are bound to ippool, one on each line, escaped as in XML
 # IPPOOL_HOOK_BRIDGES   the same for bridges. While the agent is down, domains that use none of these still start.
+# IPPOOL_HOOK_FILTER    yes if a binding has a port filter
 # IPPOOL_HOOK_STATE     the agent's state folder; default /var/lib/ippool-agent
 # IPPOOL_HOOK_WAIT      how many seconds to wait for an agent that is not running; default 5
 #
@@ -78,6 +79,28 @@ withdraw_temporary() {
     read -r pid <"$pid_file" && grep -qsx dnsmasq "/proc/$pid/comm" && kill -HUP "$pid"
   done <"$IPPOOL_HOOK_STATE/dhcp-servers"
 }
+
+# Whether the settings turn the port filter on. Unlike load_settings, it cannot fail and never starts a process.
+has_filter() {
+  while read -r line || [ -n "$line" ]; do
+    case $line in IPPOOL_HOOK_FILTER=yes*) return 0 ;; esac
+  done <"$settings"
+  return 1
+} 2>/dev/null
+
+# Takes the ports of the domain in $input out of the port filter, including those that an earlier domain had under the same names.
+clear_ports() {
+  read_uuid
+  PATH=$PATH:/usr/sbin:/sbin
+  for entry in $(nft list map bridge ippool ports | grep -oE '"[^" ]+" comment "[^" ]+'); do
+    port=${entry#\"}
+    port=${port%%\"*}
+    case ${entry##*\"}:$input in "$uuid":* | *"<target dev="[\'\"]"$port"[\'\"]*)
+      nft "delete element bridge ippool ports { \"$port\" }"
+      ;;
+    esac
+  done
+} 2>/dev/null
 
 # permit ID NAME: lets the next start succeed. The agent's answer in $status and $body says what the VM will get.
 permit() {
@@ -203,10 +226,17 @@ esac
 # `reconnect` must never fail, because libvirt would kill the guest.
 case $2 in
   prepare | restore | migrate | release | port-created) ;;
+  start) has_filter || exit 0 ;;
   started) [ -d "$permits" ] || exit 0 ;;
   *) exit 0 ;;
 esac
 [ -e "$settings" ] || exit 0
+if [ "$2" = start ]; then
+  # The port filter never keeps a guest from starting.
+  input=$(cat)
+  (load_settings && post start 5 && [ "$status" = 200 ]) || clear_ports
+  exit 0
+fi
 input=$(cat) || fail 'Cannot read the XML from libvirt. Check that cat is installed'
 case $2 in
   prepare | restore | port-created)
@@ -230,6 +260,7 @@ if [ "$2" = release ]; then
   if ! post release 5 || [ "$status" != 200 ]; then
     read_uuid
     [ ! -d "$IPPOOL_HOOK_STATE" ] || note stopped
+    if has_filter; then clear_ports; fi
   fi
   exit 0
 elif is_bound; then

@@ -158,6 +158,14 @@ groups:
           summary: 'DHCP or DNS on {{ $labels.host }} does not match the allocations'
           runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolhostoutofstep
 
+      - alert: IppoolGuestMisconfigured
+        expr: max without (instance) (ippool_filter_finding) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'VM {{ $labels.vm_id }} on {{ $labels.host }} has triggered the port filter: {{ $labels.kind }} {{ $labels.used }} (owner: {{ or $labels.owner "none" }}, blocked: {{ $labels.blocked }})'
+          runbook_url: file:///usr/local/lib/node_modules/ippool/docs/operate/runbooks.md#ippoolguestmisconfigured
+
       - alert: IppoolAddressConflict
         expr: max without (instance) (ippool_drift{kind="mac_mismatch"}) > 0
         for: 5m

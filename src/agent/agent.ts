@@ -4,6 +4,9 @@ import type { Log } from '../dnsmasq/keeper.ts';
 import { packageVersion } from '../host/version.ts';
 import { sleep } from '../retry.ts';
 import { AddressBook } from './address-book.ts';
+import { PortFilter } from './filter/filter.ts';
+import { FilterMonitor } from './filter/monitor.ts';
+import type { Table } from './filter/nftables.ts';
 import { Follower } from './follower.ts';
 import { takeForcedNotes } from './forced/notes.ts';
 import { ForcedReporter } from './forced/reporter.ts';
@@ -39,6 +42,8 @@ interface AgentOptions {
   readonly hasHypervisor: boolean;
   /** See {@link ./machine.ts}. */
   readonly machine?: readonly string[];
+  /** Where the port filter keeps its rules. Undefined if no binding has a filter. */
+  readonly table?: Table | undefined;
   /** For a simulation: instead of the real folder, dnsmasq, and network interfaces. */
   readonly folder?: Folder;
   readonly dnsmasqOf?: (binding: Binding) => DhcpServer;
@@ -69,6 +74,8 @@ export class Agent {
   readonly reporter: Reporter;
   readonly reconciler: Reconciler;
   readonly guests: GuestReporter;
+  readonly filter: PortFilter | undefined;
+  readonly #monitor: FilterMonitor | undefined;
   readonly #folder: Folder;
   readonly #follower: Follower;
   readonly #status: Status;
@@ -80,7 +87,8 @@ export class Agent {
 
   private constructor(settings: AgentSettings, options: AgentOptions, parts: Parts) {
     const { folder, book } = parts;
-    const records = new Records({ ...options, ...parts });
+    const filter = options.table && new PortFilter(options.table, book.segments, options.log);
+    const records = new Records({ ...options, ...parts, filter });
     const hosts = options.client.hosts.as({ version: packageVersion(), machine: options.machine ?? [] });
     const shared = {
       ...options,
@@ -96,7 +104,10 @@ export class Agent {
       ownAddresses: () => this.#status.ownAddresses(),
       checkedAfter: () => this.#follower.checkedAfter,
       disputed: () => this.reconciler.disputed,
-      onChange: () => this.#follower.restart(),
+      onChange: () => {
+        void filter?.refresh();
+        this.#follower.restart();
+      },
     });
     const reconciler = new Reconciler({ ...shared, reporter });
     const follower = new Follower({ ...shared, reporter, reconciler });
@@ -115,7 +126,9 @@ export class Agent {
     this.guests = guests;
     this.#folder = folder;
     this.#follower = follower;
-    this.#status = new Status({ ...all, settings, vms: this.vms });
+    this.filter = filter;
+    this.#monitor = filter && new FilterMonitor(filter, all);
+    this.#status = new Status({ ...all, settings, monitor: this.#monitor, vms: this.vms });
     this.#upkeep = new Upkeep(all);
     this.#observer = new Observer({ ...shared, segments: book.segments.filter(({ binding }) => binding.observe) });
   }
@@ -164,12 +177,14 @@ export class Agent {
     this.reconciler.close();
     await Promise.all([this.#follower.stop(), this.#keepingUp]);
     await this.records.idle();
+    await this.filter?.idle();
     await this.book.save();
     await Promise.all(this.book.segments.map(({ keeper }) => keeper.close()));
     this.#folder.close();
   }
 
   async #begin({ now, log }: AgentOptions): Promise<void> {
+    if (this.filter) await this.filter.open(this.records.all);
     // This comes before the feed, which would take the addresses from a VM that seems to be stopped.
     await takeForcedNotes({ folder: this.#folder, book: this.book, records: this.records, now, log }).catch(
       (error: unknown) => log.warn((error as Error).message),
@@ -183,6 +198,7 @@ export class Agent {
     const { signal } = this.#stopped;
     this.#keepingUp = Promise.all([
       this.#upkeep.run(signal),
+      this.#monitor?.run(signal),
       this.guests.run(() => this.#follower.isConnected, signal),
       this.#observer.run(() => this.#follower.isConnected, signal),
     ]);

@@ -2,6 +2,7 @@ import { Mutex } from 'async-mutex';
 import { foldVm } from '../pool/uuid.ts';
 import type { AddressBook } from './address-book.ts';
 import { onlyGuarded, withEntries } from './entries.ts';
+import type { PortFilter } from './filter/filter.ts';
 import { withMemory } from './memory.ts';
 import { isEmpty, isLive, newRecord, type VmRecord } from './record.ts';
 import type { Folder } from './state-folder.ts';
@@ -9,6 +10,7 @@ import type { Folder } from './state-folder.ts';
 interface RecordsOptions {
   readonly folder: Folder;
   readonly book: AddressBook;
+  readonly filter?: PortFilter | undefined;
   /** Whether a hypervisor reports the VMs of this host. */
   readonly hasHypervisor: boolean;
   /** Milliseconds since 1970. */
@@ -23,14 +25,16 @@ export class Records {
   readonly #unsaved = new Set<string>();
   readonly #folder: Folder;
   readonly #book: AddressBook;
+  readonly #filter: PortFilter | undefined;
   readonly #hasHypervisor: boolean;
   /** Whether they were compared with the hypervisor since the agent started. Until then, nothing is confirmed or released. */
   areChecked: boolean;
   #changes = 0;
 
-  constructor({ folder, book, hasHypervisor, now }: RecordsOptions) {
+  constructor({ folder, book, filter, hasHypervisor, now }: RecordsOptions) {
     this.#folder = folder;
     this.#book = book;
+    this.#filter = filter;
     this.#hasHypervisor = hasHypervisor;
     this.areChecked = !hasHypervisor;
     for (const saved of folder.readVms()) {
@@ -83,7 +87,7 @@ export class Records {
   }
 
   /**
-   * Makes a record durable, and then hands it to dnsmasq. Call it with the VM's lock.
+   * Makes a record durable, and then hands it to the port filter and to dnsmasq. Call it with the VM's lock.
    *
    * @param from the record that was changed, if that is not the stored one
    * @returns the record as it was stored; see {@link follow}
@@ -96,6 +100,7 @@ export class Records {
     const isChanged = JSON.stringify(before) !== JSON.stringify(after);
     if (isChanged || this.#unsaved.has(record.id)) await this.#folder.writeVm(record.id, after);
     this.#unsaved.delete(record.id);
+    if (isChanged && this.#filter) await this.#filter.setRecord(record);
     if (after) this.#records.set(record.id, after);
     else this.#records.delete(record.id);
     if (isChanged) this.#publish(before, record);
@@ -104,6 +109,7 @@ export class Records {
 
   /** Hands a record to dnsmasq although it cannot be written; the next {@link put} writes it. It must not add an address. */
   putUnsaved(record: VmRecord): VmRecord {
+    void this.#filter?.setRecord(record);
     this.#publish(this.#records.get(record.id), record);
     this.#records.set(record.id, record);
     this.#unsaved.add(record.id);

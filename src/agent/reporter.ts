@@ -18,7 +18,11 @@ const [MAX_CONFIRMED, MAX_PROBLEMS, MAX_PROBLEM_LENGTH] = [100, 20, 1000] as con
 /** What a report says about the state of the host. */
 export type HostState = Required<
   Pick<HostReport, 'problems' | 'addresses' | 'subnets' | 'kept' | 'missing' | 'reports_guests'>
-> & { readonly unserved: HostReport['unserved']; readonly peers: HostReport['peers'] };
+> & {
+  readonly unserved: HostReport['unserved'];
+  readonly peers: HostReport['peers'];
+  readonly filter?: HostReport['filter'];
+};
 
 interface ReporterOptions {
   readonly hosts: HostsClient;
@@ -108,7 +112,7 @@ export class Reporter {
 
   async #send(): Promise<RegisteredHost> {
     const { book, ownership, state, onChange } = this.#options;
-    const { problems, addresses, subnets, kept, missing, unserved, reports_guests, peers } = state();
+    const { problems, addresses, subnets, kept, missing, unserved, reports_guests, peers, filter } = state();
     const confirmed = [...this.#confirmed].slice(0, MAX_CONFIRMED);
     const { recovered_from, disputed } = this.#recovery();
     const report = {
@@ -132,7 +136,7 @@ export class Reporter {
     const inventory = this.#inventory;
     const withPeers = { ...newest, ...(disputed && { disputed }), ...(peers && { peers }) };
     const versions = [
-      { ...withPeers, ...(inventory && { inventory }) },
+      { ...withPeers, ...(inventory && { inventory }), ...(filter && { filter }) },
       withPeers,
       newest,
       { ...report, ...details, addresses },

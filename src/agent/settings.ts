@@ -11,6 +11,8 @@ import { PoolError } from '../errors.ts';
 export const DEFAULT_SETTINGS_FILE = '/etc/ippool/agent.json';
 export const DEFAULT_STATE_DIR = '/var/lib/ippool-agent';
 
+export const FILTER_MODES = ['off', 'report', 'enforce'] as const;
+
 const Path = Type.String({ pattern: '^/', description: 'an absolute path' });
 const Name = Type.String({ minLength: 1, maxLength: 255, description: 'a name of 1 to 255 characters' });
 
@@ -37,11 +39,17 @@ const Binding = Type.Object(
     leases_file: Type.Optional(Path),
     /** Whether the agent reports the addresses that it sees in use on this segment. Absent: false. */
     observe: Type.Optional(Type.Boolean({ description: 'true or false' })),
+    /** What happens when a guest uses an address that is not its own; see filter/. Absent: `off`. */
+    filter: Type.Optional(Type.Enum(FILTER_MODES, { description: 'off, report, or enforce' })),
   },
   { description: 'a JSON object such as {"bridge":"br0","networks":["lan"],"dnsmasq":"/var/lib/ippool-dnsmasq/br0"}' },
 );
 /** Connects a segment of this host, and its dnsmasq, to networks of ippool. */
 export type Binding = Static<typeof Binding>;
+
+export function isFiltered({ filter = 'off' }: Binding): boolean {
+  return filter !== 'off';
+}
 
 const SettingsFile = Type.Object(
   {
@@ -148,6 +156,8 @@ export function checkSettings(value: unknown): SettingsFile {
           earlier.some((other) => other[name] !== undefined && other[name] === binding[name]),
         );
     if (repeated) throw new Error(`bindings[${index}].${repeated} is the same in another binding: merge the two`);
+    if (isFiltered(binding) && (binding.libvirt_network ?? binding.bridge) === undefined)
+      throw new Error(`bindings[${index}].filter needs to know the guests: add libvirt_network or bridge`);
     if (!binding.networks && (binding.libvirt_network ?? binding.bridge) !== undefined)
       throw new Error(`bindings[${index}].networks is missing: list the networks in which its NICs get addresses`);
   }

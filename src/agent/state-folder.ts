@@ -23,6 +23,8 @@ export const STATE_FILES = {
   stopped: 'stopped',
   /** See hooks/dhcp-servers.ts. */
   dhcpServers: 'dhcp-servers',
+  /** See filter/open-table.ts. */
+  filter: 'filter',
 } as const;
 
 /** A file name has at most 255 bytes. */

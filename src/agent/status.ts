@@ -3,6 +3,7 @@ import type { Client } from '../client/client.ts';
 import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
 import { packageVersion } from '../host/version.ts';
 import type { AddressBook } from './address-book.ts';
+import type { FilterMonitor, FilterStatus } from './filter/monitor.ts';
 import type { Follower } from './follower.ts';
 import type { ForcedReporter } from './forced/reporter.ts';
 import type { GuestReporter } from './guests/guest-reporter.ts';
@@ -13,7 +14,7 @@ import type { Reconciler } from './reconciler.ts';
 import type { VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import type { HostState } from './reporter.ts';
-import type { AgentSettings } from './settings.ts';
+import { type AgentSettings, isFiltered } from './settings.ts';
 import type { UnservedNics } from './unserved-nics.ts';
 
 export interface AgentStatus {
@@ -33,6 +34,8 @@ export interface AgentStatus {
     /** CIDRs. */
     readonly networks: readonly string[];
     readonly problem: string | null;
+    /** Absent if the port filter is off. */
+    readonly filter?: FilterStatus;
   }[];
 }
 
@@ -46,6 +49,7 @@ interface StatusOptions {
   readonly reconciler: Reconciler;
   readonly forced: ForcedReporter;
   readonly guests: GuestReporter;
+  readonly monitor: FilterMonitor | undefined;
   readonly unservedNics: UnservedNics;
   readonly peers: () => Peers | undefined;
   readonly ownAddresses?: () => readonly string[];
@@ -61,7 +65,7 @@ export class Status {
 
   /** What the socket of the agent shows to `ippool doctor` and `ippool setup`. */
   local(): AgentStatus {
-    const { settings, client, records, book, follower, reconciler, forced } = this.#options;
+    const { settings, client, records, book, follower, reconciler, forced, monitor } = this.#options;
     const { isConnected, problem } = follower;
     const { server } = settings;
     return {
@@ -71,13 +75,18 @@ export class Status {
       is_connected: isConnected,
       problems: problem === undefined ? [...reconciler.problems, ...forced.problems] : [problem],
       vms: records.all.length,
-      bindings: book.segments.map(({ binding: { dnsmasq, libvirt_network, bridge }, networks, problems }) => ({
-        dnsmasq,
-        libvirt_network,
-        bridge,
-        networks: networks.map(({ cidr }) => cidr),
-        problem: problems.length === 0 ? null : problems.join('. '),
-      })),
+      bindings: book.segments.map((segment) => {
+        const { binding, networks, problems } = segment;
+        const { dnsmasq, libvirt_network, bridge } = binding;
+        return {
+          dnsmasq,
+          libvirt_network,
+          bridge,
+          networks: networks.map(({ cidr }) => cidr),
+          problem: problems.length === 0 ? null : problems.join('. '),
+          ...(monitor && isFiltered(binding) && { filter: monitor.statusOf(segment) }),
+        };
+      }),
     };
   }
 
@@ -101,6 +110,7 @@ export class Status {
       peers: settings.hypervisor === 'proxmox' || peers ? [...(peers?.names ?? [])] : undefined,
       reports_guests: guests.isWorking,
       missing: vms.missing,
+      filter: this.#options.monitor?.findings.list(),
     };
   }
 

@@ -32,6 +32,9 @@ const SENTENCES: Readonly<Record<string, (resource: string, details: Facts) => s
   host_removed: (name) => `Removed host ${name}`,
   fenced_group_set: (name) => `Set the fenced group ${name}`,
   fenced_group_removed: (name) => `Deleted the fenced group ${name}`,
+  filter_triggered: (name, details) => `Port filter of host ${name}${text(': ', details.text)}`,
+  filter_exemption_added: (name) => `Exempted VM ${name} from the port filter`,
+  filter_exemption_removed: (name) => `Ended the exemption of VM ${name} from the port filter`,
   start_forced: (name, details) =>
     `Forced the start${text(' of ', nameOf(details))} on host ${name}${conflictsText(details)}`,
   recommendation_dismissed: (id, { reason }) => `Dismissed the recommendation ${id}${text(': ', reason)}`,

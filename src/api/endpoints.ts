@@ -9,6 +9,7 @@ import { DRIFT_OPERATIONS } from './operations/drift.ts';
 import { EVENT_OPERATIONS } from './operations/events.ts';
 import { EXECUTION_OPERATIONS } from './operations/execution.ts';
 import { FENCED_GROUP_OPERATIONS } from './operations/fenced-groups.ts';
+import { FILTER_OPERATIONS } from './operations/filter.ts';
 import { HISTORY_OPERATIONS } from './operations/history.ts';
 import { IP_OPERATIONS } from './operations/ip.ts';
 import { CONTAINER_OPERATIONS } from './operations/containers.ts';
@@ -54,6 +55,7 @@ export const NODE_ENDPOINTS = {
   ...HOST_OPERATIONS,
   ...JOIN_OPERATIONS,
   ...FENCED_GROUP_OPERATIONS,
+  ...FILTER_OPERATIONS,
   ...SIGHTING_OPERATIONS,
   ...HISTORY_OPERATIONS,
   ...SUMMARY_OPERATIONS,

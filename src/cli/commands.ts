@@ -3,6 +3,7 @@ import { accountDelete, accountImport, accountList, accountSet } from './command
 import { allocate } from './commands/allocate.ts';
 import { allocationClaim, allocationEdit, allocationRenew, allocationShow } from './commands/allocation.ts';
 import { audit } from './commands/audit.ts';
+import { EXEMPTION_COMMANDS } from './commands/exemption.ts';
 import { FENCED_GROUP_COMMANDS } from './commands/fenced-group.ts';
 import { backup } from './commands/operate/backup.ts';
 import { check } from './commands/check.ts';
@@ -93,6 +94,7 @@ export const COMMANDS: readonly Command[] = [
   why,
   ...HOST_COMMANDS,
   ...FENCED_GROUP_COMMANDS,
+  ...EXEMPTION_COMMANDS,
   history,
   reconcile,
   networkAdd,

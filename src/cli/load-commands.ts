@@ -16,6 +16,7 @@ const MODULES: readonly CommandModule[] = [
   { nouns: ['__complete', 'completion'], load: () => import('./commands/completion.ts') },
   { nouns: ['network'], load: () => import('./commands/deleted.ts') },
   { nouns: ['export'], load: () => import('./commands/export.ts') },
+  { nouns: ['exemption'], load: () => import('./commands/exemption.ts') },
   { nouns: ['fenced-group'], load: () => import('./commands/fenced-group.ts') },
   { nouns: ['network'], load: () => import('./commands/forecast.ts') },
   { nouns: ['help', 'version'], load: () => import('./commands/help.ts') },

@@ -50,6 +50,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
     ? [
         ...clusterAttention(summary),
         ...hostAttention(hosts),
+        ...hosts.flatMap(filterAttention),
         ...guestAttention(hosts),
         ...(await deadHostAttention(service, hosts)),
         ...(await unknownHostAttention(service, hosts)),
@@ -229,6 +230,16 @@ function guestAttention(hosts: readonly Host[]): Attention[] {
     kind: 'guest_problem',
     problem,
     command: `ippool host show ${shellWord(name)}`,
+  }));
+}
+
+/** One line for each guest. */
+function filterAttention({ filter_findings = [] }: Host): Attention[] {
+  const byVm = new Map(filter_findings.map(({ vm_id, text }) => [vm_id, text]));
+  return Array.from(byVm, ([id, problem]) => ({
+    kind: 'port_filter',
+    problem,
+    command: `ippool why ${shellWord(id)}`,
   }));
 }
 

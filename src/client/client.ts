@@ -11,6 +11,7 @@ import { AccountsClient } from './accounts.ts';
 import { Addresses } from './addresses.ts';
 import { AllocationsClient } from './allocations.ts';
 import { FencedGroupsClient } from './fenced-groups.ts';
+import { FilterExemptionsClient } from './filter-exemptions.ts';
 import { NetworksClient } from './networks.ts';
 import type { AuditFilter, HistoryQuery, ImportResult, ImportRequest, SummaryQuery, UsageQuery } from './records.ts';
 import { watchActivity, watchEvents, type WatchOptions } from './events.ts';
@@ -96,6 +97,7 @@ export type { AddressReport, ListedAddress, SearchResult } from '../api/schemas/
 export type { NewToken, Tenant, Token, TokenRequest } from '../api/schemas/tokens.ts';
 export type { DeclaredVm, DeletedVm, MovedVm, RestoredVm, Vm, VmRequest } from '../api/schemas/vms.ts';
 export type { FencedGroup } from '../api/schemas/fenced-groups.ts';
+export type { FilterExemption } from '../api/schemas/filter.ts';
 export type { Host } from '../api/schemas/hosts.ts';
 export type { FailedEvent, Webhook } from '../api/schemas/webhooks.ts';
 export type { Allocation, ErrorBody, HealthReport, Released, Stats } from '../api/schema.ts';
@@ -121,6 +123,7 @@ export class Client {
   readonly vms: VmsClient;
   readonly hosts: HostsClient;
   readonly fencedGroups: FencedGroupsClient;
+  readonly filterExemptions: FilterExemptionsClient;
   readonly plans: PlansClient;
   readonly renumberings: RenumberingsClient;
   readonly drift: DriftClient;
@@ -146,6 +149,7 @@ export class Client {
     this.vms = new VmsClient(transport);
     this.hosts = new HostsClient(transport);
     this.fencedGroups = new FencedGroupsClient(transport);
+    this.filterExemptions = new FilterExemptionsClient(transport);
     this.plans = new PlansClient(transport);
     this.renumberings = new RenumberingsClient(transport);
     this.drift = new DriftClient(transport);

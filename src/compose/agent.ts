@@ -1,5 +1,6 @@
 import { Agent } from '../agent/agent.ts';
 import { clientOf } from '../agent/connect.ts';
+import { openTable } from '../agent/filter/open-table.ts';
 import { listDhcpServers } from '../agent/hooks/dhcp-servers.ts';
 import { startLibvirt } from '../agent/libvirt/libvirt.ts';
 import { readMachine } from '../agent/machine.ts';
@@ -28,6 +29,7 @@ export async function startAgent(settings: AgentSettings, environment: AgentEnvi
     now: Date.now,
     hasHypervisor: hasHook,
     machine: readMachine(),
+    table: await openTable(settings, environment.PATH, log),
   });
   if (hasHook) listDhcpServers(settings, log);
   const startHooks = settings.hypervisor === 'proxmox' ? startProxmox : startLibvirt;

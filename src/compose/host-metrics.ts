@@ -27,5 +27,23 @@ export function hostMetrics(hosts: Hosts): Metric[] {
           .filter(({ status }) => status === 'online')
           .map(({ name, isInStep }) => ({ labels: { host: name }, value: Number(isInStep) })),
     },
+    {
+      name: 'ippool_filter_finding',
+      help: 'Always 1: a guest has recently used an address or MAC that is not its own, or has acted as a DHCP server or router',
+      type: 'gauge',
+      read: () =>
+        hosts.list(SELF).flatMap(({ name: host, filterFindings = [] }) => {
+          const all = filterFindings.map(({ vm_id, kind, mac, ip = mac, owner = '', blocked }) => ({
+            host,
+            vm_id,
+            kind,
+            used: ip,
+            owner,
+            blocked: String(blocked),
+          }));
+          // A guest can use one address with several MACs.
+          return [...new Map(all.map((labels) => [JSON.stringify(labels), { labels, value: 1 }])).values()];
+        }),
+    },
   ];
 }

@@ -13,6 +13,7 @@ import type { DomainEvent } from '../store/reducers.ts';
 import type { SystemEvent } from '../system/events.ts';
 import type { HostEvent } from '../system/hosts/events.ts';
 import type { FencedGroupEvent } from '../system/hosts/fenced-groups.ts';
+import type { ExemptionEvent, FilterTriggered } from '../system/hosts/filter.ts';
 import type { StartForced } from '../system/hosts/forced-start.ts';
 import type { GuestsReported } from '../system/hosts/guests.ts';
 
@@ -109,10 +110,11 @@ const POOL: Table<PoolEvent> = {
   time_told: fields('addresses', 'type at'),
 };
 
-const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced> = {
+const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced | FilterTriggered | ExemptionEvent> = {
   host_reported: event('hosts', 'name networks named_by_cidr addresses problems restored_at version machine seen_at', {
     reports_guests: 'hosts',
     peers: 'kinds',
+    filter: fields('kinds', 'vm_id kind vrf mac ip blocked'),
     inventory: fields('kinds', 'vm_id vmid kind name host left_out problem', {
       addresses: fields('kinds', 'vrf ip mac dormant'),
     }),
@@ -128,6 +130,9 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced> 
   host_removed: event('hosts', 'name'),
   fenced_group_set: event('kinds', 'name hosts vms'),
   fenced_group_removed: event('kinds', 'name'),
+  filter_triggered: event('kinds', 'name vm_id used owner blocked text'),
+  filter_exemption_added: event('kinds', 'name'),
+  filter_exemption_removed: event('kinds', 'name'),
   start_forced: event('kinds', 'name vm_id hostname started_at addresses disputed other_host'),
   guests_reported: event('guests', 'name', {
     addresses: fields('guests', 'vrf ip mac guest lease answer', { name_fault: fields('guests', 'name kind') }),

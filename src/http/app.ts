@@ -9,6 +9,7 @@ import { CallerIds } from './caller-ids.ts';
 import { CLUSTER_ENDPOINTS, NODE_ENDPOINTS } from '../api/endpoints.ts';
 import { type Handlers, routerOf } from './endpoints.ts';
 import { fencedGroupHandlers } from './routes/fenced-groups.ts';
+import { filterHandlers } from './routes/filter.ts';
 import { hotPath } from './sidecar/hot-path.ts';
 import { dotmacNames } from './dotmac-names.ts';
 import { errorHandler, logLateErrors } from './error-handler.ts';
@@ -156,6 +157,7 @@ function nodeHandlers({
     ...hostHandlers(useCases, health),
     ...joinHandlers(useCases.joins, { cluster, advertiseUrl, tls }),
     ...fencedGroupHandlers(useCases),
+    ...filterHandlers(useCases),
     ...sightingHandlers(useCases),
     ...whyHandlers(useCases),
     ...historyHandlers(useCases, callerIds),

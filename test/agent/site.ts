@@ -5,6 +5,7 @@ import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Agent, type LocalVm } from '../../src/agent/agent.ts';
 import { clientOf } from '../../src/agent/connect.ts';
+import type { Table } from '../../src/agent/filter/nftables.ts';
 import type { ImageName } from '../../src/agent/record.ts';
 import type { DhcpServer } from '../../src/agent/segment.ts';
 import { type AgentSettings, type Binding, withDefaults } from '../../src/agent/settings.ts';
@@ -37,6 +38,8 @@ export class Hypervisor {
   readonly settings: AgentSettings;
   /** The clock by which the agent returns to a former node. */
   elapsedMs = 0;
+  /** Gives each run of the agent the table of its port filter. */
+  openTable: (() => Promise<Table | undefined>) | undefined;
   readonly #token: string | undefined;
   readonly #options: Omit<Access, 'token' | 'networks'>;
   #agent: Agent | undefined;
@@ -74,6 +77,7 @@ export class Hypervisor {
       now: () => Date.now(),
       hasHypervisor: false,
       ownAddresses: () => [],
+      table: await this.openTable?.(),
       ...this.#options,
     });
     return this;

@@ -2,6 +2,7 @@ import type { TokenEvent } from '../../src/access/events.ts';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import type { HostEvent } from '../../src/system/hosts/events.ts';
 import type { FencedGroupEvent } from '../../src/system/hosts/fenced-groups.ts';
+import type { ExemptionEvent } from '../../src/system/hosts/filter.ts';
 import { NOW } from '../support/app.ts';
 import type { Call } from './calls.ts';
 
@@ -9,6 +10,7 @@ const HOSTS = '/api/v1/hosts';
 const HOST = `${HOSTS}/{host}`;
 const VM = `${HOST}/vms/{vm_id}`;
 const GROUP = '/api/v1/fenced-groups/{group}';
+const EXEMPTION = '/api/v1/filter-exemptions/{vm_id}';
 const members = { hosts: ['hv-7', 'hv-8'], vms: ['resident'] };
 const origin = { at: NOW, actor: 'test', request_id: 'start' };
 const reported = { type: 'host_reported', networks: ['net-dhcp'], problems: [], ...origin } as const;
@@ -22,7 +24,7 @@ const invited = { networks: ['net-dhcp'], urls: ['https://ippool.test'] };
 const claim = { host_secret: 'h'.repeat(32), setup_secret: 's'.repeat(32) };
 const guest = { network: 'net-dhcp', ip: '10.230.0.6', vm_id: 'resident', nic: '', host: 'hv-7' };
 
-export const HOST_STATE: readonly (HostEvent | FencedGroupEvent | PoolEvent | TokenEvent)[] = [
+export const HOST_STATE: readonly (HostEvent | FencedGroupEvent | ExemptionEvent | PoolEvent | TokenEvent)[] = [
   {
     ...{ type: 'network_added', network: 'net-dhcp', cidr: '10.230.0.0/29', excluded: [], strategy: 'lowest' },
     ...{ unique_mac: true, ...origin },
@@ -40,6 +42,7 @@ export const HOST_STATE: readonly (HostEvent | FencedGroupEvent | PoolEvent | To
     ...origin,
   },
   { type: 'fenced_group_set', name: 'ha', ...members, ...origin },
+  { type: 'filter_exemption_added', name: 'router', ...origin },
   { type: 'host_declared_dead', name: 'hv-9', ...origin },
 ];
 
@@ -52,6 +55,11 @@ export const HOST_CALLS: readonly Call[] = [
   [`delete ${GROUP}`, 204, 'pair'],
   [`get ${GROUP}`, 404, 'pair'],
   [`delete ${GROUP}`, 404, 'pair'],
+  [`put ${EXEMPTION}`, 200, 'resident'],
+  [`put ${EXEMPTION}`, 404, 'nobody'],
+  ['get /api/v1/filter-exemptions', 200],
+  [`delete ${EXEMPTION}`, 204, 'resident'],
+  [`delete ${EXEMPTION}`, 404, 'resident'],
   [`post ${HOST}/join-secret`, 201, 'hv-12', invited],
   [`post ${HOST}/join-secret`, 404, 'hv-12', { ...invited, networks: ['nowhere'] }],
   [`post ${HOST}/join-secret`, 409, 'anna', invited],
@@ -105,6 +113,8 @@ export const HOST_CALLS_WHEN_FULL: readonly Call[] = [
   [`delete ${HOST}/join-secret`, 507, 'hv-11'],
   [`put ${GROUP}`, 507, 'pair', members],
   [`delete ${GROUP}`, 507, 'ha'],
+  [`put ${EXEMPTION}`, 507, 'resident'],
+  [`delete ${EXEMPTION}`, 507, 'router'],
   [`put ${HOST}`, 507, 'hv-10', { bindings }],
   [`post ${HOST}/sightings`, 507, '', { seen }],
   [`post ${HOST}/guests`, 507, '', { refusals }],

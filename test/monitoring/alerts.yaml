@@ -66,6 +66,7 @@ tests:
       - { series: 'ippool_store_contradictions_total', values: '0+1x600' }
       - { series: 'ippool_host_online{host="hv1"}', values: '0x600' }
       - { series: 'ippool_host_in_step{host="hv2"}', values: '0x600' }
+      - { series: 'ippool_filter_finding{host="hv1", vm_id="b", used="10.0.0.2", owner="a"}', values: '1x600' }
       - { series: 'ippool_drift{kind="mac_mismatch"}', values: '1x600' }
       - { series: 'ippool_dns_lag_seconds{zone="vm.test"}', values: '300x600' }
       - { series: 'ippool_dns_failed_names{zone="vm.test"}', values: '2x600' }
@@ -91,6 +92,7 @@ tests:
           - { labels: '{alertname="IppoolProposalHalfDone"}', value: 1 }
           - { labels: '{alertname="IppoolHostOffline"}', value: 1 }
           - { labels: '{alertname="IppoolHostOutOfStep"}', value: 1 }
+          - { labels: '{alertname="IppoolGuestMisconfigured"}', value: 1 }
           - { labels: '{alertname="IppoolAddressConflict"}', value: 1 }
           - { labels: '{alertname="IppoolDnsBehind"}', value: 1 }
           - { labels: '{alertname="IppoolDnsNamesFail"}', value: 1 }

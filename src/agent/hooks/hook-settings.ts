@@ -1,6 +1,6 @@
 import { readSettingsText } from '../../config/input-file.ts';
 import { shellQuoted } from '../../shell-quote.ts';
-import { type AgentSettings, DEFAULT_STATE_DIR } from '../settings.ts';
+import { type AgentSettings, DEFAULT_STATE_DIR, isFiltered } from '../settings.ts';
 
 /** Where the hooks in config/libvirt/ and config/proxmox/ look for their settings. */
 export const HOOK_SETTINGS_PATH = '/etc/ippool/hook.conf';
@@ -34,6 +34,7 @@ export function hookSettings({ socket, bindings, state_dir = DEFAULT_STATE_DIR }
     `IPPOOL_HOOK_NETWORKS=${shellQuoted(names('libvirt_network').map(asInXml).join('\n'))}`,
     `IPPOOL_HOOK_BRIDGES=${shellQuoted(names('bridge').map(asInXml).join('\n'))}`,
     ...(state_dir === DEFAULT_STATE_DIR ? [] : [`IPPOOL_HOOK_STATE=${shellQuoted(state_dir)}`]),
+    ...(bindings.some(isFiltered) ? ['IPPOOL_HOOK_FILTER=yes'] : []),
     ...(WAIT.exec(installed) ?? []),
     '',
   ].join('\n');

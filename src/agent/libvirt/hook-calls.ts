@@ -5,7 +5,7 @@ import type { Agent, LocalVm, Served } from '../agent.ts';
 import { Activity } from '../hooks/activity.ts';
 import { Expiring } from '../hooks/expiring.ts';
 import { hasNic } from '../hooks/nics.ts';
-import { localVmOf } from './nics.ts';
+import { localVmOf, portsOf } from './nics.ts';
 
 /*
  * The order in which libvirt calls its hooks (qemu_process.c and qemu_migration.c). Only the capitalized ones reach the agent.
@@ -16,6 +16,8 @@ import { localVmOf } from './nics.ts';
  *     offline migration   MIGRATE
  *     hot-plug                                PORT-CREATED                    (only for a NIC in a libvirt network)
  *     any stop            stopped    port-deleted…  RELEASE
+ *
+ * With a port filter, `start` reaches the agent too: it is the first hook that names the taps.
  *
  * A stop may also be a refused start, an aborted incoming migration, or the end of an outgoing one. A port is also deleted when
  * a NIC merely changes. So a hook never releases anything: that is left to reconciler.ts and deletions.ts.
@@ -120,12 +122,23 @@ export class HookCalls {
     });
   }
 
+  /** Filters the ports of a domain before its guest can send anything. */
+  start(domain: DomainDefinition): Promise<void> {
+    const { filter, settings } = this.#agent;
+    return this.activity.track(domain.uuid, () =>
+      filter?.setPorts(new Map([[domain.uuid, portsOf(domain, settings.bindings)]])),
+    );
+  }
+
   /** @param mayHaveLeft see `stopped` in ../known-vms.ts */
   async release({ uuid }: DomainDefinition, mayHaveLeft = true): Promise<void> {
     this.#migrations.delete(uuid);
     this.#restores.delete(uuid);
     this.#forcedVms.delete(uuid);
-    await this.activity.track(uuid, () => this.#agent.vms.stopped(uuid, { mayHaveLeft }));
+    await this.activity.track(uuid, () => {
+      void this.#agent.filter?.setPorts(new Map([[uuid, []]]));
+      return this.#agent.vms.stopped(uuid, { mayHaveLeft });
+    });
   }
 
   /** Lets the next start of a domain succeed. */

@@ -84,6 +84,8 @@ export function connectLibvirt(
     },
     warn: (text) => log.warn(text),
   });
+  // libvirt calls no hook and sends no event when a NIC moves to a plain bridge.
+  if (agent.filter) agent.filter.recheckPorts = () => watcher.requestFull();
   const beforeStart = async (domain: DomainDefinition) => {
     reconciler.names.add(domain);
     if (!agent.vms.get(domain.uuid)) await deletions.settled();
@@ -126,7 +128,15 @@ export function connectLibvirt(
       await hooks.release(domain, !stops.endsFailedStart(domain.uuid));
       return '';
     }),
-    'POST /libvirt/port-created': hook(parsePort, async (domain) => answer(await hooks.portCreated(domain))),
+    'POST /libvirt/port-created': hook(parsePort, async (domain) => {
+      // The NIC of a running guest may be moving to another network.
+      if (agent.filter) await agent.filter.forgetNic(domain.uuid, domain.interfaces[0]?.mac);
+      return answer(await hooks.portCreated(domain));
+    }),
+    'POST /libvirt/start': hook(parseDomain, async (domain) => {
+      await hooks.start(domain);
+      return '';
+    }),
     'POST /libvirt/show': async (body) => {
       const known = agent.vms.get(await uuidOf(body, domains));
       if (known?.vm.nics.length) return renderConfig(known.vm, 'env').text;

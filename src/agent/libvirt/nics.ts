@@ -1,6 +1,7 @@
 // Which interfaces of a domain get addresses from ippool.
 import type { DomainDefinition } from '../../provider/libvirt/definition.ts';
 import type { Agent, LocalNic, LocalVm } from '../agent.ts';
+import type { GuestPort } from '../filter/filter.ts';
 import { hasNic } from '../hooks/nics.ts';
 import type { Binding } from '../settings.ts';
 
@@ -18,6 +19,14 @@ export function localVmOf({ uuid, name, interfaces }: DomainDefinition, agent: A
     return isElsewhere && !hasNic(agent.vms.get(uuid)?.nics ?? [], { mac, binding }) ? [] : [{ mac, binding }];
   });
   return { id: uuid, hostname: name, nics };
+}
+
+/** The ports of a running domain, including those that are not bound. */
+export function portsOf({ interfaces }: DomainDefinition, bindings: readonly Binding[]): GuestPort[] {
+  return interfaces.flatMap(({ mac, tap: name, ...source }) => {
+    if (mac === undefined || name === undefined) return [];
+    return { name, mac, binding: source.isTagged ? undefined : bindingOf(source, bindings) };
+  });
 }
 
 /** Whether a definition may still have a NIC in the network where it is served. */

@@ -8,7 +8,7 @@ import type { Definitions, Domains, Ending, ListedDomain, Snapshot } from './dom
 import type { HookCalls } from './hook-calls.ts';
 import { Missing } from './missing.ts';
 import { Names } from './names.ts';
-import { isStillDefined, localVmOf } from './nics.ts';
+import { isStillDefined, localVmOf, portsOf } from './nics.ts';
 
 /** What libvirt has said about a domain that is defined or running. Undefined: that has not been read. */
 interface Observed {
@@ -80,6 +80,7 @@ export class Reconciler {
     const inspection = agent.vms.inspect();
     const useUpEvidence = this.#deletions.beginPass();
     const observed = await this.#observe(hasChanged);
+    if (agent.filter) await this.#reportPorts(observed, touched);
     const skipped = new Set<string>();
     const problems: string[] = [];
     const take = async (uuid: string, steps: Iterable<() => Promise<unknown>>) => {
@@ -114,6 +115,17 @@ export class Reconciler {
     useUpEvidence(skipped);
     inspection.complete(kept);
     return { skipped: [...skipped].map((uuid) => observed.get(uuid)?.listed.name), problems };
+  }
+
+  /** @param touched the domains whose hooks have run meanwhile, and know better */
+  async #reportPorts(observed: ReadonlyMap<string, Observed>, touched: ReadonlySet<string>): Promise<void> {
+    const { filter, settings } = this.#agent;
+    const ports = [...observed].flatMap(([uuid, { listed, definitions }]) =>
+      listed.isActive && definitions && !touched.has(uuid)
+        ? [[uuid, portsOf(definitions.live, settings.bindings)] as const]
+        : [],
+    );
+    await filter?.setPorts(new Map(ports), (uuid) => !this.#active.has(uuid) && !touched.has(uuid));
   }
 
   async #observe(hasChanged: (name: string) => boolean): Promise<Map<string, Observed>> {

@@ -45,7 +45,7 @@ export class Watcher {
   /** Resolves when the signal is aborted and the last pass has ended. */
   async run(signal: AbortSignal): Promise<void> {
     const timers = [
-      setInterval(() => this.#requestFull(), FULL_PASS_MS),
+      setInterval(() => this.requestFull(), FULL_PASS_MS),
       setInterval(() => {
         if (this.#options.reconciler.isAwaited) this.#request();
       }, AWAITED_MS),
@@ -62,7 +62,7 @@ export class Watcher {
       connected: () => {
         [attempt, this.#isWatching, this.#connectionError] = [0, true, undefined];
         stops.setWatching(true);
-        this.#requestFull();
+        this.requestFull();
       },
       event: (event) => {
         onEvent(event);
@@ -104,7 +104,7 @@ export class Watcher {
       return true;
     } catch (error) {
       if (!signal.aborted) this.#report([`Cannot list the domains of libvirt: ${(error as Error).message}`]);
-      this.#requestFull();
+      this.requestFull();
       return false;
     }
   }
@@ -120,7 +120,7 @@ export class Watcher {
     this.#wake();
   }
 
-  #requestFull(): void {
+  requestFull(): void {
     this.#isFull = true;
     this.#request();
   }

@@ -1,6 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { Hostname } from '../schema.ts';
+import { ExplainedFindings, FilterReport, VmFilter } from './filter.ts';
 import { ConfiguredGuest, INVENTORY_LIMITS } from './inventory.ts';
 import { ALLOCATION_METADATA, GUEST_METADATA } from './metadata.ts';
 import { Time, Vrf } from './networks.ts';
@@ -99,6 +100,7 @@ export const Host = Type.Object({
   guest_problems: Type.Optional(
     Type.Array(Type.String(), { description: 'those of the problems that concern single Proxmox guests' }),
   ),
+  filter_findings: Type.Optional(ExplainedFindings),
   missing_vms: Type.Optional(
     Type.Array(MissingVm, { description: 'VMs that keep their addresses although the hypervisor lacks them' }),
   ),
@@ -186,6 +188,7 @@ export const HostReport = Type.Object(
         description: `a list of at most ${INVENTORY_LIMITS.guests} Proxmox guests: those of this host, and all with static addresses; if omitted, the previous list is kept`,
       }),
     ),
+    filter: Type.Optional(FilterReport),
     reports_guests: Type.Optional(
       Type.Boolean({ description: 'true or false; true if the reports about its guests are up to date' }),
     ),
@@ -220,6 +223,11 @@ const ServedNetwork = Type.Object({
   other_resolvers: Type.Optional(
     Type.Array(Type.String(), {
       description: 'up to two other hosts of the network, which guests get after this host unless dns_servers is set',
+    }),
+  ),
+  guarded: Type.Optional(
+    Type.Array(Type.String(), {
+      description: 'for a host with a port filter: the ranges in which a guest may use only its own addresses',
     }),
   ),
   realm: Type.Optional(
@@ -331,6 +339,7 @@ export const HostVm = Type.Object({
   epoch: Type.Optional(
     Type.Integer({ description: 'rises with each start and move of the VM; 0 if it has never started' }),
   ),
+  filter: Type.Optional(VmFilter),
   awaited: Type.Optional(
     Type.Enum(['this_host', 'other_hosts'], {
       description: "after a restore, which agents of this host's networks have yet to register their VMs",

@@ -39,6 +39,14 @@ export function hostHandlers(
         bindings: body.bindings,
         subnets: body.subnets,
         peers: body.peers,
+        filter: body.filter?.map(({ vm_id, kind, vrf, mac, ip, blocked }, index) => ({
+          vm_id,
+          kind,
+          vrf,
+          mac,
+          ...(kind === 'address' && { ip: ipField(`filter[${index}].ip`, ip ?? '') }),
+          blocked,
+        })),
         inventory: body.inventory?.map(guestOf),
         problems,
         addresses: body.addresses?.map((ip, index) => ipField(`addresses[${index}]`, ip)),
@@ -63,12 +71,12 @@ export function hostHandlers(
         reportsGuests: body.reports_guests,
         epoch: epochOf(ctx),
       };
-      const { host, bindings, resolversOf, peers } = await hosts.report(
+      const { host, bindings, resolversOf, guardedOf, peers } = await hosts.report(
         scopeOf(ctx),
         agentOf(ctx, params.host),
         report,
       );
-      const views = bindings.map((binding) => viewBinding(binding, resolversOf));
+      const views = bindings.map((binding) => viewBinding(binding, resolversOf, guardedOf));
       respondJson(ctx, 200, { ...viewHost(host), bindings: views, ...(peers && { peers }) } satisfies RegisteredHost);
     },
 

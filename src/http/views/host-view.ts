@@ -31,6 +31,7 @@ export function viewHost(host: HostStatus): Host {
         snapshot: kept?.name ?? null,
       })),
     }),
+    ...(host.filterFindings && { filter_findings: [...host.filterFindings] }),
     missing_vms: [...missing],
   };
 }
@@ -38,6 +39,7 @@ export function viewHost(host: HostStatus): Host {
 export function viewBinding(
   { networks, realms, problems }: ResolvedBinding,
   resolversOf: (network: ResolvedBinding['networks'][number]) => string[],
+  guardedOf: (network: ResolvedBinding['networks'][number]) => readonly string[] | undefined,
 ): {
   networks: ServedNetwork[];
   problems: string[];
@@ -45,12 +47,14 @@ export function viewBinding(
   const views = networks.map((network, index) => {
     const { cidrText, gatewayText, settings } = network;
     const other_resolvers = resolversOf(network);
+    const guarded = guardedOf(network);
     return {
       cidr: cidrText,
       gateway: gatewayText ?? null,
       ...guestMetadataOf(settings.meta),
       ...(realms[index] !== 0 && { realm: String(realms[index]) }),
       ...(other_resolvers.length > 0 && { other_resolvers }),
+      ...(guarded && { guarded: [...guarded] }),
     };
   });
   return { networks: views, problems: [...problems] };
@@ -60,7 +64,7 @@ export function viewBinding(
 export class HostVmViews {
   readonly #vms = new VmViews();
 
-  readonly vm = ({ vm, dhcp, held, epoch, awaited }: LocalVm): HostVm => ({
+  readonly vm = ({ vm, dhcp, held, epoch, awaited, filter }: LocalVm): HostVm => ({
     vm: this.#vms.vm(vm),
     dhcp: dhcp.map(({ network, allocation, ip, mac, name, isTemporary, isGuarded, renewAt }) => ({
       vrf: network.vrf,
@@ -77,6 +81,7 @@ export class HostVmViews {
     held: held.map(({ id, network, offset }) => ({ id, vrf: network.vrf, ip: network.ipAt(offset) })),
     ...(epoch !== undefined && { epoch }),
     ...(awaited && { awaited }),
+    ...(filter && { filter }),
   });
 
   readonly message = ({ names, vms, stale, isComplete }: FeedMessage): HostFeedMessage => ({

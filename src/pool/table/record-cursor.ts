@@ -11,6 +11,7 @@ const FILTER = 2000;
 interface Records {
   read(record: number): Allocation;
   last(record: number): bigint;
+  isRange(record: number): boolean;
 }
 
 /** Chooses the allocations that are worth reading. It must not keep the cursor, which moves on to the next record. */
@@ -77,6 +78,11 @@ export class RecordCursor {
 
   get hasVm(): boolean {
     return this.facts !== UNKNOWN && this.#bounds[0] !== this.#bounds[1];
+  }
+
+  /** Whether it has more than one address. */
+  get isRange(): boolean {
+    return this.#records.isRange(this.#record);
   }
 
   /** The offset of its last address. */

@@ -36,6 +36,8 @@ export interface DomainDefinition {
     readonly network: string | undefined;
     readonly bridge: string | undefined;
     readonly portGroup?: string;
+    /** Its device on the host, such as `vnet2`. */
+    readonly tap?: string;
     /** It is in a VLAN. Only a NIC that is plugged in shows the VLAN of its network or port group. */
     readonly isTagged?: true;
     /** Those that libvirt configures itself, as in a container. */
@@ -119,11 +121,13 @@ export function parseDomain(xml: string): DomainDefinition {
     const { network, bridge, portgroup } = below(element, 'source')[0]?.attributes ?? {};
     const ips = below(element, 'ip').flatMap(({ attributes }) => canonicalAddress(attributes.address) ?? []);
     const mac = parseMac(below(element, 'mac')[0]?.attributes.address ?? '');
+    const tap = below(element, 'target')[0]?.attributes.dev;
     return {
       mac,
       network,
       bridge,
       ips,
+      ...(tap !== undefined && { tap }),
       ...(portgroup !== undefined && { portGroup: portgroup }),
       ...taggingOf(below(element, 'vlan')),
     };

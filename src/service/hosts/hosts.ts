@@ -21,6 +21,7 @@ import {
   resolveBinding,
   type ResolvedBinding,
 } from './bindings.ts';
+import type { GuardedRanges } from './filter/guarded-ranges.ts';
 import { HoldTransfers, type HoldTransfersOptions } from './hold-transfers.ts';
 import {
   type Agent,
@@ -43,10 +44,12 @@ export type HostsOptions = BindingOptions &
 /** The use cases of hosts: the reports of their agents, and what an operator does about a host that is gone. */
 export class Hosts {
   readonly #options: HostsOptions;
+  readonly #guarded: GuardedRanges;
   /** When this node last got a report of each host; milliseconds since 1970. */
   readonly #seen = new Map<string, number>();
 
-  constructor(options: HostsOptions) {
+  constructor(options: HostsOptions, guarded: GuardedRanges) {
+    this.#guarded = guarded;
     this.#options = options;
   }
 
@@ -108,6 +111,7 @@ export class Hosts {
         host: { ...this.statusOf(scope, host, report.listHolds), restoredAt: host.report.restored_at },
         bindings,
         resolversOf,
+        guardedOf: (network: Network) => host.report.filter && this.#guarded.of(network),
         peers: peerStatesOf(hosts, agent.host),
       };
     });

@@ -14,6 +14,7 @@ import type { Visibility } from '../core/visibility.ts';
 import type { Realms } from '../vms/realms.ts';
 import { epochOf, type Vm, type VmFinder } from '../vms/vm.ts';
 import { guardedNetworksOf, networksOf } from './bindings.ts';
+import { type Permissions, permissionsOf } from './filter/permissions.ts';
 import { formerHostsOf } from './holds.ts';
 import { type ServedAddress, ServedNetworks } from './served.ts';
 
@@ -38,6 +39,8 @@ export interface LocalVm {
   /** See {@link LocalVms.epochOf}. */
   readonly epoch: number | undefined;
   readonly awaited: Awaited | undefined;
+  /** Undefined unless the host has a port filter, and an address or a hold of the VM. */
+  readonly filter: Permissions | undefined;
 }
 
 export interface LocalVmsOptions {
@@ -55,6 +58,7 @@ export class LocalVms {
   readonly served: ServedNetworks;
   /** See {@link guardedNetworksOf}. */
   readonly guarded: readonly Network[];
+  readonly hasFilter: boolean;
   readonly #options: LocalVmsOptions;
   readonly #scope: Scope;
   /** The tenants of the served networks. Undefined stands for the networks that belong to no tenant. */
@@ -65,6 +69,7 @@ export class LocalVms {
     this.name = host.report.name;
     this.served = new ServedNetworks(networks, options.renumberings);
     this.guarded = guardedNetworksOf(options.visibility, scope, host);
+    this.hasFilter = host.report.filter !== undefined;
     this.#options = options;
     this.#scope = scope;
     this.#tenants = new Set(networks.map((network) => options.realms.tenantOf(network)));
@@ -98,7 +103,7 @@ export class LocalVms {
   }
 
   get(vmId: string): LocalVm {
-    const { agents, finder } = this.#options;
+    const { agents, finder, hosts } = this.#options;
     const all = finder.ofGuest(this.#scope, vmId);
     const allocations = this.#localAmong(vmId, all);
     const dhcp = allocations.flatMap(({ network, allocation }) => {
@@ -114,12 +119,15 @@ export class LocalVms {
     const moving = allocations.find(({ allocation }) => allocation.attributes.migrating_to !== undefined);
     const vm = finder.assemble(vmId, allocations);
     const { host = this.#rivalOf(vmId, allocations) ?? vm.host, migrating_to } = moving?.allocation.attributes ?? {};
+    const held = this.#heldOf(vmId);
+    const isFiltered = this.hasFilter && allocations.length + held.length > 0;
     return {
       vm: { ...vm, id: vm.linkedUuid ?? vm.id, host, migratingTo: migrating_to },
       dhcp: dhcp.sort(byPrecedence),
-      held: this.#heldOf(vmId),
+      held,
       epoch: this.#epochAmong(vmId, all, allocations),
       awaited: this.awaitedFor(vmId),
+      filter: isFiltered ? permissionsOf(hosts, this, vmId, all) : undefined,
     };
   }
 

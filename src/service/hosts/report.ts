@@ -10,9 +10,11 @@ import type {
   ReportedSubnet,
   SubnetNeed,
 } from '../../system/hosts/events.ts';
+import type { FilterTriggered } from '../../system/hosts/filter.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
 import type { BindingRequest, ResolvedBinding } from './bindings.ts';
+import { decideTriggers } from './filter/findings.ts';
 import { type Agent, refusedMachineOf } from './identity.ts';
 import { STORE_MS } from './status.ts';
 
@@ -49,6 +51,8 @@ export interface AgentReport {
   readonly peers?: readonly string[] | undefined;
   /** Undefined: unchanged. */
   readonly inventory?: HostReported['inventory'] | undefined;
+  /** Undefined: the port filter is off. */
+  readonly filter?: HostReported['filter'] | undefined;
   /** See {@link refuseLateReport}. */
   readonly epoch?: number | undefined;
 }
@@ -83,7 +87,7 @@ export function decideReport(
   report: AgentReport,
   bindings: readonly ResolvedBinding[],
   origin: Origin,
-): HostReported[] {
+): (HostReported | FilterTriggered)[] {
   const { problems, addresses: sent, subnets: coverage, kept, missing, reportsGuests } = report;
   const { hosts, pool } = options;
   const known = hosts.all.get(name);
@@ -126,11 +130,21 @@ export function decideReport(
     ...(unserved.length > 0 && { unserved }),
     ...(peers && { peers }),
     ...(inventory && { inventory }),
+    ...(report.filter && options.agents.guardsUnserved && { filter: report.filter }),
     ...(reportsGuests && { reports_guests: true }),
     ...origin,
   };
   const isRecent = before !== undefined && origin.at - (before.seen_at ?? before.at) < STORE_MS;
-  return isRecent && contentOf(before) === contentOf(event) ? [] : [event];
+  if (isRecent && contentOf(before) === contentOf(event)) return [];
+  return [
+    event,
+    ...decideTriggers(
+      before,
+      event,
+      networks.flatMap((id) => pool.find(id) ?? []),
+      origin,
+    ),
+  ];
 }
 
 /**
@@ -183,5 +197,6 @@ function contentOf(report: HostReported): string {
     report.reports_guests,
     report.peers,
     report.inventory,
+    report.filter,
   ]);
 }

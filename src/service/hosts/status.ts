@@ -8,6 +8,7 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { guardedNetworksOf, networksOf } from './bindings.ts';
+import { explain, type ExplainedFinding } from './filter/findings.ts';
 import { guestProblemsOf } from './guest-problems.ts';
 import { conflictProblem, refusedMachineOf } from './identity.ts';
 import { peerProblems } from './peers.ts';
@@ -37,6 +38,8 @@ export interface HostStatus {
   /** Those holds, each with the reason if the agent has reported one. Undefined if the caller has asked for no list. */
   readonly holds: readonly (HeldAddress & { readonly kept: KeptHold | undefined })[] | undefined;
   readonly missing: readonly MissingVm[];
+  /** Undefined if the port filter is off. They name other VMs, so the token of a host gets none. */
+  readonly filterFindings: readonly ExplainedFinding[] | undefined;
 }
 
 export interface StatusOptions {
@@ -91,5 +94,7 @@ export function statusOf(
     holdCount: guarded.reduce((sum, { reservationIndex }) => sum + reservationIndex.countHoldsFor(name), 0),
     holds: listHolds ? guarded.flatMap(holdsIn) : undefined,
     missing: death ? [] : missing,
+    filterFindings:
+      death || scope.host !== undefined ? undefined : report.filter?.map((each) => explain(each, name, networks)),
   };
 }

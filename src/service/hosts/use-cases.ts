@@ -1,5 +1,7 @@
 import { HostFeeds, type HostFeedOptions } from './feed/host-feeds.ts';
 import { FencedGroups } from './fenced-groups.ts';
+import { FilterExemptions } from './filter/exemptions.ts';
+import { GuardedRanges } from './filter/guarded-ranges.ts';
 import { ForcedStarts } from './forced-starts.ts';
 import { GuestReports, type GuestReportsOptions } from './guest-reports.ts';
 import { HostVms, type HostVmsOptions } from './host-vms.ts';
@@ -10,6 +12,7 @@ export interface HostUseCases {
   readonly hosts: Hosts;
   readonly joins: Joins;
   readonly fencedGroups: FencedGroups;
+  readonly filterExemptions: FilterExemptions;
   readonly hostVms: HostVms;
   readonly hostFeeds: HostFeeds;
   readonly guestReports: GuestReports;
@@ -20,13 +23,15 @@ export function hostUseCases(
   options: HostsOptions & HostVmsOptions & HostFeedOptions & GuestReportsOptions & JoinsOptions,
 ): HostUseCases {
   const guestReports = new GuestReports(options);
+  const guarded = new GuardedRanges();
   return {
-    hosts: new Hosts(options),
+    hosts: new Hosts(options, guarded),
     joins: new Joins(options),
     fencedGroups: new FencedGroups(options),
+    filterExemptions: new FilterExemptions(options),
     hostVms: new HostVms(options, guestReports),
     guestReports,
     forcedStarts: new ForcedStarts(options),
-    hostFeeds: new HostFeeds(options),
+    hostFeeds: new HostFeeds(options, guarded),
   };
 }

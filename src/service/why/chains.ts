@@ -7,6 +7,7 @@ import type { Transactions } from '../core/transactions.ts';
 import { epochOf, type Vm, type VmFinder, type VmReference } from '../vms/vm.ts';
 import { configurationLink, staticLinks } from './configuration.ts';
 import { followDelivery, serverOf } from './delivery.ts';
+import { filterLinks } from './filter.ts';
 import { ago, broken, type Finding, type Findings, type LinkName, LINKS, ok, unknown } from './finding.ts';
 import { nameLink } from './name.ts';
 import { hostLink, macLink } from './placement.ts';
@@ -57,12 +58,13 @@ export class Chains {
     const vm = finder.assemble(reference.vmId, allocations);
     const refusal = latestRefusal(hosts, scope, vm);
     const configuration = configurationLink(this.#options, scope, vm);
+    const filtered = filterLinks(this.#options, scope, vm).map((seen): Findings => ({ seen }));
     if (allocations.length === 0) {
       const latest = refusal ?? refusalNamed(hosts, scope, vm.id);
       const allocation = configuration ?? withoutAddress({ ...reference, vmId: vm.id }, latest, now);
-      return { vmId: vm.id, links: linksOf([{ allocation }]), refusal: latest };
+      return { vmId: vm.id, links: linksOf([{ allocation }, ...filtered]), refusal: latest };
     }
-    const all = this.#followAll(subjectsOf(scope, vm, now));
+    const all = [...this.#followAll(subjectsOf(scope, vm, now)), ...filtered];
     if (configuration) all.push({ allocation: configuration });
     // An epoch is the time of the last start or move.
     const isRefused = refusal && refusal.at >= epochOf(allocations) && !all.some(({ start }) => start?.status === 'ok');

@@ -1,4 +1,5 @@
 import type { Origin } from '../events.ts';
+import type { FilterFinding } from './filter.ts';
 import type { ConfiguredGuest } from './inventory.ts';
 
 /** A hold that a host still needs, and what may be using its address. */
@@ -81,6 +82,8 @@ export interface HostReported extends Origin {
   /** The hosts of its Proxmox cluster, including itself. They can start its VMs without the service. */
   readonly peers?: readonly string[];
   readonly inventory?: readonly ConfiguredGuest[];
+  /** What its port filter has found recently. Absent: the filter is off. */
+  readonly filter?: readonly FilterFinding[];
   /** Whether the agent keeps the state of its guests up to date; see {@link ./guests.ts}. */
   readonly reports_guests?: true;
 }

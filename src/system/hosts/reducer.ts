@@ -1,11 +1,12 @@
 import { NOTHING_CLAIMED, type Requirements } from '../../claim.ts';
 import type { HostEvent } from './events.ts';
 import { FENCED_GROUP_TYPES, type FencedGroupEvent, isFencedGroupEvent } from './fenced-groups.ts';
+import { EXEMPTION_TYPES, type ExemptionEvent, type FilterTriggered, isExemptionEvent } from './filter.ts';
 import type { StartForced } from './forced-start.ts';
 import type { GuestsReported } from './guests.ts';
 import { HostTable } from './table.ts';
 
-type FamilyEvent = HostEvent | FencedGroupEvent | GuestsReported | StartForced;
+type FamilyEvent = HostEvent | FencedGroupEvent | GuestsReported | StartForced | FilterTriggered | ExemptionEvent;
 
 const TYPES: readonly HostEvent['type'][] = ['host_reported', 'host_declared_dead', 'host_removed'];
 
@@ -17,7 +18,14 @@ export function isHostEvent(event: { readonly type: string }): event is HostEven
 /** The event family of hosts; see {@link ../../store/reducers.ts}. */
 export class HostReducer {
   readonly name = 'hosts';
-  readonly types: readonly FamilyEvent['type'][] = [...TYPES, ...FENCED_GROUP_TYPES, 'guests_reported', 'start_forced'];
+  readonly types: readonly FamilyEvent['type'][] = [
+    ...TYPES,
+    ...FENCED_GROUP_TYPES,
+    ...EXEMPTION_TYPES,
+    'guests_reported',
+    'start_forced',
+    'filter_triggered',
+  ];
   readonly claimed = NOTHING_CLAIMED;
   readonly #hosts: HostTable;
 
@@ -29,6 +37,7 @@ export class HostReducer {
   requirementsOf(events: readonly FamilyEvent[]): Requirements {
     const aspects = [...new Set(events.filter(isHostEvent).map(({ name }) => `hosts/${name}`))];
     if (events.some(isFencedGroupEvent)) aspects.push('fenced-groups');
+    if (events.some(isExemptionEvent)) aspects.push('filter-exemptions');
     return { claims: aspects.map((aspect) => ['same', aspect] as const), changes: aspects };
   }
 
@@ -40,7 +49,8 @@ export class HostReducer {
   apply(event: FamilyEvent): void {
     if (event.type === 'guests_reported') this.#hosts.applyGuests(event);
     else if (isFencedGroupEvent(event)) this.#hosts.groups.apply(event);
-    else if (event.type !== 'start_forced') this.#hosts.apply(event);
+    else if (isExemptionEvent(event)) this.#hosts.applyExemption(event);
+    else if (isHostEvent(event)) this.#hosts.apply(event);
   }
 
   snapshot(): Iterable<FamilyEvent> {
@@ -49,7 +59,7 @@ export class HostReducer {
       ...(death ? [death] : []),
       ...(this.#hosts.guests.get(report.name)?.snapshot(report) ?? []),
     ]);
-    return [...hosts, ...this.#hosts.groups.all.values()];
+    return [...hosts, ...this.#hosts.groups.all.values(), ...this.#hosts.exemptions.values()];
   }
 
   /** Agents register themselves, so an export needs no hosts. */

@@ -1,6 +1,7 @@
 import { SetMap } from '../../collections/set-map.ts';
 import type { HostDeclaredDead, HostEvent, HostReported } from './events.ts';
 import { FencedGroupTable } from './fenced-groups.ts';
+import type { ExemptionEvent } from './filter.ts';
 import { Guests, type GuestsReported } from './guests.ts';
 import { Inventory } from './inventory.ts';
 
@@ -14,6 +15,7 @@ export interface Host {
 export class HostTable {
   readonly groups = new FencedGroupTable();
   readonly #hosts = new Map<string, Host>();
+  readonly #exemptions = new Map<string, ExemptionEvent>();
   readonly #guests = new Map<string, Guests>();
   readonly #inventories = new Map<string, Inventory>();
   /** For each network, the names of the hosts that serve it, that it awaits, and that have left it. */
@@ -37,6 +39,11 @@ export class HostTable {
   /** By the name of their host. */
   get guests(): ReadonlyMap<string, Guests> {
     return this.#guests;
+  }
+
+  /** The VMs that port filters leave alone, by ID. */
+  get exemptions(): ReadonlyMap<string, ExemptionEvent> {
+    return this.#exemptions;
   }
 
   /** Those of the living hosts, by name. */
@@ -103,6 +110,11 @@ export class HostTable {
     else if (known) this.#hosts.set(event.name, { ...known, death: event });
     this.#index('add', this.#hosts.get(event.name));
     if (event.type === 'host_removed') this.#guests.delete(event.name);
+  }
+
+  applyExemption(event: ExemptionEvent): void {
+    if (event.type === 'filter_exemption_added') this.#exemptions.set(event.name, event);
+    else this.#exemptions.delete(event.name);
   }
 
   applyGuests(event: GuestsReported): void {

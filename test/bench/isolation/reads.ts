@@ -136,6 +136,7 @@ export function readsOf(part: Part): Samples {
     'GET /api/v1/vms/{vm_id}/config': [{ query: 'format=env' }],
     'GET /api/v1/fenced-groups': [fenced],
     'GET /api/v1/fenced-groups/{group}': [fenced],
+    'GET /api/v1/filter-exemptions': [registered],
     'GET /api/v1/hosts': [registered],
     'GET /api/v1/hosts/{host}': [registered],
     'GET /api/v1/hosts/{host}/feed': [{ ...registered, until: '"complete":true' }],

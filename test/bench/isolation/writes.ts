@@ -252,6 +252,11 @@ function hostSamples(part: Part, makeNetwork: MakeNetwork): Samples {
     hosts: ['fenced-1', 'fenced-2'],
     vms: list(count, (n) => `00000000-0000-4000-8000-${String(n).padStart(12, '0')}`),
   });
+  const exempt = async (door: Door) => {
+    const vm_id = '00000000-0000-4000-8000-000000000001';
+    await door.call('PUT', `/filter-exemptions/${vm_id}`);
+    return { vm_id };
+  };
   const fenced = async (door: Door) => {
     for (const host of members(0).hosts) await call(door, 'PUT', `/hosts/${host}`, { bindings: [] });
     await call(door, 'PUT', '/fenced-groups/writer', members(0));
@@ -278,6 +283,8 @@ function hostSamples(part: Part, makeNetwork: MakeNetwork): Samples {
   return {
     'PUT /api/v1/fenced-groups/{group}': [{ prepare: fenced, body: () => members(part(1000)) }],
     'DELETE /api/v1/fenced-groups/{group}': [{ prepare: fenced }],
+    'PUT /api/v1/filter-exemptions/{vm_id}': [{ prepare: exempt }],
+    'DELETE /api/v1/filter-exemptions/{vm_id}': [{ prepare: exempt }],
     'PUT /api/v1/hosts/{host}': [{ prepare: unknown, body: bindings }],
     'POST /api/v1/hosts/{host}/sightings': [{ prepare: observing, body: () => ({ seen: strangers }) }],
     'POST /api/v1/hosts/{host}/forced-starts': [

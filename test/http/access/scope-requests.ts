@@ -390,6 +390,9 @@ export const SCOPED_REQUESTS: Table = {
   'PUT /api/v1/fenced-groups/{group}': ({ vms }) =>
     vms.map((vm) => ({ at: '/fenced-groups/ha', body: { hosts: ['hv', 'hv2'], vms: [vm] } })),
   'DELETE /api/v1/fenced-groups/{group}': one('/fenced-groups/ha'),
+  'GET /api/v1/filter-exemptions': one('/filter-exemptions'),
+  'PUT /api/v1/filter-exemptions/{vm_id}': ({ vms }) => vms.map((vm) => ({ at: `/filter-exemptions/${vm}` })),
+  'DELETE /api/v1/filter-exemptions/{vm_id}': ({ vms }) => vms.map((vm) => ({ at: `/filter-exemptions/${vm}` })),
   'GET /api/v1/hosts': one('/hosts'),
   'GET /api/v1/hosts/{host}': one('/hosts/hv'),
   'PUT /api/v1/hosts/{host}': ({ networks }) =>

@@ -4,8 +4,10 @@ import { PoolError } from '../../../errors.ts';
 import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { PoolEvent } from '../../../pool/events.ts';
 import { heldForOf } from '../../../pool/hold.ts';
+import { guestIdOf } from '../../../pool/link.ts';
 import { isPoolEvent } from '../../../pool/reducer.ts';
 import type { DomainEvent } from '../../../store/reducers.ts';
+import { isExemptionEvent } from '../../../system/hosts/filter.ts';
 import { isHostEvent } from '../../../system/hosts/reducer.ts';
 import { Lane, TimeSlicer } from '../../../time-slicer.ts';
 import type { Feed, Subscription } from '../../core/feed.ts';
@@ -13,6 +15,7 @@ import type { Scope } from '../../core/scope.ts';
 import { placedOn } from '../../holds/serving-hosts.ts';
 import type { Transactions } from '../../core/transactions.ts';
 import { requireRegistered } from '../access.ts';
+import type { GuardedRanges } from '../filter/guarded-ranges.ts';
 import { LocalVms, type LocalVmsOptions } from '../local-vm.ts';
 import { Directories } from './directories.ts';
 import type { FeedSink } from './message.ts';
@@ -64,13 +67,17 @@ export class HostFeeds {
   readonly #ending = new WeakSet<Reader>();
   readonly #byHost = new SetMap<string, Reader>();
   readonly #edits = new NetworkEdits();
+  readonly #guarded: GuardedRanges;
+  /** The ranges that the port filters of agents know, by the ID of their network. */
+  readonly #knownRanges = new Map<string, readonly string[]>();
   /** Both exist while there are feeds. */
   #subscription: Subscription | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
 
-  constructor(options: HostFeedOptions) {
+  constructor(options: HostFeedOptions, guarded: GuardedRanges) {
     const changes = new Lane();
     this.#options = options;
+    this.#guarded = guarded;
     this.#shared = {
       changes,
       loading: new Lane(),
@@ -101,6 +108,8 @@ export class HostFeeds {
     this.#readers.set(reader, new Premises(this.#options, scope, host, local));
     this.#byHost.add(name, reader);
     for (const network of local.served.all) this.#edits.follow(network, renumberings.all.get(network.id));
+    for (const network of local.hasFilter ? local.served.all : [])
+      if (!this.#knownRanges.has(network.id)) this.#knownRanges.set(network.id, this.#guarded.of(network));
     signal.addEventListener('abort', () => this.#end(reader), { once: true });
   }
 
@@ -127,6 +136,7 @@ export class HostFeeds {
     this.#subscription?.close();
     clearInterval(this.#heartbeat);
     this.#edits.clear();
+    this.#knownRanges.clear();
   }
 
   *#route(events: readonly DomainEvent[]): Steps {
@@ -135,6 +145,9 @@ export class HostFeeds {
       if (networks.length > 0) yield* this.#endOutdated((premises) => premises.areInvalidatedByNetworks(networks));
       else if (isHostEvent(event)) yield* this.#endOutdated((premises) => premises.areInvalidatedByHost(event));
       else if (isPoolEvent(event)) this.#note(event);
+      else if (isExemptionEvent(event)) this.#noteExemption(event.name);
+      const { network = '' }: DomainEvent = event;
+      if (this.#hasNewRanges(network)) yield* this.#endOutdated((premises) => premises.filters(network));
       yield ROUTE;
     }
     if (events.some((event) => isHostEvent(event) || event.type === 'reservation_removed'))
@@ -152,6 +165,21 @@ export class HostFeeds {
       setTimeout(() => this.#end(reader), count++ * END_APART_MS).unref();
     }
     yield this.#readers.size;
+  }
+
+  #hasNewRanges(id: string): boolean {
+    const known = this.#knownRanges.get(id);
+    const network = known && this.#options.pool.find(id);
+    if (!network) return false;
+    const ranges = this.#guarded.of(network);
+    this.#knownRanges.set(id, ranges);
+    return ranges !== known;
+  }
+
+  #noteExemption(vmId: string): void {
+    const guestIds = this.#options.pool.ofVm(vmId).map(({ allocation }) => guestIdOf(allocation));
+    for (const id of new Set([vmId, ...guestIds]))
+      for (const reader of this.#shared.watches.feedsOf(id)) reader.noteVm(id);
   }
 
   #note(event: PoolEvent): void {

@@ -30,6 +30,11 @@ export class Premises {
     return this.#local.served.all.some((network) => this.#options.visibility.find(this.#scope, network.id) !== network);
   }
 
+  /** Whether the host's port filter guards a network. */
+  filters(network: string): boolean {
+    return this.#local.hasFilter && this.#networks.includes(network);
+  }
+
   areInvalidatedByHost(event: HostEvent): boolean {
     if (this.#local.awaited !== this.#awaited || this.#options.agents.hasEpochs !== this.#hasEpochs) return true;
     if (this.#currentDisputes() !== this.#disputes) return true;

@@ -216,5 +216,9 @@ export const HOSTS: readonly Operation[] = [
     return { path: ['ha'], body: { hosts, vms: draw.chance(0.8) ? [draw.vm()] : [] } };
   }),
   api('DELETE /fenced-groups/{group}', 0.7, () => ({ path: ['ha'] })),
+  api('PUT /filter-exemptions/{vm_id}', 1, (draw) => ({ path: [draw.vm()] })),
+  api('DELETE /filter-exemptions/{vm_id}', 0.7, async (draw) => ({
+    path: [(await draw.listed('/api/v1/filter-exemptions', () => true))?.vm_id ?? draw.vm()],
+  })),
   api('DELETE /hosts/{host}', 0.7, (draw) => ({ path: [draw.host()] })),
 ];

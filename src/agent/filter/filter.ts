@@ -1,0 +1,171 @@
+import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { Mutex } from 'async-mutex';
+import type { Log } from '../../dnsmasq/keeper.ts';
+import { within } from '../../retry.ts';
+import { isEmpty, newRecord, type VmRecord } from '../record.ts';
+import type { Segment } from '../segment.ts';
+import { type Binding, isFiltered } from '../settings.ts';
+import type { Table } from './nftables.ts';
+import { type Port, type PortRules, type Rules, rulesOf, type Use, type Zone, zoneOf } from './rules.ts';
+import { isExpressible } from './ruleset.ts';
+
+/** How long a start waits for nft; milliseconds. */
+const PATIENCE_MS = 3000;
+
+/** A port as the hypervisor reports it. */
+export interface GuestPort extends Pick<Port, 'name' | 'mac'> {
+  /** Undefined if the NIC is not bound. The port then only loses the rules of an earlier one with its name. */
+  readonly binding: Binding | undefined;
+}
+
+/** It does not depend on the order of the bindings, which may change while the table stays. */
+export function zoneIdOf({ dnsmasq }: Binding): string {
+  return `zone_${createHash('sha256').update(dnsmasq).digest('hex').slice(0, 8)}`;
+}
+
+/**
+ * Keeps the rules in the kernel in step with the records and ports of the guests. No method throws: if nft fails, the table is removed,
+ * so that all traffic passes. The table outlives the agent.
+ */
+export class PortFilter {
+  /** Asks the hypervisor for its ports again, if they can change without an event. */
+  recheckPorts: (() => void) | undefined;
+  readonly #table: Table;
+  readonly #log: Log;
+  /** By the ID of their zone. */
+  readonly #segments: ReadonlyMap<string, Segment>;
+  readonly #mutex = new Mutex();
+  /** They are ahead of those in ../records.ts, so that an address works before dnsmasq offers it. */
+  readonly #records = new Map<string, VmRecord>();
+  /** Both by name. */
+  readonly #ports = new Map<string, Port>();
+  readonly #rules = new Map<string, PortRules>();
+  #zones: ReadonlyMap<string, Zone> = new Map();
+  #areZonesOutdated = false;
+  #nextWrite: Promise<void> | undefined;
+  #problem: string | undefined;
+
+  constructor(table: Table, segments: readonly Segment[], log: Log) {
+    this.#table = table;
+    this.#log = log;
+    const filtered = segments.filter(({ binding }) => isFiltered(binding));
+    this.#segments = new Map(filtered.map((segment) => [zoneIdOf(segment.binding), segment]));
+  }
+
+  /** Why the rules are not in the kernel. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  get rules(): Rules {
+    return { zones: this.#zones, ports: new Map(this.#rules) };
+  }
+
+  /** Including those that are not filtered. */
+  get ports(): Port[] {
+    return [...this.#ports.values()];
+  }
+
+  /** Takes over the ports of an earlier agent, because the hypervisor may not answer for a long time. */
+  async open(records: readonly VmRecord[]): Promise<void> {
+    for (const record of records) this.#records.set(record.id, record);
+    for (const port of await this.#table.readPorts().catch(() => []))
+      if (this.#segments.has(port.zone)) this.#ports.set(port.name, port);
+    await this.refresh();
+  }
+
+  /** Call it when the networks have changed. */
+  refresh(): Promise<void> {
+    const records = [...this.#records.values()];
+    this.#zones = new Map(Array.from(this.#segments, ([id, segment]) => [id, zoneOf(id, segment, records)]));
+    this.#areZonesOutdated = false;
+    this.#decide(this.#ports.keys());
+    return this.#write();
+  }
+
+  /** Resolves when the ports of the VM follow its new record. Other ports learn of its MACs in the next {@link takeUses}. */
+  async setRecord(record: VmRecord): Promise<void> {
+    if (isEmpty(record)) this.#records.delete(record.id);
+    else this.#records.set(record.id, record);
+    this.#areZonesOutdated = true;
+    if (this.#decide(this.ports.flatMap(({ name, vmId }) => (vmId === record.id ? name : [])))) await this.#write();
+  }
+
+  /**
+   * Replaces the ports of some VMs.
+   *
+   * @param guests by the ID of the VM
+   * @param isGone whether another VM has lost its ports
+   */
+  async setPorts(guests: ReadonlyMap<string, readonly GuestPort[]>, isGone?: (vmId: string) => boolean): Promise<void> {
+    const former = this.ports.filter(({ vmId }) => guests.has(vmId) || isGone?.(vmId));
+    const names = [...former, ...[...guests.values()].flat()].map(({ name }) => name);
+    for (const name of names) this.#ports.delete(name);
+    for (const [vmId, ports] of guests)
+      for (const { binding, ...port } of ports)
+        if (binding && isFiltered(binding)) this.#ports.set(port.name, { ...port, vmId, zone: zoneIdOf(binding) });
+    // A write that is under way may be removing the rules of an earlier port with one of these names.
+    if (this.#decide(names) || this.#mutex.isLocked()) await this.#write();
+  }
+
+  /** Stops filtering a NIC until the hypervisor reports its port again. */
+  async forgetNic(vmId: string, mac: string | undefined): Promise<void> {
+    const names = this.ports.flatMap((port) => (port.vmId === vmId && port.mac === mac ? port.name : []));
+    for (const name of names) this.#ports.delete(name);
+    if (this.#decide(names)) await this.#write();
+  }
+
+  /** Returns the wrong uses since the last call, and repairs the table. Call it every few seconds. */
+  async takeUses(): Promise<Use[]> {
+    const uses = await this.#mutex.runExclusive(() => this.#table.takeUses()).catch(() => []);
+    await (this.#areZonesOutdated ? this.refresh() : this.#write());
+    return uses;
+  }
+
+  /** Resolves when no nft is running. */
+  idle(): Promise<void> {
+    return this.#mutex.waitForUnlock();
+  }
+
+  /** @returns whether the rules of one of these ports have changed */
+  #decide(names: Iterable<string>): boolean {
+    let isChanged = false;
+    for (const name of names) {
+      const port = this.#ports.get(name);
+      const zone = port && isExpressible(port) ? this.#zones.get(port.zone) : undefined;
+      const rules = port && zone && rulesOf(port, zone, this.#records.get(port.vmId) ?? newRecord(port.vmId));
+      if (isDeepStrictEqual(rules, this.#rules.get(name))) continue;
+      isChanged = true;
+      if (rules) this.#rules.set(name, rules);
+      else this.#rules.delete(name);
+    }
+    return isChanged;
+  }
+
+  /** Calls that arrive during one write share the next. */
+  #write(): Promise<void> {
+    const next = (this.#nextWrite ??= this.#mutex.runExclusive(async () => {
+      this.#nextWrite = undefined;
+      const problem = await this.#table.write(this.rules).then(
+        () => undefined,
+        (error: unknown) => this.#giveUp(error as Error),
+      );
+      if (problem !== undefined && problem !== this.#problem) this.#log.warn(`Port filter: ${problem}`);
+      this.#problem = problem;
+    }));
+    return within(
+      PATIENCE_MS,
+      () => next,
+      () => undefined,
+    );
+  }
+
+  /** Outdated rules could cut off a guest that is right. @returns the problem */
+  #giveUp({ message }: Error): Promise<string> {
+    return this.#table.remove().then(
+      () => `${message}. All traffic passes`,
+      () => `${message}. New guests are not filtered, and any earlier rules cannot be removed`,
+    );
+  }
+}

@@ -1,0 +1,52 @@
+import { type FilterFinding, MAX_FINDINGS } from '../../api/schemas/filter.ts';
+import { isWrong, type Rules, type Use } from './rules.ts';
+
+/** How long a finding outlasts its last packet; milliseconds. */
+const LIFETIME_MS = 600_000;
+/** A router that is not exempt uses many addresses, and must not hide the other guests. */
+const MAX_PER_PORT = 8;
+
+interface Entry {
+  readonly use: Use;
+  readonly zone: string;
+  readonly finding: FilterFinding;
+  readonly at: number;
+}
+
+/** The recent wrong uses. Times are in milliseconds. */
+export class Findings {
+  readonly #entries = new Map<string, Entry>();
+
+  /** @param zone undefined: in all zones */
+  list(zone?: string): FilterFinding[] {
+    return [...this.#entries.values()].flatMap((entry) => (entry.zone === (zone ?? entry.zone) ? entry.finding : []));
+  }
+
+  /** Whether a use would become a new finding. */
+  isNew(use: Use): boolean {
+    if (this.#entries.has(keyOf(use)) || this.#entries.size >= MAX_FINDINGS) return false;
+    return [...this.#entries.values()].filter((entry) => entry.use.port === use.port).length < MAX_PER_PORT;
+  }
+
+  /** Adds uses, and forgets those that are old or no longer wrong. @returns the new findings */
+  update(rules: Rules, uses: readonly Use[], now: number): FilterFinding[] {
+    for (const [key, { use, finding, at }] of this.#entries) {
+      const isCurrent = Math.abs(now - at) < LIFETIME_MS && rules.ports.get(use.port)?.vmId === finding.vm_id;
+      if (!isCurrent || !isWrong(rules, use)) this.#entries.delete(key);
+    }
+    return uses.flatMap((use) => {
+      const { port: name, ...sent } = use;
+      const port = rules.ports.get(name);
+      const zone = port && rules.zones.get(port.zone);
+      const isNew = this.isNew(use);
+      if (!zone || !(isNew ? isWrong(rules, use) : this.#entries.has(keyOf(use)))) return [];
+      const finding = { vm_id: port.vmId, ...sent, vrf: zone.vrf, blocked: zone.isEnforced };
+      this.#entries.set(keyOf(use), { use, zone: zone.id, finding, at: now });
+      return isNew ? finding : [];
+    });
+  }
+}
+
+function keyOf({ port, kind, mac, ip }: Use): string {
+  return [port, kind, mac, ip].join();
+}

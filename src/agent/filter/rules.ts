@@ -1,0 +1,97 @@
+// Decides what each guest may send. Everything here is pure: nftables.ts puts the result into the kernel.
+import type { FilterFinding } from '../../api/schemas/filter.ts';
+import { parseAddress } from '../../net/address.ts';
+import { parseRange } from '../../net/range.ts';
+import { needlessHolds } from '../memory.ts';
+import { isLive, type VmRecord } from '../record.ts';
+import type { Segment } from '../segment.ts';
+
+/** The host's end of a guest's NIC. */
+export interface Port {
+  /** Such as `vnet2`. */
+  readonly name: string;
+  readonly vmId: string;
+  readonly mac: string;
+  /** The {@link Zone.id} of its binding. */
+  readonly zone: string;
+}
+
+/** What the filter guards on the segment of one binding. */
+export interface Zone {
+  readonly id: string;
+  readonly vrf: string;
+  readonly isEnforced: boolean;
+  readonly ranges: readonly string[];
+  readonly macs: ReadonlySet<string>;
+}
+
+/** A filtered port, with those guarded addresses and MACs that it may use. */
+export interface PortRules extends Port {
+  readonly ips: readonly string[];
+  readonly macs: readonly string[];
+}
+
+export interface Rules {
+  /** By ID. */
+  readonly zones: ReadonlyMap<string, Zone>;
+  /** By name. Any other port may send anything. */
+  readonly ports: ReadonlyMap<string, PortRules>;
+}
+
+/** Something that a port has sent. */
+export interface Use extends Pick<FilterFinding, 'kind' | 'mac' | 'ip'> {
+  readonly port: string;
+}
+
+export function zoneOf(id: string, segment: Segment, records: readonly VmRecord[]): Zone {
+  const { vrf, binding, networks } = segment;
+  // A VM that the hypervisor has never reported may be about to be linked to the domain that has its MAC.
+  const owners = records.filter(({ state, view }) => state !== 'unknown' && view.filter && !view.awaited);
+  const entries = owners.flatMap(({ dhcp }) => dhcp.filter((entry) => !entry.isTaken && segment.includes(entry)));
+  return {
+    id,
+    vrf,
+    isEnforced: binding.filter === 'enforce',
+    ranges: networks.flatMap(({ guarded = [] }) => guarded),
+    macs: new Set(entries.map(({ mac }) => mac)),
+  };
+}
+
+/** Why the agent cannot be sure which addresses a running guest may use. */
+export function doubtOf(record: VmRecord): string | undefined {
+  if (record.forcedStarts ?? record.isBorrowed) return 'the service has not confirmed the start yet';
+  if (record.view.awaited) return 'a backup was restored, and not all hosts have registered their VMs again';
+  return record.view.filter && isLive(record) ? undefined : 'the service has not said which addresses are allowed';
+}
+
+/** @returns undefined if the port is not filtered */
+export function rulesOf(port: Port, zone: Zone, record: VmRecord): PortRules | undefined {
+  const { view, dhcp, retired } = record;
+  if (view.filter?.exempt === true || record.forcedStarts || view.awaited) return undefined;
+  // The agent confirms the needless holds next, so their addresses must stop working now.
+  const needless = needlessHolds(record);
+  const held = view.held.filter(({ id }) => !needless.includes(id));
+  const macs = [...view.vm.nics, ...dhcp, ...retired].flatMap(({ mac }) => mac ?? []);
+  if (zone.macs.has(port.mac) && !macs.includes(port.mac)) return { ...port, ips: [], macs: [] };
+  if (doubtOf(record) !== undefined) return undefined;
+  const ips = [...(view.filter?.addresses ?? []), ...dhcp, ...held].flatMap(({ vrf, ip }) =>
+    vrf === zone.vrf ? ip : [],
+  );
+  return { ...port, ips: [...new Set(ips)], macs: [...new Set(macs)] };
+}
+
+/** Whether the rules object to a use. ruleset.ts makes the same decision for each packet. */
+export function isWrong({ zones, ports }: Rules, { port: name, kind, mac, ip = '' }: Use): boolean {
+  const port = ports.get(name);
+  const zone = port && zones.get(port.zone);
+  if (!zone) return false;
+  if (kind === 'mac') return zone.macs.has(mac) && !port.macs.includes(mac);
+  return kind === 'server' || (!port.ips.includes(ip) && isInRanges(zone.ranges, ip));
+}
+
+function isInRanges(ranges: readonly string[], ip: string): boolean {
+  const address = parseAddress(ip);
+  return ranges
+    .flatMap((text) => parseRange(text) ?? [])
+    .some(({ family, first, last }) => family === address?.family && first <= address.value && address.value <= last);
+}

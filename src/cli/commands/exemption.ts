@@ -1,0 +1,62 @@
+import type { FilterExemption } from '../../client/client.ts';
+import type { Command } from '../command.ts';
+import { vmIdOf } from '../find-vm.ts';
+import type { Listed } from '../output/table.ts';
+import { viewFlags } from '../output/view.ts';
+import { IGNORE_FLAG, removeEach } from '../remove.ts';
+
+const EXEMPTIONS: Listed<FilterExemption> = {
+  none: 'No VM is exempt from the port filter. Exempt one with ippool exemption add.',
+  nameOf: ({ vm_id }) => vm_id,
+  columns: [
+    { name: 'vm_id', head: 'VM', rank: 1, cell: ({ vm_id }) => vm_id },
+    { name: 'hostname', head: 'Hostname', rank: 2, cell: ({ hostname }) => hostname ?? '' },
+  ],
+};
+
+const list: Command = {
+  words: 'exemption list',
+  aliases: ['exemption ls'],
+  group: 'Addresses',
+  help: 'List the VMs that are exempt from the port filter',
+  flags: viewFlags(EXEMPTIONS.columns),
+  missingFolder: 'empty',
+  run: async ({ out, client }) => {
+    await out.list(await (await client()).filterExemptions.list(), EXEMPTIONS);
+    return 0;
+  },
+};
+
+const add: Command = {
+  words: 'exemption add',
+  group: 'Addresses',
+  operand: '<vm>',
+  help: 'Exempt a VM, such as a router, from the port filter',
+  flags: [],
+  examples: ['exemption add router1'],
+  run: async ({ input, out, client }) => {
+    const service = await client();
+    const exemption = await service.filterExemptions.add(await vmIdOf(service, input.operand ?? ''));
+    await out.value(exemption, `VM ${exemption.hostname ?? exemption.vm_id} is exempt from the port filter`, []);
+    return 0;
+  },
+};
+
+const remove: Command = {
+  words: 'exemption delete',
+  aliases: ['exemption rm'],
+  group: 'Addresses',
+  operand: '<vm>...',
+  help: 'Let the port filter apply to exempt VMs again',
+  flags: [IGNORE_FLAG],
+  run: async (context) => {
+    const service = await context.client();
+    const removals = context.input.operands.map((name) => ({
+      name,
+      remove: async () => service.filterExemptions.remove(await vmIdOf(service, name)),
+    }));
+    return removeEach(context, ['Exemption', 'deleted'], () => Promise.resolve(removals));
+  },
+};
+
+export const EXEMPTION_COMMANDS: readonly Command[] = [list, add, remove];

@@ -1,0 +1,84 @@
+import type { Allocation } from '../../../pool/allocation.ts';
+import type { Origin } from '../../../pool/events.ts';
+import { isOfGuest } from '../../../pool/link.ts';
+import type { Network } from '../../../pool/network.ts';
+import type { HostReported } from '../../../system/hosts/events.ts';
+import type { FilterFinding, FilterTriggered } from '../../../system/hosts/filter.ts';
+
+export interface ExplainedFinding extends FilterFinding {
+  /** The ID of the VM that has the address or MAC. */
+  readonly owner?: string;
+  /** It names other VMs and hosts, so it is not for limited tokens. */
+  readonly text: string;
+}
+
+/** Says which guest has used what, whose it is, and whether it was blocked. @param networks those of the host */
+export function explain(finding: FilterFinding, host: string, networks: readonly Network[]): ExplainedFinding {
+  const { vm_id, kind, vrf } = finding;
+  const [own] = networks.flatMap((network) => [...network.linkedTo(vm_id), ...network.ofVm(vm_id)]);
+  const { owner, whose } = ownerOf(
+    finding,
+    networks.filter((network) => network.vrf === vrf),
+  );
+  const deed = kind === 'server' ? deedOf(finding) : `${deedOf(finding)}, which ${whose}`;
+  const text = `VM ${own ? nameOf(own) : vm_id} on ${host} ${deed}. ${outcomeOf(finding)}`;
+  return { ...finding, ...(owner && { owner }), text };
+}
+
+export function deedOf({ kind, mac, ip = '' }: FilterFinding): string {
+  if (kind === 'server') return 'sent DHCP offers or router advertisements';
+  return kind === 'mac' ? `used the MAC ${mac}` : `used ${ip}`;
+}
+
+export function outcomeOf({ blocked }: FilterFinding): string {
+  return blocked ? 'The port filter blocked it' : 'It was not blocked, because the port filter only reports';
+}
+
+/** An event for each finding that the host's previous report lacked. */
+export function decideTriggers(
+  before: HostReported | undefined,
+  { name, filter = [] }: HostReported,
+  networks: readonly Network[],
+  origin: Origin,
+): FilterTriggered[] {
+  const keyOf = ({ vm_id, kind, vrf, mac, ip, blocked }: FilterFinding) => [vm_id, kind, vrf, mac, ip, blocked].join();
+  const known = new Set(before?.filter?.map(keyOf));
+  return filter
+    .filter((finding) => !known.has(keyOf(finding)))
+    .map((finding) => {
+      const { vm_id, kind, mac, ip = mac, owner, blocked, text } = explain(finding, name, networks);
+      const details = { ...(kind !== 'server' && { used: ip }), ...(owner !== undefined && { owner }) };
+      return { type: 'filter_triggered', name, vm_id, ...details, blocked, text, ...origin };
+    });
+}
+
+interface Ownership {
+  readonly owner?: string | undefined;
+  readonly whose: string;
+}
+
+function ownerOf({ vm_id, kind, mac, ip = '' }: FilterFinding, networks: readonly Network[]): Ownership {
+  for (const network of networks) {
+    const other = kind === 'mac' && network.byMac(mac).find((each) => !isOfGuest(each, vm_id));
+    if (other) return ownershipOf(other);
+    const offset = network.offsetOf(ip);
+    if (offset === undefined) continue;
+    const allocation = network.byOffset(offset);
+    if (allocation) return ownershipOf(allocation);
+    if (ip === network.gatewayText) return { whose: 'is the gateway' };
+    const [reservation] = network.reservationIndex.at(offset);
+    const owner = reservation?.owner?.vm_id;
+    if (reservation) return { owner, whose: owner === undefined ? 'is reserved' : `is reserved for VM ${owner}` };
+  }
+  return { whose: 'is not allocated' };
+}
+
+function ownershipOf(allocation: Allocation): Ownership {
+  const { host, hostname = 'another device' } = allocation.attributes;
+  const name = allocation.vm_id === '' ? hostname : `VM ${nameOf(allocation)}`;
+  return { owner: allocation.vm_id, whose: `belongs to ${name}${host === undefined ? '' : ` on ${host}`}` };
+}
+
+function nameOf({ vm_id, attributes }: Allocation): string {
+  return attributes.hostname ?? vm_id;
+}

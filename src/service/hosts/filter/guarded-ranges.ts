@@ -1,0 +1,91 @@
+import { lastAddress } from '../../../net/cidr.ts';
+import { formatRange, normalizeRanges, parseRange, type Range } from '../../../net/range.ts';
+import type { Allocation } from '../../../pool/allocation.ts';
+import type { Network } from '../../../pool/network.ts';
+import { factsOf, type RecordPredicate } from '../../../pool/table/record-cursor.ts';
+
+/** Only the first /96 of an IPv6 network is guarded, because guests choose addresses in the rest with SLAAC. */
+const MAX_SIZE = 2n ** 32n;
+/** Further ranges of a network are not guarded. */
+const MAX_RANGES = 4096;
+/** A network is no longer followed when so many addresses have changed since anybody asked for it. */
+const MAX_CHANGED = 65_536;
+
+interface Followed {
+  /** The last offset of each floating address, range, and prefix, by its first one. */
+  readonly gaps: Map<bigint, bigint>;
+  readonly changed: Set<bigint>;
+  result?: { readonly shape: string; readonly ranges: readonly string[] } | undefined;
+}
+
+/** Finds the addresses of a network that a guest may use only if its VM has them. */
+export class GuardedRanges {
+  readonly #followed = new WeakMap<Network, Followed>();
+
+  /** It returns the same array for as long as nothing relevant changes. */
+  of(network: Network): readonly string[] {
+    const followed = this.#followed.get(network) ?? this.#follow(network);
+    const { gaps, changed } = followed;
+    for (const offset of changed) {
+      const allocation = network.byOffset(offset);
+      const last = allocation?.offset === offset && isGap(allocation) ? allocation.last : undefined;
+      if (last !== gaps.get(offset)) followed.result = undefined;
+      if (last === undefined) gaps.delete(offset);
+      else gaps.set(offset, last);
+    }
+    changed.clear();
+    const { cidrText, gatewayText, settings } = network;
+    const shape = JSON.stringify([cidrText, gatewayText, settings.ranges, settings.excluded]);
+    if (followed.result?.shape !== shape) followed.result = { shape, ranges: rangesOf(network, gaps) };
+    return followed.result.ranges;
+  }
+
+  #follow(network: Network): Followed {
+    const floating = factsOf('floating');
+    const mayBeGap: RecordPredicate = (cursor) => (cursor.facts & floating) !== 0 || cursor.isRange;
+    const changed = new Set<bigint>();
+    for (const found of network.scan(mayBeGap)) if (typeof found !== 'number') changed.add(found.offset);
+    const stop = network.watch((offset) => {
+      if (changed.add(offset).size <= MAX_CHANGED) return;
+      stop();
+      this.#followed.delete(network);
+    });
+    const followed = { gaps: new Map<bigint, bigint>(), changed };
+    this.#followed.set(network, followed);
+    return followed;
+  }
+}
+
+function isGap({ size, attributes }: Allocation): boolean {
+  return size > 1n || attributes.floating === true;
+}
+
+/** The addresses outside the ranges of a network belong to another DHCP server or to hosts, so only the gateway is guarded there. */
+function rangesOf({ cidr, origin, gatewayText, settings }: Network, allocated: Followed['gaps']): string[] {
+  const { family, base } = cidr;
+  const parse = (texts: readonly string[]) => texts.flatMap((text) => parseRange(text) ?? []);
+  const end = lastAddress(cidr);
+  const managed = settings.ranges?.length
+    ? parse([...settings.ranges, gatewayText ?? ''])
+    : [{ family, first: base, last: end }];
+  const limit = end - base < MAX_SIZE ? end + 1n : base + MAX_SIZE;
+  const gaps = normalizeRanges([
+    ...parse(settings.excluded),
+    ...Array.from(allocated, ([first, last]) => ({ family, first: origin + first, last: origin + last })),
+    ...(limit <= end ? [{ family, first: limit, last: end }] : []),
+  ]);
+  return normalizeRanges(managed.filter(({ first }) => first >= base && first <= end))
+    .flatMap((range) => [...without(range, gaps)])
+    .slice(0, MAX_RANGES)
+    .map(formatRange);
+}
+
+/** @param gaps in order, and without overlaps */
+function* without({ family, first, last }: Range, gaps: readonly Range[]): Iterable<Range> {
+  let next = first;
+  for (const gap of gaps.filter((each) => each.last >= first && each.first <= last)) {
+    if (gap.first > next) yield { family, first: next, last: gap.first - 1n };
+    next = gap.last + 1n;
+  }
+  if (next <= last) yield { family, first: next, last };
+}
