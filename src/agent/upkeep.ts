@@ -5,6 +5,7 @@ import { isOver, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
 import { takeForcedNotes } from './forced/notes.ts';
 import type { ForcedReporter } from './forced/reporter.ts';
+import { IdleRounds } from './idle-rounds.ts';
 import type { Reconciler } from './reconciler.ts';
 import { isHome, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
@@ -47,8 +48,10 @@ export class Upkeep {
   async run(signal: AbortSignal): Promise<void> {
     const { host, book, records, reporter, reconciler, follower, state } = this.#options;
     const pause = () => sleep(UPKEEP_MS, signal).then(() => !signal.aborted);
+    const idle = new IdleRounds(records);
     for (let rounds = 1, reported = ''; await pause(); rounds++) {
       await takeForcedNotes(this.#options).catch(() => undefined);
+      if (idle.skip() && rounds < ROUNDS_PER_REPORT && reporter.restoredAt === undefined) continue;
       await this.#dropEnded().catch(() => undefined);
       if (!follower.isConnected) continue;
       // The service can explain a stop that the hypervisor could not.

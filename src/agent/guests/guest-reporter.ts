@@ -5,6 +5,7 @@ import type { Log } from '../../dnsmasq/keeper.ts';
 import { nearestHostName } from '../../net/host-name.ts';
 import { backoffMs, sleep } from '../../retry.ts';
 import type { AddressBook } from '../address-book.ts';
+import { IdleRounds } from '../idle-rounds.ts';
 import { keyOf } from '../record.ts';
 import type { Records } from '../records.ts';
 import type { Segment } from '../segment.ts';
@@ -76,7 +77,9 @@ export class GuestReporter {
     const { records } = this.#options;
     const pause = (ms: number) => sleep(ms, signal).then(() => !signal.aborted);
     const backoff = () => (this.isWorking ? 0 : backoffMs(this.#failures, ROUND_MS, MAX_BACKOFF_MS));
+    const idle = new IdleRounds(records);
     while (await pause(Math.max(ROUND_MS, records.all.length * ROUND_MS_PER_VM, backoff()))) {
+      if (idle.skip() && this.#sent && isConnected() && this.#refusals.length === 0) continue;
       await this.#rounds.runExclusive(() => this.#round(isConnected()));
     }
   }

@@ -1,0 +1,12 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { IdleRounds } from '../../src/agent/idle-rounds.ts';
+
+it('skips rounds only on a large host whose records do not change', () => {
+  const records = { all: Array.from({ length: 200 }), changes: 0 };
+  const idle = new IdleRounds(records);
+  const skips = (length: number) => Array.from({ length }, () => idle.skip());
+  assert.deepEqual(skips(4), [false, true, true, false]);
+  Object.assign(records, { all: records.all.slice(0, 99), changes: 1 });
+  assert.deepEqual(skips(2), [false, false]);
+});
