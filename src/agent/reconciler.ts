@@ -277,11 +277,7 @@ export class Reconciler {
     record = withEntries(record, this.#options.now(), isGivenUp);
     const [lost] = lostOf(record);
     if (!lost) return { record, problem: undefined };
-    const cause = causeOf(refusals.get(lost.ip), lost);
-    return {
-      record,
-      problem: `VM ${record.id} has ${lost.ip} on this host, but the pool does not accept that: ${cause}`,
-    };
+    return { record, problem: problemOfLoss(record, lost, refusals.get(lost.ip), host) };
   }
 
   /** For the entry of a VM without a domain: the domain on this host that has its MAC in the same network. */
@@ -322,8 +318,18 @@ function requestedOf({ vrf, ip, mac }: Remembered): Place & { mac?: string } {
   return { vrf, ip, ...(mac !== undefined && { mac }) };
 }
 
+/** `ippool why` recognizes the beginning of the text about two hosts. */
+function problemOfLoss({ id, state }: VmRecord, lost: Remembered, refusal: ApiError | undefined, host: string): string {
+  if (refusal?.code !== 'stale_request' || state !== 'running')
+    return `VM ${id} has ${lost.ip} on this host, but the pool does not accept that: ${causeOf(refusal, lost)}`;
+  const other = typeof refusal.details.host === 'string' ? refusal.details.host : 'another host';
+  const move = `ippool vm move ${shellWord(id)} --to ${shellWord(host)} --force`;
+  return `VM ${id} probably runs on both ${host} and ${other}, which has taken it over. Stop one of the two guests. To keep the one on ${host}, also run ${move}`;
+}
+
 function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered): string {
   if (!refusal) return 'its migration has not ended';
+  if (refusal.code === 'stale_request') return 'the VM has started or moved since it ran here';
   if (refusal.code === 'address_taken' && refusal.details.cooling_until === undefined) {
     const flag = vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(vrf)}`;
     return `it is allocated to another owner. If that allocation is outdated, run ippool release ${ip}${flag}`;

@@ -20,7 +20,7 @@ export function termsOfRecovery({ hosts }: LocalDeclarationOptions, _scope: Scop
   const restoredAt = local.awaitedFor(vmId) === 'this_host' ? hosts.all.get(local.name)?.report.restored_at : undefined;
   const [holder] = holders;
   if (restoredAt === undefined) {
-    if (lead < 0) throw staleRequestError(vmId, sent ?? 0, stored ?? 0);
+    if (lead < 0) throw staleRequestError(vmId, sent ?? 0, stored ?? 0, holder);
     for (const nic of nics) refuseReserved(vmId, nic);
   } else if (lead < 0 && holder !== undefined) {
     const text = `${vmId} has started on host ${holder} since it ran on ${local.name}: stop it on ${local.name}`;
