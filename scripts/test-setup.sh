@@ -32,6 +32,7 @@ install_all() {
     5a253fa4d2944721fd2a49df7b6f3c6fefa7e01bc2d0004ade8f5bab247c7ced
   cached openvswitch unpack openvswitch-switch openvswitch-common libbpf1 libelf1 libevent-2.1-7 libnuma1 libunbound8 libxdp1
   cached nftables unpack nftables libedit2 libjansson4 libmnl0 libnftables1 libnftnl11 libxtables12
+  cached chroot-firewalls make_chroot ufw firewalld procps grep sed
   cached chroot-keepalived make_chroot keepalived
   cached libfaketime unpack libfaketime
   cached chroot-neighbor make_chroot iproute2 busybox
@@ -77,6 +78,7 @@ install_all() {
     cached kea unpack kea-dhcp4-server kea-admin kea-common liblog4cplus-2.0.5 libmariadb3 mariadb-common "${libpq[@]}"
   if [ "$(id -u)" -eq 0 ]; then
     cached real-host-tools unpack mmdebstrap systemd-container libsystemd-shared syslinux syslinux-common mtools
+    cached real-host-ssh unpack_from_release trixie openssh-client openssh-server libwrap0 libwtmpdb0 libsqlite3-0
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
   cached release-8ca1b2e1 build_release 8ca1b2e1
