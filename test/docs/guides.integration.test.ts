@@ -17,7 +17,12 @@ const PAGES = [
   ),
 ];
 /** These pages need other programs, and other tests run them. */
-const TESTED_ELSEWHERE = ['docs/guides/everyday-tasks.md', 'docs/guides/netbox-api.md', 'docs/guides/terraform.md'];
+const TESTED_ELSEWHERE = [
+  'docs/start/sidecar.md',
+  'docs/guides/everyday-tasks.md',
+  'docs/guides/netbox-api.md',
+  'docs/guides/terraform.md',
+];
 /** The flags with which a page tells the reader to start the server. */
 const SERVER_FLAGS: Readonly<Record<string, readonly string[]>> = { 'docs/guides/ovn.md': ['--ovn'] };
 /** Files that a page has the reader fetch from another product. */

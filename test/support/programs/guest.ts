@@ -18,6 +18,10 @@ mount -t devtmpfs none /dev
 for module in ${MODULES}; do insmod /$module.ko; done
 ip link set eth0 up
 nc -ll -p 23 -e /command &
+if [ -n "$ip" ]; then
+  ifconfig eth0 $(echo $ip | cut -d: -f1) netmask $(echo $ip | cut -d: -f4)
+  wait
+fi
 udhcpc -f -T 20 -i eth0 -s /configure > /dhcp.log 2>&1
 `;
 const CONFIGURE = `#!/bin/sh
@@ -31,6 +35,7 @@ const COMMAND = '#!/bin/sh\nread -r line\neval "$line"\n';
 
 /**
  * Prepares a guest of Debian's kernel and busybox, which configures eth0 by DHCP and logs that to /dhcp.log.
+ * With the kernel parameter `ip=`, it uses that address instead.
  *
  * @returns lines of shell that finish `vmlinuz` and `initrd.cpio` in the folder
  */
