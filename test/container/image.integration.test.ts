@@ -4,6 +4,7 @@ import { chmod, chown, lstat, mkdir, readdir, readFile, rm, stat } from 'node:fs
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { Spec, Validation } from '@cyclonedx/cyclonedx-library';
+import { nodeFetch } from '../../src/client/node-fetch.ts';
 import { freePort } from '../config-files/hook-run.ts';
 import { makeCertificates } from '../support/programs/certificates.ts';
 import { readCompose } from '../support/compose-file.ts';
@@ -175,6 +176,23 @@ describe('the image of the Dockerfile', { skip }, () => {
     assert.equal((await exec(server, ['healthcheck'])).code, 1);
   });
 
+  it('keeps the CA of --tls-auto in the volume, where its command line finds it', async (t) => {
+    const volume = await newVolume('tls-auto');
+    const auto = { IPPOOL_TLS_AUTO: 'true', IPPOOL_TLS_NAME: 'ippool.example.com' };
+    const first = await start(t, volume, [], auto);
+    assert.equal((await exec(first, ['healthcheck'])).code, 0);
+    const created = await exec(first, 'env IPPOOL_TLS_AUTO=true ippool token create admin --role admin -q'.split(' '));
+    assert.equal(created.code, 0, created.stderr);
+    const request = nodeFetch(undefined, { ca: await readFile(join(volume, 'tls/ca.pem')) });
+    await terminate(first);
+
+    const { port } = new URL((await start(t, volume, [], auto)).url);
+    // Node checks the certificate against the name in `Host`.
+    const headers = { host: auto.IPPOOL_TLS_NAME, authorization: `Bearer ${created.stdout.trim()}` };
+    const response = await request(`https://127.0.0.1:${port}/api/v1/networks`, { method: 'GET', headers });
+    assert.equal(response.status, 200, await response.text());
+  });
+
   it('is checked without the proxy of the environment, and not on the port of the metrics', async (t) => {
     const volume = await newVolume('metrics');
     const proxy = `http://127.0.0.1:${await freePort()}`;
@@ -251,11 +269,11 @@ describe('the image of the Dockerfile', { skip }, () => {
     return volume;
   }
 
-  async function start(t: TestContext, volume: string, args: readonly string[] = []): Promise<Server> {
+  async function start(t: TestContext, volume: string, args: readonly string[] = [], env = {}): Promise<Server> {
     const server = await startServer({
       args,
       command: boxed(image, root, volume, limits, image.Entrypoint ?? []),
-      env: { ...environmentOf(image), ...composed },
+      env: { ...environmentOf(image), ...composed, ...env },
     });
     t.after(() => server.kill('SIGKILL'));
     return server;
