@@ -1,7 +1,7 @@
 import type { Records } from './records.ts';
 
 /** An idle host skips one round for this many VMs. */
-const VMS_PER_SKIP = 100;
+const VMS_PER_SKIP = 70;
 const MAX_SKIPPED = 14;
 
 /** Thins out periodic work that reads every record, so that an idle agent costs about the same with any number of VMs. */

@@ -7,6 +7,6 @@ it('skips rounds only on a large host whose records do not change', () => {
   const idle = new IdleRounds(records);
   const skips = (length: number) => Array.from({ length }, () => idle.skip());
   assert.deepEqual(skips(4), [false, true, true, false]);
-  Object.assign(records, { all: records.all.slice(0, 99), changes: 1 });
+  Object.assign(records, { all: records.all.slice(0, 69), changes: 1 });
   assert.deepEqual(skips(2), [false, false]);
 });

@@ -1,7 +1,8 @@
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { parseConfig, type VmConfig } from './config.ts';
-import { ifPresent, readToEnd } from './reads.ts';
+import { ifPresent, ifPresentSync, readToEnd } from './reads.ts';
 import { SharedFiles } from './shared-files.ts';
 
 export const NO_QUORUM = 'This node has no quorum. See: pvecm status';
@@ -39,6 +40,7 @@ interface Members {
 }
 
 const ATTEMPTS = 5;
+const PARALLEL_READS = 32;
 const PID_FILES = 'run/qemu-server';
 /** Each has a folder for every running container: with cgroup v2, and with the legacy hierarchy. */
 const CGROUPS = ['sys/fs/cgroup/lxc', 'sys/fs/cgroup/pids/lxc'] as const;
@@ -69,8 +71,7 @@ export class ProxmoxFiles {
   }
 
   async membership(): Promise<Membership> {
-    // Without quorum, pmxcfs shows its folders as read-only.
-    const isQuorate = ((await stat(join(this.#root, 'etc/pve/nodes'))).mode & 0o200) !== 0;
+    const isQuorate = await this.#isQuorate();
     const { nodename: node, nodelist } = JSON.parse(
       await readFile(join(this.#root, 'etc/pve/.members'), 'utf8'),
     ) as Members;
@@ -79,52 +80,66 @@ export class ProxmoxFiles {
 
   /** A text that changes when a guest's file does, or a guest starts or stops. It takes the same few calls for any number of guests. */
   async fingerprint(): Promise<string> {
-    // pmxcfs counts the changes of all guests' files in `vmlist`. The other numbers of this file change all the time.
-    const { starttime, vmlist = await readFile(join(this.#root, 'etc/pve/.vmlist'), 'utf8') } = JSON.parse(
-      await readFile(join(this.#root, 'etc/pve/.version'), 'utf8'),
-    ) as { starttime: number; vmlist?: number | string };
-    const pidFiles = await ifPresent(stat(join(this.#root, PID_FILES)));
-    return JSON.stringify([starttime, vmlist, await this.membership(), pidFiles?.mtimeMs, await this.#cgroups()]);
+    // pmxcfs counts the changes of all guests' files in `vmlist`, and those of the members in `clinfo`. Other numbers change all the time.
+    const {
+      starttime,
+      clinfo,
+      vmlist = await readFile(join(this.#root, 'etc/pve/.vmlist'), 'utf8'),
+    } = JSON.parse(await readFile(join(this.#root, 'etc/pve/.version'), 'utf8')) as {
+      starttime: number;
+      clinfo?: number;
+      vmlist?: number | string;
+    };
+    const pidFiles = statSync(join(this.#root, PID_FILES), { throwIfNoEntry: false });
+    return JSON.stringify([starttime, vmlist, clinfo, await this.#isQuorate(), pidFiles?.mtimeMs, this.#cgroups()]);
   }
 
   async processes(): Promise<Process[]> {
-    return [...(await this.#qemuProcesses()), ...(await this.#containers())];
+    return [...(await this.#qemuProcesses()), ...this.#containers()];
   }
 
-  async #cgroups(): Promise<{ folder: string; names: string[] }> {
+  /** Without quorum, pmxcfs shows its folders as read-only. */
+  async #isQuorate(): Promise<boolean> {
+    return ((await stat(join(this.#root, 'etc/pve/nodes'))).mode & 0o200) !== 0;
+  }
+
+  #cgroups(): { folder: string; names: string[] } {
     for (const folder of CGROUPS.map((each) => join(this.#root, each))) {
-      const names = await ifPresent(readdir(folder));
+      const names = ifPresentSync(() => readdirSync(folder));
       if (names) return { folder, names };
     }
     return { folder: '', names: [] };
   }
 
-  async #containers(): Promise<Process[]> {
-    const { folder, names } = await this.#cgroups();
+  #containers(): Process[] {
+    const { folder, names } = this.#cgroups();
     const processes: Process[] = [];
     for (const vmid of names.filter((name) => /^\d+$/.test(name))) {
       // After a crash, the empty cgroup stays until the next start.
-      const events = await readFile(join(folder, vmid, 'cgroup.events'), 'utf8').catch(() => '');
+      const events = ifPresentSync(() => readFileSync(join(folder, vmid, 'cgroup.events'), 'utf8')) ?? '';
       if (!events.includes('populated 0')) processes.push({ vmid, uuid: undefined });
     }
     return processes;
   }
 
   async #qemuProcesses(): Promise<Process[]> {
-    const folder = join(this.#root, PID_FILES);
-    const processes: Process[] = [];
-    for (const name of (await ifPresent(readdir(folder))) ?? []) {
-      if (!/^\d+\.pid$/.test(name)) continue;
-      const pid = Number(await ifPresent(readFile(join(folder, name), 'utf8')));
-      const args = (await ifPresent(readFile(join(this.#root, `proc/${pid}/cmdline`), 'utf8'))) ?? '';
-      // After a crash the file stays, and another process may get its number.
-      if (!args.includes(`/qemu-server/${name}\0`)) continue;
-      // Other fields hold users' text, in which commas are doubled.
-      const fields = /\0-smbios\0type=1([^\0]*)/.exec(args)?.[1]?.replaceAll(',,', '') ?? '';
-      const uuid = /,uuid=([\da-f-]{36})/i.exec(fields)?.[1]?.toLowerCase();
-      processes.push({ vmid: basename(name, '.pid'), uuid });
-    }
-    return processes;
+    const all = ifPresentSync(() => readdirSync(join(this.#root, PID_FILES))) ?? [];
+    const names = all.filter((name) => /^\d+\.pid$/.test(name));
+    const processes: (Process | undefined)[] = [];
+    while (names.length > 0)
+      processes.push(...(await Promise.all(names.splice(0, PARALLEL_READS).map((name) => this.#qemuOf(name)))));
+    return processes.filter((each) => each !== undefined);
+  }
+
+  /** @param name that of a pid file */
+  async #qemuOf(name: string): Promise<Process | undefined> {
+    const pid = Number(ifPresentSync(() => readFileSync(join(this.#root, PID_FILES, name), 'utf8')));
+    const args = (await ifPresent(readFile(join(this.#root, `proc/${pid}/cmdline`), 'utf8'))) ?? '';
+    // After a crash the file stays, and another process may get its number.
+    if (!args.includes(`/qemu-server/${name}\0`)) return undefined;
+    // Other fields hold users' text, in which commas are doubled.
+    const fields = /\0-smbios\0type=1([^\0]*)/.exec(args)?.[1]?.replaceAll(',,', '') ?? '';
+    return { vmid: basename(name, '.pid'), uuid: /,uuid=([\da-f-]{36})/i.exec(fields)?.[1]?.toLowerCase() };
   }
 
   async #readCluster(): Promise<Cluster> {

@@ -14,7 +14,22 @@ export async function ifPresent<T>(read: Promise<T>): Promise<T | undefined> {
   try {
     return await read;
   } catch (error) {
-    if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
+    if (isGone(error)) return undefined;
     throw error;
   }
+}
+
+/** As {@link ifPresent}, for /run and /sys. They never block, and a synchronous call costs a fraction of the CPU time. */
+export function ifPresentSync<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (isGone(error)) return undefined;
+    throw error;
+  }
+}
+
+/** A cgroup that is being removed gives ENODEV. */
+function isGone(error: unknown): boolean {
+  return ['ENOENT', 'ESRCH', 'ENODEV'].includes((error as NodeJS.ErrnoException).code ?? '');
 }

@@ -6,6 +6,7 @@ import { SetMap } from '../../collections/set-map.ts';
 import type { Agent, Inspection, KnownVm, LocalVm } from '../agent.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { hasNic } from '../hooks/nics.ts';
+import { isHome, type VmRecord } from '../record.ts';
 import { Admissions } from './admissions.ts';
 import { type Cluster, NO_QUORUM, type Process, type ProxmoxFiles } from './cluster.ts';
 import {
@@ -62,6 +63,8 @@ export class Reconciler {
   readonly #admissions: Admissions;
   readonly #schedule = new Schedule();
   #problems: string[] = [];
+  /** The records that a pass has left as they were, each with what it has seen. */
+  readonly #settled = new WeakMap<VmRecord, { readonly options: object; readonly processes: number }>();
 
   constructor(agent: Agent, hooks: HookCalls, files: ProxmoxFiles) {
     this.#agent = agent;
@@ -114,6 +117,9 @@ export class Reconciler {
     const problems: string[] = [];
     const inspection = await this.#inspect();
     const { cluster, all } = await this.#observe(inspection, problems);
+    const changed = [...all].filter(([id, observed]) => !this.#isSettled(id, observed));
+    const before = new Map(changed.map(([id]) => [id, this.#agent.records.find(id)]));
+    const unsettled = new Set<string>();
     const byVmid = new Map<string, string>();
     const run: Run = async (id, config, steps) => {
       try {
@@ -124,20 +130,24 @@ export class Reconciler {
         }
       } catch (error) {
         const { message } = error as Error;
+        unsettled.add(id);
         if (config && byVmid.has(config.vmid)) return;
         problems.push(`${config ? labelOf(config) : `VM ${id}`}: ${message}`);
         if (config?.node === cluster.node) byVmid.set(config.vmid, message);
       }
     };
-    for (const [id, observed] of all) {
+    for (const [id, observed] of changed) {
       const [config] = observed.configs;
       await run(id, config, this.#loanSteps(id, observed));
       await run(id, config, config ? this.#steps(id, observed) : this.#deletion(id, observed));
     }
     // New guests come last, because they may need the address or the MAC of a destroyed one.
-    const candidates = [...all].flatMap(([id, observed]) => this.#candidateOf(id, observed) ?? []);
+    const candidates = changed.flatMap(([id, observed]) => this.#candidateOf(id, observed) ?? []);
     await this.#admit(candidates, run);
     for (const [id, observed] of all) await run(id, observed.configs[0], this.#finalSteps(id, observed));
+    for (const { guest } of candidates) unsettled.add(guest.id);
+    for (const [id, observed] of changed)
+      if (!unsettled.has(id) && !touched.has(id)) this.#noteSettled(before.get(id), observed);
     inspection.complete(
       this.#agent.vms
         .list()
@@ -148,6 +158,29 @@ export class Reconciler {
     this.#schedule.passed(cluster.vms.length, new Set(candidates.map(({ guest }) => guest.config.vmid)));
     if (touched.size > 0 || [...all.keys()].some((id) => this.#hooks.isStarting(id))) this.wake();
     return [...problems, ...inventory.problems];
+  }
+
+  /** Only for the usual case, in which the steps of a guest depend on nothing but its own file, process, and record. */
+  #noteSettled(before: VmRecord | undefined, { cluster, configs: [config, twin], processes }: Observed): void {
+    const { records, settings, isConnected } = this.#agent;
+    const record = before && records.find(before.id);
+    if (!record || config?.node !== cluster.node || twin || !isConnected || this.#hooks.isStarting(record.id)) return;
+    const isUsual =
+      record.definition?.vmid === config.vmid &&
+      record.state === (processes.length > 0 ? 'running' : 'stopped') &&
+      isHome(record.view, settings.host) &&
+      record.unchecked.length === 0 &&
+      boundNics(config.options, settings.bindings).length > 0;
+    if (isUsual && record.images.length === config.images.length && isDeepStrictEqual(before, record))
+      this.#settled.set(record, { options: config.options, processes: processes.length });
+  }
+
+  /** A file that has changed or moved is parsed again, so its options are another object. */
+  #isSettled(id: string, { configs: [config, twin], processes }: Observed): boolean {
+    const record = this.#agent.records.find(id);
+    const seen = record && this.#settled.get(record);
+    if (!seen || !config || twin || this.#agent.gate.isForced(config.vmid)) return false;
+    return seen.options === config.options && seen.processes === processes.length;
   }
 
   /** A guest that calls no hook can lease an address until dnsmasq has forgotten it, so only a later look shows that it has not. */

@@ -1,6 +1,6 @@
 import { Agent } from '../../../../src/agent/agent.ts';
 import type { ProxmoxFiles } from '../../../../src/agent/proxmox/cluster.ts';
-import { HOOKSCRIPT, parseConfig } from '../../../../src/agent/proxmox/config.ts';
+import { HOOKSCRIPT, parseConfig, type VmConfig } from '../../../../src/agent/proxmox/config.ts';
 import { HookCalls } from '../../../../src/agent/proxmox/hook-calls.ts';
 import { Reconciler } from '../../../../src/agent/proxmox/reconciler.ts';
 import { withDefaults } from '../../../../src/agent/settings.ts';
@@ -36,6 +36,8 @@ export class Node {
   hooks: HookCalls | undefined;
   readonly #cluster: Cluster;
   readonly #cache = new Cache();
+  /** Like the agent's reader, it parses a file only when that has changed. */
+  readonly #parsed = new Map<string, { key: string; config: VmConfig }>();
   #process: Process | undefined;
 
   constructor(cluster: Cluster, name: string) {
@@ -97,7 +99,10 @@ export class Node {
       const node = files.get(`${vmid}.conf`);
       const nic = kind === 'VM' ? `virtio=${mac}\nsmbios1: uuid=${uuid}` : `hwaddr=${mac},ip=dhcp`;
       const text = `${hasHook ? `hookscript: ${HOOKSCRIPT}\n` : ''}net0: bridge=vmbr0,${nic}\n${files.get(`${vmid}.ipconfig`) ?? ''}`;
-      return node === undefined ? [] : { vmid, node, ...parseConfig(text, kind) };
+      if (node === undefined) return [];
+      if (this.#parsed.get(vmid)?.key !== node + text)
+        this.#parsed.set(vmid, { key: node + text, config: { vmid, node, ...parseConfig(text, kind) } });
+      return this.#parsed.get(vmid)!.config;
     });
     vms.push(IGNORED);
     return { node: this.name, nodes: this.#cluster.nodes.map(({ name }) => name), isQuorate, vms };

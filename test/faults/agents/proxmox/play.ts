@@ -49,7 +49,11 @@ async function heal(cluster: Cluster): Promise<void> {
     cluster.move(vm, stage.random.pick(nodes.filter(({ isOn }) => isOn)));
   }
   await stage.wait(5000);
-  for (const vm of vms) await cluster.start(vm);
+  for (const vm of vms) {
+    stage.spawn(cluster.start(vm));
+    if (!(await stage.until(() => vm.ip !== undefined, STEADY_MS)))
+      stage.fail('needless refusal', `${vm.name} has no address`, vm.name);
+  }
   const left = () => [
     ...service.ledger.holds.map(({ ip }) => ip),
     ...[...history.at(-1)!.files.keys()].filter((path) => path.includes('/claim/')),
