@@ -78,6 +78,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   isolation  how long each operation holds up a hook, and what empty networks cost; Linux only
   boot       the libvirt hook against curl, and a storm of 500 starts with real dnsmasq; needs root
   fleet      1,000 agents: starts while they connect, a restart, and what they cost; Linux only
+  proxmox    the idle agent of a Proxmox node with 1,000 guests; needs root
   holds      the service's CPU time for adding, replaying, and removing 800 and 8,000 holds
   import     the CPU time for importing lists of 2,000 and 20,000 NICs
   sightings  the service's CPU time for what ten agents see among 20,000 addresses

@@ -10,6 +10,7 @@ import { OPERATIONS_BY_ID } from '../../src/api/endpoints.ts';
 import { missingHost } from '../dnsmasq/host.ts';
 import { compiled } from '../support/bundle.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { missingHypervisor } from '../support/programs/hypervisor.ts';
 import { missingPostgres } from '../support/programs/postgres-programs.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
@@ -286,6 +287,12 @@ describe('bench', { concurrency: 2 }, () => {
     const rows = ['first start of a VM', 'later start', 'first start, all four calls', 'first start, with 20 leases'];
     assertTable(stdout, { heading: 'The libvirt hook', rows, columns: 4 });
     assert.deepEqual(rowsOf(stdout, 'A storm of starts')[0]?.slice(0, 4), ['20', '0', '20', '20']);
+  });
+
+  it('measures an idle Proxmox node', { skip: missingHypervisor() }, async () => {
+    const { code, stdout, stderr } = await bench('proxmox', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assert.equal(rowsOf(stdout, 'The agent of a Proxmox node').length, 2);
   });
 
   it('connects a fleet of agents', async () => {

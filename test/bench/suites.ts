@@ -25,6 +25,7 @@ const SUITES = {
   isolation: async () => (await import('./isolation/suite.ts')).isolation,
   boot: async () => (await import('./boot/suite.ts')).boot,
   fleet: async () => (await import('./fleet/suite.ts')).fleet,
+  proxmox: async () => (await import('./proxmox/suite.ts')).proxmox,
   holds: async () => (await import('./holds/suite.ts')).holds,
   sightings: async () => (await import('./sightings/suite.ts')).sightings,
   cni: async () => (await import('./cni/suite.ts')).cni,
