@@ -206,7 +206,7 @@ export const NetworkAllocation = Type.Object({
   ...ALLOCATION_METADATA,
   host: Type.Optional(Type.String({ description: 'the hypervisor that runs the VM, if reported' })),
   migrating_to: Type.Optional(Type.String({ description: 'the target host during a live migration' })),
-  linked_uuid: Type.Optional(Type.String({ description: 'the UUID of the domain to which the VM is linked' })),
+  linked_uuid: Type.Optional(Type.String({ description: 'the UUID of the guest to which the VM is linked' })),
   floating: Type.Optional(Type.Boolean({ description: 'true if other VMs may take it over for the same nic' })),
   status: Type.Union([Type.Literal('allocated'), Type.Literal('released'), Type.Literal('expired')]),
   allocated_at: Time,

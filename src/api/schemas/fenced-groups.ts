@@ -12,7 +12,7 @@ export const FencedGroupRequest = Type.Object(
     }),
     vms: Type.Array(Member, {
       maxItems: 1000,
-      description: 'a list of at most 1000 VMs that the cluster manager runs, each by its ID or the UUID of its domain',
+      description: 'a list of at most 1000 VMs that the cluster manager runs, each by its ID or the UUID of its guest',
     }),
   },
   { description: 'a JSON object such as {"hosts":["hv1","hv2"],"vms":["web1"]}' },

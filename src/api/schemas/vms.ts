@@ -134,7 +134,7 @@ const VmAddress = Type.Object({
 
 export const Vm = Type.Object({
   vm_id: Type.String(),
-  linked_uuid: Type.Optional(Type.String({ description: 'the UUID of the domain to which the VM is linked' })),
+  linked_uuid: Type.Optional(Type.String({ description: 'the UUID of the guest to which the VM is linked' })),
   hostname: OptionalText,
   aliases: ALLOCATION_METADATA.aliases,
   ptr: ALLOCATION_METADATA.ptr,

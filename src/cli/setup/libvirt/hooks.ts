@@ -14,7 +14,7 @@ const DAEMONS: readonly string[] = ['libvirtd', 'virtqemud', 'virtnetworkd'];
 
 /** Every release of config/vm-hook.sh has this usage line. */
 const COPY = /^# +vm-hook\.sh start VM_ID/m;
-/** The lines of the wrapper in docs/guides/hook.md: comments, variables, and the call. */
+/** The lines of the wrapper in docs/reference/generic-hook.md: comments, variables, and the call. */
 const WRAPPER_LINE = /^\s*(?:#.*|(?:export +)?IPPOOL_\w+.*|(?:exec +)?\S*vm-hook\.sh "\$@"\s*)?$/;
 
 /** Installs the agent's hook, in place of config/vm-hook.sh: the two would allocate twice, and that one releases at every stop. */
