@@ -336,7 +336,7 @@ function causeOf(refusal: ApiError | undefined, { vrf, ip, mac }: Remembered): s
   }
   // The service advises another MAC, which a recovery cannot choose.
   if (refusal.code !== 'mac_taken' || refusal.details.link_refused || mac === undefined) return refusal.message;
-  return `another VM has its MAC. Find that VM with ippool search ${mac}, and delete it or change its MAC`;
+  return `another VM has its MAC. Find that VM with ippool search ${mac}, and release that address if it is outdated, or else change its MAC`;
 }
 
 function recoveryOf({ mac, network, vrf, ip, nic, name, isTaken }: ServedEntry, record: VmRecord) {

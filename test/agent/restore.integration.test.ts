@@ -211,12 +211,12 @@ describe('a host that remembers a NIC under an entered ID too', () => {
 
   it('says how to go on if the backup gives the MAC to a VM elsewhere', async (t) => {
     const { admin, hv, restore, recovered } = await remembering(t, '10.9.0.5', macOf(2));
-    await admin.allocations.create({ network: 'lan', vm_id: 'outdated', mac: macOf(2) });
+    const { id } = await admin.allocations.create({ network: 'lan', vm_id: 'outdated', mac: macOf(2) });
     await restore();
     await eventually(() => assert.ok(hv.agent.status().problems.length > 0));
-    assert.match(hv.agent.status().problems.join(), /ippool search 52:54:00:00:00:02, and delete it/);
+    assert.match(hv.agent.status().problems.join(), /ippool search 52:54:00:00:00:02, and release that address/);
     await recovered();
-    await admin.vms.delete('outdated');
+    await admin.allocations.release(id);
     await eventually(() => assert.deepEqual(hv.agent.status().problems, []));
   });
 });

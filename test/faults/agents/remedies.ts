@@ -39,6 +39,11 @@ const REMEDIES: readonly Remedy[] = [
     words: /\b(release ((?:\d+\.){3}\d+))/,
     act: (site, _, [line, ip]) => (isInUse(site, ip!) ? undefined : command(site, line!)),
   },
+  {
+    name: 'release the outdated address of a MAC',
+    words: /ippool search (\S+), and release that address/,
+    act: releaseByMac,
+  },
   { name: 'stop using an address', words: /release (\S+) once the guest has stopped using it/, act: stopUserOf },
   { name: 'stop the guest', words: /VM ([\da-f-]{36})\b.*\bstop it on/, act: stop },
   { name: 'restart the guest', words: /[Rr]estart VM ([\da-f-]{36})/, act: stop },
@@ -80,6 +85,13 @@ function command(site: Site, line: string): Action {
     return result.isOk ? 'done' : `refused: ${result.text.trim()}`;
   };
   return { text: `(ippool ${line})`, run };
+}
+
+function releaseByMac(site: Site, _: Machine, [mac]: string[]): Action | undefined {
+  const outdated = [...site.service.ledger.grants.values()].find(
+    (grant) => grant.mac === mac && !isInUse(site, grant.ip),
+  );
+  return outdated && command(site, `release ${outdated.ip}`);
 }
 
 function moveHere(site: Site, machine: Machine, [line, id]: string[]): Action | undefined {
