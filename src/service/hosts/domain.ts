@@ -3,7 +3,7 @@ import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Scope } from '../core/scope.ts';
 import { findResized } from './bindings.ts';
-import type { OutdatedHolds } from './holds.ts';
+import type { LastStart } from './holds.ts';
 import type { LocalVms, LocalVmsOptions } from './local-vm.ts';
 
 /** A NIC as a hypervisor knows it: by its MAC. */
@@ -35,7 +35,7 @@ export interface LocalRequest {
   /** Set by the service: the hosts of a fenced group that no longer run the VM. */
   readonly vacated?: readonly string[];
   /** Set by the service. */
-  readonly outdatedHolds?: OutdatedHolds | undefined;
+  readonly lastStart?: LastStart | undefined;
 }
 
 /** A domain that an agent reports. */

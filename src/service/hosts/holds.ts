@@ -6,10 +6,13 @@ import type { KeptHold } from '../../system/hosts/events.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { type HeldAddress, heldOfVm } from '../holds/held-addresses.ts';
 
-/** The holds of a VM, and those of their hosts that it had left before its last start; see outdated-holds.ts. */
-export interface OutdatedHolds {
-  readonly ids: readonly string[];
+/** The last start of a VM that has lost its addresses since; see last-start.ts. */
+export interface LastStart {
+  readonly epoch: number;
+  /** The hosts that have had the VM at or after that start. */
   readonly hosts: readonly string[];
+  /** The holds that the VM had when the history was read. */
+  readonly holdIds: readonly string[];
 }
 
 /** What keeps a hold, according to the last report of a host. A hold that has changed since then has another ID, and no reason. */
@@ -41,7 +44,7 @@ export function formerHostsOf(
   hosts: HostTable,
   vmId: string,
   networks: readonly Network[],
-  outdated?: OutdatedHolds,
+  lastStart?: LastStart,
 ): string[] {
   const held = networks
     .flatMap((network) => heldOfVm(vmId, network))
@@ -51,8 +54,8 @@ export function formerHostsOf(
     });
   // A host that reports a running guest is believed, whatever the history says.
   const hasLeft = (host: string, each: HeldAddress) =>
-    outdated?.hosts.includes(host) &&
-    outdated.ids.includes(each.id) &&
+    lastStart?.holdIds.includes(each.id) &&
+    !lastStart.hosts.includes(host) &&
     (keptBy(hosts, host, each) ?? 'unchecked') === 'unchecked';
   return [...new Set(held.flatMap((each) => possiblyRunningOn(hosts, each).filter((host) => !hasLeft(host, each))))];
 }

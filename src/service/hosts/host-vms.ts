@@ -19,11 +19,11 @@ import { nextEpoch, staleRequestError } from './epoch.ts';
 import { FencedTakeovers } from './fenced-takeovers.ts';
 import type { GuestReports } from './guest-reports.ts';
 import { type Agent, type IdentityOptions, recordingConflicts } from './identity.ts';
+import { findLastStart } from './last-start.ts';
 import { readLinkHistory, refuseUnchecked } from './link-history.ts';
 import { declarationFor } from './local-declaration.ts';
 import { type LocalVm, LocalVms, renewalOf } from './local-vm.ts';
 import { decideLostHolds, type RequestedAddress } from './lost-holds.ts';
-import { findOutdatedHolds } from './outdated-holds.ts';
 import type { LocalDeclarationOptions } from './situation.ts';
 
 /** Names the VM that an agent changes. */
@@ -84,11 +84,11 @@ export class HostVms {
     const prepare = async () => {
       const domain = domainNow();
       const { checked, past } = await readLinkHistory(options, scope, domain);
-      const outdatedHolds = await findOutdatedHolds(options, scope, domain, request);
+      const lastStart = await findLastStart(options, scope, domain, request);
       const cleared = await this.#takeovers.clear(scope, { ...domain, past }, request);
       return () => {
         const current = { ...domainNow(), past };
-        const decided = declarationFor(options, scope, current, { ...cleared, outdatedHolds });
+        const decided = declarationFor(options, scope, current, { ...cleared, lastStart });
         refuseUnchecked(scope, current, checked);
         return decided;
       };

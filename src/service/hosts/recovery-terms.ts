@@ -19,16 +19,23 @@ export function termsOfRecovery({ hosts }: LocalDeclarationOptions, _scope: Scop
   const lead = sent === undefined || stored === undefined ? 0 : sent - stored;
   const restoredAt = local.awaitedFor(vmId) === 'this_host' ? hosts.all.get(local.name)?.report.restored_at : undefined;
   const [holder] = holders;
+  const laterHost = (lead < 0 ? holder : undefined) ?? laterHostOfDeleted(situation);
   if (restoredAt === undefined) {
     if (lead < 0) throw staleRequestError(vmId, sent ?? 0, stored ?? 0, holder);
     for (const nic of nics) refuseReserved(vmId, nic);
-  } else if (lead < 0 && holder !== undefined) {
-    const text = `${vmId} has started on host ${holder} since it ran on ${local.name}: stop it on ${local.name}`;
-    throw new PoolError('host_mismatch', text, { field: 'host', vm_id: vmId, host: holder });
+  } else if (laterHost !== undefined) {
+    const text = `${vmId} has started on host ${laterHost} since it ran on ${local.name}: stop it on ${local.name}`;
+    throw new PoolError('host_mismatch', text, { field: 'host', vm_id: vmId, host: laterHost });
   } else if (lead === 0) refuseRegistered(hosts, restoredAt, situation);
   const force = request.force || isOrphan || (restoredAt !== undefined && holder !== undefined);
   const epoch = stored === undefined ? undefined : latestStartOf(stored, sent);
   return { report: { host: local.name }, force, epoch };
+}
+
+/** The host on which a VM has started after its run on this one, if a deletion has erased the epoch of that start. */
+function laterHostOfDeleted({ local, request: { epoch, lastStart } }: Situation): string | undefined {
+  if (!epoch || !lastStart || lastStart.epoch <= epoch || lastStart.hosts.includes(local.name)) return undefined;
+  return lastStart.hosts[0];
 }
 
 /**

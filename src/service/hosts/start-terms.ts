@@ -117,5 +117,5 @@ function sourceOfMigration(hosts: HostTable, situation: Situation): string | und
 function rivalsOf(hosts: HostTable, { local, request, nics, existing }: Situation): string[] {
   if (hasStarted(existing)) return [];
   const networks = networksOfNics(nics);
-  return formerHostsOf(hosts, request.vmId, networks, request.outdatedHolds).filter((host) => host !== local.name);
+  return formerHostsOf(hosts, request.vmId, networks, request.lastStart).filter((host) => host !== local.name);
 }

@@ -146,6 +146,13 @@ describe('a VM that was forced away from a silent host, and then deleted', () =>
     assert.equal((await hv2.declare(1)).vm.host, 'hv2');
   });
 
+  it('is not registered by the former host after a restore', async (t) => {
+    const { hv1, hv2, epoch, restore } = await start(t);
+    await hv2.report(restore());
+    const nics = [{ mac: macOf(1), networks: ['lan'], ips: ['10.9.0.2'] }];
+    await assert.rejects(hv1.declare(1, { reason: 'recover', nics }, epoch), /has started on host hv2 since/);
+  });
+
   it('is refused if the former host says that it still runs', async (t) => {
     const { hv1, hv2 } = await start(t);
     await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'running' })) });

@@ -8,33 +8,35 @@ import type { Scope } from '../core/scope.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
 import { placedOn } from '../holds/serving-hosts.ts';
 import { type Domain, type LocalRequest, networksOfNics } from './domain.ts';
-import { formerHostsOf, type OutdatedHolds } from './holds.ts';
+import { formerHostsOf, type LastStart } from './holds.ts';
 import type { LinkingOptions } from './linking.ts';
 
 type Trace = IpAllocated | IpUpdated | IpReleased | StartForced;
 
 const TYPES: readonly Trace['type'][] = ['ip_allocated', 'ip_updated', 'ip_released', 'start_forced'];
 
-/** Searches the history only for a start that the holds of another host would otherwise prevent. */
-export async function findOutdatedHolds(
+/** Searches the history only if no address of the VM has an epoch, and another host has a hold. */
+export async function findLastStart(
   options: LinkingOptions,
   scope: Scope,
   domain: Domain,
   { reason, force }: LocalRequest,
-): Promise<OutdatedHolds | undefined> {
-  if (force || (reason !== 'start' && reason !== 'attach')) return undefined;
+): Promise<LastStart | undefined> {
+  if (force || (reason !== 'start' && reason !== 'attach' && !domain.isRestored)) return undefined;
   const { id, local, nics } = domain;
   const networks = networksOfNics(nics);
   const rivals = formerHostsOf(options.hosts, id, networks).filter((host) => host !== local.name);
   if (rivals.length === 0 || hasStarted(options.finder.ofGuest(scope, id))) return undefined;
   // A hold that changes during the search gets a new ID, and so counts again.
-  const ids = networks.flatMap((network) => heldOfVm(id, network)).map((held) => held.id);
-  const recent = await hostsSinceLastStart(options, domain);
-  return recent && { ids, hosts: rivals.filter((host) => !recent.includes(host)) };
+  const holdIds = networks.flatMap((network) => heldOfVm(id, network)).map((held) => held.id);
+  const start = await searchLastStart(options, domain);
+  return start && { ...start, holdIds };
 }
 
-/** The hosts that have had a VM at or after its last start. Undefined if the history has no start. */
-async function hostsSinceLastStart({ history }: LinkingOptions, { id, nics }: Domain): Promise<string[] | undefined> {
+async function searchLastStart(
+  { history }: LinkingOptions,
+  { id, nics }: Domain,
+): Promise<Omit<LastStart, 'holdIds'> | undefined> {
   const networkIds = networksOfNics(nics).map((network) => network.id);
   const traces: Trace[] = [];
   let start: { readonly epoch: number; readonly at: number } | undefined;
@@ -50,7 +52,8 @@ async function hostsSinceLastStart({ history }: LinkingOptions, { id, nics }: Do
   }
   if (!start) return undefined;
   const since = start.at;
-  return traces
+  const hosts = traces
     .filter(({ at }) => at >= since)
     .flatMap((trace) => (trace.type === 'start_forced' ? [trace.name] : placedOn(trace)));
+  return { epoch: start.epoch, hosts };
 }
