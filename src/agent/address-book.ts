@@ -38,7 +38,7 @@ export class AddressBook {
       segment.setNetworks({ networks: [...(saved?.networks[segment.binding.dnsmasq] ?? [])], problems: [] });
     const named = saved?.names.map(([key, name]) => ({ ...placeOf(key), name })) ?? [];
     this.#names = new Names(this.#networks, [...named, ...(saved?.aliased ?? [])]);
-    this.#rebuild(segments);
+    this.#rebuild();
   }
 
   /** False from the loss of the cache until all VMs have been read again. Until then, a sync would take DHCP from running guests. */
@@ -69,7 +69,7 @@ export class AddressBook {
     for (const { networks, binding } of changed)
       this.#log.info(`${binding.dnsmasq} serves ${networks.map(({ cidr }) => cidr).join(', ') || 'no network'}`);
     if (JSON.stringify(this.#networks) !== before) this.#names = new Names(this.#networks, this.#names);
-    this.#rebuild(changed);
+    this.#rebuild();
     this.#isSaved = false;
     await this.save();
     return true;
@@ -98,7 +98,7 @@ export class AddressBook {
   /** Sets whether DHCP also answers for stopped VMs. */
   serveStopped(isServed: boolean): void {
     this.#servesStopped = isServed;
-    this.#rebuild(this.segments);
+    this.#rebuild();
   }
 
   /** Follows the change of a VM's record. */
@@ -144,14 +144,17 @@ export class AddressBook {
     for (const segment of this.segments) segment.set(place, content);
   }
 
-  #rebuild(segments: readonly Segment[]): void {
+  #rebuild(): void {
     const all: [Place, Content][] = [];
     for (const named of this.#names) if (!this.#users.has(keyOf(named))) all.push([named, contentOf(named)]);
     for (const place of Array.from(this.#users.keys(), placeOf)) {
       const content = this.#contentAt(place);
       if (content) all.push([place, content]);
     }
-    for (const segment of segments) segment.replace(all);
+    for (const segment of this.segments) {
+      segment.shareNamesWith(this.segments);
+      segment.replace(all);
+    }
   }
 
   #contentAt(place: Place): Content | undefined {

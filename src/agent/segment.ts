@@ -39,6 +39,8 @@ export class Segment {
   readonly #dnsmasq: DhcpServer;
   #networks: readonly ServedNetwork[] = [];
   #subnets: readonly Subnet[] = [];
+  /** The subnets of other segments whose names this one serves too. */
+  #siblings: readonly Subnet[] = [];
   /** Why the service does not give us some networks of the binding. */
   #unresolved: readonly string[] = [];
 
@@ -117,7 +119,7 @@ export class Segment {
 
   /** Undefined for an address of another segment. @param own all addresses of its VM */
   nameFaultAt({ vrf, ip }: Place, own: readonly string[]): NameFault | undefined {
-    return vrf === this.vrf ? this.#dnsmasq.files.nameFaultAt(ip, own) : undefined;
+    return this.includes({ vrf, ip }) ? this.#dnsmasq.files.nameFaultAt(ip, own) : undefined;
   }
 
   includes(place: Place): boolean {
@@ -141,19 +143,26 @@ export class Segment {
     return true;
   }
 
-  /** Does nothing for an address of another segment. @param content undefined: nothing is served */
+  /** Makes this segment answer for the networks of others that have the same DNS domain, VRF, and tenant. It needs a {@link replace}. */
+  shareNamesWith(segments: readonly Segment[]): void {
+    const others = segments.flatMap((segment) => (segment === this ? [] : segment.networks));
+    this.#siblings = others.flatMap((other) => {
+      const own = this.#networks.find(({ dns_group }) => dns_group !== undefined && dns_group === other.dns_group);
+      // A realm has a meaning only within its segment.
+      return own ? subnetOf(other).map((subnet) => ({ ...subnet, realm: own.realm })) : [];
+    });
+  }
+
+  /** Does nothing for an address that this segment does not answer for. @param content undefined: nothing is served */
   set(place: Place, content: Content | undefined): void {
-    const subnet = this.#subnetOf(place);
-    if (!subnet) return;
-    this.#dnsmasq.files.set(place.ip, content && { ip: place.ip, subnet, ...content });
+    const entry = this.#entryOf(place, content ?? {});
+    if (!entry) return;
+    this.#dnsmasq.files.set(place.ip, content && entry);
     this.keeper.schedule();
   }
 
   replace(all: readonly (readonly [Place, Content])[]): void {
-    const entries = all.flatMap(([place, content]) => {
-      const subnet = this.#subnetOf(place);
-      return subnet ? [{ ip: place.ip, subnet, ...content }] : [];
-    });
+    const entries = all.flatMap(([place, content]) => this.#entryOf(place, content) ?? []);
     this.#dnsmasq.files.replace(this.#subnets, entries);
     this.keeper.schedule();
   }
@@ -166,8 +175,16 @@ export class Segment {
     return problem;
   }
 
-  #subnetOf({ vrf, ip }: Place): Subnet | undefined {
-    return vrf === this.vrf ? this.#subnets.find(({ cidr }) => isIn(cidr, ip)) : undefined;
+  #entryOf(place: Place, content: Content): Entry | undefined {
+    const { ip } = place;
+    const subnet = this.#subnetOf(place);
+    if (subnet) return { ip, subnet, ...content };
+    const sibling = this.#subnetOf(place, this.#siblings);
+    return sibling && { ip, subnet: sibling, name: content.name, aliases: content.aliases };
+  }
+
+  #subnetOf({ vrf, ip }: Place, subnets = this.#subnets): Subnet | undefined {
+    return vrf === this.vrf ? subnets.find(({ cidr }) => isIn(cidr, ip)) : undefined;
   }
 }
 

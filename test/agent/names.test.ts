@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { startLan } from './service.ts';
 import { eventually, Hypervisor } from './site.ts';
@@ -35,5 +36,46 @@ describe('the aliases that an agent serves', () => {
     await admin.allocations.create({ network: 'acme', ip: '10.9.1.2', hostname: 'web' });
     await admin.allocations.create({ network: 'acme', ip: '10.9.1.3', hostname: 'www', aliases: ['shop', 'own'] });
     await serves(host, '10.9.0.2 web www shop', '10.9.1.3 own');
+  });
+});
+
+describe('the bridges of a host', () => {
+  it('share the names of one DNS domain, but not across tenants or VRFs, and never their DHCP', async (t) => {
+    const { url, admin, tokenOf } = await startLan(t);
+    const host = new Hypervisor(t, 'hv1', url, { token: await tokenOf('hv1') });
+    await admin.networks.update('lan', { domain: 'vm.test' });
+    const others = [
+      { name: 'same' },
+      { name: 'acme' },
+      { name: 'blue', vrf: 'blue' },
+      { name: 'apart', domain: 'other.test' },
+    ];
+    for (const [index, other] of others.entries()) {
+      const { name, vrf } = other;
+      const { id } = await admin.networks.add({
+        cidr: `10.8.${index}.0/29`,
+        unique_mac: true,
+        domain: 'VM.test',
+        ...other,
+      });
+      const nics = [{ name: 'eth0', networks: [id], mac: 'auto', ips: [`10.8.${index}.2`] }];
+      await admin.vms.set(name, { hostname: name, host: 'hv1', nics });
+      host.settings.bindings.push({
+        bridge: name,
+        networks: [name],
+        vrf,
+        dnsmasq: `${host.settings.state_dir}-${name}`,
+      });
+    }
+    await admin.tokens.setTenant({ name: 'acme', networks: ['acme'] });
+    await host.start();
+    await eventually(() => assert.equal(readdirSync(`${host.settings.state_dir}-same/dhcp`).length, 1));
+    await admin.vms.update('same', { aliases: ['www'] });
+    await serves(host, '10.8.0.2 same.vm.test www.vm.test');
+    await host.cutOff();
+    assert.deepEqual([host.lines('hosts').length, host.lines('dhcp')], [1, []]);
+    await admin.networks.update('same', { domain: 'new.test' });
+    await host.reconnect();
+    await serves(host);
   });
 });

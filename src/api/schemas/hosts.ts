@@ -81,7 +81,9 @@ export const Host = Type.Object({
   last_seen: Type.String({ format: 'date-time', description: 'in a cluster, up to 5 minutes before the last report' }),
   in_step: Type.Boolean({ description: 'whether the agent is online, and its DHCP and DNS match the pool' }),
   problems: Type.Array(Type.String(), { description: 'each with its remedy' }),
-  networks: Type.Array(Type.Object({ id: Type.String(), cidr: Type.String(), vrf: Type.String() })),
+  networks: Type.Array(
+    Type.Object({ id: Type.String(), cidr: Type.String(), vrf: Type.String(), name: Type.Optional(Type.String()) }),
+  ),
   held_addresses: Type.Integer({
     description: 'addresses that no other VM can get until the agent confirms their removal',
   }),
@@ -228,6 +230,11 @@ const ServedNetwork = Type.Object({
   guarded: Type.Optional(
     Type.Array(Type.String(), {
       description: 'for a host with a port filter: the ranges in which a guest may use only its own addresses',
+    }),
+  ),
+  dns_group: Type.Optional(
+    Type.String({
+      description: 'equal for the networks of several bindings that have the same VRF, tenant, and DNS domain',
     }),
   ),
   realm: Type.Optional(

@@ -11,6 +11,7 @@ import { respondAll } from '../pagination.ts';
 import { agentOf, epochOf } from '../requests/agent-headers.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { FeedStreams } from '../streams/feed-streams.ts';
+import { dnsGroupsOf } from '../../service/hosts/bindings.ts';
 import { HostVmViews, viewBinding, viewHost } from '../views/host-view.ts';
 
 /** The handlers of hosts and their agents. */
@@ -76,7 +77,8 @@ export function hostHandlers(
         agentOf(ctx, params.host),
         report,
       );
-      const views = bindings.map((binding) => viewBinding(binding, resolversOf, guardedOf));
+      const dnsGroups = dnsGroupsOf(bindings);
+      const views = bindings.map((binding) => viewBinding(binding, resolversOf, guardedOf, dnsGroups));
       respondJson(ctx, 200, { ...viewHost(host), bindings: views, ...(peers && { peers }) } satisfies RegisteredHost);
     },
 

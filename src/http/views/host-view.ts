@@ -17,7 +17,12 @@ export function viewHost(host: HostStatus): Host {
     ...(host.guestProblems.length > 0 && { guest_problems: [...host.guestProblems] }),
     in_step: isInStep,
     problems: [...problems],
-    networks: networks.map(({ id, cidrText, vrf }) => ({ id, cidr: cidrText, vrf })),
+    networks: networks.map(({ id, cidrText, vrf, settings }) => ({
+      id,
+      cidr: cidrText,
+      vrf,
+      name: settings.name ?? '',
+    })),
     held_addresses: host.holdCount,
     restored_at: timeOf(restoredAt),
     agent_version: version ?? null,
@@ -37,15 +42,17 @@ export function viewHost(host: HostStatus): Host {
 }
 
 export function viewBinding(
-  { networks, realms, problems }: ResolvedBinding,
+  { networks, realms, zones, problems }: ResolvedBinding,
   resolversOf: (network: ResolvedBinding['networks'][number]) => string[],
   guardedOf: (network: ResolvedBinding['networks'][number]) => readonly string[] | undefined,
+  dnsGroups: ReadonlyMap<string | undefined, string>,
 ): {
   networks: ServedNetwork[];
   problems: string[];
 } {
   const views = networks.map((network, index) => {
     const { cidrText, gatewayText, settings } = network;
+    const dns_group = dnsGroups.get(zones[index]);
     const other_resolvers = resolversOf(network);
     const guarded = guardedOf(network);
     return {
@@ -53,6 +60,7 @@ export function viewBinding(
       gateway: gatewayText ?? null,
       ...guestMetadataOf(settings.meta),
       ...(realms[index] !== 0 && { realm: String(realms[index]) }),
+      ...(dns_group !== undefined && { dns_group }),
       ...(other_resolvers.length > 0 && { other_resolvers }),
       ...(guarded && { guarded: [...guarded] }),
     };

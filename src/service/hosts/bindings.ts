@@ -1,6 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';
 import { contains, overlaps, parseCidr } from '../../net/cidr.ts';
+import { dnsName } from '../../net/host-name.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { isUnderWay } from '../../plan/renumbering/events.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
@@ -22,6 +23,8 @@ export interface ResolvedBinding {
   readonly networks: readonly Network[];
   /** For each network, the index of the first one of the same tenant. A host may not learn the names of tenants. */
   readonly realms: readonly number[];
+  /** For each network, a text that is equal for the same VRF, tenant, and DNS domain; undefined without a domain. */
+  readonly zones: readonly (string | undefined)[];
   /** The IDs of those that the request names by CIDR. */
   readonly namedByCidr: readonly string[];
   /** Why a requested network is missing. */
@@ -65,7 +68,11 @@ export function resolveBinding(
   for (const network of wanted) if (!hasUniqueMacs(network)) problems.push(sharedMacsError(network).message);
   const networks = [...wanted].filter(hasUniqueMacs);
   const tenants = networks.map((network) => realms.tenantOf(network));
-  return { networks, realms: tenants.map((tenant) => tenants.indexOf(tenant)), namedByCidr, problems };
+  const zones = networks.map(({ settings }, index) => {
+    const domain = dnsName(settings.meta?.domain);
+    return domain && JSON.stringify([vrf, tenants[index], domain]);
+  });
+  return { networks, zones, realms: tenants.map((tenant) => tenants.indexOf(tenant)), namedByCidr, problems };
 }
 
 /**
@@ -103,4 +110,18 @@ export function hasUniqueMacs({ settings }: Network): boolean {
 export function sharedMacsError({ id, cidrText }: Network): PoolError {
   const text = `${cidrText} cannot be served by DHCP, because it does not enforce unique MACs: run ippool network update ${id} --unique-mac`;
   return new PoolError('invalid_request', text, { field: 'networks', network: id });
+}
+
+/** For each DNS domain that several bindings of a host share, by its entry in `zones`: the ID of its first network. */
+export function dnsGroupsOf(bindings: readonly ResolvedBinding[]): Map<string | undefined, string> {
+  const groups = new Map<string | undefined, string>();
+  const earlier = new Map<string | undefined, string>();
+  for (const { networks, zones } of bindings) {
+    for (const zone of zones) {
+      const id = zone === undefined ? undefined : earlier.get(zone);
+      if (id !== undefined) groups.set(zone, id);
+    }
+    for (const [index, { id }] of networks.entries()) if (!earlier.has(zones[index])) earlier.set(zones[index], id);
+  }
+  return groups;
 }
