@@ -7,10 +7,12 @@ import { AddressBook } from './address-book.ts';
 import { PortFilter } from './filter/filter.ts';
 import { FilterMonitor } from './filter/monitor.ts';
 import type { Table } from './filter/nftables.ts';
+import { restartDnsmasqCommand } from './commands.ts';
 import { Follower } from './follower.ts';
 import { takeForcedNotes } from './forced/notes.ts';
 import { ForcedReporter } from './forced/reporter.ts';
 import { GuestReporter } from './guests/guest-reporter.ts';
+import type { Port } from './guests/ports.ts';
 import { StartGate } from './hooks/start-gate.ts';
 import { KnownVms } from './known-vms.ts';
 import { Ownership } from './ownership.ts';
@@ -47,6 +49,7 @@ interface AgentOptions {
   /** For a simulation: instead of the real folder, dnsmasq, and network interfaces. */
   readonly folder?: Folder;
   readonly dnsmasqOf?: (binding: Binding) => DhcpServer;
+  readonly ports?: () => readonly Port[];
   readonly ownAddresses?: () => readonly string[];
 }
 
@@ -206,6 +209,7 @@ export class Agent {
 }
 
 /** @throws PoolError as {@link Dnsmasq.open} */
-function openDnsmasq({ dnsmasq, pid_file, leases_file }: Binding): Promise<DhcpServer> {
-  return Dnsmasq.open(dnsmasq, { pidFile: pid_file, leasesFile: leases_file });
+function openDnsmasq(binding: Binding): Promise<DhcpServer> {
+  const { dnsmasq, pid_file, leases_file } = binding;
+  return Dnsmasq.open(dnsmasq, { pidFile: pid_file, leasesFile: leases_file }, restartDnsmasqCommand(binding));
 }

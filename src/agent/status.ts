@@ -7,6 +7,7 @@ import type { FilterMonitor, FilterStatus } from './filter/monitor.ts';
 import type { Follower } from './follower.ts';
 import type { ForcedReporter } from './forced/reporter.ts';
 import type { GuestReporter } from './guests/guest-reporter.ts';
+import type { PortReport } from './guests/ports.ts';
 import type { KnownVms } from './known-vms.ts';
 import { keptHolds } from './memory.ts';
 import type { Peers } from './peers.ts';
@@ -27,6 +28,8 @@ export interface AgentStatus {
   /** Those of the connection and of VMs, each with its remedy. */
   readonly problems: readonly string[];
   readonly vms: number;
+  /** Older agents do not check them. */
+  readonly ports?: PortReport;
   readonly bindings: readonly {
     readonly dnsmasq: string;
     readonly libvirt_network?: string | undefined;
@@ -75,6 +78,7 @@ export class Status {
       is_connected: isConnected,
       problems: problem === undefined ? [...reconciler.problems, ...forced.problems] : [problem],
       vms: records.all.length,
+      ports: this.#options.guests.checkPorts(),
       bindings: book.segments.map((segment) => {
         const { binding, networks, problems } = segment;
         const { dnsmasq, libvirt_network, bridge } = binding;
@@ -102,6 +106,7 @@ export class Status {
         ...book.segments.flatMap(({ dnsmasqProblems }) => dnsmasqProblems),
         ...reconciler.problems,
         ...forced.problems,
+        ...guests.portProblems,
       ],
       addresses: this.ownAddresses(),
       subnets: book.segments.flatMap(({ vrf, coverage }) => coverage.map((each) => ({ vrf, ...each }))),

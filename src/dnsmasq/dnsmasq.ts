@@ -58,6 +58,7 @@ export class Dnsmasq {
   readonly #pidFile: string;
   readonly #leasesFile: string;
   readonly #lock: number;
+  readonly #restartCommand: string | undefined;
   /** The addresses whose leases are out of date, each with its former MAC, until dnsmasq has followed. */
   readonly #changed = new Map<string, string | undefined>();
   #needsReload = false;
@@ -84,7 +85,8 @@ export class Dnsmasq {
   #last: Promise<unknown> = Promise.resolve();
   #next: Promise<string | undefined> | undefined;
 
-  private constructor(dir: string, own: OwnFiles, lock: number) {
+  private constructor(dir: string, own: OwnFiles, lock: number, restartCommand: string | undefined) {
+    this.#restartCommand = restartCommand;
     this.#own = own;
     this.#pidFile = own.pidFile ?? defaultPidFile(dir);
     this.#leasesFile = own.leasesFile ?? join(dir, 'leases');
@@ -97,8 +99,13 @@ export class Dnsmasq {
     this.#localNames = new LocalNames(this.#files);
   }
 
-  /** Creates the folder and locks it, but changes none of its files. @throws PoolError `usage`, `data_locked` */
-  static async open(path: string, own: OwnFiles = {}): Promise<Dnsmasq> {
+  /**
+   * Creates the folder and locks it, but changes none of its files.
+   *
+   * @param restartCommand starts or restarts this dnsmasq; it only appears in messages
+   * @throws PoolError `usage`, `data_locked`
+   */
+  static async open(path: string, own: OwnFiles = {}, restartCommand?: string): Promise<Dnsmasq> {
     const dir = resolve(path);
     const lock = await lockFolder(dir, {
       create: () => {
@@ -109,7 +116,7 @@ export class Dnsmasq {
       locked: () =>
         new PoolError('data_locked', `Another ippool process uses ${dir}. Stop it, or use another --dnsmasq folder`),
     });
-    return new Dnsmasq(dir, own, lock);
+    return new Dnsmasq(dir, own, lock, restartCommand);
   }
 
   /**
@@ -218,11 +225,7 @@ export class Dnsmasq {
       this.#unreached = [];
       this.#staticConflicts = [];
       this.#isServing = false;
-      const remedy =
-        this.#own.pidFile === undefined
-          ? `Start it with --conf-file=${this.#files.configPath}`
-          : 'Start it, or the libvirt network that it belongs to';
-      return `dnsmasq is not running: ${this.#pidFile} does not name a dnsmasq process. ${remedy}`;
+      return `dnsmasq is not running: ${this.#pidFile} does not name a dnsmasq process. ${this.#howToStart()}`;
     }
     const configuration = this.#configurationOf(pid);
     this.#staticConflicts = this.#files.conflictsWith(staticHostsOf(configuration));
@@ -237,7 +240,21 @@ export class Dnsmasq {
     const isLoaded = ({ cidr }: Subnet) =>
       source === 'foreign' ? ranges.some((range) => isStaticFor(cidr, range)) : source === 'current';
     this.#loaded = new Set(written.filter(isLoaded).map(({ cidr }) => formatCidr(cidr)));
-    return this.#misconfiguration(configuration, source);
+    const fault = this.#misconfiguration(configuration, source);
+    return fault && `${fault}${this.#howToRestart()}`;
+  }
+
+  #howToStart(): string {
+    if (this.#restartCommand !== undefined) return `Start it with: ${this.#restartCommand}`;
+    return this.#own.pidFile === undefined
+      ? `Start it with --conf-file=${this.#files.configPath}`
+      : 'Start it with systemctl start dnsmasq, or with virsh net-start NETWORK if it belongs to libvirt';
+  }
+
+  #howToRestart(): string {
+    return this.#restartCommand === undefined
+      ? ', for example with: systemctl restart dnsmasq'
+      : ` with: ${this.#restartCommand}`;
   }
 
   /** A process reads its configuration only when it starts. */
@@ -271,6 +288,7 @@ export class Dnsmasq {
     this.#hasDroppedName = false;
   }
 
+  /** Each text ends with the advice to restart dnsmasq. */
   #misconfiguration({ files, ranges }: Configuration, source: Source): string | undefined {
     const { configPath, tagsPath, subnets } = this.#files;
     for (const { cidr } of subnets) {

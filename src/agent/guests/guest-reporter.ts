@@ -8,9 +8,9 @@ import type { AddressBook } from '../address-book.ts';
 import { IdleRounds } from '../idle-rounds.ts';
 import { keyOf } from '../record.ts';
 import type { Records } from '../records.ts';
-import type { Segment } from '../segment.ts';
 import type { LocalVm } from '../starts.ts';
 import { Answers } from './answers.ts';
+import { checkPorts, type Port, type PortReport, readPorts } from './ports.ts';
 import { GuestStates } from './states.ts';
 
 /** The pause between rounds, which is longer on a host with more than 1,000 VMs; milliseconds. */
@@ -28,6 +28,7 @@ interface GuestReporterOptions {
   readonly book: AddressBook;
   readonly records: Records;
   readonly log: Log;
+  readonly ports?: () => readonly Port[];
   /** Milliseconds since 1970. */
   readonly now: () => number;
 }
@@ -43,6 +44,8 @@ export class GuestReporter {
   #sent: { readonly addresses: ReadonlyMap<string, string>; readonly faults: string; readonly at: number } | undefined;
   /** Since the last report that succeeded. */
   #failures = 0;
+  /** The faults of ports in the last round, and those among them that the round before has found too. */
+  #portFaults: Record<'latest' | 'lasting', PortReport['faults']> = { latest: [], lasting: [] };
 
   constructor(options: GuestReporterOptions) {
     this.#options = options;
@@ -52,6 +55,17 @@ export class GuestReporter {
   /** Whether the service can rely on what it has been told. */
   get isWorking(): boolean {
     return this.#failures === 0;
+  }
+
+  /** Why running guests are cut off. A new port is on no bridge for a moment, which this leaves out. */
+  get portProblems(): string[] {
+    return this.#portFaults.lasting.map(({ text }) => text);
+  }
+
+  checkPorts(): PortReport {
+    const { ports = readPorts, records, book } = this.#options;
+    const running = records.all.filter(({ state }) => state === 'running');
+    return checkPorts(running.length > 0 ? ports() : [], running, book.segments);
   }
 
   started(id: string, { resumes = false }: { readonly resumes?: boolean | undefined }): void {
@@ -92,6 +106,9 @@ export class GuestReporter {
   async #round(isConnected: boolean): Promise<void> {
     const { book, records, log, now } = this.#options;
     try {
+      const { faults: latest } = this.checkPorts();
+      const known = new Set(this.#portFaults.latest.flatMap(({ subjects }) => subjects));
+      this.#portFaults = { latest, lasting: latest.filter(({ subjects }) => subjects.some((ip) => known.has(ip))) };
       const expiries = new Map(book.segments.flatMap((segment) => segment.expiries()));
       const addresses = this.#states.read(records.all, expiries, now()).map((each) => withNameFault(book, each));
       if (isConnected) await this.#report(await this.#answers.complete(addresses, now()));
@@ -107,7 +124,8 @@ export class GuestReporter {
   async #report(all: readonly GuestAddress[]): Promise<void> {
     const { hosts, host, book, now } = this.#options;
     const sent = this.#sent && Math.abs(now() - this.#sent.at) < REPEAT_MS ? this.#sent : undefined;
-    const faults = book.segments.flatMap(reportedFaultsOf).slice(0, GUEST_LIMITS.faults);
+    const ofDnsmasq = book.segments.flatMap(({ vrf, faults }) => faults.map((fault) => ({ vrf, ...fault })));
+    const faults = reportedFaultsOf([...ofDnsmasq, ...this.#portFaults.lasting]).slice(0, GUEST_LIMITS.faults);
     const current = {
       addresses: new Map(all.map((address) => [keyOf(address), JSON.stringify(address)])),
       faults: JSON.stringify(faults),
@@ -137,9 +155,9 @@ function withNameFault(book: AddressBook, address: GuestAddress): GuestAddress {
 }
 
 /** A fault with many subjects is split. */
-function reportedFaultsOf({ vrf, faults }: Segment): DhcpFault[] {
+function reportedFaultsOf(faults: PortReport['faults']): DhcpFault[] {
   const size = GUEST_LIMITS.subjects;
-  return faults.flatMap(({ subjects, text }) =>
+  return faults.flatMap(({ vrf, subjects, text }) =>
     Array.from({ length: Math.ceil(subjects.length / size) }, (_, part) => ({
       vrf,
       subjects: subjects.slice(part * size, (part + 1) * size),

@@ -43,6 +43,7 @@ export class AgentRun {
       hasHypervisor: true,
       machine: machine.marks,
       folder: cache.open((write) => this.#durably(write)),
+      ports: () => [],
       ownAddresses: () => [...[...machine.dnsmasqs.keys()].map(({ prefix }) => `${prefix}1`), ...machine.addresses],
       dnsmasqOf: (binding) => servers.get(binding.dnsmasq)!.openFor(process),
     });

@@ -122,6 +122,7 @@ export class Node {
         now: Date.now,
         hasHypervisor: true,
         folder: this.#cache.open((write) => stage.wait(stage.between(1, 10), process).then(write)),
+        ports: () => [],
         ownAddresses: () => [],
         dnsmasqOf: () => this.dnsmasq.openFor(process),
       },

@@ -1,0 +1,120 @@
+// Finds the running guests that are cut off from their bridge.
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { basename } from 'node:path';
+import { SetMap } from '../../collections/set-map.ts';
+import type { Fault } from '../../dnsmasq/faults.ts';
+import { shellWord } from '../../shell-quote.ts';
+import { restartLibvirtCommand } from '../commands.ts';
+import type { VmRecord } from '../record.ts';
+import type { Segment } from '../segment.ts';
+import type { Binding } from '../settings.ts';
+
+const FOLDER = '/sys/class/net';
+const IFF_UP = 1;
+/** The ports of a Proxmox guest, by its VMID. With its firewall, a second port joins a bridge of its own to the real one. */
+const PROXMOX_PORT = /^(?:tap|veth|fwpr)(\d+)[ip]\d+$/;
+/** All ports of Open vSwitch have this master. */
+const OPEN_VSWITCH = 'ovs-system';
+/** How many ports a message names. */
+const MAX_NAMED = 10;
+
+/** The host's end of a guest's NIC. */
+export interface Port {
+  readonly name: string;
+  readonly mac: string;
+  readonly bridge: string | undefined;
+  readonly isUp: boolean;
+}
+
+export interface PortReport {
+  /** How many ports of running guests were found. A NIC of the type macvtap or hostdev has none. */
+  readonly checked: number;
+  readonly faults: readonly (Fault & { readonly vrf: string })[];
+}
+
+export function readPorts(): Port[] {
+  return (existsSync(FOLDER) ? readdirSync(FOLDER) : []).flatMap((name) => {
+    const pathOf = (file: string) => `${FOLDER}/${name}/${file}`;
+    if (!PROXMOX_PORT.test(name) && !existsSync(pathOf('tun_flags'))) return [];
+    try {
+      const bridge = existsSync(pathOf('master')) ? basename(readlinkSync(pathOf('master'))) : undefined;
+      const [mac = '', flags] = ['address', 'flags'].map((file) => readFileSync(pathOf(file), 'latin1').trim());
+      return { name, mac, bridge, isUp: (Number(flags) & IFF_UP) !== 0 };
+    } catch {
+      return []; // its guest has just stopped
+    }
+  });
+}
+
+/** Guests with the same fault share one message, because the restart of a network cuts off all of them. */
+export function checkPorts(
+  ports: readonly Port[],
+  running: readonly VmRecord[],
+  segments: readonly Segment[],
+): PortReport {
+  // libvirt gives a tap the MAC of its guest, with another first byte.
+  const byGuest = new SetMap<string, Port>();
+  for (const port of ports) byGuest.add(PROXMOX_PORT.exec(port.name)?.[1] ?? port.mac.slice(2), port);
+  const checked = new Set<Port>();
+  const faults = segments.flatMap((segment) => {
+    const byState = new Map<string, { names: Set<string>; ips: Set<string> }>();
+    for (const { dhcp, definition } of running) {
+      for (const { ip, mac } of dhcp.filter((entry) => segment.includes(entry))) {
+        const own = byGuest.get(definition?.vmid ?? mac.slice(2));
+        for (const port of own) checked.add(port);
+        const [name, state] = (definition ? proxmoxFaultOf(own) : libvirtFaultOf(own, segment.binding)) ?? [];
+        if (name === undefined || state === undefined) continue;
+        const { names, ips } = byState.get(state) ?? { names: new Set<string>(), ips: new Set<string>() };
+        byState.set(state, { names: names.add(name), ips: ips.add(ip) });
+      }
+    }
+    return [...byState].map(([state, { names, ips }]) => ({
+      vrf: segment.vrf,
+      subjects: [...ips],
+      text: describe([...names], state, segment.binding),
+    }));
+  });
+  return { checked: checked.size, faults };
+}
+
+type PortFault = readonly [name: string, state: string];
+
+/** Guests on other bridges may have the same MAC, so one working port is enough. */
+function libvirtFaultOf(ports: readonly Port[], { bridge }: Binding): PortFault | undefined {
+  const faults = ports.map((port) => faultOf(port, bridge));
+  return faults.includes(undefined) ? undefined : faults[0];
+}
+
+/** The record does not say which port belongs to which NIC, and an operator may disconnect one on purpose. So all NICs must be cut off. */
+function proxmoxFaultOf(ports: readonly Port[]): PortFault | undefined {
+  const nicOf = ({ name }: Port) => /\d+$/.exec(name)?.[0];
+  const faulty = ports.filter((port) => faultOf(port, undefined));
+  const [first] = faulty;
+  return first && ports.every((port) => faulty.map(nicOf).includes(nicOf(port)))
+    ? faultOf(first, undefined)
+    : undefined;
+}
+
+function faultOf({ name, bridge, isUp }: Port, expected: string | undefined): PortFault | undefined {
+  if (bridge === undefined) return [name, 'on no bridge'];
+  if (expected !== undefined && bridge !== expected && bridge !== OPEN_VSWITCH)
+    return [name, `on ${bridge} instead of ${expected}`];
+  return isUp ? undefined : [name, 'down'];
+}
+
+function describe(names: readonly string[], state: string, { libvirt_network, bridge = 'BRIDGE' }: Binding): string {
+  const [first = '', second] = names;
+  const listed = `${names.slice(0, MAX_NAMED).join(', ')}${names.length > MAX_NAMED ? ', and more' : ''}`;
+  const cause =
+    second === undefined
+      ? `The port ${first} is ${state}, so its guest is cut off`
+      : `The ports ${listed} are ${state}, so their guests are cut off`;
+  const port = second === undefined ? shellWord(first) : 'PORT';
+  if (PROXMOX_PORT.test(first)) return `${cause}. Stop and start the guest in Proxmox`;
+  if (state === 'down') return `${cause}. On the host, run: ip link set ${port} up`;
+  const command =
+    libvirt_network === undefined
+      ? `ip link set ${port} master ${shellWord(bridge)}`
+      : restartLibvirtCommand('virtqemud');
+  return `${cause}. On the host, run: ${command}`;
+}

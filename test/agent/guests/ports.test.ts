@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { restartDnsmasqCommand } from '../../../src/agent/commands.ts';
+import { checkPorts } from '../../../src/agent/guests/ports.ts';
+
+const dhcp = [{ vrf: 'default', ip: '10.9.0.2', mac: '52:54:00:00:00:01' }];
+const segment = { vrf: 'default', binding: { bridge: 'br0' }, includes: () => true };
+const TAP = { name: 'vnet0', mac: 'fe:54:00:00:00:01', bridge: 'br0', isUp: true };
+const LOOSE = { bridge: undefined };
+
+function faultOf(ports: readonly object[], definition?: object): string {
+  const { faults } = checkPorts(
+    ports.map((port) => ({ ...TAP, ...port })),
+    [{ dhcp, definition }],
+    [segment],
+  );
+  return faults.map(({ text }) => text).join();
+}
+
+describe('the port of a running guest', () => {
+  it('must be up and on its bridge', () => {
+    assert.match(faultOf([LOOSE]), /vnet0 is on no bridge.*ip link set vnet0 master br0$/);
+    assert.match(faultOf([{ bridge: 'br1' }]), /on br1 instead of br0/);
+    assert.match(faultOf([{ isUp: false }]), /ip link set vnet0 up$/);
+  });
+
+  it('raises no alarm for macvtap, Open vSwitch, or the taps of others', () => {
+    for (const ports of [
+      [],
+      [{}],
+      [{ bridge: 'ovs-system' }],
+      [{ ...LOOSE, mac: 'fe:54:00:00:00:02' }],
+      [{ bridge: 'br1' }, {}],
+    ])
+      assert.equal(faultOf(ports), '');
+  });
+
+  it('is found by its VMID on Proxmox, also behind a firewall bridge', () => {
+    const [tap, definition] = [{ name: 'tap100i0', bridge: 'fwbr100i0' }, { vmid: '100' }];
+    assert.equal(faultOf([tap, { name: 'fwpr100p0' }, { name: 'tap100i1', ...LOOSE }], definition), '');
+    assert.match(faultOf([tap, { name: 'fwpr100p0', ...LOOSE }], definition), /fwpr100p0 is on no bridge/);
+  });
+});
+
+describe('the command that restarts dnsmasq', () => {
+  it('depends on who runs it', () => {
+    assert.equal(
+      restartDnsmasqCommand({ bridge: 'br0', dnsmasq: '/d/bridge-br0' }),
+      'systemctl restart ippool-dnsmasq@br0',
+    );
+    assert.match(
+      restartDnsmasqCommand({ libvirt_network: 'a b', pid_file: '/p', dnsmasq: '/d' })!,
+      /net-start 'a b' && /,
+    );
+    assert.equal(restartDnsmasqCommand({ bridge: 'br0', dnsmasq: '/d' }), undefined);
+  });
+});
