@@ -223,7 +223,9 @@ export const LAYERS = {
       ...['provider/libvirt/', 'provider/program.ts', 'provider/error.ts', 'dnsmasq/process.ts', 'dnsmasq/discover.ts'],
       ...[
         'dnsmasq/configuration.ts',
+        'dnsmasq/datagrams.ts',
         'dnsmasq/format.ts',
+        'dnsmasq/interfaces.ts',
         'dnsmasq/tags.ts',
         'pool/uuid.ts',
         'pool/nic-name.ts',

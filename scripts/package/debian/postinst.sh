@@ -15,12 +15,21 @@ may_restart() {
   done
 }
 
+# At a first installation, dpkg passes no former version.
+is_new=false
+if [ "$1" = configure ] && [ -z "$2" ] && [ ! -d /etc/ippool ] && [ ! -e /var/lib/ippool ]; then is_new=true; fi
+
 # Also at the first installation of the package, which may replace an installation by npm.
 if [ "$1" = configure ] && [ -d /run/systemd/system ]; then
   systemctl daemon-reload
   if may_restart; then
     # The full path, because an older ippool in /usr/local/bin comes first on the PATH.
-    /usr/bin/ippool setup upgrade
+    if $is_new; then
+      steps=$(/usr/bin/ippool setup upgrade)
+      [ "$steps" = 'Nothing to do.' ] || printf '%s\n' "$steps"
+    else
+      /usr/bin/ippool setup upgrade
+    fi
     if [ -e $guard ]; then
       rm $guard
       rmdir --ignore-fail-on-non-empty "${guard%/*}"
@@ -38,4 +47,8 @@ if [ -e $disabled ] && { [ "$1" = configure ] || [ "$1" = abort-remove ]; }; the
     if [ -d /run/systemd/system ]; then deb-systemd-invoke start "$unit" || true; fi
   done
   rm -r "${disabled%/*}"
+fi
+
+if $is_new; then
+  echo 'Next, on a hypervisor, run "ippool setup libvirt" or "ippool setup proxmox". For the service alone, run "ippool setup server".'
 fi

@@ -1,11 +1,9 @@
 // Plugs a temporary network namespace into a bridge, as if it were a guest.
-import { spawn } from 'node:child_process';
 import type { Socket } from 'node:dgram';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
 import { waitWhile } from '../../retry.ts';
 import { textOf } from '../setup/files.ts';
 import type { Programs } from '../setup/programs.ts';
+import { Namespace } from './namespace.ts';
 
 /** With STP, a new port waits twice the bridge's forward delay, which sysfs states in hundredths of a second. */
 const MAX_DELAY = 400;
@@ -14,12 +12,6 @@ const WAIT_MS = 12_000;
 const POLL_MS = 50;
 /** A bridge without a fixed MAC takes the lowest one of its ports. */
 const HIGHEST_MAC = 'fe:ff:ff:ff:ff:ff';
-
-/** Runs in the namespace. It hands over a DHCP client's socket, and ends with its parent, so that nothing stays behind. */
-const CHILD = `
-  const socket = require('node:dgram').createSocket('udp4');
-  socket.bind(68, () => process.send('', socket, () => socket.close()));
-  process.on('message', () => {});`;
 
 /** Whether a bridge is one of Linux, and lets a new port pass within seconds. */
 export function canPlugInto(bridge: string): boolean {
@@ -36,15 +28,10 @@ export async function withBridgePort<T>(
   programs: Programs,
   use: (socket: Socket) => Promise<T>,
 ): Promise<T> {
-  const child = spawn('unshare', ['--net', process.execPath, '--eval', CHILD], {
-    env: programs.environment,
-    stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-  });
-  const failure = async () => Promise.reject(new Error(child.stderr ? (await text(child.stderr)).trim() : ''));
-  const [, socket] = (await Promise.race([once(child, 'message'), failure()])) as [string, Socket];
-  const [pid, port] = [String(child.pid), `ippool-d${process.pid}`];
+  const guest = await Namespace.open(68, programs);
+  const { pid, socket } = guest;
+  const port = `ippool-d${process.pid}`;
   const outside = (...args: string[]) => programs.run('ip', ...args);
-  const inside = (...args: string[]) => programs.run('nsenter', '--target', pid, '--net', 'ip', ...args);
   try {
     const mtu = attribute(bridge, 'mtu');
     await outside(
@@ -65,16 +52,17 @@ export async function withBridgePort<T>(
     );
     await outside('link', 'set', port, 'master', bridge, 'up');
     // Below an MTU of 1280, Linux sends no IPv6.
-    await inside('link', 'set', 'guest', 'mtu', '1279', 'broadcast', attribute(bridge, 'address'));
-    await inside('link', 'set', 'guest', 'up');
-    await inside('route', 'add', 'default', 'dev', 'guest');
+    await guest.configure(
+      `link set guest mtu 1279 broadcast ${attribute(bridge, 'address')}`,
+      'link set guest up',
+      'route add default dev guest',
+    );
     await waitWhile(() => attribute(port, 'brport/state') !== FORWARDING, WAIT_MS, POLL_MS);
     socket.setBroadcast(true);
     return await use(socket);
   } finally {
     await programs.attempt('ip', 'link', 'delete', port);
-    socket.close();
-    child.kill();
+    guest.close();
   }
 }
 

@@ -21,3 +21,10 @@ export const warning = (about: string, what: string, remedy: string): Diagnosis 
 export const problem = (about: string, what: string, remedy: string): Diagnosis => {
   return { about, level: 'problem', what, remedy };
 };
+
+/** It is no warning, because doctor also checks a host before its setup. */
+export const NOT_SET_UP = unknown(
+  'Setup',
+  'this host has neither a service nor an agent',
+  'on a hypervisor, run ippool setup libvirt or ippool setup proxmox; for the service alone, ippool setup server',
+);

@@ -20,7 +20,7 @@ import { checkBackups } from './backups.ts';
 import { checkCertificates, checkServed, servedCertificate } from './certificates.ts';
 import { checkDatabase } from './database.ts';
 import { checkSpace, checkSync } from './disk.ts';
-import type { Diagnosis } from './diagnosis.ts';
+import { type Diagnosis, NOT_SET_UP } from './diagnosis.ts';
 import { checkFolder } from './folder.ts';
 import { checkClock, checkVersions } from './machine.ts';
 import { checkService } from './service.ts';
@@ -54,6 +54,7 @@ export async function examine(
   const client = await clientOf({ ...target, token }, config, env);
   const served = await servedCertificate(client.server, TIMEOUT_MS);
   const service = await checkService({ client, dir, hasHandshake: served !== undefined, now: now() });
+  const isUnused = !isHypervisor && !hasOwnService && !isNamed && service[0]?.level === 'unknown';
   return [
     ...checkVersions(oldestNode(), process.version, release()),
     checkClock(now()),
@@ -71,6 +72,7 @@ export async function examine(
     ...(service[0]?.level === 'ok' ? await checkSiteDns(client, config.siteDns !== undefined) : []),
     ...(typeof backups === 'string' ? [await checkBackups(backups, now())] : []),
     ...(isHypervisor ? await (await import('./hypervisor.ts')).checkHypervisor(ownEnv) : []),
+    ...(isUnused ? [NOT_SET_UP] : []),
   ];
 }
 

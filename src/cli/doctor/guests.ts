@@ -1,22 +1,22 @@
 // What lies between a working dnsmasq and its guests.
-import { existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Binding } from '../../agent/settings.ts';
+import type { AgentStatus } from '../../agent/status.ts';
 import { discover } from '../../dnsmasq/discover.ts';
+import { plural } from '../output/output.ts';
 import { checksumUnit, hasChecksumRule, needsChecksums } from '../setup/checksums.ts';
 import { appArmorMode, appArmorSteps, seLinuxCommands } from '../setup/confinement.ts';
-import { textOf } from '../setup/files.ts';
 import type { Programs } from '../setup/programs.ts';
 import { DNSMASQ_FOLDER, type Segment } from '../setup/record.ts';
 import { canPlugInto, withBridgePort } from './bridge-port.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
+import { servedLines } from './served-lines.ts';
 
 const ABOUT = 'DHCP';
 
 /** Asks for an offer as one of the VMs on a bridge would. */
 export async function checkOffer({ bridge, dnsmasq }: Binding, programs: Programs): Promise<Diagnosis[]> {
   if (bridge === undefined) return [];
-  const [, mac, ip] = firstIpv4Line(join(dnsmasq, 'dhcp')) ?? [];
+  const [, mac, ip] = /^([\da-f:]+),id:\*,([\d.]+)/m.exec(servedLines(dnsmasq, 'dhcp').join('\n')) ?? [];
   if (mac === undefined) return [unknown(ABOUT, `${bridge}: no VM has an IPv4 address to ask for`)];
   if (!canPlugInto(bridge))
     return [unknown(ABOUT, `${bridge}: asking for an offer needs a Linux bridge without a long STP delay`)];
@@ -35,13 +35,16 @@ export async function checkOffer({ bridge, dnsmasq }: Binding, programs: Program
   return [problem(ABOUT, `${what} instead of ${ip}`, `stop any other DHCP server that this host runs on ${bridge}`)];
 }
 
-function firstIpv4Line(folder: string): RegExpExecArray | undefined {
-  if (!existsSync(folder)) return undefined;
-  for (const name of readdirSync(folder).filter((each) => !each.startsWith('.'))) {
-    const line = /^([\da-f:]+),id:\*,([\d.]+)/.exec(textOf(join(folder, name)) ?? '');
-    if (line) return line;
-  }
-  return undefined;
+/** Whether the running guests are plugged into their bridges. */
+export function checkPorts({ ports }: AgentStatus): Diagnosis[] {
+  const about = 'Ports';
+  if (!ports) return [unknown(about, 'the running agent is too old to check the ports of guests')];
+  if (ports.checked === 0) return [unknown(about, 'no running guest has a port to check')];
+  if (ports.faults.length === 0) return [ok(about, `checked ${plural(ports.checked, 'port')}: no guest is cut off`)];
+  return ports.faults.map(({ text }) => {
+    const [cause = '', ...remedy] = text.split('. ');
+    return problem(about, cause, remedy.join('. '));
+  });
 }
 
 export async function checkChecksums(segment: Segment, programs: Programs, repair: string): Promise<Diagnosis[]> {

@@ -1,6 +1,8 @@
 import { type AgentSettings, type Binding, hypervisorOf, readSettings, serversOf } from '../../agent/settings.ts';
 import { clientOf } from '../../agent/connect.ts';
+import { restartDnsmasqCommand } from '../../agent/commands.ts';
 import { ApiError, type Client } from '../../client/client.ts';
+import { readableCount } from '../output/count.ts';
 import { type AgentStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
 import { withholdsHostNames } from '../setup/dnsmasq-config.ts';
 import { dnsmasqUnit, isRunning } from '../setup/dnsmasq.ts';
@@ -11,7 +13,8 @@ import { ifPermitted } from '../setup/service.ts';
 import { hasSystemd } from '../setup/systemd.ts';
 import { repairOf } from './chain.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
-import { checkChecksums, checkConfinement, checkOffer } from './guests.ts';
+import { checkFirewallOf } from './firewall/binding.ts';
+import { checkChecksums, checkConfinement, checkOffer, checkPorts } from './guests.ts';
 import { checkLibvirt } from './libvirt.ts';
 import { checkProxmox } from './proxmox.ts';
 import { checkUnit } from './units.ts';
@@ -46,9 +49,11 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
       finding,
       ...(finding.level === 'ok' ? await checkOffer(binding, programs) : []),
     );
+    const served = status?.agent.bindings.find(({ dnsmasq }) => dnsmasq === binding.dnsmasq);
+    if (served && finding.level === 'ok') dnsmasqs.push(...(await checkFirewallOf(served, programs)));
     if (withholdsHostNames(binding)) {
       const what = `${binding.dnsmasq}/ippool.conf is from an earlier release, so guests do not get their host names`;
-      const byHand = `add conf-file=${binding.dnsmasq}/tags.conf to it, and restart dnsmasq`;
+      const byHand = `add conf-file=${binding.dnsmasq}/tags.conf to it, and run: ${restartDnsmasqCommand(binding) ?? 'systemctl restart dnsmasq'}`;
       const isSetUp = segments.some((segment) => bindingOf(segment).dnsmasq === binding.dnsmasq);
       dnsmasqs.push(warning('dnsmasq', what, isSetUp ? repair : byHand));
     }
@@ -60,6 +65,7 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
     checkAgent(settings, status, isServiceFine),
     ...service,
     ...dnsmasqs,
+    ...(status ? checkPorts(status.agent) : []),
   ];
 }
 
@@ -158,7 +164,7 @@ async function checkNetwork(client: Client, name: string, vrf: string, repair: s
         `${name} is full: new VMs cannot start`,
         `delete VMs, or allow more addresses: ${update} --range`,
       );
-    return ok(about, `${name} has ${free} free`);
+    return ok(about, `${name} has ${readableCount(free)} free`);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     return problem(about, `${name} in the VRF ${vrf}: ${error.message}`, repair);

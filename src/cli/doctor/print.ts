@@ -2,7 +2,7 @@ import colors from 'picocolors';
 import { type Output, plural } from '../output/output.ts';
 import { printable } from '../output/printable.ts';
 import { wrap } from '../help/wrap.ts';
-import type { Diagnosis, Level } from './diagnosis.ts';
+import { type Diagnosis, type Level, NOT_SET_UP } from './diagnosis.ts';
 
 const LEVEL_WIDTH = 'warning'.length;
 
@@ -23,5 +23,13 @@ export async function printFindings(out: Output, findings: readonly Diagnosis[],
     await out.line(`${name}  ${wrap(printable(what), indent, columns)}`);
     if (remedy !== undefined) await out.line(`${' '.repeat(indent)}→ ${wrap(printable(remedy), indent + 2, columns)}`);
   }
-  await out.line(open === 0 ? '\nNothing to do.' : `\n${plural(open, 'thing')} to do.`);
+  await out.line(`\n${wrap(verdictOf(findings, open, stdout.isTTY === true), 0, columns)}`);
+}
+
+/** Scripts may compare the last line, so only a terminal gets the list of what is unknown. */
+function verdictOf(findings: readonly Diagnosis[], open: number, isTerminal: boolean): string {
+  if (open > 0) return `${plural(open, 'thing')} to do.`;
+  if (findings.includes(NOT_SET_UP)) return 'ippool is not set up on this host yet.';
+  const unknown = new Set(findings.flatMap(({ level, about }) => (level === 'unknown' ? about : [])));
+  return isTerminal && unknown.size > 0 ? `No problem found. Unknown: ${[...unknown].join(', ')}.` : 'Nothing to do.';
 }

@@ -1,0 +1,54 @@
+// Finds the addresses and interfaces with which the firewall of a binding is tested.
+import type { AgentStatus } from '../../../agent/status.ts';
+import { isIn } from '../../../dnsmasq/datagrams.ts';
+import { readOwnAddresses } from '../../../dnsmasq/interfaces.ts';
+import { formatAddress } from '../../../net/address.ts';
+import { contains, firstHost, lastHost, parseCidr } from '../../../net/cidr.ts';
+import { below, rootOf } from '../../../provider/libvirt/definition.ts';
+import { Libvirtd } from '../../setup/libvirt/libvirtd.ts';
+import type { Programs } from '../../setup/programs.ts';
+import { type Diagnosis, unknown } from '../diagnosis.ts';
+import { servedLines } from '../served-lines.ts';
+import { checkFirewall, FIREWALL } from './firewall.ts';
+
+/** @param preferred addresses of guests to send from, instead of those of any VM */
+export async function checkFirewallOf(
+  { dnsmasq, bridge: named, libvirt_network, networks }: AgentStatus['bindings'][number],
+  programs: Programs,
+  preferred: readonly string[] = [],
+): Promise<Diagnosis[]> {
+  const name = named ?? libvirt_network ?? dnsmasq;
+  const cidr = networks.flatMap((text) => parseCidr(text) ?? []).find(({ family }) => family === 4);
+  const own = cidr && readOwnAddresses().find((address) => contains(cidr, address));
+  const bridge = named ?? own?.devices[0];
+  if (!cidr || !own || bridge === undefined || cidr.prefixLength > 30)
+    return [unknown(FIREWALL, `${name}: testing the rules needs an IPv4 subnet that this host shares with its guests`)];
+  const served = servedLines(dnsmasq, 'dhcp').map((line) => line.split(',')[2] ?? '');
+  const spare = [lastHost(cidr), lastHost(cidr) - 1n, firstHost(cidr)].map((value) => formatAddress(4, value));
+  const [guestIp = '', neighborIp] = new Set(
+    [...preferred, ...served, ...spare].filter((ip) => ip !== own.ip && isIn(cidr, ip)),
+  );
+  const resolvers = servedLines(dnsmasq, 'options').flatMap(
+    (line) => line.split('option:dns-server,')[1]?.split(',') ?? [],
+  );
+  // To dnsmasq, 0.0.0.0 means its own address.
+  const usesHostDns = resolvers.length === 0 || resolvers.some((ip) => ip === own.ip || ip === '0.0.0.0');
+  let uplink: string | undefined;
+  try {
+    uplink = libvirt_network === undefined ? undefined : await natUplinkOf(libvirt_network, programs);
+  } catch (error) {
+    return [unknown(FIREWALL, `${name}: cannot tell whether it needs NAT: ${(error as Error).message}`)];
+  }
+  const { prefixLength } = cidr;
+  return checkFirewall({ bridge, prefixLength, hostIp: own.ip, guestIp, neighborIp, uplink, usesHostDns }, programs);
+}
+
+/** Undefined for a network without NAT. */
+async function natUplinkOf(network: string, programs: Programs): Promise<string | undefined> {
+  const xml = (await new Libvirtd(programs).networks()).find(({ name }) => name === network)?.live;
+  const [forward] = xml === undefined ? [] : below(rootOf(xml), 'forward');
+  if (!forward || (forward.attributes.mode ?? 'nat') !== 'nat') return undefined;
+  return (
+    forward.attributes.dev ?? / dev (\S+)/.exec(await programs.run('ip', 'route', 'show', 'default'))?.[1] ?? 'uplink'
+  );
+}

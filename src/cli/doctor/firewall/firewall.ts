@@ -1,0 +1,87 @@
+// Says what this host's firewall does to the guests of a bridge.
+import { restartLibvirtCommand } from '../../../agent/commands.ts';
+import { shellWord } from '../../../shell-quote.ts';
+import type { Programs } from '../../setup/programs.ts';
+import { type Diagnosis, ok, problem, unknown, warning } from '../diagnosis.ts';
+import { type Dump, readRules } from './rules.ts';
+import { type Answers, isForwarding, type Layout, tryRules } from './trial.ts';
+
+export const FIREWALL = 'Firewall';
+/** A rule that accepts what the guests of the copy lack: the port or MAC of a real guest, an interface group, or a queue's program. */
+const SPECIFIC_RULE =
+  /(?:--physdev-(?:in|out) |--mac-source|ether [sd]addr|[io]ifgroup).*(?:ACCEPT|accept)|NFQUEUE|\bqueue /;
+
+export interface GuestPath extends Layout {
+  /** Whether DHCP names this host as a resolver. */
+  readonly usesHostDns: boolean;
+}
+
+export async function checkFirewall(path: GuestPath, programs: Programs): Promise<Diagnosis[]> {
+  const { bridge, uplink, neighborIp, usesHostDns } = path;
+  if (uplink !== undefined && !isForwarding()) {
+    const what = `${bridge}: IP forwarding is off, so guests reach nothing outside their network`;
+    return [problem(FIREWALL, what, 'sysctl -w net.ipv4.ip_forward=1')];
+  }
+  let rules: Dump[];
+  let answers: Answers;
+  try {
+    rules = await readRules(programs);
+    answers = await tryRules(path, rules, programs);
+  } catch (error) {
+    return [unknown(FIREWALL, `${bridge}: cannot test a copy of the rules: ${(error as Error).message}`)];
+  }
+  const text = rules.map((dump) => dump.text).join('\n');
+  const faults = faultsOf(path, answers, text);
+  if (faults.length > 0 && SPECIFIC_RULE.test(text))
+    return faults.map(({ what }) => unknown(FIREWALL, `${what}, unless the rules for single guests let it pass`));
+  if (faults.length > 0) return faults;
+  const passed = [
+    ...(usesHostDns ? ['DNS'] : []),
+    ...(neighborIp === undefined ? [] : ['bridged traffic']),
+    ...(uplink === undefined ? [] : ['NAT']),
+  ];
+  const unchecked = programs.find('nft') ? 'IPv6 and TCP' : 'IPv6, TCP, and nftables (nft is not installed)';
+  const what = `${bridge}: its rules allow ${new Intl.ListFormat('en').format(passed)}. Not checked: ${unchecked}`;
+  return passed.length === 0 ? [] : [ok(FIREWALL, what)];
+}
+
+function faultsOf(path: GuestPath, { host, neighbor, outside }: Answers, rules: string): Diagnosis[] {
+  const { bridge, hostIp, guestIp, neighborIp, uplink, usesHostDns } = path;
+  const remedies = remediesFor(shellWord(bridge), rules);
+  const faults: Diagnosis[] = [];
+  if (usesHostDns && host === undefined)
+    faults.push(
+      problem(FIREWALL, `${bridge}: guests have no DNS, because port 53 of ${hostIp} is blocked`, remedies.dns),
+    );
+  if (neighborIp !== undefined && neighbor === undefined) {
+    const what = `${bridge}: bridged traffic is dropped, because bridge netfilter sends it through the rules for forwarding`;
+    faults.push(problem(FIREWALL, what, remedies.bridged));
+  }
+  const reload = `to restore libvirt's rules, run: ${restartLibvirtCommand('virtnetworkd')}`;
+  if (outside === guestIp)
+    faults.push(problem(FIREWALL, `${bridge}: there is no NAT rule, so guests get no answers from outside`, reload));
+  if (uplink !== undefined && outside === undefined) {
+    const remedy = `${reload}. If that does not help, let the firewall forward from ${bridge}, and the replies to it`;
+    faults.push(warning(FIREWALL, `${bridge}: traffic between guests and ${uplink} is dropped`, remedy));
+  }
+  return faults;
+}
+
+/** The commands of the program that manages the rules. */
+function remediesFor(bridge: string, rules: string): Record<'dns' | 'bridged', string> {
+  if (rules.includes('ufw-user-input'))
+    return {
+      dns: `ufw allow in on ${bridge} to any port 53`,
+      bridged: `ufw route allow in on ${bridge} out on ${bridge}`,
+    };
+  const zone = `--zone="$(firewall-cmd --get-zone-of-interface=${bridge} || firewall-cmd --get-default-zone)"`;
+  const inZone = (flags: string) => `firewall-cmd --permanent ${zone} ${flags} && firewall-cmd --reload`;
+  const isFirewalld = rules.includes('table inet firewalld');
+  const accept = `accept it in your firewall, for example with: iptables -I FORWARD -i ${bridge} -o ${bridge} -j ACCEPT`;
+  return {
+    dns: isFirewalld
+      ? inZone('--add-service=dns')
+      : `let this host's firewall accept UDP and TCP port 53 from ${bridge}`,
+    bridged: isFirewalld && !rules.includes('DOCKER') ? inZone(`--add-interface=${bridge}`) : accept,
+  };
+}

@@ -1,0 +1,123 @@
+/*
+ * Sends the packets of a guest through a copy of this host's firewall. The kernel thus evaluates the rules, whichever program wrote
+ * them, and no packet reaches a real bridge, where it would need the address of a real guest. Each box is a network namespace:
+ *
+ *     [guest] ─────┐
+ *                  ├─ bridge [copy of the host] uplink ─── [outside]
+ *     [neighbor] ──┘
+ */
+import { waitWhile } from '../../../retry.ts';
+import { textOf } from '../../setup/files.ts';
+import type { Programs } from '../../setup/programs.ts';
+import { Namespace } from '../namespace.ts';
+import type { Dump } from './rules.ts';
+
+/** The two ends of the uplink, from a range for documentation (RFC 5737). */
+const [UPLINK_IP, OUTSIDE_IP] = ['203.0.113.1', '203.0.113.2'] as const;
+/** All packets go to the port of DNS, which a firewall is most likely to leave open for guests. */
+const PORT = 53;
+/** How often a packet is sent while the new links come up, and afterwards. */
+const [FIRST_ATTEMPTS, ATTEMPTS] = [100, 5] as const;
+const ANSWER_MS = 150;
+const POLL_MS = 5;
+const FORWARDING = '/proc/sys/net/ipv4/ip_forward';
+const BRIDGE_NETFILTER = '/proc/sys/net/bridge/bridge-nf-call-iptables';
+
+/** The names and addresses that rules may refer to. */
+export interface Layout {
+  readonly bridge: string;
+  readonly prefixLength: number;
+  readonly hostIp: string;
+  readonly guestIp: string;
+  /** Undefined: the subnet has room for only one guest. */
+  readonly neighborIp: string | undefined;
+  /** The interface behind NAT; undefined if the guests have another router. */
+  readonly uplink: string | undefined;
+}
+
+/** For each receiver whose answer has reached the guest, the source address that it has seen. */
+export type Answers = Partial<Record<'host' | 'neighbor' | 'outside', string>>;
+
+export function isForwarding(): boolean {
+  return isOn(FORWARDING);
+}
+
+/** @throws Error if the copy cannot be made */
+export async function tryRules(layout: Layout, rules: readonly Dump[], programs: Programs): Promise<Answers> {
+  const { bridge, prefixLength, hostIp, guestIp, neighborIp, uplink } = layout;
+  const opened: Namespace[] = [];
+  const open = async (port: number) => {
+    const namespace = await Namespace.open(port, programs);
+    opened.push(namespace);
+    if (port === PORT) answerIn(namespace);
+    return namespace;
+  };
+  try {
+    const [host, guest] = [await open(PORT), await open(0)];
+    const plug = async (other: Namespace, link: string, address: string, router: string) => {
+      await host.configure(`link add ${link} up type veth peer name eth0 netns ${other.pid}`);
+      await other.configure('link set eth0 up', `address add ${address} dev eth0`, `route add default via ${router}`);
+    };
+    await host.configure(
+      `link add name ${bridge} up type bridge`,
+      `address add ${hostIp}/${prefixLength} dev ${bridge}`,
+    );
+    await plug(guest, `name vnet-guest master ${bridge}`, `${guestIp}/${prefixLength}`, hostIp);
+    const targets: [keyof Answers, string][] = [['host', hostIp]];
+    if (neighborIp !== undefined) {
+      await plug(await open(PORT), `name vnet-neighbor master ${bridge}`, `${neighborIp}/${prefixLength}`, hostIp);
+      targets.push(['neighbor', neighborIp]);
+    }
+    if (uplink !== undefined) {
+      await plug(await open(PORT), `name ${uplink}`, `${OUTSIDE_IP}/30`, UPLINK_IP);
+      await host.configure(`address add ${UPLINK_IP}/30 dev ${uplink}`);
+      await host.run(['tee', FORWARDING], '1');
+      targets.push(['outside', OUTSIDE_IP]);
+    }
+    if (Object.keys(await ask(guest, targets, 'before', FIRST_ATTEMPTS)).length < targets.length)
+      throw new Error('the test network does not work even without the rules');
+    if (textOf(BRIDGE_NETFILTER) !== undefined)
+      await host.run(['tee', BRIDGE_NETFILTER], isFiltered(bridge) ? '1' : '0');
+    for (const { command, text } of rules) await host.run(command, text);
+    return await ask(guest, targets, 'after', ATTEMPTS);
+  } finally {
+    for (const namespace of opened) namespace.close();
+  }
+}
+
+/** Returns each packet with the address of its sender. Sending fails if a rule drops the answer. */
+function answerIn({ socket }: Namespace): void {
+  socket.on('message', (message, { address, port }) =>
+    socket.send(`${message.toString()} ${address}`, port, address, () => undefined),
+  );
+}
+
+/** @param round tells the answers from late ones of an earlier call */
+async function ask(
+  { socket }: Namespace,
+  targets: readonly (readonly [keyof Answers, string])[],
+  round: string,
+  attempts: number,
+): Promise<Answers> {
+  const answers: Answers = {};
+  socket.on('message', (message) => {
+    const [sentIn, name, source = ''] = message.toString().split(' ');
+    if (sentIn === round) answers[name as keyof Answers] = source;
+  });
+  const silent = () => targets.filter(([name]) => answers[name] === undefined);
+  for (let attempt = 0; attempt < attempts && silent().length > 0; attempt++) {
+    for (const [name, ip] of silent()) socket.send(`${round} ${name}`, PORT, ip, () => undefined);
+    await waitWhile(() => silent().length > 0, ANSWER_MS, POLL_MS);
+  }
+  return answers;
+}
+
+/** Whether traffic between the ports of a bridge passes the IP firewall. That of Open vSwitch never does. */
+function isFiltered(bridge: string): boolean {
+  const own = `/sys/class/net/${bridge}/bridge/nf_call_iptables`;
+  return textOf(own) !== undefined && (isOn(own) || isOn(BRIDGE_NETFILTER));
+}
+
+function isOn(path: string): boolean {
+  return textOf(path)?.trim() === '1';
+}

@@ -1,0 +1,12 @@
+/** More addresses than this never run out, as in an IPv6 /64. */
+const PLENTY = 1e12;
+
+/** A number of addresses, for a terminal. */
+export function readableCount(count: number | string): string {
+  return Number(count) < PLENTY ? String(count) : 'plenty';
+}
+
+/** A number of addresses, for a pipe. Of 20 digits and more, the first two say enough: 1.8e+19. */
+export function shortCount(count: number | string): string {
+  return Number(count) < PLENTY ? String(count) : Number(count).toExponential(1);
+}

@@ -1,0 +1,121 @@
+// Real nft, iptables, ufw, and firewalld write the rules, each test in a machine of its own.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import type { Diagnosis } from '../../../src/cli/doctor/diagnosis.ts';
+import { compiled } from '../../support/bundle.ts';
+import { cached } from '../../support/programs/cache.ts';
+import { libraries } from '../../support/programs/libraries.ts';
+import { Machine, missingMachine, quoted } from '../../support/programs/machine.ts';
+import { missingProgram } from '../../support/programs/tools.ts';
+
+const skip =
+  missingMachine({ 'iptables-nft': 'iptables' }) || missingProgram(() => ['nftables', 'chroot-firewalls'].map(cached));
+const bridgeNetfilter = (value: 0 | 1) => `echo ${value} > /proc/sys/net/bridge/bridge-nf-call-iptables`;
+
+/** As Docker writes them for its default bridge. There is no Docker engine in the tests. */
+const dockerRules = (iptables: string) => `${bridgeNetfilter(1)}; ${iptables} -P FORWARD DROP
+  ${iptables} -N DOCKER; ${iptables} -N DOCKER-USER; ${iptables} -A FORWARD -j DOCKER-USER
+  ${iptables} -A FORWARD -o docker0 -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
+  ${iptables} -A FORWARD -o docker0 -j DOCKER; ${iptables} -A FORWARD -i docker0 -j ACCEPT
+  ${iptables} -t nat -A POSTROUTING -s 172.17.0.0/16 ! -o docker0 -j MASQUERADE`;
+/** The essence of libvirt's rules for a NAT network; test/libvirt has the real ones. */
+const natRules = (iptables: string) => `${iptables} -I INPUT -i br0 -p udp --dport 53 -j ACCEPT
+  ${iptables} -I FORWARD -s 10.20.0.0/24 -i br0 -j ACCEPT
+  ${iptables} -I FORWARD -d 10.20.0.0/24 -o br0 -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
+  ${iptables} -t nat -A POSTROUTING -s 10.20.0.0/24 ! -d 10.20.0.0/24 -j MASQUERADE`;
+
+let program: Promise<string[]> | undefined;
+
+async function startHost(t: TestContext) {
+  const machine = await Machine.make();
+  t.after(() => machine.stop());
+  const run = async (lines: string) => {
+    const { code, stdout, stderr } = await machine.run(`set -e; ${lines}`);
+    assert.equal(code, 0, `${lines}\n${stdout}${stderr}`);
+    return stdout;
+  };
+  const install = (name: string, command: string) =>
+    writeFileSync(join(machine.folder, 'bin', name), `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 });
+  const nftables = cached('nftables');
+  install('nft', `env LD_LIBRARY_PATH=${libraries(nftables).LD_LIBRARY_PATH} ${nftables}/usr/sbin/nft`);
+  for (const name of ['ufw', 'firewalld', 'firewall-cmd', 'dbus-daemon'])
+    install(name, `env -u TMPDIR PATH=/usr/sbin:/usr/bin:/sbin:/bin chroot ${machine.folder}/layers/root ${name}`);
+  await run(`mount -t sysfs none /sys; mount -t tmpfs none /run; ip link add br0 up type bridge
+    ${bridgeNetfilter(0)}; echo 1 > /proc/sys/net/ipv4/ip_forward
+    mkdir layers; mount -t tmpfs none layers; cd layers; mkdir upper work root
+    mount -t overlay none -o lowerdir=${quoted(cached('chroot-firewalls'))},upperdir=upper,workdir=work root; cd root
+    mount -t proc -o ro none proc; mount --rbind /dev dev
+    for name in ip{,6}tables{,-restore,-save}; do ln -s xtables-nft-multi usr/sbin/$name; done`);
+  /** Checks the level and the text of all findings. @returns the first remedy */
+  const finds = async (pattern: RegExp, uplink = '') => {
+    program ??= compiled(join(import.meta.dirname, 'check-firewall.ts'));
+    const findings: Diagnosis[] = JSON.parse(await run([process.execPath, ...(await program), uplink].join(' ')));
+    assert.match(findings.map(({ level, what }) => `${level} ${what}`).join('\n'), pattern);
+    return findings[0]?.remedy ?? '';
+  };
+  return { machine, run, finds };
+}
+
+describe("the check of a host's firewall", { skip }, () => {
+  for (const iptables of ['iptables-nft', 'iptables-legacy'])
+    it(`names the bridged traffic that Docker's rules drop, and only that, with ${iptables}`, async (t) => {
+      const { run, finds } = await startHost(t);
+      await run(dockerRules(iptables));
+      const remedy = await finds(/^problem br0: bridged traffic is dropped.*$/);
+      await run(bridgeNetfilter(0));
+      await finds(/^warning br0: traffic between guests and eth0 is dropped$/, 'eth0');
+      await run(`${bridgeNetfilter(1)}; ${remedy.replace(/.*: iptables/, iptables)}; ${natRules(iptables)}`);
+      await finds(/^ok br0: its rules allow DNS, bridged traffic, and NAT\. Not checked: IPv6 and TCP$/, 'eth0');
+    });
+
+  it('names the NAT that a flush has removed, and changes nothing on the host', async (t) => {
+    const { run, finds } = await startHost(t);
+    await run(
+      `nft 'table ip nat { chain out { type nat hook postrouting priority 100; oifname eth0 counter masquerade; }; }'`,
+    );
+    const state = () => run('nft list ruleset; ip -o link | cut -d: -f2');
+    const before = await state();
+    await finds(/^ok .*NAT/, 'eth0');
+    assert.equal(await state(), before);
+    await run('nft flush ruleset');
+    assert.match(await finds(/^problem br0: there is no NAT rule.*$/, 'eth0'), /systemctl restart libvirtd/);
+    await run('echo 0 > /proc/sys/net/ipv4/ip_forward');
+    await finds(/^problem br0: IP forwarding is off/, 'eth0');
+  });
+
+  it('says so if a copy of the rules cannot tell', async (t) => {
+    const { run, finds } = await startHost(t);
+    const input = (rule: string) =>
+      `nft flush ruleset; nft 'table inet own { chain in { type filter hook input priority 0; policy drop; ${rule}; }; }'`;
+    await run(input('ether saddr 52:54:00:00:00:01 accept'));
+    await finds(/^unknown .*unless the rules for single guests/);
+    await run(`ip link add br1 type bridge; ${input('iif br1 accept')}`);
+    await finds(/^unknown br0: cannot test a copy of the rules/);
+  });
+
+  it('gives the commands for ufw, and is content with them', async (t) => {
+    const { run, finds } = await startHost(t);
+    await run(`cp layers/root/usr/share/ufw/{iptables/*.rules,ufw.conf} layers/root/etc/ufw
+      sed -i /^IPT_SYSCTL/d layers/root/etc/default/ufw
+      ufw logging off; ufw allow 67/udp; ufw --force enable`);
+    await run(await finds(/^problem br0: guests have no DNS.*$/));
+    await run(bridgeNetfilter(1));
+    await run(await finds(/^problem br0: bridged traffic is dropped.*$/));
+    await run(natRules('iptables-nft'));
+    await finds(/^ok .*NAT/, 'eth0');
+  });
+
+  it('gives the commands for firewalld, and is content with them', async (t) => {
+    const { machine, run, finds } = await startHost(t);
+    await run(`cd layers/root; mkdir -p run/dbus; ln -sfn /run var/run; echo messagebus:x:100:100::/:/bin/false >> etc/passwd
+      dbus-daemon --system --fork`);
+    await machine.start('firewalld --nofork --nopid --log-target console', 'firewalld.log');
+    await machine.until('nft list table inet firewalld && firewall-cmd --state');
+    await run(await finds(/^problem br0: guests have no DNS.*$/));
+    await run(bridgeNetfilter(1));
+    await run(await finds(/^problem br0: bridged traffic is dropped.*$/));
+    await finds(/^ok /);
+  });
+});
