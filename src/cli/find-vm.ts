@@ -24,13 +24,16 @@ export async function vmIdOf(client: Client, text: string, vrf?: string): Promis
 }
 
 /**
- * As {@link vmIdOf}, or else the guest with that VMID. Proxmox reuses VMIDs, so this is only for commands that read.
+ * As {@link vmIdOf}, or else the VM with that VMID, DNS name, or name in its hypervisor. These pass from one VM to another, so this is
+ * only for commands that read.
  *
- * @throws PoolError `allocation_not_found` if several guests have that VMID
+ * @throws PoolError `allocation_not_found` if several guests have that VMID or name
  */
 export async function shownVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
   const id = await vmIdOf(client, text, vrf);
-  if (id !== text || !/^\d+$/.test(text) || (await wasId(client, text))) return id;
+  if (id !== text) return id;
+  if (!/^\d+$/.test(text)) return idKnownAs(client, text, vrf);
+  if (await wasId(client, text)) return id;
   const found = await client.vms.getByVmid(text, { vrf }).catch(refusalOf);
   if (!(found instanceof ApiError)) return found.vm_id;
   const { vm_ids } = found.details;
@@ -93,6 +96,18 @@ export async function withIdHint({ input, client }: Context, error: unknown): Pr
   const ids = await idsNamed(await client(), vm_id, input.text('vrf')).catch((): string[] => []);
   if (ids.length > 0 && !ids.includes(vm_id)) error.message += `. ${hintOf(vm_id, ids)}`;
   return error;
+}
+
+async function idKnownAs(client: Client, name: string, vrf?: string): Promise<string> {
+  const lookup = await client.vms.get(name).catch(refusalOf);
+  if (!(lookup instanceof ApiError)) return name;
+  const page = await client.vms.page({ name, vrf }, { limit: MAX_NAMED + 1 }).catch(refusalOf);
+  const ids = page instanceof ApiError ? [] : page.rows.map(({ vm_id }) => vm_id);
+  const [id, second] = ids;
+  // A name such as `Windows 11` is no valid ID.
+  if (id === undefined || (lookup.status !== 400 && (await wasId(client, name)))) return name;
+  if (second === undefined) return id;
+  throw ambiguousError(name, ids);
 }
 
 /** Whether any VM has had this ID. If the service does not tell, the text stays an ID. */

@@ -21,6 +21,8 @@ interface VmFilter {
   /** ID, name, or CIDR. */
   readonly network?: string | undefined;
   readonly hostname?: string | undefined;
+  /** A host name, an alias, a full DNS name, or the name in the hypervisor. */
+  readonly name?: string | undefined;
   readonly vrf?: string | undefined;
   /** An address, or a part of an ID, a host name, a MAC, or another text. */
   readonly q?: string | undefined;

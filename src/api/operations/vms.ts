@@ -54,6 +54,11 @@ export const VM_OPERATIONS = {
         query('host', 'only VMs that run on this host, or migrate to it', ID_TEXT),
         query('network', 'only VMs with an address in this network: its ID, name, or CIDR', NAME),
         query('hostname', 'only VMs with this host name, in either case', NAME),
+        query(
+          'name',
+          'only VMs with this host name, alias, or full DNS name, or with this name in their hypervisor',
+          NAME,
+        ),
         query('q', 'only VMs with this address, or with this text in their ID, host name, MAC, or host', SEARCH_TEXT),
         query(
           'sort',

@@ -13,6 +13,7 @@ import type { Block } from '../../pool/tree/tree.ts';
 import { invalidAddressError } from '../allocations/address-errors.ts';
 import { type AddressReport, reportAddress } from './address-report.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { isKnownAs, mayBeOtherName, stemOf } from '../core/known-names.ts';
 import { blockTest, mentions } from '../core/mentions.ts';
 import { readCidr, readMac, readPartOfAddress, readPartOfMac } from '../core/search-text.ts';
 import { mapOf, type MapView, type NetworkMap } from '../networks/network-map.ts';
@@ -154,6 +155,11 @@ export class SearchService {
     if (mac !== undefined) yield* withMac(networks, mac, slicer);
     yield* within(networks, readPartOfAddress(text), slicer);
     for (const each of [text, readPartOfMac(text) ?? []].flat()) yield* this.#mentioning(scope, networks, each, slicer);
+    if (mac !== undefined || !mayBeOtherName(text)) return;
+    for await (const located of this.#mentioning(scope, networks, stemOf(text), slicer)) {
+      if (isKnownAs(located, text)) yield located;
+      if (slicer.isDue(READ)) await slicer.pause();
+    }
   }
 
   async *#mentioning(scope: Scope, networks: readonly Network[], text: string, slicer: TimeSlicer): Results {

@@ -7,6 +7,7 @@ import { formatListPosition } from '../allocations/list-position.ts';
 import { isPlacedIn } from '../allocations/list-span.ts';
 import type { Listing } from '../allocations/listing.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { isKnownAs, mayBeOtherName, stemOf } from '../core/known-names.ts';
 import { mentions } from '../core/mentions.ts';
 import type { Scope } from '../core/scope.ts';
 import { readMac } from '../core/search-text.ts';
@@ -23,7 +24,9 @@ interface VmFilter {
   /** The VM runs there, or migrates there. */
   readonly host?: string | undefined;
   readonly hostname?: string | undefined;
-  /** An address, or a part of any text of an allocation. */
+  /** See {@link isKnownAs}. */
+  readonly name?: string | undefined;
+  /** An address, such a name, or a part of any text of an allocation. */
   readonly text?: string | undefined;
   /** Only VMs after this position. */
   readonly after?: string | undefined;
@@ -124,20 +127,26 @@ export class VmDirectory {
   }
 
   /** Each VM once, at its first matching address. */
-  async *#matching(scope: Scope, { host, text: typed, ...filter }: VmFilter): AsyncGenerator<Match[]> {
+  async *#matching(scope: Scope, { host, name, text: typed, ...filter }: VmFilter): AsyncGenerator<Match[]> {
     const { vrf, hostname } = filter;
     const named =
       filter.network === undefined ? undefined : await this.#transactions.resolveNetwork(scope, filter.network, vrf);
     const containing = typed !== undefined && parseAddress(typed) ? parseRange(typed) : undefined;
     const text = typed === undefined || containing ? undefined : (readMac(typed) ?? typed).toLowerCase();
+    const otherName = text !== undefined && mayBeOtherName(text) ? text : undefined;
+    const sought = name ?? otherName;
+    const mentioned = sought === undefined ? text : stemOf(sought);
     const matches = ({ network, allocation }: LocatedAllocation) =>
       (named ?? network).id === network.id &&
       (host === undefined || isOnHost(allocation.attributes, host)) &&
       (hostname === undefined || isSameHost(allocation.attributes.hostname, hostname)) &&
-      (text === undefined || mentions(allocation, text)) &&
+      (name === undefined || isKnownAs({ network, allocation }, name)) &&
+      (text === undefined ||
+        mentions(allocation, text) ||
+        (otherName !== undefined && isKnownAs({ network, allocation }, otherName))) &&
       (!containing || isPlacedIn(network, allocation, { containing }));
     const large = new Set<string>(); // these VMs are listed by now, on this page or an earlier one
-    for await (const slice of this.#listing.list(scope, { ...filter, text, containing })) {
+    for await (const slice of this.#listing.list(scope, { ...filter, text: mentioned, containing })) {
       yield slice.filter(matches).flatMap((located) => {
         const vmId = located.allocation.vm_id;
         if (vmId === '' || large.has(vmId)) return [];

@@ -289,7 +289,14 @@ export const SCOPED_REQUESTS: Table = {
       },
     })),
   'GET /api/v1/vms': ({ networks }) =>
-    lists('/vms', { network: networks, hostname: ['host-web'], q: ['web'], sort: ['name'], limit: ['1'] }),
+    lists('/vms', {
+      network: networks,
+      hostname: ['host-web'],
+      name: ['host_web'],
+      q: ['web'],
+      sort: ['name'],
+      limit: ['1'],
+    }),
   'GET /api/v1/vms/{vm_id}': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}`, {})),
   'GET /api/v1/vms/{vm_id}/why': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}/why`, { vrf: ['default'] })),
   'GET /api/v1/vms/{vm_id}/config': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}/config`, { format: ['env'] })),
