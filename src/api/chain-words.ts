@@ -14,8 +14,15 @@ export const LINK_TITLES: Readonly<Record<Chain['links'][number]['link'], string
   seen: 'Last seen',
 };
 
+export const NOT_CHECKED = "Not checked: the host's firewall. Run ippool doctor on the VM's host for that.";
+
+/** Whether a guest runs on a host with an agent, so that the firewall of that host matters. */
+export function isRunning({ links }: Chain): boolean {
+  return links.some(({ link, status }) => link === 'start' && status === 'ok');
+}
+
 export function verdictOf({ broken, links }: Chain): string {
   if (broken !== null) return `First broken link: ${LINK_TITLES[broken]}.`;
   const unknown = new Set(links.flatMap(({ link, status }) => (status === 'unknown' ? LINK_TITLES[link] : [])));
-  return unknown.size === 0 ? 'No link is broken.' : `No broken link found. Unknown: ${[...unknown].join(', ')}.`;
+  return unknown.size === 0 ? 'No problem found.' : `No problem found. Unknown: ${[...unknown].join(', ')}.`;
 }

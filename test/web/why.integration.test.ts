@@ -18,14 +18,14 @@ describe("the diagnosis on a VM's page", () => {
     assert.deepEqual(await page.locator('.why .tag:visible').allTextContents(), ['broken']);
 
     await client.vms.set('vm1', { host: 'hv1', force: true, nics });
-    await shows('No broken link found.');
+    await shows('No problem found.');
     hv1.agent.guests.refused(hv1.vm(1), MARKUP);
     await shows('First broken link: Start.');
     await shows(MARKUP);
     await assertAccessible(page);
 
     await hv1.boot(1);
-    await shows('No broken link found.');
+    await shows('No problem found.');
     await page.locator('.why summary').click();
     await shows('The VM is running');
     await shows('Latest refused start');

@@ -1,3 +1,4 @@
+import { isRunning } from '../../api/chain-words.ts';
 import type { Command } from '../command.ts';
 
 export const why: Command = {
@@ -8,10 +9,19 @@ export const why: Command = {
   flags: [{ name: 'vrf', kind: 'text', help: 'Only the addresses in this VRF' }],
   examples: ['why web1', 'why 10.1.0.5', 'why 52:54:00:12:34:56'],
   usesAgentSettings: true,
-  run: async ({ input, out, client }) => {
-    const { findChain, printChain } = await import('../chain.ts');
-    const chain = await findChain(await client(), input.operand ?? '', input.text('vrf'));
-    await (out.isJson ? out.json(chain) : printChain(out, chain));
+  run: async ({ input, out, env, client }) => {
+    const { findChain, printChain, withFirewall } = await import('../chain.ts');
+    const service = await client();
+    const found = await findChain(service, input.operand ?? '', input.text('vrf'));
+    const firewall = isRunning(found)
+      ? await (await import('../doctor/firewall/vm.ts')).checkFirewallOfVm(service, found.vm_id, env)
+      : [];
+    // For a script, the chain changes only if the firewall breaks it.
+    const chain = withFirewall(
+      found,
+      firewall.filter(({ level }) => out.stdout.isTTY === true || level === 'problem'),
+    );
+    await (out.isJson ? out.json(chain) : printChain(out, chain, firewall.length > 0));
     return chain.broken === null ? 0 : 1;
   },
 };

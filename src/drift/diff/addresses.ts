@@ -108,7 +108,7 @@ export class AddressDiff {
 
   *#collectWire(): Steps {
     const { desired, wire } = this.#input;
-    for (const { observation, block, isDoubted, isOwnerSeen } of wire?.findings() ?? []) {
+    for (const { observation, block, isDoubted, isOwnerSeen, vms } of wire?.findings() ?? []) {
       yield;
       const { ip: subject } = observation.resource;
       const address = parseAddress(subject);
@@ -118,7 +118,18 @@ export class AddressDiff {
       const rival = use.difference?.isDoubted ? undefined : use.difference?.observation;
       if (isDoubted ? (allocation ?? rival) : rival && !tellsMore(observation, rival)) continue;
       const [kind, link] = [allocation ? 'mac_mismatch' : 'in_use_but_free', use.difference?.link] as const;
-      use.difference = { kind, vrf: block.vrf, subject, remedies: [], observation, block, allocation, link, isDoubted };
+      use.difference = {
+        kind,
+        vrf: block.vrf,
+        subject,
+        remedies: [],
+        observation,
+        block,
+        allocation,
+        link,
+        isDoubted,
+        vms,
+      };
     }
   }
 

@@ -31,6 +31,8 @@ export interface WireFinding {
   readonly isDoubted: boolean;
   /** Whether the owner of the address answers too. */
   readonly isOwnerSeen: boolean;
+  /** If the device is a known VM: the words for it, and for the owner of the address. */
+  readonly vms?: { readonly user: string; readonly owner: string | undefined } | undefined;
 }
 
 /** A difference between the real network and the plan, before rules apply to it. */
@@ -57,6 +59,7 @@ export interface Difference {
   readonly declined?: AddressDeclined;
   /** Of `in_use_but_free`: see {@link WireFinding.isDoubted}. */
   readonly isDoubted?: boolean;
+  readonly vms?: WireFinding['vms'];
   /** Of `unseen`: since when; milliseconds since 1970. */
   readonly since?: number;
 }

@@ -58,15 +58,15 @@ function placeOf({ account, region }: Partial<Location> = {}): string {
   return [account, region].filter(Boolean).join(' ');
 }
 
-function userOf({ observation }: Drift): string {
+function userOf({ observation, vms }: Drift): string {
   if (observation?.resource.kind === 'subnet')
     return `the ${observation.resource.is_reserved ? 'provider' : 'gateway'} of the ${nameOf(observation)}`;
   if (observation?.resource.kind !== 'address') return 'something';
   const { hostname, vm, mac, id } = observation.resource;
-  const name = hostname ?? vm;
+  const name = vms?.user ?? hostname ?? vm;
   return name !== undefined && mac !== undefined ? `${name} with ${mac}` : (name ?? mac ?? id);
 }
 
-function ownerOf({ allocation }: Drift): string {
-  return allocation?.hostname ?? (allocation?.vm_id ? allocation.vm_id : 'no VM');
+function ownerOf({ allocation, vms }: Drift): string {
+  return vms?.owner ?? allocation?.hostname ?? (allocation?.vm_id ? allocation.vm_id : 'no VM');
 }

@@ -1,15 +1,17 @@
-import type { AgentSighting } from '../../drift/observed/observed.ts';
-import type { Network } from '../../pool/network.ts';
 import { isUuid } from '../../pool/uuid.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
-import { isLimited, type Scope } from '../core/scope.ts';
+import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
+import type { VmDirectory } from '../vms/directory.ts';
+import { type DeletionSource, findLastDeletion } from '../vms/last-deletion.ts';
 import { epochOf, type Vm, type VmFinder, type VmReference } from '../vms/vm.ts';
 import { configurationLink, staticLinks } from './configuration.ts';
+import { secondGuestLink, type SeenDevices, seenLink } from './conflicts.ts';
 import { followDelivery, serverOf } from './delivery.ts';
 import { filterLinks } from './filter.ts';
 import { ago, broken, type Finding, type Findings, type LinkName, LINKS, ok, unknown } from './finding.ts';
 import { nameLink } from './name.ts';
+import { withNamesake } from './namesakes.ts';
 import { hostLink, macLink } from './placement.ts';
 import { latestRefusal, type Refusal, refusalNamed, refusedLink } from './refusals.ts';
 import { type Sources, type Subject, subjectsOf } from './subject.ts';
@@ -18,8 +20,6 @@ import { type Sources, type Subject, subjectsOf } from './subject.ts';
 const MAX_ADDRESSES = 64;
 /** The size of a header is limited. */
 const MAX_WARNINGS = 4;
-/** A sighting is renewed about once an hour; milliseconds. */
-const RECENT_MS = 2 * 3_600_000;
 /** After this time, a refused start no longer explains a missing address: the VM may have run and been deleted since. */
 const REFUSAL_MS = 86_400_000;
 
@@ -29,14 +29,11 @@ interface Chain {
   readonly refusal: Refusal | undefined;
 }
 
-interface ChainsOptions extends Sources {
+interface ChainsOptions extends Sources, DeletionSource {
+  readonly vmDirectory: VmDirectory;
   readonly finder: VmFinder;
   readonly transactions: Transactions;
-  readonly sightings: {
-    last(network: Network, offset: bigint): AgentSighting | undefined;
-    /** The MAC of another device that uses an address. */
-    conflictAt(network: Network, offset: bigint): string | undefined;
-  };
+  readonly sightings: SeenDevices;
 }
 
 /** Explains why a VM has, or lacks, a working address. It asks no agent, so any node of a cluster can answer. */
@@ -47,7 +44,7 @@ export class Chains {
     this.#options = options;
   }
 
-  /** A VM that the scope may not see looks like one without an address. */
+  /** A VM that the scope may not see looks like one that does not exist. */
   async follow(scope: Scope, reference: VmReference): Promise<Chain> {
     const { finder, hosts, transactions } = this.#options;
     await transactions.latest();
@@ -61,10 +58,13 @@ export class Chains {
     const filtered = filterLinks(this.#options, scope, vm).map((seen): Findings => ({ seen }));
     if (allocations.length === 0) {
       const latest = refusal ?? refusalNamed(hosts, scope, vm.id);
-      const allocation = configuration ?? withoutAddress({ ...reference, vmId: vm.id }, latest, now);
+      const allocation =
+        configuration ?? (await withoutAddress(this.#options, scope, { ...reference, vmId: vm.id }, latest));
       return { vmId: vm.id, links: linksOf([{ allocation }, ...filtered]), refusal: latest };
     }
-    const all = [...this.#followAll(subjectsOf(scope, vm, now)), ...filtered];
+    const subjects = subjectsOf(scope, vm, now);
+    const all = [...this.#followAll(subjects), ...filtered];
+    if (subjects[0] && all[0]) all[0] = await withNamesake(this.#options.vmDirectory, subjects[0], all[0]);
     if (configuration) all.push({ allocation: configuration });
     // An epoch is the time of the last start or move.
     const isRefused = refusal && refusal.at >= epochOf(allocations) && !all.some(({ start }) => start?.status === 'ok');
@@ -94,10 +94,12 @@ export class Chains {
       const { ip, network } = subject;
       const delivery = followDelivery(options, subject, leased);
       const dns = nameLink(options, subject, delivery);
-      const seen = seenLink(options, subject);
+      const seen = seenLink(options.sightings, subject);
+      const second = secondGuestLink(options, subject);
       return {
         allocation: ok(`${ip} in ${network.cidrText}`),
         ...delivery,
+        ...(second && { host: second }),
         ...(dns && { dns }),
         seen,
         ...staticLinks(options, subject, delivery),
@@ -116,27 +118,28 @@ function linksOf(all: readonly Findings[]): Chain['links'] {
   });
 }
 
-function withoutAddress({ vmId: id, vrf }: VmReference, refusal: Refusal | undefined, now: number): Finding {
+async function withoutAddress(
+  options: ChainsOptions,
+  scope: Scope,
+  reference: VmReference,
+  refusal: Refusal | undefined,
+): Promise<Finding> {
+  const { vmId: id, vrf } = reference;
+  const now = options.transactions.now();
   const text = `${id} has no address`;
   if (refusal && now - refusal.at < REFUSAL_MS)
     return refusedLink(`${text}: the start of VM ${refusal.vm_id}`, refusal, now);
-  return broken(
-    text,
-    `Check the ID with ippool vm list. If the VM was deleted, run ${command('vm restore', id, ...vrfFlagOf(vrf))}. If it has started without asking ippool, run ippool doctor on its host`,
-  );
-}
-
-function seenLink({ sightings }: ChainsOptions, { scope, network, allocation, ip, now }: Subject): Finding {
-  const rival = sightings.conflictAt(network, allocation.offset);
-  if (rival !== undefined) {
-    const device = isLimited(scope) ? 'Another device' : `Another device (${rival})`;
+  const [release] = await findLastDeletion(options, scope, reference);
+  if (!release && scope.host !== undefined)
     return broken(
-      `${device} was seen at ${ip}`,
-      'Give that device or the VM another address, or correct the MAC of the VM: see ippool drift list',
+      `There is no such VM on ${scope.host}: ${id}`,
+      'This token sees only the VMs of its host. Run the command on the host of the VM, or after ippool login',
     );
-  }
-  const last = sightings.last(network, allocation.offset);
-  if (!last) return unknown(`No agent has reported a device at ${ip}`);
-  const text = `${ip} was in use ${ago(last.seen_at, now)}`;
-  return now - last.seen_at < RECENT_MS ? ok(text) : unknown(text);
+  if (!release)
+    return broken(
+      `There is no such VM${vrf === undefined ? '' : ` in the VRF ${vrf}`}: ${id}`,
+      'See ippool vm list. If the VM has started without asking ippool, run ippool doctor on its host',
+    );
+  const restore = command('vm restore', id, ...vrfFlagOf(vrf));
+  return broken(`${text}: ${release.ip} was released ${ago(release.at, now)}`, `To undo that, run ${restore}`);
 }

@@ -1,6 +1,6 @@
 // Interprets what an agent knows about a guest.
 import type { GuestAddress } from '../../system/hosts/guests.ts';
-import { isLimited } from '../core/scope.ts';
+import { describeDevice } from './conflicts.ts';
 import { broken, type Finding, ok, skipped, unknown } from './finding.ts';
 import type { Subject } from './subject.ts';
 
@@ -16,7 +16,7 @@ export function startLink({ guest }: GuestAddress): Finding {
 }
 
 export function leaseLink(subject: Subject, state: Pick<GuestAddress, 'guest' | 'lease' | 'answer'>): Finding {
-  const { scope, vm, ip, allocation } = subject;
+  const { vm, ip, allocation } = subject;
   const { guest, lease, answer } = state;
   const { mac = '' } = allocation.attributes;
   const isIpv6 = ip.includes(':');
@@ -24,7 +24,7 @@ export function leaseLink(subject: Subject, state: Pick<GuestAddress, 'guest' | 
   if (guest === 'booting') return unknown(`The guest has just started, and has not leased ${ip} yet`);
   // Linux answers for all its addresses on each of its NICs.
   if (typeof answer === 'string' && answer !== mac && !vm.nics.some((nic) => nic.mac === answer)) {
-    const device = isLimited(scope) ? 'Another device' : `Another device (${answer})`;
+    const device = describeDevice(subject, answer);
     const effect = lease === 'current' ? '' : ', and the guest has no lease: it has probably declined the address';
     return broken(`${device} answers at ${ip}${effect}`, `Give that device or the VM another address. ${DECLINE}`);
   }

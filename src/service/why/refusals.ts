@@ -1,4 +1,5 @@
 // Finds the refused starts of a VM.
+import { nearestHostName } from '../../net/host-name.ts';
 import { hasStarted } from '../../pool/epoch.ts';
 import { isSameHost } from '../../pool/normalize.ts';
 import { foldVm } from '../../pool/uuid.ts';
@@ -36,7 +37,12 @@ export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): Refusal |
 export function refusalNamed(hosts: HostTable, scope: Scope, text: string): Refusal | undefined {
   if (isLimited(scope)) return undefined;
   const mac = readMac(text) ?? '';
-  return latest(hosts, scope, (_, { hostname, macs }) => isSameHost(hostname, text) || macs.includes(mac));
+  const name = nearestHostName(text) ?? text;
+  return latest(
+    hosts,
+    scope,
+    (_, { hostname, macs }) => isSameHost(hostname, text) || isSameHost(hostname, name) || macs.includes(mac),
+  );
 }
 
 /** @param subject the beginning of a sentence, such as `The last start` */

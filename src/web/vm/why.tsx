@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { LINK_TITLES, verdictOf } from '../../api/chain-words.ts';
+import { isRunning, LINK_TITLES, NOT_CHECKED, verdictOf } from '../../api/chain-words.ts';
 import type { Chain } from '../../api/schemas/why.ts';
 import { useLoaded } from '../live.ts';
 import { Panel } from '../overview/panels.tsx';
@@ -50,6 +50,7 @@ function Links({ chain }: { readonly chain: Chain }) {
           <Rows links={others} />
         </details>
       )}
+      {broken === null && isRunning(chain) && <p class="hint">{NOT_CHECKED}</p>}
       {refused && !links.some(({ remedy }) => remedy === refused.text) && (
         <p class="why-refusal">
           Latest refused start, <Time at={refused.at} hasDay />

@@ -97,6 +97,9 @@ describe('the chain of a VM', () => {
       (await admin.vms.why(id, { vrf })).links.map(({ remedy }) => remedy).join();
     await admin.vms.set('a{1..3}', { host: 'hvv1', nics: [{ name: 'eth0', ...nicOf(2) }] });
     assert.match(await remedyOf('a{1..3}'), /ippool vm move 'a\{1\.\.3\}' --to hv1 --force/);
+    const { id } = await admin.networks.add({ cidr: '10.8.0.0/24', vrf: 'blue' });
+    await admin.allocations.create({ network: id, vm_id: '~a' });
+    await admin.vms.delete('~a');
     assert.match(await remedyOf('~a', 'blue'), /ippool vm restore '~a' --vrf blue/);
   });
 
@@ -123,8 +126,9 @@ describe('the chain of a VM', () => {
     const chain = await inside.vms.why('vm1');
     assert.deepEqual([chain.broken, chain.refused_start?.host], ['dnsmasq', null]);
     assert.doesNotMatch(JSON.stringify(chain), /secret/);
-    const absent = JSON.stringify(await admin.vms.why('vm9')).replaceAll('vm9', 'vm1');
-    for (const { vms } of [outside, hv2.client]) assert.equal(JSON.stringify(await vms.why('vm1')), absent);
+    for (const { vms } of [outside, hv2.client])
+      assert.equal(JSON.stringify(await vms.why('vm1')), JSON.stringify(await vms.why('vm9')).replaceAll('vm9', 'vm1'));
+    assert.match((await hv2.client.vms.why('vm1')).links[0].text, /no such VM on hv2/);
     await admin.vms.set('vm3', { host: 'hv3', nics: [{ name: 'eth0', ...nicOf(3) }] });
     assert.doesNotMatch(JSON.stringify(await inside.vms.why('vm3')), /hv1|hv2|registered/);
   });

@@ -74,6 +74,14 @@ export class Drifts {
     return (await this.#count(this.#options.reports.lastCritical, this.#selector(scope, filter))).total;
   }
 
+  /** The open conflicts of two devices at one address, among those that {@link countLastCritical} counts. */
+  async lastConflicts(scope: Scope, filter: Pick<DriftFilter, 'vrf' | 'account'>): Promise<Drift[]> {
+    const isSelected = this.#selector(scope, { ...filter, kind: ['mac_mismatch'] });
+    const found: Drift[] = [];
+    for await (const slice of slicesOf(this.#options.reports.lastCritical)) found.push(...slice.filter(isSelected));
+    return found;
+  }
+
   /** @throws PoolError `drift_not_found` */
   async get(scope: Scope, id: string): Promise<Drift> {
     const { drifts } = await this.#options.reports.latest();

@@ -2,7 +2,9 @@ import type { DesiredBlock } from '../../../drift/diff/desired.ts';
 import type { WireFinding, WireState } from '../../../drift/diff/drift.ts';
 import { hostOfGuest, LAPSE_MS } from '../../../drift/observed/agents.ts';
 import type { AgentSighting } from '../../../drift/observed/observed.ts';
+import type { Allocation } from '../../../pool/allocation.ts';
 import type { Network } from '../../../pool/network.ts';
+import { describeVm, vmWithMac } from '../../core/vm-words.ts';
 import { type Contradiction, findDoubted } from './doubt.ts';
 import type { SightingOptions } from './options.ts';
 import { findSpot, isManaged, spotAt } from './spot.ts';
@@ -28,11 +30,17 @@ export class Sightings implements WireState {
 
   /** The MAC of another device that uses an allocated address, even if its owner was seen more recently. */
   conflictAt(network: Network, offset: bigint): string | undefined {
-    const { now } = this.#options;
-    const isRival = ({ resource, seen_at }: AgentSighting) =>
-      resource.tags.expected === 'no' && seen_at > now() - LAPSE_MS;
-    const rival = this.#sinceChange(network, offset).findLast(isRival);
-    return rival && network.byOffset(offset) ? rival.resource.mac : undefined;
+    const rival = this.#rivalsAt(network, offset).at(-1);
+    return rival !== undefined && network.byOffset(offset) ? rival : undefined;
+  }
+
+  /** The allocations of other owners at which a MAC is seen. */
+  takenBy(network: Network, mac: string): Allocation[] {
+    return [...this.#options.observed.unexpected].flatMap(({ region, resource }) => {
+      const offset = resource.mac === mac && region === network.vrf ? network.offsetOf(resource.ip) : undefined;
+      const isRival = offset !== undefined && this.#rivalsAt(network, offset).includes(mac);
+      return isRival ? (network.byOffset(offset) ?? []) : [];
+    });
   }
 
   /** See {@link hostOfGuest}. */
@@ -71,8 +79,18 @@ export class Sightings implements WireState {
       const isOwnerSeen = this.#sinceChange(spot.network, spot.offset).some(
         ({ resource, seen_at }) => resource.tags.expected === 'yes' && seen_at > lapsed,
       );
-      yield { observation, block: spot.network, isDoubted: doubted.has(observation.key), isOwnerSeen };
+      const user = vmWithMac(spot.network, observation.resource.mac ?? '');
+      const vms = user === undefined ? undefined : { user, owner: spot.allocation && describeVm(spot.allocation) };
+      yield { observation, vms, block: spot.network, isDoubted: doubted.has(observation.key), isOwnerSeen };
     }
+  }
+
+  /** The MACs that the owner of an address does not explain, the oldest first. */
+  #rivalsAt(network: Network, offset: bigint): string[] {
+    const { now } = this.#options;
+    return this.#sinceChange(network, offset)
+      .filter(({ resource, seen_at }) => resource.tags.expected === 'no' && seen_at > now() - LAPSE_MS)
+      .map(({ resource }) => resource.mac);
   }
 
   /** The oldest first. */

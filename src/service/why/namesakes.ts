@@ -1,0 +1,32 @@
+// Explains a VM that a user has entered without a MAC, and whose guest has therefore become a second VM of the same name.
+import { hasStarted } from '../../pool/epoch.ts';
+import { command, vrfFlagOf } from '../core/remedy.ts';
+import type { VmDirectory } from '../vms/directory.ts';
+import type { Vm } from '../vms/vm.ts';
+import { broken, type Findings } from './finding.ts';
+import type { Subject } from './subject.ts';
+
+const addressesOf = ({ nics }: Vm) => nics.flatMap(({ addresses }) => addresses);
+const lacksMac = ({ nics }: Vm) => nics.every(({ mac }) => mac === undefined);
+
+/** Improves a broken link that a namesake explains. It searches the network, so it does nothing for a healthy VM. */
+export async function withNamesake(directory: VmDirectory, subject: Subject, findings: Findings): Promise<Findings> {
+  const { scope, vm, network } = subject;
+  const link = lacksMac(vm) ? 'mac' : 'dns';
+  const finding = findings[link];
+  if (finding?.status !== 'broken') return findings;
+  for await (const slice of directory.list(scope, { network: network.id, name: vm.hostname ?? vm.id })) {
+    const other = slice.find((each) => each.vm.id !== vm.id)?.vm;
+    if (!other) continue;
+    const [entered, started] = link === 'mac' ? [vm, other] : [other, vm];
+    const where = other.host === undefined ? '' : ` on ${other.host}`;
+    const text = `${finding.text}. VM ${other.id}${where} has the same name`;
+    if (!lacksMac(entered) || !hasStarted(addressesOf(started))) return { ...findings, [link]: { ...finding, text } };
+    const ips = addressesOf(entered).map((each) => each.network.ipAt(each.allocation.offset));
+    const vrf = vrfFlagOf(network.vrf);
+    const merge = `${command('vm delete', entered.id, ...vrf)} && ${command('vm set', started.id, '--ip', ips.join(), '--replace', ...vrf)}`;
+    const remedy = `${entered.id} was entered without a MAC, so its guest has become a second VM. If both are the same machine, run: ${merge}`;
+    return { ...findings, [link]: broken(text, remedy) };
+  }
+  return findings;
+}

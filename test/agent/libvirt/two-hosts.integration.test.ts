@@ -1,0 +1,30 @@
+// A VM that runs on two hosts. The agents and the service are real; see stand-in.ts for libvirt.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { startLan } from '../service.ts';
+import { eventually } from '../site.ts';
+import { LibvirtHost } from './stand-in.ts';
+import { uuidOf } from './xml.ts';
+
+describe('a VM that was started by force while it runs on another host', () => {
+  for (const isDeclaredDead of [true, false])
+    it(`is reported until one guest stops, if that host is ${isDeclaredDead ? 'declared dead' : 'alive'}`, async (t) => {
+      const { url, admin, tokenOf } = await startLan(t);
+      const hostOf = async (name: string) => new LibvirtHost(t, name, url, await tokenOf(name)).startAgent();
+      const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+      await hv2.start(1);
+      await hv2.startAgent('unreachable');
+      await hv1.hook('force', uuidOf(1));
+      await hv1.start(1);
+      if (isDeclaredDead) await admin.hosts.declareDead('hv2', { force: true });
+      await hv2.startAgent();
+      const hostLink = async () => (await admin.vms.why(uuidOf(1))).links.find(({ link }) => link === 'host');
+      await eventually(async () =>
+        assert.equal((await hostLink())?.text, 'The VM belongs to hv1, but still runs on hv2'),
+      );
+      if (isDeclaredDead) assert.match(hv2.hv.agent.status().problems.join(), /runs on both hv2 and hv1.*Stop one/);
+      assert.doesNotMatch(JSON.stringify(await hv2.status()), /epoch/);
+      await hv2.destroy(1);
+      await eventually(async () => assert.equal((await hostLink())?.status, 'ok'));
+    });
+});
