@@ -46,7 +46,7 @@ const PUBLISHED: Readonly<Record<EventType, readonly string[]>> = {
   container_added: [...CONTAINER, 'restored'],
   container_updated: CONTAINER,
   container_removed: ['cidr'],
-  reservation_added: RESERVATION,
+  reservation_added: [...RESERVATION, 'held_for'],
   reservation_removed: RESERVATION,
   token_added: ['name', 'role', 'networks', 'tenant', 'own', 'expires_at', ...QUOTA],
   token_rotated: ['name'],

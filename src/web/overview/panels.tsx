@@ -6,7 +6,7 @@ import type { Loaded } from '../live.ts';
 import { amount, counted, freeAmount, fullness, percent, Problem, Time, UseBar } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { Columns } from './charts.tsx';
-import type { Change } from './recent.ts';
+import type { Change } from './changes.ts';
 
 interface PanelProps {
   readonly title: string;

@@ -1,17 +1,9 @@
 import { useEffect, useState } from 'preact/hooks';
-import { sentenceOf } from '../audit/sentence.ts';
 import type { Activity, AuditEntry } from '../../client/client.ts';
 import { entryOf } from '../entry.ts';
 import { take } from '../lists.ts';
 import type { PageProps } from '../page.ts';
-
-/** A change, as the audit log and the event stream have it. */
-export interface Change {
-  readonly id: string;
-  readonly at: string;
-  readonly text: string;
-  readonly user: string;
-}
+import { type Change, changesOf } from './changes.ts';
 
 export interface Recent {
   /** The newest first. */
@@ -37,19 +29,19 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
   useEffect(() => {
     if (!isPermitted) return undefined;
     const byMinute = new Map<number, number>();
-    let changes: readonly Change[] = [];
+    let entries: readonly AuditEntry[] = [];
     /** @param more the newest first */
-    const show = (more: readonly Change[]) => {
-      const all = new Map([...more, ...changes].map((change) => [change.id, change]));
-      changes = [...all.values()].sort((a, b) => Date.parse(b.at) - Date.parse(a.at)).slice(0, SHOWN);
+    const show = (more: readonly AuditEntry[]) => {
+      const all = new Map([...more, ...entries].map((entry) => [entry.id, entry]));
+      entries = [...all.values()].sort((a, b) => Date.parse(b.timestamp) - Date.parse(a.timestamp)).slice(0, PAST);
       const now = minuteOf(new Date());
       const perMinute = Array.from({ length: MINUTES }, (_, index) => byMinute.get(now - MINUTES + 1 + index) ?? 0);
       for (const minute of byMinute.keys()) if (minute <= now - MINUTES) byMinute.delete(minute);
-      setRecent({ changes, perMinute });
+      setRecent({ changes: changesOf(entries).slice(0, SHOWN), perMinute });
     };
     const catchUp = async () => {
-      const past = (await take(client.audit({ limit: PAST })).catch(() => [])).map(toChange);
-      const minutes = past.map(({ at }) => minuteOf(new Date(at)));
+      const past = await take(client.audit({ limit: PAST })).catch(() => []);
+      const minutes = past.map(({ timestamp }) => minuteOf(new Date(timestamp)));
       // The connection may have counted the same changes.
       for (const minute of new Set(minutes)) {
         byMinute.set(minute, Math.max(byMinute.get(minute) ?? 0, minutes.filter((each) => each === minute).length));
@@ -59,8 +51,8 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
     const receive = ({ count, latest = [] }: Activity) => {
       const minute = minuteOf(new Date());
       byMinute.set(minute, (byMinute.get(minute) ?? 0) + count);
-      if (latest.length > 0 && count > latest.length) changes = []; // the list would have a gap
-      show(latest.map(entryOf).map(toChange).reverse());
+      if (latest.length > 0 && count > latest.length) entries = []; // the list would have a gap
+      show(latest.map(entryOf).reverse());
     };
     const listening = live.started.then(() => {
       void catchUp();
@@ -76,7 +68,3 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
 }
 
 const minuteOf = (time: Date) => Math.floor(time.getTime() / MINUTE_MS);
-
-function toChange(entry: AuditEntry): Change {
-  return { id: entry.id, at: entry.timestamp, text: sentenceOf(entry), user: entry.user };
-}

@@ -1,0 +1,54 @@
+import type { AuditEntry } from '../../client/client.ts';
+import { sentenceOf } from '../audit/sentence.ts';
+
+/** What one request has changed. */
+export interface Change {
+  readonly id: string;
+  readonly at: string;
+  readonly text: string;
+  readonly user: string;
+}
+
+/** Clients may reuse a request ID, so entries that are further apart are separate changes; milliseconds. */
+const SAME_REQUEST_MS = 5000;
+
+/** One change for each request, without the holds that ippool adds and removes by itself. Both lists have the newest first. */
+export function changesOf(entries: readonly AuditEntry[]): Change[] {
+  const requests: [AuditEntry, ...AuditEntry[]][] = [];
+  for (const entry of withoutHolds([...entries].reverse())) {
+    const request = requests.findLast(([first]) => isSameRequest(first, entry));
+    if (request) request.push(entry);
+    else requests.push([entry]);
+  }
+  return requests.reverse().map(([first, ...rest]) => {
+    return { id: first.id, at: first.timestamp, user: first.user, text: textOf(first, rest) };
+  });
+}
+
+/** The end of a hold looks like that of any reservation, so it is recognized by its beginning. @param entries the oldest first */
+function withoutHolds(entries: readonly AuditEntry[]): AuditEntry[] {
+  const open = new Map<string, number>();
+  return entries.filter(({ action, resource, details }) => {
+    const key = JSON.stringify([details.vrf, resource]);
+    const count = open.get(key) ?? 0;
+    if (action === 'reservation_added' && 'held_for' in details) open.set(key, count + 1);
+    else if (action === 'reservation_removed' && count > 0) open.set(key, count - 1);
+    else return true;
+    return false;
+  });
+}
+
+function isSameRequest(first: AuditEntry, later: AuditEntry): boolean {
+  const isClose = Date.parse(later.timestamp) - Date.parse(first.timestamp) < SAME_REQUEST_MS;
+  return isClose && first.request_id === later.request_id && first.user === later.user;
+}
+
+function textOf(first: AuditEntry, rest: readonly AuditEntry[]): string {
+  const [second, third] = rest;
+  const text = sentenceOf(first);
+  if (!second) return text;
+  const isAlike =
+    first.action.startsWith('ip_') && rest.every((each) => sentenceOf({ ...each, resource: first.resource }) === text);
+  if (isAlike) return sentenceOf({ ...first, resource: `${rest.length + 1} addresses` });
+  return third ? `${text}, and ${rest.length} more changes` : `${text}. ${sentenceOf(second)}`;
+}

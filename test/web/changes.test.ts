@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { changesOf } from '../../src/web/overview/changes.ts';
+import { macOf, startSite } from '../service/hosts/site.ts';
+
+describe('the latest changes', () => {
+  it('have one entry for each request of a person, and none for holds', async (t) => {
+    const { admin, register } = await startSite(t);
+    await admin.networks.add({ name: 'six', cidr: 'fd00::/64', unique_mac: true });
+    const networks = ['lan', 'six'];
+    const hv1 = await register(1, { networks });
+    await hv1.declare(1, { nics: [{ mac: macOf(1), networks }] });
+    await admin.vms.delete('vm1');
+    await hv1.confirm(1);
+    const { id } = await admin.networks.reserve('lan', { range: '10.9.0.2', reason: 'printer' });
+    await admin.networks.unreserve('lan', id);
+    const entries = [];
+    for await (const entry of admin.audit({})) entries.push(entry);
+    assert.equal(entries.filter(({ action }) => action.startsWith('reservation_')).length, 6);
+    assert.deepEqual(
+      changesOf(entries)
+        .slice(0, 4)
+        .map(({ text }) => text),
+      [
+        'Removed the reservation of 10.9.0.2',
+        'Reserved 10.9.0.2: printer',
+        'Released 2 addresses of vm1',
+        'Allocated 2 addresses to vm1',
+      ],
+    );
+  });
+});
