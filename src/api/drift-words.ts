@@ -27,3 +27,15 @@ export const DRIFT_STATUSES = ['open', 'ignored', 'all'] as const;
 
 /** Maximum number of drifts that one request remedies, and of those that its response lists for each outcome. */
 export const REMEDY_LIMIT = 1000;
+
+/** The tags of an observed resource, without those in which ippool keeps its own notes about a sighting of an agent. */
+export function shownTagsOf({
+  provider,
+  tags,
+}: {
+  readonly provider: string;
+  readonly tags: Readonly<Record<string, string>>;
+}): Record<string, string> {
+  const isShown = (key: string) => provider !== 'ippool-agents' || key === 'host';
+  return Object.fromEntries(Object.entries(tags).filter(([key]) => isShown(key)));
+}

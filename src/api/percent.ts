@@ -1,3 +1,6 @@
+/** The percentage from which `ippool status` and the console call a network nearly full. The summary counts networks at this level. */
+export const NEARLY_FULL = 80;
+
 /** A percentage with one decimal and no sign, as the console and the command line show it. Only none is 0.0, and only all is 100.0. */
 export function roundPercent(value: number): string {
   const text = value.toFixed(1);

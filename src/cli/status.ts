@@ -1,4 +1,4 @@
-import { roundPercent } from '../api/percent.ts';
+import { NEARLY_FULL, roundPercent } from '../api/percent.ts';
 import {
   ApiError,
   type Client,
@@ -11,6 +11,8 @@ import { shellWord } from '../shell-quote.ts';
 import type { Context } from './command.ts';
 import { targetOf } from './connect/target.ts';
 import { EXIT_TRY_AGAIN } from './exit.ts';
+import { wrap } from './help/wrap.ts';
+import { readableCount, shortCount } from './output/count.ts';
 import { plural } from './output/output.ts';
 import { printable } from './output/printable.ts';
 
@@ -26,8 +28,6 @@ interface Attention {
 type Health = Pick<HealthReport, 'status' | 'reason'> & Partial<HealthReport>;
 type Fact = readonly [name: string, text: string | undefined];
 
-/** Percent in use from which a network needs attention. The service counts networks at this level. */
-const NEARLY_FULL = 80;
 const FULLEST = 'ippool stats --sort utilization_percent --reverse';
 
 /**
@@ -46,15 +46,17 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   const [summary, refusal] = found instanceof ApiError ? [undefined, found] : [found, undefined];
   const ready = health.status === 'healthy';
   const hosts = summary && db === undefined ? await hostsOf(service) : [];
+  const isForPeople = out.stdout.isTTY === true && !out.isJson;
   const attention = summary
     ? [
+        ...conflictAttention(summary),
         ...clusterAttention(summary),
         ...hostAttention(hosts),
         ...hosts.flatMap(filterAttention),
         ...guestAttention(hosts),
         ...(await deadHostAttention(service, hosts)),
         ...(await unknownHostAttention(service, hosts)),
-        ...networkAttention(summary),
+        ...networkAttention(isForPeople ? withoutConflicts(summary) : summary),
       ]
     : [];
   const place = db === undefined ? { server: service.server } : { folder: db };
@@ -62,11 +64,14 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   const state = ready ? 'ready' : `not ready (${health.reason ?? health.status})`;
   await out.value(report, db === undefined ? `ippool is ${state}` : `Data folder ${db}`, [
     ...(db === undefined ? serviceFacts(service.server, health, summary?.cluster) : []),
-    ...(summary ? networkFacts(summary) : [['Networks', `not shown (${whyHidden(refusal)})`] as const]),
+    ...(summary
+      ? networkFacts(summary, isForPeople ? readableCount : shortCount)
+      : [['Networks', `not shown (${whyHidden(refusal)})`] as const]),
   ]);
   if (summary && !out.isJson && (ready || attention.length > 0)) {
     await out.line(attention.length === 0 ? '\nNothing needs attention.' : '\nNeeds attention:');
-    for (const { problem, command } of attention) await out.line(`  ${printable(problem)}\n    → ${command}`);
+    for (const { problem, command } of attention)
+      await out.line(`  ${wrap(printable(problem), 2, out.columns)}\n    → ${command}`);
   }
   if (!ready) return EXIT_TRY_AGAIN;
   // A token of an auditor or of one hypervisor may not read the summary, which is no fault.
@@ -163,7 +168,10 @@ function durationText(seconds: number): string {
   return seconds < 2 * 86_400 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86_400)} days`;
 }
 
-function networkFacts({ networks, addresses, fullest: [fullest], expiring }: Summary): Fact[] {
+function networkFacts(
+  { networks, addresses, fullest: [fullest], expiring }: Summary,
+  countText: (count: number) => string,
+): Fact[] {
   const name =
     fullest && [fullest.name, fullest.vrf === 'default' ? '' : `VRF ${fullest.vrf}`].filter(Boolean).join(', ');
   return [
@@ -184,8 +192,17 @@ function networkFacts({ networks, addresses, fullest: [fullest], expiring }: Sum
   ];
 }
 
-function countText(count: number): string {
-  return count < 1e12 ? String(count) : count.toExponential(1);
+function conflictAttention({ address_conflicts = [] }: Summary): Attention[] {
+  return address_conflicts.map(({ drift, problem }) => ({
+    kind: 'address_conflict',
+    problem: `Address conflict: ${problem}`,
+    command: `ippool drift show ${drift}`,
+  }));
+}
+
+/** For people, who would take the count of critical drift for a further problem. */
+function withoutConflicts(summary: Summary): Summary {
+  return { ...summary, critical_drift: summary.critical_drift - (summary.address_conflicts?.length ?? 0) };
 }
 
 function networkAttention({ levels, missing, critical_drift, pending_proposals }: Summary): Attention[] {

@@ -1,5 +1,4 @@
-/** Percent from which a network is nearly full, as in the summary and the health checks. */
-const NEARLY_FULL = 90;
+import { NEARLY_FULL } from '../api/percent.ts';
 
 /** The class of a row or a heading that is about a network, by which a full one stands out. */
 export function fillLook(percent = 0): string {

@@ -29,7 +29,7 @@ describe('ippool demo', () => {
   it('has the problems that it hints at', async () => {
     const expected = {
       'why reports': /First broken link: Host/,
-      'why db2': /broken .*00:00:5e:00:53:01/,
+      'why db2': /broken .*VM db6 on hv3/,
       'vm restore wiki': /restored/,
       'host list': /hv3 +online +in step.*\nhv4 +offline/,
       'network forecast build': /100 % full: +\d{4}-/,
@@ -49,6 +49,19 @@ describe('ippool demo', () => {
     await page.getByText('This is a demo').waitFor();
     await page.getByRole('link', { name: 'api1', exact: true }).waitFor();
     assert.deepEqual(problems, []);
+  });
+
+  it('shows on the overview what status says', async (t) => {
+    await new Client({ server: demo.url }).drift.summary({});
+    const conflict = /Address conflict: .* VM db6 on hv3 .* VM db2 on hv2/;
+    const { stdout } = await ippool(['status', '--server', demo.url]);
+    assert.match(stdout, conflict);
+    assert.match(stdout, /at least 80% full: 1/);
+    const browser = await startChromium();
+    t.after(() => browser.close());
+    const { page } = await openPage(browser, demo.url);
+    for (const name of [conflict, '1 network is nearly full']) await page.getByRole('link', { name }).waitFor();
+    await page.getByText('Released 2 addresses of wiki').waitFor();
   });
 
   it('names the flag if its port is taken', async () => {

@@ -91,6 +91,12 @@ export const Summary = Type.Object({
   critical_drift: Type.Integer({
     description: 'critical drift that is not ignored, as of the last comparison; filtered by VRF and account only',
   }),
+  address_conflicts: Type.Optional(
+    Type.Array(Type.Object({ drift: Type.String(), problem: Type.String() }), {
+      description:
+        'up to three of those drifts in which another device uses an allocated address; absent if there is none',
+    }),
+  ),
   pending_proposals: Type.Integer({
     description: "proposals that await approval, regardless of the request's filters",
   }),

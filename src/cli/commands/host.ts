@@ -1,4 +1,5 @@
 import { describeHold } from '../../api/hold-words.ts';
+import { sortedNetworksOf } from '../../api/host-networks.ts';
 import type { Host } from '../../client/client.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { Command, Context } from '../command.ts';
@@ -8,6 +9,10 @@ import { IGNORE_FLAG, removeEach } from '../remove.ts';
 import { hostAdd } from './host-add.ts';
 
 const networksOf = ({ networks }: Host) => networks.map(({ cidr }) => cidr).join(', ');
+const namedNetworksOf = (host: Host) =>
+  sortedNetworksOf(host)
+    .map(({ name, cidr }) => (name ? `${name} (${cidr})` : cidr))
+    .join(', ');
 const versionOf = ({ agent_version }: Host) => agent_version ?? 'unknown';
 
 function stepOf({ status, in_step, restored_at }: Host): string {
@@ -25,7 +30,7 @@ const HOSTS: Listed<Host> = {
     { name: 'in_step', head: 'DHCP and DNS', rank: 3, cell: stepOf },
     { name: 'last_seen', head: 'Last seen', rank: 4, cell: ({ last_seen }) => last_seen.replace(/\.\d+Z$/, 'Z') },
     { name: 'held_addresses', head: 'Held', rank: 5, cell: ({ held_addresses }) => String(held_addresses) },
-    { name: 'networks', head: 'Networks', rank: 7, shrinksTo: 18, cell: networksOf },
+    { name: 'networks', head: 'Networks', rank: 7, shrinksTo: 18, cell: networksOf, readable: namedNetworksOf },
     { name: 'agent_version', head: 'Agent', rank: 6, cell: versionOf },
   ],
 };
@@ -36,7 +41,7 @@ function show({ out }: Context, host: Host, title: string): Promise<void> {
     ['Status', host.status],
     ['DHCP and DNS', stepOf(host)],
     ['Last seen', host.last_seen],
-    ['Networks', networksOf(host)],
+    ['Networks', out.stdout.isTTY ? namedNetworksOf(host) : networksOf(host)],
     ['Held addresses', String(host.held_addresses)],
     ['Agent version', versionOf(host)],
     ...problems.map((problem) => ['Problem', problem] as const),

@@ -1,6 +1,7 @@
 import { growthNotes } from '../../api/growth-text.ts';
 import type { Growth } from '../../api/schemas/reshaping.ts';
 import type { Reshaped } from '../../client/client.ts';
+import { shellWord } from '../../shell-quote.ts';
 import { type Command, type Context, VRF_FLAG } from '../command.ts';
 import { IF_MATCH_FLAG, ifMatch } from '../etag.ts';
 import { wrap } from '../help/wrap.ts';
@@ -50,6 +51,9 @@ async function show({ out }: Context, reshaped: Reshaped): Promise<number> {
   if (before.length > 0) await out.list(rows.flat(), ROWS);
   else await out.line(`Nothing to change: ${after.map(({ cidr }) => cidr).join(', ')} is there already.`);
   if (growth) showGrowth(out, growth, dry_run && before.length > 0 ? 'After the resize:' : 'Still to do:');
+  // The operand may have been the former CIDR, which no longer names the network.
+  for (const { id, cidr } of growth && !dry_run ? after : [])
+    out.note(`To see what is left at any time, run: ippool network resize ${shellWord(id)} --cidr ${cidr}`);
   if (dry_run && before.length > 0 && out.isTable) await out.line('Nothing was changed: this was a dry run.');
   return 0;
 }
@@ -57,9 +61,7 @@ async function show({ out }: Context, reshaped: Reshaped): Promise<number> {
 /** The text goes to stderr, so that a script still reads only the rows. */
 function showGrowth(out: Context['out'], growth: Growth, title: string): void {
   const steps = growth.steps.map((step, index) => `  ${index + 1}. ${wrap(step, 5, out.columns)}`);
-  const notes = [...growthNotes(growth), 'Repeat the command at any time to see what is left.'].map((note) =>
-    wrap(note, 0, out.columns),
-  );
+  const notes = growthNotes(growth).map((note) => wrap(note, 0, out.columns));
   out.note(['', title, ...steps, '', ...notes].join('\n'));
 }
 

@@ -1,13 +1,13 @@
 import { roundPercent } from '../../api/percent.ts';
 import type { Network, NetworkStats } from '../../client/client.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
+import { readableCount, shortCount } from '../output/count.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 /** Percent of a network in use from which its line is yellow, and red. */
 const HIGH = 80;
 const FULL = 95;
-const READABLE_DIGITS = 12;
 
 const STATS: Listed<NetworkStats> = {
   none: 'No networks found.',
@@ -19,7 +19,8 @@ const STATS: Listed<NetworkStats> = {
       head: 'Total IPs',
       rank: 7,
       right: true,
-      cell: ({ total_ips }) => countOf(total_ips),
+      cell: ({ total_ips }) => shortCount(total_ips),
+      readable: ({ total_ips }) => readableCount(total_ips),
       exact: ({ total_ips }) => String(total_ips),
     },
     {
@@ -27,7 +28,7 @@ const STATS: Listed<NetworkStats> = {
       head: 'Allocated',
       rank: 6,
       right: true,
-      cell: ({ allocated_ips }) => countOf(allocated_ips),
+      cell: ({ allocated_ips }) => shortCount(allocated_ips),
       exact: ({ allocated_ips }) => String(allocated_ips),
     },
     {
@@ -35,7 +36,8 @@ const STATS: Listed<NetworkStats> = {
       head: 'Available',
       rank: 5,
       right: true,
-      cell: ({ available_ips }) => countOf(available_ips),
+      cell: ({ available_ips }) => shortCount(available_ips),
+      readable: ({ available_ips }) => readableCount(available_ips),
       exact: ({ available_ips }) => String(available_ips),
     },
     {
@@ -43,7 +45,7 @@ const STATS: Listed<NetworkStats> = {
       head: 'Reserved',
       rank: 9,
       right: true,
-      cell: ({ reserved_ips }) => countOf(reserved_ips),
+      cell: ({ reserved_ips }) => shortCount(reserved_ips),
       exact: ({ reserved_ips }) => String(reserved_ips),
     },
     {
@@ -51,7 +53,7 @@ const STATS: Listed<NetworkStats> = {
       head: 'Cooling',
       rank: 10,
       right: true,
-      cell: ({ cooling_ips }) => countOf(cooling_ips),
+      cell: ({ cooling_ips }) => shortCount(cooling_ips),
       exact: ({ cooling_ips }) => String(cooling_ips),
     },
     {
@@ -117,9 +119,3 @@ export const stats: Command = {
     return 0;
   },
 };
-
-/** A count of an IPv6 network has 20 digits and more, of which the first two say enough: 1.8e+19. */
-function countOf(count: number | string): string {
-  const text = String(count);
-  return text.length <= READABLE_DIGITS ? text : Number(text).toExponential(1);
-}

@@ -8,7 +8,7 @@ type Step = readonly [daysAgo: number, run: () => Promise<unknown>];
 /** The commands that lead to the problems at the end of the story, each with a hint. */
 export const HINTS: readonly (readonly [command: string, hint: string])[] = [
   ['why reports', 'a VM gets no address'],
-  ['why db2', 'another device uses its address'],
+  ['why db2', 'its clone uses the same address'],
   ['host list', 'a hypervisor has gone silent'],
   ['vm restore wiki', 'a VM was deleted by mistake'],
   ['network forecast build', 'a network is filling up'],
@@ -22,9 +22,10 @@ export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent):
     const { host, description } = vm;
     for (const id of await agentOf(host).start(vm)) await operator.allocations.update(id, { description });
   };
-  const addStranger = async ({ id, host }: DemoVm) => {
+  const addClone = async ({ id, host }: DemoVm) => {
     const ip = (await operator.vms.get(id)).nics[0]?.addresses[0]?.ip;
-    if (ip !== undefined) agentOf(host).strangers.set(ip, '00:00:5e:00:53:01');
+    const mac = named('db6')[0]?.nics[0]?.mac;
+    if (ip !== undefined && mac !== undefined) agentOf(host).strangers.set(ip, mac);
   };
   const losePower = async (agent: DemoAgent) => {
     await agent.report();
@@ -48,7 +49,7 @@ export function storyOf(operator: Client, agentOf: (host: string) => DemoAgent):
     [0.12, () => operator.vms.set('reports', misspelled)],
     [0.08, () => losePower(agentOf('hv4'))],
     ...named('wiki').map(({ id }): Step => [0.02, () => operator.vms.delete(id)]),
-    ...named('db2').map((vm): Step => [0, () => addStranger(vm)]),
+    ...named('db2').map((vm): Step => [0, () => addClone(vm)]),
     ...HOSTS.map((host): Step => [0, () => agentOf(host).report()]),
     [0, () => operator.jobs.run('utilization_report', { dry_run: false })],
   ];

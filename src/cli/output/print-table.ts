@@ -24,7 +24,8 @@ export async function printTable<T>(
   { columns, none }: Listed<T>,
   { isWide, measured: count = MEASURED }: { readonly isWide: boolean; readonly measured?: number | undefined },
 ): Promise<void> {
-  const cellsOf = (item: T) => columns.map(({ cell }) => printable(cell(item) === '' && !isTTY ? '-' : cell(item)));
+  const cellsOf = (item: T) =>
+    columns.map(({ cell, readable = cell }) => printable(isTTY ? readable(item) : cell(item) || '-'));
   const iterator = toAsync(items);
   const first: T[] = [];
   for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) {

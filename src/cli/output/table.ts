@@ -5,6 +5,8 @@ export interface Column<T> {
   readonly name: string;
   readonly head: string;
   readonly cell: (item: T) => string;
+  /** The cell at a terminal, if people need other words than scripts. */
+  readonly readable?: (item: T) => string;
   /** The whole value, if the cell shortens it: for CSV and --sort. */
   readonly exact?: (item: T) => string;
   readonly right?: true;

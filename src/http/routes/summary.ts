@@ -16,7 +16,7 @@ import type { Health } from '../../service/core/health.ts';
 import type { CapacityForecasts } from '../../service/reports/capacity-forecasts.ts';
 import type { Reservations } from '../../service/allocations/reservations.ts';
 import type { SearchService } from '../../service/search/search.ts';
-import type { Drifts } from '../../service/cloud/drift/drifts.ts';
+import { type Drifts, problemOf } from '../../service/cloud/drift/drifts.ts';
 import type { Reviews } from '../../service/cloud/proposals/reviews.ts';
 import type { Containers } from '../../service/networks/containers.ts';
 import type { Realizations } from '../../service/cloud/realization/realizations.ts';
@@ -33,6 +33,7 @@ import { creatorFor } from './networks.ts';
 
 /** How many hosts without an agent a summary lists. Any caller can make up such names. */
 const MAX_OTHER_HOSTS = 20;
+const MAX_CONFLICTS = 3;
 
 interface Services {
   readonly vmCounts: VmCounts;
@@ -97,12 +98,17 @@ export function summaryHandlers(
       const { fullest, containers, groups, ...counts } = await summaries.of(scope, selection);
       const vmCount = vms ? await services.vmCounts.of(scope, selection) : undefined;
       const hosts = isLimited(scope) ? undefined : services.hosts.list(scope);
+      const where = { vrf: selection.vrf, account: selection.account };
+      const address_conflicts = (await drifts.lastConflicts(scope, where))
+        .slice(0, MAX_CONFLICTS)
+        .map((drift) => ({ drift: drift.id, problem: problemOf(drift) }));
       respondJson(ctx, 200, {
         ...health.summary,
         cluster_mode: health.isCluster,
         ...included,
         ...counts,
-        critical_drift: await drifts.countLastCritical(scope, { vrf: selection.vrf, account: selection.account }),
+        critical_drift: await drifts.countLastCritical(scope, where),
+        ...(address_conflicts.length > 0 && { address_conflicts }),
         pending_proposals: reviews.countPending(scope),
         hosts: countHosts(hosts ?? []),
         ...(vmCount && { vms: viewVms(vmCount, hosts) }),

@@ -1,3 +1,4 @@
+import { shownTagsOf } from '../../api/drift-words.ts';
 import type { ComponentChildren } from 'preact';
 import type { Drift } from '../../client/client.ts';
 import { formatLabels, Time } from '../parts.tsx';
@@ -49,7 +50,7 @@ function plannedSide({ desired, observed, subject }: Drift): Side {
 
 function observedSide(observed: Drift['observed']): Side {
   if (!observed) return { title: 'Observed', facts: { Addresses: 'nothing' } };
-  const { provider, id, addresses, name, vm_id, mac, account, region, tags, stale } = observed;
+  const { provider, id, addresses, name, vm_id, mac, account, region, stale } = observed;
   return {
     title: `${stale ? 'Gone from' : 'Observed by'} ${provider}`,
     href: linkTo('discovery', 'resources', { provider, account, text: id }),
@@ -60,7 +61,7 @@ function observedSide(observed: Drift['observed']): Side {
       MAC: mac,
       Account: account,
       Region: region,
-      Tags: formatLabels(tags),
+      Tags: formatLabels(shownTagsOf(observed)),
     },
   };
 }

@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
+import { sortedNetworksOf } from '../../api/host-networks.ts';
 import type { Client, Host } from '../../client/client.ts';
 import { Age } from '../age.tsx';
 import { useLoaded } from '../live.ts';
@@ -84,13 +85,13 @@ const COLUMNS: readonly Column<Row>[] = [
     title: 'Networks',
     look: 'wide',
     value: ({ networks }) => networks.map(({ cidr }) => cidr).join(' '),
-    cell: ({ networks }) =>
-      networks.map(({ id, cidr, vrf }) => (
+    cell: (host) =>
+      sortedNetworksOf(host).map(({ id, cidr, vrf, name }) => (
         <span key={id} class="served">
           <a class="address" href={linkTo('networks', id)}>
             {cidr}
           </a>{' '}
-          {vrf !== 'default' && <small class="tag">VRF {vrf}</small>}
+          <small>{name}</small> {vrf !== 'default' && <small class="tag">VRF {vrf}</small>}
         </span>
       )),
   },

@@ -1,3 +1,4 @@
+import { NEARLY_FULL } from '../../api/percent.ts';
 import type { ClusterStatus, Summary } from '../../client/client.ts';
 import { amount, counted } from '../parts.tsx';
 import { linkTo } from '../route.ts';
@@ -35,13 +36,18 @@ export function Attention({ summary, selection, cluster }: AttentionProps) {
 }
 
 function concernsOf(
-  { status, reason, levels, missing, critical_drift, pending_proposals, hosts, vms }: Summary,
+  { status, reason, levels, missing, critical_drift, address_conflicts = [], pending_proposals, hosts, vms }: Summary,
   { vrf = '', account = '' }: FacetSelection,
 ): Concern[] {
-  const [nearly = 0, full = 0] = [90, 100].map((level) => levels.find(({ percent }) => percent === level)?.networks);
+  const [nearly = 0, full = 0] = [NEARLY_FULL, 100].map(
+    (level) => levels.find(({ percent }) => percent === level)?.networks,
+  );
   const fullest = linkTo('networks', undefined, { view: 'table', sort: '-utilization_percent' });
   const found: Concern[] = [];
   if (status !== 'healthy') found.push({ text: `${status}: ${reason ?? 'see the log'}`, isUrgent: true });
+  const href = linkTo('drift', undefined, { severity: 'critical', vrf, account });
+  for (const { problem } of address_conflicts)
+    found.push({ text: `Address conflict: ${problem}`, href, isUrgent: true });
   if (full > 0) found.push({ text: `${networks(full)} full`, href: fullest, isUrgent: true });
   if (hosts.out_of_step > 0) {
     const text = `${counted(hosts.out_of_step, 'hypervisor')} ${hosts.out_of_step === 1 ? 'is' : 'are'} offline or out of step`;
@@ -54,10 +60,8 @@ function concernsOf(
     const text = `${counted(left, 'VM')} ${left === 1 ? 'is' : 'are'} left on ${where}`;
     found.push({ text, href: linkTo('hypervisors'), isUrgent: true });
   }
-  if (critical_drift > 0) {
-    const href = linkTo('drift', undefined, { severity: 'critical', vrf, account });
-    found.push({ text: counted(critical_drift, 'critical drift'), href, isUrgent: true });
-  }
+  const otherDrift = critical_drift - address_conflicts.length;
+  if (otherDrift > 0) found.push({ text: counted(otherDrift, 'critical drift'), href, isUrgent: true });
   if (nearly > full) found.push({ text: `${networks(nearly - full)} nearly full`, href: fullest, isUrgent: false });
   if (missing > 0) {
     const text = missing === 1 ? '1 address of a VM that is gone' : `${amount(missing)} addresses of VMs that are gone`;

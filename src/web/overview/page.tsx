@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { NEARLY_FULL } from '../../api/percent.ts';
 import type { Summary } from '../../client/client.ts';
 import { FirstSteps } from '../first-steps/first-steps.tsx';
 import type { PageProps } from '../page.ts';
@@ -84,7 +85,7 @@ interface TilesProps {
 
 function Tiles({ summary, selection, perMinute }: TilesProps) {
   const { addresses, networks, levels, expiring, missing, vms, hosts } = summary;
-  const nearly = levels.find((level) => level.percent === 90)?.networks ?? 0;
+  const nearly = levels.find((level) => level.percent === NEARLY_FULL)?.networks ?? 0;
   const { vrf = '', account = '' } = selection;
   const listOf = (filter: FacetSelection) => linkTo('allocations', undefined, { ...filter, vrf, account });
   return (

@@ -1,4 +1,4 @@
-import { DRIFT_KINDS, DRIFT_SEVERITIES, DRIFT_STATUSES } from '../../../api/drift-words.ts';
+import { DRIFT_KINDS, DRIFT_SEVERITIES, DRIFT_STATUSES, shownTagsOf } from '../../../api/drift-words.ts';
 import type { Drift } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import { DRIFT_FILTER_FLAGS, driftFilterOf } from '../../drift-filter.ts';
@@ -144,7 +144,7 @@ function sidesOf({ observed, desired }: Drift): Side[] {
     ['Addresses', observed?.addresses.join(', '), allocation?.ip ?? desired?.cidr],
     ['Account', observed?.account, desired?.account],
     ['Region', observed?.region, desired?.region],
-    ['Tags', pairs(observed?.tags), pairs(desired?.labels)],
+    ['Tags', observed && pairs(shownTagsOf(observed)), pairs(desired?.labels)],
     ['VM', observed?.vm_id, allocation?.vm_id],
     ['MAC', observed?.mac, allocation?.mac],
     ['Last seen', observed && `${observed.last_seen}${observed.stale ? ', gone since' : ''}`, undefined],

@@ -1,0 +1,128 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { macOf, nicOf, startSite } from '../service/hosts/site.ts';
+import { ippool } from './in-process.ts';
+
+const UUID = '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301';
+
+/** A site with the host hv1. Commands write to a terminal unless they are piped. */
+async function start(t: TestContext) {
+  const site = await startSite(t);
+  await site.admin.networks.update('lan', { domain: 'vm.test' });
+  const hv1 = await site.register(1);
+  await hv1.report({ reports_guests: true });
+  const { secret } = await site.admin.tokens.create({ name: 'user', role: 'admin' });
+  const env = { IPPOOL_SERVER: site.url, IPPOOL_TOKEN: secret };
+  const piped = (...args: string[]) => ippool(args, { env });
+  const run = async (...args: string[]) => {
+    const { stdout, stderr } = await ippool(args, { env, columns: 400 });
+    return stdout + stderr;
+  };
+  /** Runs the commands that follow `run: ` in a text. */
+  const follow = async (text: string) => {
+    for (const line of (/run: (.*)/.exec(text)?.[1] ?? assert.fail(text)).split(' && ')) {
+      const { code, stderr } = await piped(...line.split(' ').slice(1));
+      assert.equal(code, 0, stderr);
+    }
+  };
+  return { ...site, hv1, piped, run, follow };
+}
+
+describe('the names of a VM', () => {
+  it('include its name in the hypervisor and each DNS name', async (t) => {
+    const { admin, hv1, run } = await start(t);
+    await hv1.declare(1, { hostname: 'my-vm' });
+    await hv1.declare(2, { hostname: 'my-vm2' });
+    await admin.vms.update('vm1', { aliases: ['shop'], ptr: 'mail.example.org' });
+    for (const name of ['my_vm', 'My VM', 'mý_vm', 'my-vm.vm.test', 'shop', 'SHOP.vm.test.', 'mail.example.org']) {
+      assert.match(await run('why', name), /^VM vm1:/, name);
+      assert.match(await run('vm', 'show', name), /^VM vm1:/, name);
+      assert.deepEqual((await run('search', name)).match(/10\.9\.0\.[2-6]\b/g), ['10.9.0.2'], name);
+      assert.equal((await admin.vms.page({ q: name }, { limit: 9 })).rows.length, 1, name);
+    }
+    await admin.vms.update('vm2', { aliases: ['shop'] });
+    assert.match(await run('why', 'shop.vm.test'), /several VMs \(vm1, vm2\)/);
+  });
+
+  it('lead to a restore only if the VM has existed', async (t) => {
+    const { admin, hv1, piped } = await start(t);
+    await hv1.declare(1, { hostname: 'shop' });
+    for (const name of ['nobody', 'shop.other.test', 'No body']) {
+      const { code, stdout } = await piped('why', name);
+      assert.deepEqual([code, stdout.includes('no such VM'), stdout.includes('restore')], [1, true, false], name);
+    }
+    await admin.vms.delete('vm1');
+    assert.match((await piped('why', 'shop')).stdout, /10\.9\.0\.2 was released.*\n.*ippool vm restore vm1/);
+  });
+
+  it('show the guest of an entry without a MAC, and how to join the two', async (t) => {
+    const { admin, hv1, run, follow } = await start(t);
+    await run('vm', 'set', 'pin1', '--network', 'lan', '--ip', '10.9.0.5', '--hostname', 'pin1');
+    await hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'pin1', nics: [nicOf(1)] });
+    const name_fault = { name: 'pin1.vm.test', kind: 'shared' } as const;
+    const address = { vrf: 'default', ip: '10.9.0.2', mac: macOf(1), guest: 'booting', name_fault } as const;
+    await hv1.client.hosts.reportGuests('hv1', { addresses: [address] });
+    assert.match(await run('why', UUID), /VM pin1 has the same name\n.*vm delete pin1/);
+    const text = await run('why', 'pin1');
+    assert.match(text, new RegExp(`VM ${UUID} on hv1 has the same name`));
+    await follow(text);
+    assert.equal((await admin.vms.get(UUID)).nics[0]?.addresses[0]?.ip, '10.9.0.5');
+  });
+});
+
+describe("a guest at its neighbor's address", () => {
+  it('is named with its host everywhere, except to a limited token', async (t) => {
+    const { app, admin, hv1, register, clientWith, run, piped } = await start(t);
+    await hv1.declare(1);
+    await (await register(2)).declare(2);
+    await hv1.client.hosts.reportSightings('hv1', {});
+    app.pass(40_000);
+    const device = { vrf: 'default', ip: '10.9.0.2', mac: macOf(2) };
+    await hv1.client.hosts.reportSightings('hv1', { seen: [{ ...device, source: 'neighbor', age: 0 }] });
+    assert.match(await run('why', 'vm1'), /VM vm2 on hv2 \(52:.*\) was seen at 10\.9\.0\.2/);
+    assert.match(await run('why', 'vm2'), /seen at 10\.9\.0\.2, which belongs to VM vm1 on hv1/);
+
+    await admin.drift.summary({});
+    const status = await run('status');
+    assert.match(status, /Address conflict: 10\.9\.0\.2 is used by VM vm2 on hv2 .* VM vm1 on hv1/);
+    assert.doesNotMatch(status, /Critical drift/);
+    assert.match((await piped('status')).stdout, /Critical drift: 1/);
+    const shown = await run('drift', 'show', /drift show (\S+)/.exec(status)![1]);
+    assert.deepEqual([shown.includes('host=hv1'), shown.includes('tenure')], [true, false]);
+
+    const viewer = clientWith((await admin.tokens.create({ name: 'v', role: 'viewer', networks: ['lan'] })).secret);
+    assert.doesNotMatch(JSON.stringify([await hv1.client.vms.why('vm1'), await viewer.summary({})]), /vm2|hv2/);
+    assert.doesNotMatch(JSON.stringify(await viewer.vms.why('vm2')), /vm1|hv1/);
+    app.pass(40_000);
+    await hv1.client.hosts.reportSightings('hv1', { gone: [device] });
+    assert.doesNotMatch(await run('why', 'vm2'), /belongs to/);
+  });
+});
+
+describe('the words for people', () => {
+  it('say what was not checked, and leave piped output as it is', async (t) => {
+    const { admin, hv1, run, piped } = await start(t);
+    await hv1.declare(1);
+    const address = { vrf: 'default', ip: '10.9.0.2', mac: macOf(1), guest: 'running', lease: 'current' } as const;
+    await hv1.client.hosts.reportGuests('hv1', { addresses: [address] });
+    assert.match(await run('why', 'vm1'), /No problem found\..*\nNot checked: the host's firewall/);
+    assert.match((await piped('why', 'vm1')).stdout, /\nNo broken link found\. Unknown: Last seen\.\n$/);
+    for (const [name, cidr] of Object.entries({ a: 'fd00::/64', b: '10.10.0.0/24' }))
+      await admin.networks.add({ name, cidr, unique_mac: true });
+    await hv1.report({ bindings: [{ networks: ['a', 'b', 'lan'] }] });
+    for (const command of ['status', 'stats']) {
+      assert.doesNotMatch(await run(command), /e\+19/);
+      assert.match((await piped(command)).stdout, /1\.8e\+19/);
+    }
+    for (const args of [['list'], ['show', 'hv1']]) {
+      assert.match(await run('host', ...args), /lan \(10\.9\.0\.0\/29\), b \(10\.10\.0\.0\/24\), a \(fd00/);
+      assert.doesNotMatch((await piped('host', ...args)).stdout, /lan/);
+    }
+  });
+
+  it('repeat a resize with a command that works', async (t) => {
+    const { hv1, run, follow } = await start(t);
+    await hv1.report({ subnets: [{ vrf: 'default', cidr: '10.9.0.0/29', needs: [] }] });
+    await follow(await run('network', 'resize', '10.9.0.0/29', '--cidr', '10.9.0.0/28'));
+  });
+});
