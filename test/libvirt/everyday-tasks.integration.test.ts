@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { scriptOf } from '../docs/guide-script.ts';
 import { followOn } from '../docs/terminal.ts';
-import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
+import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { macOf, nicOf } from './site.ts';
 
 const SERVER = 'http://10.1.0.12:8080';
@@ -42,6 +42,14 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     await followThrough('vm move db1');
     await hv1.machine.until('grep -rw 10.1.0.101 /var/lib/ippool-dnsmasq/*/dhcp');
     await hv2.machine.until(`${IPPOOL} why db1`);
+  });
+
+  it('gives a new libvirt domain the address that was chosen for it', async () => {
+    await followThrough('vm set mail1');
+    await hv2.define({ name: 'mail1', nics: nicXml('bridge', 'br0', '52:54:00:12:34:56') });
+    await hv2.run('virsh start mail1');
+    assert.equal(await hv2.lease('br0', '52:54:00:12:34:56'), '10.1.0.120');
+    await hv2.run('virsh destroy mail1');
   });
 
   it('changes an address, and holds the old one', async () => {

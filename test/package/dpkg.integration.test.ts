@@ -48,8 +48,8 @@ describe('the Debian package', { skip }, () => {
   });
   after(() => machine.stop());
 
-  it('installs without enabling a unit', async () => {
-    await succeed(INSTALL);
+  it('installs without enabling a unit, and names the next command', async () => {
+    assert.match(await succeed(INSTALL), /^Next, .*ippool setup libvirt/m);
     assert.equal(await succeed(ENABLED), '');
     assert.equal(await succeed('dpkg --verify ippool'), '');
   });
