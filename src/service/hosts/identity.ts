@@ -8,8 +8,10 @@ import type { SerialChanges } from '../core/serial-changes.ts';
 
 /** How often the requests of a refused machine are stored; milliseconds. */
 const STORE_MS = 60_000;
-/** A refused machine is forgotten this long after its last stored request. Agents report every 30 s. Milliseconds. */
+/** A refused machine counts as a problem for this long after its last stored request. Agents report every 30 s. Milliseconds. */
 const FORGET_MS = STORE_MS + 90_000;
+/** How long `host replace` accepts a refused machine. A joining machine asks only once, and its secret lasts an hour. */
+const REPLACE_MS = 3_600_000;
 
 /** The agent that sends a request. Older agents and other programs send only the name of the host. */
 export interface Agent {
@@ -65,9 +67,8 @@ export function conflictProblem(name: string): string {
 
 /** Makes the refused machine the host. @throws PoolError `invalid_request` if there is none */
 export function decideReplacement(host: Host, origin: Origin): HostReported {
-  const { name } = host.report;
-  const refused = refusedMachineOf(host, origin.at);
-  if (!refused) {
+  const { name, refused } = host.report;
+  if (!refused || host.death || origin.at - refused.at > REPLACE_MS) {
     const text = host.death
       ? `Host ${name} was declared dead, so it accepts any machine: start the agent on the new one`
       : `No other machine has reported as ${name} recently: start the agent on the new machine or repeat its setup, and try again`;

@@ -111,8 +111,7 @@ function requireOwnMachine(known: Host | undefined, { host, machine, isSetUp }: 
   if (!known || known.death) return;
   const marks = known.report.machine;
   if (marks ? isSameMachine(marks, machine ?? []) : isSetUp) return;
-  const remedy =
-    marks && machine ? `ippool host replace ${host} within two minutes` : `ippool host declare-dead ${host}`;
+  const remedy = marks && machine ? `ippool host replace ${host}` : `ippool host declare-dead ${host}`;
   const text =
     `Another machine is registered as host ${host}. Add this machine under another name. ` +
     `If it replaces that machine, shut that one down, run ${remedy}, and join again`;

@@ -160,7 +160,7 @@ describe('a join secret', () => {
   });
 
   it("joins under a known name only from that host's machine, or after host replace", async (t) => {
-    const { admin, add, claim, register } = await start(t);
+    const { app, admin, add, claim, register } = await start(t);
     await register('hv2', OLD);
     await claim(await add('hv2', { urls: REQUEST.urls }), { machine: OLD });
     const secret = await add();
@@ -168,8 +168,12 @@ describe('a join secret', () => {
     await assert.rejects(claim(secret, { machine: NEW, dryRun: true }), { code: 'host_conflict' });
     await assert.rejects(admin.hosts.replace('hv2', { force: true }), { code: 'invalid_request' });
     await assert.rejects(claim(secret, { machine: NEW }), { code: 'host_conflict' });
-    await admin.hosts.replace('hv2', { force: true });
+    app.pass(3_000_000);
+    await admin.hosts.replace('hv2');
     await claim(secret, { machine: NEW });
+    await assert.rejects(claim(await add(), { machine: OLD }), { code: 'host_conflict' });
+    app.pass(3_601_000);
+    await assert.rejects(admin.hosts.replace('hv2'), { code: 'invalid_request' });
 
     await register('unmarked');
     await assert.rejects(claim(await add('unmarked'), { host: 'unmarked' }), { code: 'host_conflict' });
