@@ -1,7 +1,7 @@
 // Joins hosts to a service with its own CA. Each test continues from the one before.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
+import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { assertFails, makeNode } from '../proxmox/node.ts';
 import { domainOf, macOf } from './site.ts';
 
@@ -77,6 +77,29 @@ describe('ippool setup --join', { skip: missingHypervisor() }, () => {
       [await hv2.lease('br0', macOf(1)), await hv2.lease('br0', macOf(2))],
       ['10.50.0.20', '10.50.0.101'],
     );
+  });
+
+  it('keeps starting new VMs after a second join has failed, and then adopts a NAT network', async () => {
+    const dhcp = `<dhcp><range start="10.60.0.100" end="10.60.0.199"/><host mac="${macOf(8)}" ip="10.60.0.100"/></dhcp>`;
+    hv2.write(
+      'nat.xml',
+      `<network><name>nat</name><forward/><ip address="10.60.0.1" prefix="24">${dhcp}</ip></network>`,
+    );
+    await hv2.run('virsh net-define nat.xml');
+    const adopt = 'ippool setup libvirt --adopt nat --join';
+    const refusal = await hv2.run(`${adopt} ${await admin('host add hv2 --quiet')} 2>&1 || true`);
+    const creation = 'network add 10.60.0.0/24 --vrf host-hv2 --gateway 10.60.0.1 --range 10.60.0.100-10.60.0.199';
+    assert.ok(refusal.includes(creation), refusal);
+    await admin(creation);
+    const again = `${adopt} ${await admin('host add hv2 --network lan,10.60.0.0/24 --quiet')}`;
+
+    await assertFails(hv2, `mkdir /etc/ippool/.setup.json.tmp; ${again}`, /repeat the command/);
+    await hv2.define(domainOf(4));
+    await hv2.run(`virsh start vm4; rmdir /etc/ippool/.setup.json.tmp; ${again}`);
+    await hv2.define({ name: 'vm5', nics: nicXml('network', 'nat', macOf(5)) });
+    await hv2.run('virsh net-start nat || true; virsh start vm5');
+    assert.match(await admin('list --network 10.60.0.0/24 --vrf host-hv2'), /10\.60\.0\.101/);
+    await hv2.run('virsh destroy vm5');
   });
 
   it('joins a Proxmox node with a secret from a file', async () => {

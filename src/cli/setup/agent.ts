@@ -16,6 +16,11 @@ export function agentUnit(programs: Programs): Unit {
   return new Unit('ippool-agent.service', AGENT_UNIT, programs);
 }
 
+export async function restartRunningAgent(programs: Programs): Promise<void> {
+  const unit = agentUnit(programs);
+  if (hasSystemd() && (await unit.shouldRun())) await unit.launchStep('Restart').run();
+}
+
 /** Writes the agent's settings and runs it with them. @param hasNewSecrets whether earlier steps change its token or CA */
 export async function agentSteps(settings: AgentSettings, hasNewSecrets: boolean, programs: Programs): Promise<Step[]> {
   const writes = writeSteps(DEFAULT_SETTINGS_FILE, jsonText(settings));

@@ -18,7 +18,7 @@ import type { Programs } from './programs.ts';
 import { bindingOf, labelOf, readRecord, recordSteps, type Segment, type SetupRecord } from './record.ts';
 import { CA_PATH, type Service } from './service.ts';
 import { joined, type Plan, planOf, refusal, type Step } from './steps.ts';
-import { planToken } from './token.ts';
+import { joinSteps, planToken } from './token.ts';
 
 export interface Setup {
   readonly input: Input;
@@ -45,7 +45,7 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
   const first =
     listed instanceof Unreachable
       ? await planServiceStart(listed, service.port, programs)
-      : joined(await planServiceUpkeep(service, programs), planOf(join?.firstSteps() ?? []));
+      : joined(await planServiceUpkeep(service, programs), planOf(await joinSteps(service, programs)));
   const networks = listed instanceof Unreachable ? undefined : listed;
 
   const record = { ...readRecord(), has_service: isOurService(programs) };

@@ -1,4 +1,6 @@
+import { restartRunningAgent } from './agent.ts';
 import { writeFile } from './files.ts';
+import type { Programs } from './programs.ts';
 import type { SetupRecord } from './record.ts';
 import { ifPermitted, type Service, TOKEN_PATH } from './service.ts';
 import { refusal, type Step } from './steps.ts';
@@ -9,6 +11,17 @@ interface TokenPlan {
   readonly file: string | undefined;
   /** Whether setup has created the token, or will. */
   readonly isOurs: boolean;
+}
+
+/** Joining ends the agent's token. It gets the new one at once, so that new VMs still start if a later step fails. */
+export async function joinSteps({ join, settings: { token_file } }: Service, programs: Programs): Promise<Step[]> {
+  if (!join) return [];
+  if (token_file === undefined || !(await join.endsStoredToken())) return join.firstSteps();
+  const run = async () => {
+    writeFile(token_file, `${join.hostSecret}\n`, 0o600);
+    await restartRunningAgent(programs);
+  };
+  return [...join.firstSteps(), { text: `Switch the agent to the new token in ${token_file}`, run }];
 }
 
 /** Gives the agent a token that can allocate only for this host, and only in its networks. */
@@ -29,7 +42,8 @@ export async function planToken(service: Service, { segments, has_token }: Setup
       text: `Save the token ${host}, limited to this host and its networks, in ${file}`,
       run: () => save(join.hostSecret),
     };
-    return { steps: storedSecret === join.hostSecret ? [] : [step], file, isOurs: true };
+    const isSwitched = settings.token_file !== undefined && (await join.endsStoredToken());
+    return { steps: isSwitched || storedSecret === join.hostSecret ? [] : [step], file, isOurs: true };
   }
   if (hostSecret !== undefined && hostSecret !== storedSecret) {
     // The networks may not exist until this step runs.

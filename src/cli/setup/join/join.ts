@@ -4,6 +4,7 @@ import { ApiError, Client, type Network } from '../../../client/client.ts';
 import { type ClientTls, nodeFetch } from '../../../client/node-fetch.ts';
 import { packageVersion } from '../../../host/version.ts';
 import { DEFAULT_VRF } from '../../../net/vrf.ts';
+import { shellWord } from '../../../shell-quote.ts';
 import { textOf, writeFile } from '../files.ts';
 import { findNetwork, withCurrentCidrs } from '../networks.ts';
 import { labelOf, type Segment } from '../record.ts';
@@ -77,6 +78,12 @@ export class Join {
     return this.#stage === 'finished';
   }
 
+  /** Whether {@link firstSteps} will end a token that the agent still uses. */
+  async endsStoredToken(): Promise<boolean> {
+    const { storedSecret = '' } = this.#thisHost;
+    return this.#stage === 'created' && /^[!-~]+$/.test(storedSecret) && this.#isValid(storedSecret);
+  }
+
   /** These must run before any other change. Plan again afterwards. */
   firstSteps(): Step[] {
     const run = async () => {
@@ -96,13 +103,16 @@ export class Join {
   requireNetworks(segment: Segment, covered: readonly Network[]): void {
     const { networks, vrf } = withCurrentCidrs(segment, covered);
     const missing = networks.find(({ cidr }) => !findNetwork(covered, cidr, vrf));
-    if (missing) throw this.uncoveredError(`${titleOf({ ...missing, vrf })}, which ${labelOf(segment)} needs`, covered);
+    if (!missing) return;
+    const subject = `${titleOf({ ...missing, vrf })}, which ${labelOf(segment)} needs`;
+    const advice = `Check --bridge, --cidr, and --vrf. If that network does not exist, an admin can run: ${creationOf({ ...missing, vrf })}. Then`;
+    throw this.uncoveredError(subject, covered, advice);
   }
 
-  uncoveredError(subject: string, covered: readonly Network[]): Error {
+  uncoveredError(subject: string, covered: readonly Network[], advice = 'Check --bridge and --vrf, or'): Error {
     return refusal(
       `The join secret is for ${covered.map(titleOf).join(' and ') || 'a deleted network'}, not for ${subject}. ` +
-        `Check --bridge and --vrf, or get a secret for all networks of this host: ippool host add ${this.host} --network NETWORK,…`,
+        `${advice} get a secret for all networks of this host: ippool host add ${this.host} --network NETWORK,…`,
     );
   }
 
@@ -148,6 +158,13 @@ export class Join {
     const { server } = this.location;
     return new Client({ server, token, fetch: nodeFetch(undefined, this.tls), timeout: TIMEOUT_MS });
   }
+}
+
+/** Includes the ranges, because guests with a static configuration may use the other addresses. */
+function creationOf({ cidr, vrf, gateway, ranges, domain, dns_servers }: Segment['networks'][number]): string {
+  const values = { vrf, gateway, range: ranges?.join(), domain, 'dns-servers': dns_servers?.join() };
+  const flags = Object.entries(values).flatMap(([name, value]) => (value ? [`--${name}`, value] : []));
+  return ['ippool', 'network', 'add', cidr, ...flags].map(shellWord).join(' ');
 }
 
 function titleOf({ cidr, vrf }: Pick<Network, 'cidr' | 'vrf'>): string {

@@ -2,7 +2,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { type AgentSettings, DEFAULT_SETTINGS_FILE, readSettings, serversOf } from '../../../agent/settings.ts';
 import { defined } from '../../parse/input.ts';
-import { agentUnit, connectionStep, hasOldSettings } from '../agent.ts';
+import { agentUnit, connectionStep, hasOldSettings, restartRunningAgent } from '../agent.ts';
 import { jsonText, textOf, writeFile } from '../files.ts';
 import { serviceUnit } from '../local-service.ts';
 import { withCurrentCidrs } from '../networks.ts';
@@ -44,7 +44,7 @@ export async function agentTokenSteps(
     const request = defined({ name: host, role: 'allocator', own: true, networks });
     await admin.createToken(request, (secret) => writeFile(token_file, `${secret}\n`, 0o600));
     writeSettings({ ...agent, token_file });
-    await restart(programs);
+    await restartRunningAgent(programs);
   };
   const text = `${exists ? 'Replace' : 'Create'} the token ${host}, limited to this host and its networks, in ${token_file}`;
   return [{ text, run }];
@@ -70,11 +70,6 @@ export async function planReconnection(endpoint: Endpoint, programs: Programs): 
   };
   const notes = shouldRun ? [] : [`${unit.name} is not running. If you run the agent in another way, restart it.`];
   return { steps: [{ text: `Connect the agent to ${endpoint.url}`, run }], notes };
-}
-
-async function restart(programs: Programs): Promise<void> {
-  const unit = agentUnit(programs);
-  if (await unit.shouldRun()) await unit.launchStep('Restart').run();
 }
 
 /** Orders the keys like the hypervisor's setup, which would otherwise write the file again. */
