@@ -25,3 +25,13 @@ export function makeCertificates(
   openssl('x509', '-req', '-in', at('request.pem'), ...signer, '-extfile', at('names'), '-out', at('cert.pem'));
   return { ca: at('ca.pem'), cert: at('cert.pem'), key: at('key.pem') };
 }
+
+/** As {@link makeCertificates}, but `ca` has signed only `intermediate`, which has signed `cert`. Each file has one certificate. */
+export function makeChain(folder: string): Certificates & { readonly intermediate: string } {
+  const { ca } = makeCertificates(join(folder, 'root'));
+  const { cert, key, ca: intermediate } = makeCertificates(folder);
+  const openssl = (words: string) => execFileSync('openssl', words.split(' '), { cwd: folder, stdio: 'pipe' });
+  openssl('req -x509 -key ca.key -subj /CN=intermediate -CA root/ca.pem -CAkey root/ca.key -days 1 -out ca.pem');
+  openssl('x509 -req -in request.pem -CA ca.pem -CAkey ca.key -days 1 -extfile names -out cert.pem');
+  return { ca, cert, key, intermediate };
+}

@@ -4,6 +4,7 @@ import { lookup } from 'node:dns/promises';
 import { isIP, isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
+import { pemCertificates } from '../../../api/join-secret.ts';
 import { Client } from '../../../client/client.ts';
 import { nodeFetch } from '../../../client/node-fetch.ts';
 import { CA_CERTIFICATE, isCertifiable } from '../../../config/auto-tls.ts';
@@ -101,11 +102,13 @@ async function localNameOf(leaf: X509Certificate, { host, allowedHosts }: Config
 }
 
 function authorityOf(chain: readonly X509Certificate[], givenCa: string | undefined): string | undefined {
-  const hasSigned = (pem: string | undefined) =>
-    certificatesIn(pem).some((ca) => chain.some((each) => each.issuer === ca.subject && each.verify(ca.publicKey)));
+  const hasSigned = (pem: string | undefined) => leadsToRoot(chain, certificatesIn(pem));
   if (givenCa !== undefined) {
     if (hasSigned(givenCa)) return givenCa;
-    throw flagError('cacert', 'must contain the CA that has signed the certificate in IPPOOL_TLS_CERT');
+    throw flagError(
+      'cacert',
+      'must contain the root CA of IPPOOL_TLS_CERT, and any intermediate CA that is not in that file',
+    );
   }
   const selfSigned = chain.find(({ issuer, subject }) => issuer === subject)?.toString();
   const known = [textOf(PUBLIC_CA_PATH), textOf(CA_PATH), selfSigned].find(hasSigned);
@@ -113,12 +116,19 @@ function authorityOf(chain: readonly X509Certificate[], givenCa: string | undefi
   throw flagError('cacert', 'is missing: pass the certificate of the private CA that has signed IPPOOL_TLS_CERT');
 }
 
+/** Clients accept a certificate only if its issuers lead to a self-signed certificate that they trust. */
+function leadsToRoot(chain: readonly X509Certificate[], trusted: readonly X509Certificate[]): boolean {
+  const reached = new Set(chain.slice(0, 1));
+  for (const each of reached)
+    for (const ca of [...chain, ...trusted])
+      if (each.issuer === ca.subject && each.verify(ca.publicKey)) reached.add(ca);
+  return trusted.some((ca) => reached.has(ca) && ca.issuer === ca.subject);
+}
+
 /** Returns an empty list for a damaged file. */
 function certificatesIn(pem = ''): X509Certificate[] {
   try {
-    return (pem.match(/-----BEGIN CERTIFICATE-----[^]*?-----END CERTIFICATE-----/g) ?? []).map(
-      (each) => new X509Certificate(each),
-    );
+    return pemCertificates(pem).map((each) => new X509Certificate(each));
   } catch {
     return [];
   }
