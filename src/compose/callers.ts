@@ -17,10 +17,10 @@ interface Callers {
  * Creates the first token, if there is none and the settings have its secret. Without any, everybody who can connect may change
  * everything: on other machines, only if that was so before, or if the settings demand it.
  *
- * @throws PoolError `usage` when a new service would be open to other machines
+ * @throws PoolError `usage` when a new service, or one with `--require-token`, would be open to other machines
  */
 export async function openToCallers(config: Config, { log, tokens, useCase, isNew }: Callers): Promise<void> {
-  const { adminToken, host, isLocal, insecureNoAuth, oidc, readsOnly } = config;
+  const { adminToken, host, isLocal, insecureNoAuth, requireToken, oidc, readsOnly } = config;
   if (tokens.isEmpty && adminToken !== undefined && !readsOnly) {
     const scope = { actor: 'ippool', requestId: 'start' };
     await useCase.add(scope, { name: 'admin', role: 'admin', digest: digestOf(adminToken) }).catch((error: unknown) => {
@@ -34,6 +34,12 @@ export async function openToCallers(config: Config, { log, tokens, useCase, isNe
     );
   }
   if (!tokens.isEmpty || isLocal || oidc) return;
+  if (requireToken) {
+    const remedy = 'run ippool setup server, or set --admin-token-file';
+    throw new PoolError('usage', `no token exists, so --require-token forbids listening on ${host}: ${remedy}`, {
+      field: '--require-token',
+    });
+  }
   const danger = `no token exists, so anyone who can connect to ${host} can change everything`;
   if (isNew && !insecureNoAuth) {
     const remedy =

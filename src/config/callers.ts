@@ -11,9 +11,16 @@ export interface CallerSettings {
   readonly isLocal: boolean;
   /** Whether a new service without a token may be open to others. */
   readonly insecureNoAuth: boolean;
+  /** Whether the service must never be open to others without a token. It overrides `insecureNoAuth`. */
+  readonly requireToken: boolean;
 }
 
-export const LOCAL_CALLERS: CallerSettings = { adminToken: undefined, isLocal: true, insecureNoAuth: false };
+export const LOCAL_CALLERS: CallerSettings = {
+  adminToken: undefined,
+  isLocal: true,
+  insecureNoAuth: false,
+  requireToken: false,
+};
 
 interface Listener {
   readonly host: string;
@@ -29,6 +36,7 @@ export function callerSettings(values: SettingValues, { host, socket, tls }: Lis
     adminToken: values.text('admin-token-file', readSecret, SECRET_RULE),
     isLocal: socket !== undefined || isLoopback(host) || tls?.clientCa !== undefined,
     insecureNoAuth: values.flag('insecure-no-auth'),
+    requireToken: values.flag('require-token'),
   };
 }
 

@@ -75,6 +75,11 @@ export const SETTINGS: readonly Setting[] = [
     help: 'Run without authentication: anyone who can connect can change everything',
   },
   {
+    name: 'require-token',
+    kind: 'switch',
+    help: 'Refuse to serve other machines while no token exists, even with existing data',
+  },
+  {
     name: 'data',
     kind: 'text',
     variable: 'IPAM_DB_PATH',

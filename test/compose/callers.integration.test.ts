@@ -22,6 +22,17 @@ describe('a service without a token that others can reach', () => {
     assert.match(server.stdout(), DANGER);
   });
 
+  it('starts only on loopback with --require-token, even with earlier data', async (t) => {
+    const data = join(dir, 'restored');
+    cpSync(fileURLToPath(new URL('../store/journal/fixture-v5', import.meta.url)), data, { recursive: true });
+    const args = ['--data', data, '--require-token', '--insecure-no-auth'];
+    const { code, stderr } = await runCli(['serve', '--port', '0', ...args, ...ALL]);
+    assert.equal(code, 2);
+    assert.match(stderr, /no token exists.*ippool setup server/);
+    const server = await startServer({ args });
+    t.after(() => server.kill('SIGKILL'));
+  });
+
   it('does not start if it is new, unless that is demanded', async (t) => {
     const data = ['--data', join(dir, 'new')];
     for (let times = 0; times < 2; times++) {

@@ -294,6 +294,7 @@ const ROWS: readonly Row[] = [
     netbox: 'hasNetbox',
     ovn: 'hasOvn',
     'require-existing': 'requireExisting',
+    'require-token': 'requireToken',
     'insecure-no-auth': 'insecureNoAuth',
   } as const).map(([name, key]) => ({
     name,

@@ -146,6 +146,23 @@ describe('ippool setup server before setup libvirt', { skip }, () => {
   });
 });
 
+describe('ippool setup server after a restore', { skip }, () => {
+  it('stays closed with a backup from before the first token, until it is repeated', async (t) => {
+    const host = await Hypervisor.make();
+    t.after(() => host.stop());
+    await host.run(`ippool setup libvirt; ippool backup early.backup; ${SETUP}`);
+    const secrets = 'cat /etc/ippool/admin.token /var/lib/ippool/tls/*';
+    const kept = await host.run(secrets);
+    await host.run(`systemctl stop ippool; ippool restore early.backup --db /var/lib/ippool --replace
+      chown -R --reference=/var/lib/ippool/ /var/lib/ippool/; systemctl start ippool || true`);
+    assert.equal(await listenerOf(host), undefined);
+    await host.run(SETUP);
+    assert.equal(await listenerOf(host), '0.0.0.0:8080');
+    assert.equal(await host.run(secrets), kept);
+    await startNewVm(host, 1);
+  });
+});
+
 describe('ippool setup server on Proxmox', { skip }, () => {
   const PROXMOX = 'ippool setup proxmox --bridge vmbr0 --range 10.1.0.100-10.1.0.110 --gateway 10.1.0.1';
   for (const [order, commands] of Object.entries({ before: [SETUP, PROXMOX], after: [PROXMOX, SETUP] })) {

@@ -58,11 +58,12 @@ export class ServiceSettings {
 
   /** The variables that let other hosts connect. An address that the user has chosen for them stays. */
   openVariables(): Variables {
-    const { host, insecureNoAuth } = this.users;
+    const { host } = this.users;
     const any = this.host === '::' || machineAddresses().some((address) => isIPv6(address)) ? '::' : '0.0.0.0';
     return {
       ...(isLoopback(host) && { IPPOOL_HOST: any }),
-      ...(insecureNoAuth && { IPPOOL_INSECURE_NO_AUTH: 'false' }),
+      // A restore may bring back data from before the first token.
+      IPPOOL_REQUIRE_TOKEN: 'true',
     };
   }
 

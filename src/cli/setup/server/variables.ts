@@ -5,7 +5,7 @@ import { rewriteFile, textOf } from '../files.ts';
 const BEGIN = '# Begin of ippool setup server, which rewrites these lines. Put your settings above them.';
 const END = '# End of ippool setup server';
 const BLOCK = /^# Begin of ippool setup server.*\n([^]*?)^# End of ippool setup server.*\n?/m;
-const OWN_LINE = /^IPPOOL_(?:HOST|ALLOW_HOST|TLS_AUTO|TLS_NAME|INSECURE_NO_AUTH|SERVER|CACERT)=.*\n/gm;
+const OWN_LINE = /^IPPOOL_(?:HOST|ALLOW_HOST|TLS_AUTO|TLS_NAME|REQUIRE_TOKEN|SERVER|CACERT)=.*\n/gm;
 
 export type Variables = Readonly<Record<string, string>>;
 
