@@ -13,6 +13,7 @@ import { anonymous, byToken } from '../http/access.ts';
 import { type AppOptions, createHandler } from '../http/app.ts';
 import { LOAD_BOUNDS } from '../http/limits/load.ts';
 import { IgnoredNames } from '../http/ignored-names.ts';
+import { joinFacts } from '../http/join-directions.ts';
 import { serverOf } from '../http/mount.ts';
 import { Requests } from '../http/metrics/requests.ts';
 import { listen, listenOnSocket } from '../http/server/server.ts';
@@ -336,7 +337,8 @@ async function build(
     }, SWEEP_MS).unref();
     health.phase = 'ready';
     await node?.serve(url);
-    if (node) cluster?.register(() => node.facts(config.advertiseUrl ?? url));
+    const advertised = config.advertiseUrl ?? url;
+    if (node) cluster?.register(() => ({ ...node.facts(advertised), ...joinFacts(config, advertised) }));
     if (!config.readsOnly) tell.start();
     siteDns?.start();
   };

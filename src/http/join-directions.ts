@@ -3,12 +3,24 @@ import { hash, X509Certificate } from 'node:crypto';
 import type { Context } from 'koa';
 import { isJoinUrl, isLoopbackUrl, type JoinSecret, pemCertificates } from '../api/join-secret.ts';
 import { invalid, PoolError } from '../errors.ts';
+import type { ClusterState } from '../service/cluster/cluster.ts';
 import type { AppOptions } from './app-options.ts';
+
+type LiveNode = NonNullable<ClusterState['nodes']>[number];
 
 export type Directions = Pick<AppOptions, 'cluster' | 'advertiseUrl' | 'tls'>;
 
 /** Keeps the secret short on a machine with many addresses. */
 const MAX_URLS = 8;
+const ANY_ADDRESS = /\/\/(?:0\.0\.0\.0|\[::\])/;
+
+/** What a node publishes, so that every other node can direct a host to it. */
+export function joinFacts({ tls }: Pick<Directions, 'tls'>, url: string): Pick<LiveNode, 'urls' | 'authority'> {
+  if (!tls) return {};
+  const key = rootOf(tls)?.publicKey.export({ type: 'spki', format: 'der' });
+  const urls = ANY_ADDRESS.test(url) && coveredUrls(tls, new URL(url).port).filter((each) => !isLoopbackUrl(each));
+  return { ...(urls && { urls: urls.slice(0, MAX_URLS) }), ...(key && { authority: hash('sha256', key) }) };
+}
 
 /** @param urls the user's choice, one for each node @throws PoolError `invalid_request` */
 export async function nodesFor(ctx: Context, directions: Directions, urls?: readonly string[]): Promise<string[][]> {
@@ -19,9 +31,8 @@ export async function nodesFor(ctx: Context, directions: Directions, urls?: read
     return distinct(urls).map((url) => [url]);
   }
   const members = (await directions.cluster?.registered()) ?? [];
-  // A node that listens on all addresses is known by its ID, which is its host name by default.
-  const advertised = members.map(({ node, url }) => url.replace(/\/\/(?:0\.0\.0\.0|\[::\])/, `//${node}`));
-  const nodes = members.length > 1 ? distinct(advertised).map((url) => [url]) : [ownUrls(ctx, directions)];
+  requireOneAuthority(members);
+  const nodes = members.length > 1 ? clusterUrls(members) : [ownUrls(ctx, directions)];
   if (nodes.every((each) => each.length > 0 && each.every(isJoinUrl))) return nodes;
   const text =
     'The service has no https URL, so a new host could not check it: run ippool setup server, or start it with --tls-auto. ' +
@@ -29,18 +40,47 @@ export async function nodesFor(ctx: Context, directions: Directions, urls?: read
   throw new PoolError('invalid_request', text, { field: 'urls' });
 }
 
+/** A host trusts one CA, so it could not fail over to a node that has another. */
+function requireOneAuthority(members: readonly LiveNode[]): void {
+  const [first, ...rest] = members.filter(({ authority }) => authority !== undefined);
+  const other = rest.find(({ authority }) => authority !== first?.authority);
+  if (!first || !other) return;
+  const text =
+    `The nodes ${first.node} and ${other.node} have different CAs, so a host could not switch between them. ` +
+    'Give all nodes the same files in --tls-dir and restart them, or name the URLs to use (urls, or --url)';
+  throw new PoolError('invalid_request', text, { field: 'urls' });
+}
+
+function clusterUrls(members: readonly LiveNode[]): string[][] {
+  const all = members.flatMap(({ urls = [] }) => urls);
+  const nodes = members.map(({ node, url, urls = [] }) => {
+    if (!ANY_ADDRESS.test(url)) return distinct([url]);
+    // A load balancer's name, or the address of a NAT bridge, does not lead to one particular node.
+    const own = urls.filter((each) => all.indexOf(each) === all.lastIndexOf(each));
+    if (own.length > 0) return own;
+    // The ID is the host name by default. In a URL, a number would count as an IPv4 address.
+    const named = /^\d+$/.test(node) ? [] : distinct([url.replace(ANY_ADDRESS, `//${node}`)]);
+    if (named.length > 0) return named;
+    const text = `The URL of node ${node} is unknown: start it with --advertise-url, or name each node's URL (urls, or --url)`;
+    throw new PoolError('invalid_request', text, { field: 'urls' });
+  });
+  // Several nodes may advertise the URL of one load balancer.
+  return [...new Map(nodes.map((urls) => [urls.join(), urls])).values()];
+}
+
 /** The service cannot know which of its names the new host can reach, so the host tries them all. */
 function ownUrls({ host, socket }: Context, { advertiseUrl, tls }: Directions): string[] {
   if (advertiseUrl !== undefined) return distinct([advertiseUrl]);
-  const [own] = certificatesIn(tls?.current.cert?.toString());
-  if (!own) return [];
-  const names = [...(own.subjectAltName ?? '').matchAll(/(?:^|, )(?:DNS|IP Address):([\w.:-]+)(?=,|$)/g)];
-  const covered = names.map(
-    ([, name = '']) => `${name.includes(':') ? `[${name}]` : name}:${String(socket.localPort)}`,
-  );
-  const urls = distinct([host, ...covered].map((each) => `https://${each}`));
+  if (!tls) return [];
+  const urls = distinct([`https://${host}`, ...coveredUrls(tls, String(socket.localPort))]);
   const remote = urls.filter((url) => !isLoopbackUrl(url));
   return (remote.length > 0 ? remote : urls).slice(0, MAX_URLS);
+}
+
+function coveredUrls(tls: Directions['tls'], port: string): string[] {
+  const [own] = certificatesIn(tls?.current.cert?.toString());
+  const names = [...(own?.subjectAltName ?? '').matchAll(/(?:^|, )(?:DNS|IP Address):([\w.:-]+)(?=,|$)/g)];
+  return distinct(names.map(([, name = '']) => `https://${name.includes(':') ? `[${name}]` : name}:${port}`));
 }
 
 function distinct(urls: readonly string[]): string[] {
@@ -54,12 +94,16 @@ function distinct(urls: readonly string[]): string[] {
  * @throws PoolError `invalid_request`
  */
 export function trustFor({ tls }: Directions, ca: string | undefined): Pick<JoinSecret, 'fingerprint' | 'ca'> {
-  const root = certificatesIn(tls?.current.cert?.toString()).find((each) => each.verify(each.publicKey));
+  const root = rootOf(tls);
   if (ca === undefined) return root ? { fingerprint: hash('sha256', root.raw) } : {};
   const given = certificatesIn(ca);
   if (!given[0]) throw invalid('ca', 'it must contain a certificate in PEM format');
   const isPresented = given.every(({ raw }) => root?.raw.equals(raw));
   return { fingerprint: hash('sha256', given[0].raw), ...(!isPresented && { ca: given.join('') }) };
+}
+
+function rootOf(tls: Directions['tls']): X509Certificate | undefined {
+  return certificatesIn(tls?.current.cert?.toString()).find((each) => each.verify(each.publicKey));
 }
 
 /** @returns nothing if a certificate is damaged */

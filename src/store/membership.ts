@@ -44,6 +44,10 @@ export function isNearlyFull({ bytes, quota }: Pick<MemberState, 'bytes' | 'quot
 export interface LiveNode {
   readonly node: string;
   readonly url: string;
+  /** If `url` stands for all addresses: the URLs that its certificate covers. */
+  readonly urls?: readonly string[];
+  /** The SHA-256 of the public key of its root CA, if it presents that CA. */
+  readonly authority?: string;
   readonly version: string;
   /** The time of its clock; milliseconds since 1970. */
   readonly clock: number;

@@ -1,20 +1,27 @@
 // Joining with certificates from openssl, and with a cluster. test/libvirt/join.integration.test.ts runs the whole setup.
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { promisify } from 'node:util';
 import { formatJoinSecret, type JoinSecret, parseJoinSecret } from '../../../src/api/join-secret.ts';
 import { Input } from '../../../src/cli/parse/input.ts';
 import { secretIn } from '../../../src/cli/setup/join/flags.ts';
 import { Join } from '../../../src/cli/setup/join/join.ts';
 import { Cluster } from '../../../src/service/cluster/cluster.ts';
 import { startLan } from '../../agent/service.ts';
+import { eventually } from '../../agent/site.ts';
+import { freePort } from '../../config-files/hook-run.ts';
 import { FakeMembership, UNPROBED } from '../../support/fake-membership.ts';
-import { type Certificates, makeCertificates } from '../../support/programs/certificates.ts';
+import { type Certificates, makeCertificates, makeChain } from '../../support/programs/certificates.ts';
 import { startEtcd } from '../../support/programs/etcd.ts';
+import { missingNginx, startNginx } from '../../support/programs/nginx.ts';
+import { missingPostgres } from '../../support/programs/postgres-programs.ts';
+import { Postgres } from '../../support/programs/postgres.ts';
 import { ippool, startService } from '../in-process.ts';
 
 function folderFor(t: TestContext): string {
@@ -81,16 +88,98 @@ describe('joining', () => {
     assert.deepEqual(results.map(({ reason }) => reason?.details.reason).sort(), ['used', undefined]);
   });
 
-  it('names a node that listens on all addresses by its ID', async (t) => {
+  it('trusts the root above an intermediate CA, whether it is private or public', async (t) => {
+    const files = makeChain(folderFor(t));
+    appendFileSync(files.cert, readFileSync(files.intermediate));
+    const { url, open, secret } = await start(t, files);
+    assert.equal((await open(secret)).location.ca, readFileSync(files.ca, 'utf8'));
+
+    await assert.rejects(open({ ...secret, ca: undefined, fingerprint: undefined }), /was not sent.*--cacert/);
+    // Only a new process can count the root among the public CAs.
+    const script = `import { locate } from '${new URL('../../../src/cli/setup/join/locate.ts', import.meta.url).href}';
+      console.log(JSON.stringify(await locate({ nodes: [['${url}']] }, {})));`;
+    const args = ['--import', 'tsx', '--input-type=module', '--eval', script];
+    const env = { ...process.env, NODE_EXTRA_CA_CERTS: files.ca };
+    const { stdout } = await promisify(execFile)(process.execPath, args, { env });
+    assert.deepEqual(JSON.parse(stdout), { server: url, servers: [url] });
+  });
+
+  it('works below a path of a proxy that has another CA', { skip: missingNginx() }, async (t) => {
+    const { url, add, open } = await start(t, makeCertificates(folderFor(t)));
+    const [{ ca, cert, key }, address] = [makeCertificates(folderFor(t)), `127.0.0.1:${await freePort()}`];
+    const site = `server { listen ${address} ssl; ssl_certificate ${cert}; ssl_certificate_key ${key};
+      location /ippool/ { proxy_pass ${url}/; proxy_set_header Host $http_host; } }`;
+    t.after((await startNginx(site, `http://${address}`)).stop);
+    const proxy = `https://${address}/ippool`;
+    const secretFor = async (flags: string) =>
+      parseJoinSecret((await add(`hv2 -n default -q --url ${proxy}/${flags}`)).stdout.trim());
+
+    const direct = await secretFor('');
+    await assert.rejects(open(direct), /was not sent.*--cacert/);
+    await open(direct, { tls: { ca: readFileSync(ca) } });
+    const joining = await open(await secretFor(` --server ${proxy} --cacert ${ca}`));
+    assert.deepEqual(joining.location.servers, [proxy]);
+    for (const step of [...joining.firstSteps(), ...joining.lastSteps()]) await step.run();
+  });
+
+  it(
+    'lists the own names of each node with --tls-auto on PostgreSQL, and names a node with another CA',
+    { skip: missingPostgres() },
+    async (t) => {
+      const [postgres, shared] = [await Postgres.start(), folderFor(t)];
+      const running: { stop(): Promise<void> }[] = [postgres];
+      t.after(async () => {
+        for (const each of running) await each.stop();
+      });
+      const [IPPOOL_TOKEN, file] = ['a'.repeat(32), join(shared, 'token')];
+      writeFileSync(file, IPPOOL_TOKEN);
+      const common = { postgres: postgres.url, host: '0.0.0.0', 'admin-token-file': file, 'tls-auto': true };
+      const startNode = async (id: string, dir: string) => {
+        const node = await startService({ ...common, 'node-id': id, 'tls-dir': dir, 'tls-name': `node${id}.test` });
+        running.unshift(node);
+        return new URL(node.url).port;
+      };
+      const ports = [await startNode('1', shared), await startNode('2', shared)];
+      const urls = ports.map((port) => `https://127.0.0.1:${port}`);
+      const env = { IPPOOL_TOKEN, IPPOOL_SERVER: urls[0], IPPOOL_CACERT: join(shared, 'ca.pem') };
+      const add = () => ippool(['host', 'add', 'hv2', '-n', 'default', '-q'], { env });
+      let secret: JoinSecret;
+      // A node registers in the background.
+      await eventually(async () => {
+        secret = parseJoinSecret((await add()).stdout.trim());
+        assert.equal(secret.nodes.length, 2);
+      });
+      assert.deepEqual(
+        secret.nodes.map(([first]) => first),
+        [`https://node1.test:${ports[0]}`, `https://node2.test:${ports[1]}`],
+      );
+      const openAt = (url: string) =>
+        Join.open({ ...secret, nodes: [[url]] }, { tls: {}, machine: [], keyPath: join(shared, 'join.key') });
+      await (await openAt(urls[1])).firstSteps()[0].run();
+      await (await openAt(urls[0])).lastSteps()[0].run();
+
+      await startNode('3', folderFor(t));
+      await eventually(async () => assert.match((await add()).stderr, /nodes 1 and 3 have different CAs/));
+    },
+  );
+
+  it('names a node on all addresses by the URLs that no other node has, or else by its ID', async (t) => {
     const membership = new FakeMembership([]);
     const nodes = [
       { node: 'a', url: 'https://a.test:8080' },
-      { node: 'b', url: 'https://0.0.0.0:8080' },
+      { node: 'b', url: 'https://0.0.0.0:8080', urls: ['https://all.test:8080'] },
+      { node: 'c', url: 'https://[::]:8080', urls: ['https://all.test:8080', 'https://c.test:8080'] },
     ];
     membership.nodes = () => Promise.resolve(nodes);
     const { admin } = await startLan(t, { cluster: new Cluster({ membership, node: 'a', ...UNPROBED }) });
     const { secret } = await admin.hosts.add('hv2', { networks: ['lan'] });
-    assert.deepEqual(parseJoinSecret(secret).nodes, [['https://a.test:8080'], ['https://b:8080']]);
+    assert.deepEqual(parseJoinSecret(secret).nodes, [
+      ['https://a.test:8080'],
+      ['https://b:8080'],
+      ['https://c.test:8080'],
+    ]);
+    nodes.push({ node: '4', url: 'https://0.0.0.0:8080' });
+    await assert.rejects(admin.hosts.add('hv2', { networks: ['lan'] }), /node 4 .*--advertise-url/);
   });
 
   it('explains bad input, and keeps the earlier secret', async (t) => {

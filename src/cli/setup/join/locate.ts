@@ -1,6 +1,7 @@
 import type { JoinSecret } from '../../../api/join-secret.ts';
 import { ApiError, Client, Unreachable } from '../../../client/client.ts';
 import { type ClientTls, nodeFetch } from '../../../client/node-fetch.ts';
+import { TlsError } from '../../../client/tls-error.ts';
 import { caWithFingerprint } from '../../connect/fingerprint.ts';
 import { refusal } from '../steps.ts';
 
@@ -22,13 +23,13 @@ export interface Location {
  * @throws PoolError if no URL passes
  */
 export async function locate(secret: Omit<JoinSecret, 'token'>, tls: ClientTls): Promise<Location> {
-  const problems: string[] = [];
+  const problems: Error[] = [];
   const firstOf = async (urls: readonly string[]) => {
     // All checks start at once, because each unreachable URL takes a timeout.
     for (const pending of urls.map((url) => check(url, secret, tls))) {
       const result = await pending;
       if (!(result instanceof Error)) return result;
-      problems.push(result.message);
+      problems.push(result);
     }
     return undefined;
   };
@@ -36,8 +37,11 @@ export async function locate(secret: Omit<JoinSecret, 'token'>, tls: ClientTls):
   const found = results.find(Boolean);
   if (found)
     return { ...found, servers: secret.nodes.flatMap((urls, index) => results[index]?.server ?? urls.slice(0, 1)) };
-  const remedy = 'Check that the service runs and that its port is open, or pass its URL with --server';
-  throw refusal(`Could not verify the service, so the join secret was not sent. ${problems.join('. ')}. ${remedy}`);
+  const reasons = problems.map(({ message }) => message).join('. ');
+  const remedy = problems.some(({ cause }) => cause instanceof TlsError && cause.fault === 'untrusted')
+    ? "If the service has a new CA, get a new secret. For a proxy or a private CA, pass that CA's certificate with --cacert"
+    : 'Check that the service runs and that its port is open, or pass its URL with --server';
+  throw refusal(`Could not verify the service, so the join secret was not sent. ${reasons}. ${remedy}`);
 }
 
 async function check(
