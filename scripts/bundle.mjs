@@ -72,7 +72,7 @@ const tables = {
     onLoad({ filter: /(mime-db|iconv-lite.encodings.tables).[\w-]+\.json$/ }, ({ path, suffix }) =>
       suffix === '?file'
         ? { contents: readFileSync(path), loader: 'file' }
-        : { contents: `module.exports = require('table-reader').read(require('./${basename(path)}?file'));` },
+        : { contents: `module.exports = require('table-reader').read(require("./${basename(path)}?file"));` },
     );
     onResolve({ filter: /^table-reader$/ }, ({ path }) => ({ path, namespace: 'tables' }));
     onLoad({ filter: /./, namespace: 'tables' }, () => ({
