@@ -336,7 +336,7 @@ spec:
               memory: 1Gi
             requests:
               cpu: 100m
-              memory: 128Mi
+              memory: 256Mi
           volumeMounts:
             - name: admin-token
               mountPath: /run/secrets/ippool

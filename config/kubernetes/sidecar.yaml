@@ -101,7 +101,7 @@ spec:
               memory: 1Gi
             requests:
               cpu: 100m
-              memory: 128Mi
+              memory: 256Mi
           volumeMounts:
             - name: data
               mountPath: /var/lib/ippool

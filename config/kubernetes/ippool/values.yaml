@@ -50,7 +50,7 @@ serviceAccount:
 podLabels: {}
 podAnnotations: {}
 resources:
-  requests: { cpu: 100m, memory: 128Mi }
+  requests: { cpu: 100m, memory: 256Mi }
   limits: { memory: 1Gi }
 
 # For the Prometheus operator: a Secret with a viewer token under the key `token`, and the labels that the operator selects.
