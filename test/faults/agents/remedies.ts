@@ -87,10 +87,9 @@ function command(site: Site, line: string): Action {
   return { text: `(ippool ${line})`, run };
 }
 
+/** A guest may still use the address. The pool must then hold it, as after any other release. */
 function releaseByMac(site: Site, _: Machine, [mac]: string[]): Action | undefined {
-  const outdated = [...site.service.ledger.grants.values()].find(
-    (grant) => grant.mac === mac && !isInUse(site, grant.ip),
-  );
+  const outdated = [...site.service.ledger.grants.values()].find((grant) => grant.mac === mac);
   return outdated && command(site, `release ${outdated.ip}`);
 }
 
