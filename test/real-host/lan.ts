@@ -1,0 +1,64 @@
+// Two real hosts on one LAN, before ippool is installed. Root on hv2 can reach hv1 by SSH, and the guest db1 runs on hv2.
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { mac } from '../libvirt/checks.ts';
+import { LIMIT_MS } from '../support/limit.ts';
+import { cached } from '../support/programs/cache.ts';
+import { guestScript, KERNEL_FLAGS } from '../support/programs/guest.ts';
+import { nicXml } from '../support/programs/hypervisor.ts';
+import type { RealHost } from './host.ts';
+
+export const GUEST_IP = '10.1.0.50';
+
+/** The guest is only a kernel and busybox, which boot many times faster than Debian. */
+const GUEST = `<domain type="qemu"><name>db1</name><memory unit="MiB">128</memory>
+  <os><type arch="x86_64" machine="pc">hvm</type>
+    <kernel>/opt/vmlinuz</kernel><initrd>/opt/initrd.cpio</initrd><cmdline>${KERNEL_FLAGS}</cmdline></os>
+  <devices>${nicXml('bridge', 'br0', mac(9))}<controller type="usb" model="none"/><memballoon model="none"/></devices></domain>`;
+
+/** The LAN's router and DHCP server. It runs in a namespace of hv1. */
+const ROUTER = `ip link add router up type veth peer name uplink netns 1
+  nsenter --target 1 --net ip link set uplink master br0 up
+  ip address add 10.1.0.1/24 dev router
+  exec dnsmasq -k -C /dev/null -p 0 -F 10.1.0.0,static -G ${mac(9)},${GUEST_IP} -l /run/router.leases -x /run/router.pid`;
+
+/** What {@link buildLan} needs in the /srv of both hosts. */
+export function lanFiles(): Record<string, string> {
+  const guest = mkdtempSync(join(tmpdir(), 'guest-'));
+  execFileSync('sh', ['-ec', guestScript(guest)], { stdio: 'pipe' });
+  return { guest, openssh: cached('real-host-ssh') };
+}
+
+export async function buildLan(hv1: RealHost, hv2: RealHost): Promise<void> {
+  hv1.connect(hv2);
+  for (const [index, host] of [hv1, hv2].entries()) {
+    // libvirt refuses to migrate between hosts with the same DMI UUID.
+    await host.run(String.raw`ip link add br0 up address 02:00:00:00:00:0${index + 1} type bridge; ip link set lan0 master br0 up
+      ip address add 10.1.0.1${index + 1}/24 dev br0; ip route add default via 10.1.0.1
+      printf '10.1.0.11 hv1\n10.1.0.12 hv2\n' | grep -v $HOSTNAME >> /etc/hosts
+      echo 'host_uuid_source = "machine-id"' >> /etc/libvirt/libvirtd.conf; systemctl restart libvirtd
+      cp /srv/guest/{vmlinuz,initrd.cpio} /opt; cp -a /srv/openssh/usr /; mkdir -p .ssh /etc/ssh`);
+  }
+  await allowSsh(hv2, hv1);
+  await hv1.write('router', ROUTER);
+  await hv1.run('systemd-run --unit router unshare --net sh -e /root/router');
+  await hv2.write('db1.xml', GUEST);
+  await hv2.run('virsh define db1.xml; virsh start db1');
+  // From hv1, so that hv2's neighbor table does not give the address away.
+  await hv1.until(`ping -c 1 ${GUEST_IP}`, 3 * LIMIT_MS);
+}
+
+/** Runs a line of shell in the guest. */
+export function inGuest(line: string): string {
+  return `echo '${line}' | busybox nc ${GUEST_IP} 23`;
+}
+
+async function allowSsh(client: RealHost, server: RealHost): Promise<void> {
+  const newKey = (host: RealHost, path: string) =>
+    host.run(`ssh-keygen -q -t ed25519 -N '' -f ${path}; cat ${path}.pub`);
+  await server.write('.ssh/authorized_keys', await newKey(client, '.ssh/id_ed25519'));
+  await client.write('.ssh/known_hosts', `hv1 ${await newKey(server, '/etc/ssh/ssh_host_ed25519_key')}`);
+  await server.run('useradd --system sshd; mkdir -p /run/sshd; systemd-run /usr/sbin/sshd -D -f /dev/null');
+}

@@ -1,0 +1,135 @@
+// Two hosts with real systemd follow "Add a second hypervisor". Booting them is expensive, so each test continues from the one before.
+import assert from 'node:assert/strict';
+import { basename } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { pageText } from '../support/page.ts';
+import { cached } from '../support/programs/cache.ts';
+import { missingRealHost, RealHost } from './host.ts';
+import { buildLan, GUEST_IP, inGuest, lanFiles } from './lan.ts';
+import { commandsIn, complaints, define, failure, lease, newPackage, unitsInUse } from './libvirt.ts';
+
+const INSTALL = 'dpkg --no-triggers --install /srv/ippool.deb 2>&1';
+const AS_NOBODY = 'setpriv --reuid 65534 --regid 65534 --clear-groups env --chdir / HOME=/tmp/nobody';
+const EXPIRY = 'openssl s_client -connect hv1:8080 | openssl x509 -noout -enddate | cut -d = -f 2 | date -f - +%s';
+
+/** Makes the service and the agent add the offset in /etc/faketimerc to the time. The hosts share the real clock with this machine. */
+const FAKE_CLOCK = String.raw`echo +0 > /etc/faketimerc
+  for unit in ippool ippool-agent; do
+    mkdir /run/systemd/system/$unit.service.d
+    printf '[Service]\nEnvironment=LD_PRELOAD=%s FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 FAKETIME_CACHE_DURATION=1\n' \
+      /srv/faketime/usr/lib/*/faketime/libfaketimeMT.so.1 > /run/systemd/system/$unit.service.d/clock.conf
+  done
+  systemctl daemon-reload; systemctl try-restart ippool ippool-agent`;
+
+describe('two hypervisors with the package', { skip: missingRealHost() }, () => {
+  let hv1: RealHost;
+  let hv2: RealHost;
+  before(async () => {
+    const deb = await newPackage();
+    const shared = { 'ippool.deb': deb, faketime: cached('libfaketime'), old: cached('npm-568267cc'), ...lanFiles() };
+    hv1 = await RealHost.make(shared, 'hv1');
+    hv2 = await RealHost.make(shared, 'hv2');
+    for (const host of [hv1, hv2]) await host.run(`ln -s /srv/ippool.deb ${basename(deb)}`);
+    await buildLan(hv1, hv2);
+  });
+  after(() => Promise.all([hv1?.stop(), hv2?.stop()]));
+
+  it('follow the guide word for word, each command in a new shell', async () => {
+    let [host, secret] = [hv1, 'SECRET'];
+    for (const [command = '', ...expected] of commandsIn(pageText('docs/start/second-hypervisor.md'), 'shell')) {
+      if (command.startsWith('#')) {
+        host = { '# on hv1': hv1, '# on hv2': hv2 }[command] ?? assert.fail(command);
+        continue;
+      }
+      const output = await host.run(command.replace('SECRET', secret));
+      if (command.startsWith('ippool host add')) secret = /--join (\S+)/.exec(output)![1]!;
+      for (const line of expected) assert.ok(output.includes(line.replace('SECRET', secret)), `${command}\n${output}`);
+    }
+    assert.match(await hv1.run('virsh domstate db1'), /^running/);
+  });
+
+  it("renew the guest's lease on its new host, without the former DHCP server", async () => {
+    await hv1.run('systemctl stop router');
+    const reply = await hv1.run(inGuest('udhcpc -q -n -f -T 20 -i eth0 -s /bin/true 2>&1'));
+    assert.ok(reply.includes(`lease of ${GUEST_IP} obtained from 10.1.0.11`), reply);
+    for (const host of [hv1, hv2]) assert.equal(await complaints(host), '');
+    await hv1.run('virsh destroy db1');
+  });
+
+  it("use the agent's settings only to read, and say so", async () => {
+    assert.match(await hv2.run('ippool status 2>&1'), /\/etc\/ippool\/agent\.json[^]*ippool is ready/);
+    assert.doesNotMatch(await hv1.run('ippool status 2>&1'), /agent\.json/);
+    assert.match(await failure(hv2, `${AS_NOBODY} ippool why db1`), /Cannot read \/etc\/ippool\/agent\.token/);
+  });
+
+  it('advise a login for other commands, which needs only a token', async () => {
+    const advice = await failure(hv2, 'ippool release --vm db1');
+    const [login] = /ippool login \S+$/m.exec(advice) ?? assert.fail(advice);
+    const token = await hv1.run('ippool token create reader --role viewer --quiet');
+    const output = await hv2.run(`echo ${token.trim()} | ${AS_NOBODY} ${login}; ${AS_NOBODY} ippool list`);
+    assert.ok(output.includes(GUEST_IP), output);
+  });
+
+  it('restart nothing in an upgrade if policy-rc.d forbids it', async () => {
+    const invocations = 'systemctl show -P InvocationID ippool ippool-agent';
+    const former = await hv1.run(invocations);
+    await hv1.write('policy', '#!/bin/sh\nexit 101\n');
+    const output = await hv1.run(`install policy /usr/sbin/policy-rc.d; ${INSTALL}; rm /usr/sbin/policy-rc.d`);
+    assert.match(output, /policy-rc\.d forbids.*ippool setup upgrade/);
+    assert.equal(await hv1.run(invocations), former);
+  });
+
+  it('copy old data once if the service starts between unpacking and configuring', async () => {
+    const old = '/usr/lib/ippool/node /srv/old/bin/ippool';
+    await hv2.run(`${old} network add 10.9.0.0/24 --db /var/lib/ippool; dpkg --no-triggers --unpack /srv/ippool.deb`);
+    // As before each of the restarts of a service that keeps failing.
+    assert.match(await hv2.run('ippool setup copy-data; ippool setup copy-data'), /Copy [^]*Nothing to do/);
+    await hv2.run(`rm -r /var/backups/ippool; systemctl start ippool; systemctl stop ippool; dpkg --configure ippool`);
+    await failure(hv2, `${old} network list --db /var/lib/ippool`);
+    assert.match(await hv2.run(`${old} network list --db /var/backups/ippool/before-*`), /10\.9\.0\.0/);
+    assert.doesNotMatch(await hv2.run('systemctl cat ippool'), /ExecStartPre/);
+  });
+
+  it('refuse to remove the service while the other host uses it', async () => {
+    await hv1.run('virsh undefine db1; ippool setup libvirt --undo');
+    assert.match(await failure(hv1, 'dpkg --purge ippool'), /hv2[^]*systemctl stop ippool/);
+    await hv1.run('systemctl is-active ippool');
+  });
+
+  it('get their units back after a reinstallation', async () => {
+    await hv1.run('systemctl stop ippool; dpkg --no-triggers --remove ippool');
+    assert.equal(await unitsInUse(hv1), '');
+    await hv1.run(INSTALL);
+    for (const unit of ['ippool', 'ippool-backup.timer'])
+      await hv1.run(`systemctl is-enabled ${unit}; systemctl is-active ${unit}`);
+  });
+
+  it('are set up again after a purge, with the TLS settings that were kept', async () => {
+    await hv1.run(`systemctl stop ippool; dpkg --no-triggers --purge ippool; ${INSTALL}`);
+    assert.equal(await unitsInUse(hv1), '');
+    await hv1.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199; ippool setup server');
+    await hv1.run('systemctl is-enabled ippool; systemctl is-enabled ippool-backup.timer');
+  });
+
+  it('renew the certificate and start new VMs with the clock two years ahead', async () => {
+    for (const host of [hv1, hv2]) await host.run(FAKE_CLOCK);
+    const expiry = Number(await hv2.run(EXPIRY));
+    for (const host of [hv1, hv2]) await host.run('echo +731d > /etc/faketimerc');
+    await hv2.until(`test $(${EXPIRY}) -gt ${expiry + 730 * 86_400}`);
+    for (const [index, host] of [hv1, hv2].entries()) {
+      // An open connection would spare the agent from checking the certificate.
+      await host.run('systemctl restart ippool-agent');
+      await define(host, index + 1, 'bridge', 'br0');
+      await host.run(`virsh start --paused vm${index + 1}`);
+      assert.equal(await lease(host, index + 1, 'br0'), `10.1.0.10${index}`);
+    }
+  });
+
+  it('use a certificate that was configured by hand before the setup', async () => {
+    await hv2.run(String.raw`virsh destroy vm2; ippool setup libvirt --undo; echo +0 > /etc/faketimerc; cd /etc/ippool
+      openssl req -x509 -newkey ed25519 -nodes -subj /CN=hv2 -addext subjectAltName=DNS:hv2 -keyout own.key -out own.pem
+      chmod a+r own.key; printf 'IPPOOL_HOST=127.0.1.1\nIPPOOL_TLS_CERT=%s\nIPPOOL_TLS_KEY=%s\n' $PWD/own.{pem,key} > /etc/default/ippool
+      ippool setup libvirt`);
+    assert.match(await hv2.run('ippool status'), /https:\/\/hv2:8080/);
+  });
+});
