@@ -38,6 +38,7 @@ fail() {
     [ -n "$uuid" ] || uuid=$(grep -rhsF "\"definition\":{\"vmid\":\"$vmid\"" "$IPPOOL_HOOK_STATE" |
       sed -n '1s/.*"content":{"id":"\([0-9a-f-]*\)".*/\1/p')
     withdraw_temporary "$options"
+    clear_ports
     note forced
     exit 0
   fi
@@ -130,6 +131,16 @@ load_settings() {
   command eval "$text$newline:" || fail "$settings has a syntax error. Correct it, or run ippool setup again"
 }
 
+# Takes the ports of the guest out of the port filter.
+clear_ports() {
+  # Settings with an error may not have been loaded.
+  [ -n "${IPPOOL_HOOK_FILTER:-}" ] || [ -e "$IPPOOL_HOOK_STATE/filter" ] || return 0
+  PATH=$PATH:/usr/sbin:/sbin
+  for port in $(nft list map bridge ippool ports | grep -oE "\"(tap|veth)${vmid}i[0-9]+\""); do
+    nft "delete element bridge ippool ports { $port }"
+  done
+} 2>/dev/null
+
 # post SECONDS: sets $status and $body. Returns the exit code of curl.
 post() {
   body=$(curl --disable --silent --noproxy '*' --unix-socket "$IPPOOL_HOOK_SOCKET" --max-time "$1" --data "$vmid" \
@@ -171,7 +182,7 @@ case $action in
   force) force; exit ;;
   # The agent also notices these by itself.
   post-start | post-stop)
-    (load_settings; post 5)
+    (load_settings; post 5 || [ "$action" = post-start ] || clear_ports)
     exit 0
     ;;
   pre-* | post-*) exit 0 ;;

@@ -9,6 +9,7 @@ import { type Cluster, hostOf, type ProxmoxFiles } from './cluster.ts';
 import { labelOf } from './config.ts';
 import { copyError } from './copies.ts';
 import { type Guest, Guests } from './guests.ts';
+import { portsOf } from './ports.ts';
 import { refuseForeignAddress, withStaticAddresses } from './static-addresses.ts';
 import { type OfferedLoan, Takeovers } from './takeovers.ts';
 
@@ -59,6 +60,17 @@ export class HookCalls {
 
   /** Resolves when dnsmasq serves the guest. @throws Error if it must not start */
   preStart(guest: Guest, cluster: Cluster): Promise<Served | undefined> {
+    const { filter, settings } = this.#agent;
+    const admission = this.#admit(guest, cluster);
+    if (!filter) return admission;
+    return this.activity.track(guest.id, async () => {
+      const served = await admission;
+      await filter.setPorts(new Map([[guest.id, served ? portsOf(guest.config, settings.bindings) : []]]));
+      return served;
+    });
+  }
+
+  #admit(guest: Guest, cluster: Cluster): Promise<Served | undefined> {
     const { vmid, node, options } = guest.config;
     const isIncoming = node !== cluster.node;
     const resumes = options.vmstate !== undefined;

@@ -23,6 +23,7 @@ import {
 import { copyError, findCopies } from './copies.ts';
 import type { Guest } from './guests.ts';
 import type { HookCalls } from './hook-calls.ts';
+import { portsOf } from './ports.ts';
 import { Schedule } from './schedule.ts';
 import { refuseForeignAddress } from './static-addresses.ts';
 
@@ -120,6 +121,7 @@ export class Reconciler {
     const changed = [...all].filter(([id, observed]) => !this.#isSettled(id, observed));
     const before = new Map(changed.map(([id]) => [id, this.#agent.records.find(id)]));
     const unsettled = new Set<string>();
+    if (this.#agent.filter) await this.#reportPorts(all, touched);
     const byVmid = new Map<string, string>();
     const run: Run = async (id, config, steps) => {
       try {
@@ -196,6 +198,17 @@ export class Reconciler {
       this.#schedule.passWithin(RETRY_POLLS);
       return { ...inspection, images: () => Promise.resolve() };
     }
+  }
+
+  /** A guest that is starting has no process yet, and keeps the ports that its hook has reported. */
+  async #reportPorts(all: ReadonlyMap<string, Observed>, touched: ReadonlySet<string>): Promise<void> {
+    const { filter, settings } = this.#agent;
+    const isSettled = (id: string) => !touched.has(id) && !this.#hooks.isStarting(id);
+    const ports = Array.from(all, ([id, { configs, processes }]) => {
+      const running = configs.filter((config) => activeOf([config], processes) && this.#isOurs(id, config));
+      return [id, running.flatMap((config) => portsOf(config, settings.bindings))] as const;
+    });
+    await filter?.setPorts(new Map(ports.filter(([id]) => isSettled(id))), isSettled);
   }
 
   /** What Proxmox has with each ID that concerns this node. */
