@@ -15,8 +15,8 @@ import { LIMIT_MS } from '../support/limit.ts';
 export const macOf = (number: number) => `52:54:00:00:00:${number.toString(16).padStart(2, '0')}`;
 
 /** Repeats an assertion until it holds. */
-export async function eventually(check: () => unknown): Promise<void> {
-  for (const end = Date.now() + LIMIT_MS; ; await sleep(20)) {
+export async function eventually(check: () => unknown, pauseMs = 20): Promise<void> {
+  for (const end = Date.now() + LIMIT_MS; ; await sleep(pauseMs)) {
     try {
       await check();
       return;
@@ -59,6 +59,10 @@ export class Hypervisor {
       await this.stop();
       rmSync(dir, { recursive: true });
     });
+  }
+
+  get isRunning(): boolean {
+    return this.#agent !== undefined;
   }
 
   get agent(): Agent {

@@ -1,0 +1,66 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { hookSettings } from '../../../src/agent/hooks/hook-settings.ts';
+import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
+import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
+import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { uuidOf } from '../libvirt/xml.ts';
+import { Root } from '../proxmox/root.ts';
+import { startLan } from '../service.ts';
+import { Hypervisor, macOf, withoutProcess } from '../site.ts';
+import { arp } from './frames.ts';
+import { eventually, missingLab, Wire } from './lab.ts';
+
+const HOOK = fileURLToPath(new URL('../../../config/proxmox/hookscript.sh', import.meta.url));
+const VM = `hookscript: ${HOOKSCRIPT}\nnet0: virtio=${macOf(1)},bridge=br0,firewall=1\nsmbios1: uuid=${uuidOf(1)}\n`;
+const CONTAINER = `net1: name=eth1,bridge=br0,hwaddr=${macOf(2)},ip=10.9.0.5/29,type=veth\n`;
+
+it(
+  'filters the VMs and containers of Proxmox, unless they are ignored or forced',
+  { skip: missingLab() },
+  async (t) => {
+    const { url, tokenOf } = await startLan(t);
+    const host = new Hypervisor(t, 'pve1', url, {
+      token: await tokenOf('pve1'),
+      hasHypervisor: true,
+      dnsmasqOf: withoutProcess,
+    });
+    Object.assign(host.settings, { hypervisor: 'proxmox', all_guests: true });
+    const wire = await Wire.attach(t, host, 'enforce', 'tap100i0 veth101i1');
+    const { agent } = await host.start();
+    const root = new Root(t);
+    const hooks = new HookCalls(agent, root.files);
+    const reconciler = new Reconciler(agent, hooks, root.files);
+    const [vm, container] = [
+      ['tap100i0', macOf(1)],
+      ['veth101i1', macOf(2)],
+    ] as const;
+
+    root.define(100, VM);
+    const cluster = await hooks.guests.read();
+    await hooks.preStart(hooks.guests.of(cluster.vms[0]!, cluster)!, cluster);
+    await reconciler.pass();
+    await wire.passes(vm, arp('10.9.0.2'));
+    await wire.drops(vm, arp('10.9.0.5'));
+    root.run(100, `uuid=${uuidOf(1)}`);
+
+    root.defineContainer(101, CONTAINER);
+    root.setContainerRunning(101, true);
+    await eventually(() => reconciler.pass().then(() => wire.drops(container, arp('10.9.0.2'))));
+    await wire.passes(container, arp('10.9.0.5'));
+    root.defineContainer(101, `${CONTAINER}tags: ippool-ignore\n`);
+    await reconciler.pass();
+    await wire.passes(container, arp('10.9.0.2'));
+
+    await host.stop();
+    await wire.drops(vm, arp('10.9.0.5'));
+    const settings = join(wire.machine.folder, 'hook.conf');
+    writeFileSync(settings, hookSettings({ ...host.settings, socket: `${settings}.none` }, 'IPPOOL_HOOK_WAIT=0'));
+    root.write('etc/pve/qemu-server/100.conf', VM);
+    await wire.run(`mount -t overlay none -o lowerdir=${root.pathOf('etc')}:/etc /etc
+    for action in force pre-start; do IPPOOL_HOOK_SETTINGS=${settings} sh ${HOOK} 100 $action; done`);
+    await wire.passes(vm, arp('10.9.0.5'));
+  },
+);

@@ -1,0 +1,136 @@
+// What the port filter stops, with real nft, a real agent, and a real service.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { hostMetrics } from '../../../src/compose/host-metrics.ts';
+import { macOf, uuidOf } from '../libvirt/xml.ts';
+import { advertisement, arp, inVlan, ipv4, ipv6, routerAdvertisement } from './frames.ts';
+import { eventually, guestXml, missingLab, nicXml, startLab } from './lab.ts';
+
+describe('the port filter and a guest that is wrong', { skip: missingLab(), concurrency: 3 }, () => {
+  for (const mode of ['report', 'enforce'] as const) {
+    const [outcome, blocked] = mode === 'enforce' ? (['drops', true] as const) : (['passes', false] as const);
+
+    it(`${outcome} and reports another VM's address, the gateway, and a free address in ${mode}`, async (t) => {
+      const { wire, findings, admin, app, clientWith, token } = await startLab(t, mode);
+      const frames = [
+        ...['10.9.0.1', '10.9.0.2', '10.9.0.5'].flatMap((ip) => [arp(ip), ipv4(ip)]),
+        ...['fd00:9::1', 'fd00:9::2'].flatMap((ip) => [ipv6(ip), advertisement(ip)]),
+        ipv6('fd00:9::5'),
+        advertisement('fd00:9::6'),
+      ];
+      await wire[outcome](2, ...frames, ...frames.map((frame) => inVlan(0, frame)));
+      await eventually(async () => {
+        await wire[outcome](2, ...frames);
+        assert.equal((await findings()).length, 7);
+      });
+      const texts = (await findings()).map(({ text }) => text).join('\n');
+      assert.match(texts, /10\.9\.0\.1, which is the gateway/);
+      assert.match(texts, /fd00:9::6, which is not allocated/);
+
+      const { text } = (await findings()).find(({ ip }) => ip === '10.9.0.2')!;
+      assert.match(text, /^VM vm2 on hv1 used 10\.9\.0\.2, which belongs to VM vm1 on hv1\. /);
+      const statusIn = async (number: number) =>
+        (await admin.vms.why(uuidOf(number))).links.find((link) => link.text === text)?.status;
+      assert.deepEqual([await statusIn(1), await statusIn(2)], [blocked ? 'ok' : 'broken', 'broken']);
+
+      const samples = await hostMetrics(app.hosts)
+        .find(({ name }) => name === 'ippool_filter_finding')!
+        .read();
+      const { labels } = samples.find((each) => each.labels.used === '10.9.0.2');
+      assert.deepEqual([labels.vm_id, labels.owner, labels.blocked], [uuidOf(2), uuidOf(1), String(blocked)]);
+      let events = 0;
+      for await (const entry of admin.audit()) if (JSON.stringify(entry).includes(text)) events++;
+      assert.equal(events, 1);
+      assert.equal((await clientWith(token).hosts.get('hv1')).filter_findings, undefined);
+    });
+
+    it(`${outcome} and reports servers, and a hot-plugged NIC with another VM's MAC, in ${mode}`, async (t) => {
+      const { host, wire, findings } = await startLab(t, mode);
+
+      host.domain(2).xml = guestXml(2, [nicXml(2), nicXml(3, 1)]);
+      host.event(2, 'device-added');
+      await eventually(async () => {
+        await wire[outcome](2, ipv4('10.9.0.3', 67, 68), ipv6('fe80::2', 547, 546), routerAdvertisement());
+        await wire[outcome](['vnet3', macOf(1)], ipv4('0.0.0.0', 68, 67));
+        const found = (await findings()).map((each) => [each.kind, each.owner, each.blocked]).sort();
+        assert.deepEqual(found, [
+          ['mac', uuidOf(1), blocked],
+          ['server', undefined, blocked],
+        ]);
+      });
+      await wire.passes(1, arp('10.9.0.2'));
+      await wire.passes(2, arp('10.9.0.3'));
+      await host.destroy(2);
+      await eventually(async () => assert.deepEqual(await findings(), []));
+    });
+  }
+
+  it('turns an address that it has let pass into a sighting', async (t) => {
+    const { host, wire, app } = await startLab(t, 'report');
+    host.hv.settings.bindings[0]!.observe = true;
+    await wire.passes(2, arp('10.9.0.5'));
+    await eventually(() =>
+      assert.deepEqual(
+        app.sightings.contradictions().map(({ observation }) => observation.resource.id),
+        [`10.9.0.5/${macOf(2)}`],
+      ),
+    );
+  });
+
+  it("leaves peers with the owner's MAC when an old image resumes with its address", async (t) => {
+    const { host, wire, boot, admin } = await startLab(t);
+    await host.destroy(1);
+    await admin.vms.replaceAddresses(uuidOf(1), { ips: ['10.9.0.5'] });
+    await eventually(async () => assert.equal((await admin.hosts.get('hv1')).held_addresses, 0));
+    await boot(3);
+    await boot(1);
+    await host.reconciled();
+    await host.destroy(1);
+    await host.hook('restore', guestXml(1));
+    await boot(1);
+    await wire.isolate(1, '10.9.0.2');
+    await wire.isolate(3, '10.9.0.2');
+    const neighbor = await wire.run(`ip address add 10.9.0.1/29 dev br0; busybox ping -c 1 10.9.0.2
+      ip netns exec vm1 busybox arping -U -c 2 -I eth0 10.9.0.2; ip neighbor show 10.9.0.2`);
+    assert.match(neighbor, new RegExp(`lladdr ${macOf(3)}`));
+  });
+
+  it('still drops when the set of findings is full', async (t) => {
+    const { host, wire } = await startLab(t);
+    await host.stopAgent();
+    await wire.run(
+      `printf 'add element bridge ippool seen4 { "x" . ${macOf(9)} . %s }\\n' 10.0.{1..64}.{1..64} | nft -f -`,
+    );
+    await wire.drops(2, arp('10.9.0.2'), ipv4('10.9.0.2'));
+    assert.doesNotMatch(await wire.run('nft list set bridge ippool seen4'), /vnet2/);
+  });
+
+  it('keeps its rules without the agent, the service, and libvirtd', async (t) => {
+    const { host, wire } = await startLab(t);
+    host.stopLibvirtd();
+    for (const step of [() => host.stopAgent(), () => host.startAgent('unreachable'), () => host.startAgent()]) {
+      await step();
+      await wire.drops(2, arp('10.9.0.2'));
+      await wire.passes(2, arp('10.9.0.3'));
+    }
+  });
+
+  it('repairs a table that was flushed or replaced with a saved one, and removes only its own when it is off', async (t) => {
+    const { host, wire, boot } = await startLab(t);
+    await wire.run('nft list ruleset > saved');
+    await boot(3);
+    for (const damage of [
+      'nft flush ruleset',
+      '{ echo flush ruleset; cat saved; } | nft -f -',
+      'nft flush table bridge ippool',
+    ]) {
+      await wire.run(damage);
+      await eventually(() => wire.drops(3, arp('10.9.0.2')));
+    }
+    await wire.run('nft add table bridge other');
+    await host.stopAgent();
+    host.hv.settings.bindings[0]!.filter = 'off';
+    await host.startAgent();
+    assert.equal(await wire.run('nft list tables'), 'table bridge other\n');
+  });
+});
