@@ -40,7 +40,7 @@ Architecture: ${runtime.architecture}
 Maintainer: ${MAINTAINER}
 Installed-Size: ${String(kibibytes)}
 Depends: ${[...DEPENDS, ...runtime.depends].sort().join(', ')}
-Recommends: dnsmasq-base
+Recommends: dnsmasq-base, nftables
 Section: net
 Priority: optional
 Description: IP address manager for virtual machines

@@ -7,11 +7,10 @@ import { Vrf } from '../api/schemas/networks.ts';
 import { checker } from '../api/validate.ts';
 import { isMissingFile, readSettingsJson } from '../config/input-file.ts';
 import { PoolError } from '../errors.ts';
+import { FILTER_MODES } from './filter/modes.ts';
 
 export const DEFAULT_SETTINGS_FILE = '/etc/ippool/agent.json';
 export const DEFAULT_STATE_DIR = '/var/lib/ippool-agent';
-
-export const FILTER_MODES = ['off', 'report', 'enforce'] as const;
 
 const Path = Type.String({ pattern: '^/', description: 'an absolute path' });
 const Name = Type.String({ minLength: 1, maxLength: 255, description: 'a name of 1 to 255 characters' });

@@ -34,7 +34,7 @@ as_dynamic_user() {
 as_root() {
   for name in $(values StateDirectory); do mkdir -p "/var/lib/$name"; done
   for name in $(values RuntimeDirectory); do mkdir -p "/run/$name"; done
-  capabilities=$(values CapabilityBoundingSet | tr '[:upper:]' '[:lower:]' | sed 's/ *cap_/,+/g')
+  capabilities=$(values CapabilityBoundingSet | xargs | tr '[:upper:]' '[:lower:]' | sed 's/ *cap_/,+/g')
   privileges=(--bounding-set "-all$capabilities")
 }
 

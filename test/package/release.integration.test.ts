@@ -79,7 +79,7 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
   it('depend on the programs and libraries that ippool uses', () => {
     assert.equal(
       output('dpkg-deb', '--field', deb, 'Depends', 'Recommends'),
-      'Depends: curl, iproute2, libc6 (>= 2.28), libgcc-s1, libstdc++6\nRecommends: dnsmasq-base\n',
+      'Depends: curl, iproute2, libc6 (>= 2.28), libgcc-s1, libstdc++6\nRecommends: dnsmasq-base, nftables\n',
     );
   });
 

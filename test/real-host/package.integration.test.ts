@@ -1,11 +1,15 @@
 // The life of the Debian package under real systemd. In each suite, a test continues from the one before.
 import assert from 'node:assert/strict';
-import { basename } from 'node:path';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { mac } from '../libvirt/checks.ts';
+import { mac, nicXml } from '../libvirt/checks.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { pageText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
+import { guestScript, KERNEL_FLAGS } from '../support/programs/guest.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { commandsIn, complaints, define, failure, lease, newPackage, unitsInUse } from './libvirt.ts';
 
@@ -25,7 +29,9 @@ const LATE_BRIDGE = String.raw`cd /etc/systemd
 describe('the package on a fresh Debian 13', { skip }, () => {
   let host: RealHost;
   before(async () => {
-    host = await RealHost.make({ 'ippool.deb': deb, guest: cached('real-guest') });
+    const small = mkdtempSync(join(tmpdir(), 'guest-'));
+    execFileSync('sh', ['-ec', guestScript(small)], { stdio: 'ignore' });
+    host = await RealHost.make({ 'ippool.deb': deb, guest: cached('real-guest'), small });
     await host.run(`cp /srv/ippool.deb ${basename(deb)}
       qemu-img create -f qcow2 -F raw -b /srv/guest/disk.raw /var/lib/libvirt/images/web1.qcow2`);
   });
@@ -42,7 +48,49 @@ describe('the package on a fresh Debian 13', { skip }, () => {
       if (command.startsWith('apt')) assert.equal(await unitsInUse(host), '');
     }
     assert.equal(await complaints(host), '');
+  });
+
+  it('keeps that guest on the network when another guest takes its address, and names both', async () => {
+    const kernel = '/var/lib/libvirt/images';
+    await host.run(`cp /srv/small/{vmlinuz,initrd.cpio} ${kernel}`);
+    await host.write(
+      'clone.xml',
+      `<domain type="qemu"><name>clone</name><memory unit="MiB">192</memory><os><type arch="x86_64" machine="pc">hvm</type>
+      <kernel>${kernel}/vmlinuz</kernel><initrd>${kernel}/initrd.cpio</initrd><cmdline>${KERNEL_FLAGS}</cmdline></os>
+      <devices>${nicXml('network', 'dual', mac(9))}</devices></domain>`,
+    );
+    await host.run('virsh define clone.xml; virsh start clone');
+    await host.until('ping -c 1 10.21.0.2; ping -c 1 10.21.0.3', 5 * LIMIT_MS);
+    // The clone answers no ping, so any that reaches it is lost.
+    const take =
+      'echo 1 > /proc/sys/net/ipv4/icmp_echo_ignore_all; ip address add 10.21.0.2/24 dev eth0; arping -U -c 8 -I eth0 10.21.0.2';
+    const pings = await host.run(`echo '${take}' | busybox nc 10.21.0.3 23 &
+      for round in {1..20}; do ping -c 1 -W 60 10.21.0.2; sleep 0.5; done; wait`);
+    assert.equal(pings.match(/ 0% packet loss/g)?.length, 20);
+    const finding = 'VM clone on hv1 used 10.21.0.2, which belongs to VM web1 on hv1. The port filter blocked it';
+    for (const command of ['why clone', 'why web1', 'status'])
+      await host.until(`ippool ${command} | grep -F '${finding}'`);
+    assert.match(await complaints(host), /^Port filter: dual: VM clone used 10\.21\.0\.2/m);
     await host.run('virsh destroy web1');
+  });
+
+  it('turns the filter off without a trace, and enforces it again only when no guest would be cut off', async () => {
+    const SETUP = 'ippool setup libvirt --filter';
+    await host.run(`${SETUP} off`);
+    assert.doesNotMatch(
+      await host.run('nft list tables; systemctl show -P CapabilityBoundingSet ippool-agent'),
+      /ippool|net_admin/,
+    );
+    assert.match(await failure(host, `${SETUP} enforce`), /has not watched .*: clone\./);
+    await host.run(`${SETUP} report`);
+    await host.until(
+      `echo 'arping -U -c 2 -I eth0 10.21.0.2' | busybox nc 10.21.0.3 23; ippool why clone | grep 'not blocked'`,
+    );
+    assert.match(await failure(host, `${SETUP} enforce`), /would block .* VM clone used 10\.21\.0\.2.* --force/);
+    assert.match(await host.run(`${SETUP} enforce --force --dry-run`), /Write \/etc\/ippool\/agent\.json/);
+    assert.match(await host.run('ippool exemption add clone; ippool exemption list'), /is exempt[^]*clone/);
+    await host.until(`${SETUP} enforce`);
+    await host.run('ippool exemption delete clone; virsh destroy clone; virsh undefine clone');
   });
 
   it('runs the units of the package, which systemd finds correct', async () => {
@@ -63,6 +111,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     await host.run(LATE_BRIDGE);
     await host.until('ip route | grep "default via 10.1.0.1"');
     assert.match(await host.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199'), /firewall.* 67/);
+    assert.equal(await host.run(`jq -j '.bindings[-1].filter' /etc/ippool/agent.json`), 'report');
     await define(host, 2, 'bridge', 'br0');
     await host.run('virsh start --paused vm2');
     assert.equal(await lease(host, 2, 'br0'), '10.1.0.100');
@@ -90,9 +139,12 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     await host.run('ippool status; virsh destroy vm2; virsh destroy vm3; ippool setup libvirt --undo');
     assert.equal(await unitsInUse(host), '');
     assert.doesNotMatch(await host.run('iptables --table mangle --list-rules POSTROUTING'), /CHECKSUM/);
+    assert.doesNotMatch(await host.run('nft list tables'), /ippool/);
+    await host.run('nft add table bridge ippool');
     await host.run(
       'apt purge --yes ippool; test ! -e /usr/lib/ippool; ls /var/lib/ippool/journal-*; virsh start --paused vm1',
     );
+    assert.doesNotMatch(await host.run('nft list tables'), /ippool/);
     assert.match(await lease(host, 4, 'virbr0'), /^192\.168\.122\./);
   });
 });

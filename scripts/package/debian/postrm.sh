@@ -15,3 +15,8 @@ case $1 in
     fi
     ;;
 esac
+
+# An agent that was set up by hand leaves the rules of its port filter behind.
+if [ "$1" = remove ] && command -v nft >/dev/null; then
+  nft delete table bridge ippool 2>/dev/null || true
+fi

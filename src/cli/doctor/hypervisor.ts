@@ -13,6 +13,7 @@ import { ifPermitted } from '../setup/service.ts';
 import { hasSystemd } from '../setup/systemd.ts';
 import { repairOf } from './chain.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
+import { checkFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
 import { checkChecksums, checkConfinement, checkOffer, checkPorts } from './guests.ts';
 import { checkLibvirt } from './libvirt.ts';
@@ -65,6 +66,7 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
     checkAgent(settings, status, isServiceFine),
     ...service,
     ...dnsmasqs,
+    ...settings.bindings.flatMap((binding) => checkFilter(binding, status, repair)),
     ...(status ? checkPorts(status.agent) : []),
   ];
 }

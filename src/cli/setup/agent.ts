@@ -21,11 +21,11 @@ export async function restartRunningAgent(programs: Programs): Promise<void> {
   if (hasSystemd() && (await unit.shouldRun())) await unit.launchStep('Restart').run();
 }
 
-/** Writes the agent's settings and runs it with them. @param hasNewSecrets whether earlier steps change its token or CA */
-export async function agentSteps(settings: AgentSettings, hasNewSecrets: boolean, programs: Programs): Promise<Step[]> {
+/** Writes the agent's settings and runs it with them. @param hasNewAccess whether earlier steps change its token, CA, or rights */
+export async function agentSteps(settings: AgentSettings, hasNewAccess: boolean, programs: Programs): Promise<Step[]> {
   const writes = writeSteps(DEFAULT_SETTINGS_FILE, jsonText(settings));
   const status = await readAgentStatus(settings.socket);
-  const hasNewSettings = hasNewSecrets || writes.length > 0 || hasOldSettings(settings);
+  const hasNewSettings = hasNewAccess || writes.length > 0 || hasOldSettings(settings);
   const isOutdated = hasNewSettings || (status !== undefined && isOtherRelease(status));
   const starts: Step[] = [];
   if (hasSystemd()) {

@@ -6,11 +6,12 @@ import { formatRange, parseRange } from '../../net/range.ts';
 import { flagError, type Input } from '../parse/input.ts';
 import { adoptionSteps } from './addresses.ts';
 import type { Adoption } from './adoption/adoption.ts';
-import { agentSteps, confirmationStep } from './agent.ts';
+import { agentSteps, agentUnit, confirmationStep } from './agent.ts';
 import { checksumSteps } from './checksums.ts';
 import { appArmorSteps } from './confinement.ts';
 import { dnsmasqSteps } from './dnsmasq.ts';
 import { writeSteps } from './files.ts';
+import { filterOf, filterSteps } from './filter.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { isOurService, planServiceStart, planServiceUpkeep } from './local-service.ts';
 import { networkSteps, type NewSegment, placeSegment, withCurrentCidrs } from './networks.ts';
@@ -86,7 +87,12 @@ export async function planSegments(
   const site = { client, host: former.host, networks: networks ?? [] };
   const addsGuests = hypervisor.name === 'proxmox' && setup.input.on('all-guests') && former.all_guests !== true;
   const [adoptions, connections, notes]: [Step[], Step[], string[]] = [[], [], []];
+  const own: Binding[] = [];
   for (const segment of record.segments) {
+    own.push({
+      ...withObserve(bindingOf(segment), former.bindings, setup),
+      ...(await filterOf(segment, former, setup)),
+    });
     const plan = await hypervisor.planSegment(segment);
     const current = withCurrentCidrs(segment, site.networks);
     adoptions.push(...(await adoptionSteps(current, plan.used, site)));
@@ -112,18 +118,17 @@ export async function planSegments(
     ...(hypervisor.name !== 'libvirt' && { hypervisor: hypervisor.name }),
     ...(addsGuests && { all_guests: true }),
     ...(token?.file !== undefined && { token_file: token.file }),
-    bindings: [
-      ...bindings.filter((each) => !labels.includes(labelOf(each))),
-      ...record.segments.map((segment) => withObserve(bindingOf(segment), bindings, setup)),
-    ],
+    bindings: [...bindings.filter((each) => !labels.includes(labelOf(each))), ...own],
   };
+  const rights = filterSteps(settings, agentUnit(programs), programs);
   const hooks = hypervisor.planHooks(settings);
   const steps = [
     ...record.segments.flatMap((segment) => networkSteps(segment, site.networks, client)),
     ...recordSteps({ ...record, has_token: token?.isOurs === true }),
     ...adoptions,
     ...secrets,
-    ...(await agentSteps(settings, secrets.length > 0, programs)),
+    ...rights,
+    ...(await agentSteps(settings, secrets.length + rights.length > 0, programs)),
     ...appArmorSteps(programs),
     ...connections,
     ...(await checksumSteps(record.segments, programs)),

@@ -9,6 +9,7 @@ import { checksumRemovalSteps, checksumUnit } from './checksums.ts';
 import { appArmorRemovalSteps } from './confinement.ts';
 import { dnsmasqRemovalSteps, dnsmasqUnit } from './dnsmasq.ts';
 import { removeSteps } from './files.ts';
+import { filterRemovalSteps } from './filter.ts';
 import { JOIN_KEY_PATH } from './join/flags.ts';
 import { planServiceRemoval } from './local-service.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
@@ -64,6 +65,7 @@ export async function planUndo(setup: Setup): Promise<Plan> {
     planOf(hypervisor.hookRemovalSteps()),
     ...disconnections,
     planOf(await agentRemovalSteps(setup)),
+    planOf(filterRemovalSteps(service.settings, programs)),
     planOf(hypervisor.stateRemovalSteps?.() ?? []),
     inService,
     await planServiceRemoval(programs),

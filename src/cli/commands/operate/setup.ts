@@ -1,3 +1,4 @@
+import { FILTER_MODES } from '../../../agent/filter/modes.ts';
 import { type Command, CONNECTION_FLAGS, SERVERS_FLAG } from '../../command.ts';
 import { defined, flagError, type Input } from '../../parse/input.ts';
 
@@ -9,6 +10,7 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   range: ['name', 'adopt', 'undo'],
   gateway: ['name', 'adopt', 'undo'],
   observe: ['undo'],
+  filter: ['undo'],
   'all-guests': ['undo'],
   domain: ['undo'],
   'dns-servers': ['undo'],
@@ -37,13 +39,19 @@ const ADOPTION_FLAGS = [
 const FORCE_FLAG = {
   name: 'force',
   kind: 'switch',
-  help: 'With --undo: stop serving a bridge although VMs run on it',
+  help: 'With --undo or --filter enforce: go on although VMs may lose traffic',
 } as const;
 
 const HOST_FLAGS = [
   { name: 'join', kind: 'text', help: 'Join a service with this secret from ippool host add' },
   { name: 'join-file', kind: 'text', completes: 'file', help: 'Read that secret from a file; - is standard input' },
   { name: 'observe', kind: 'switch', help: 'Report the addresses in use on existing segments too, as on new ones' },
+  {
+    name: 'filter',
+    kind: 'text',
+    choices: FILTER_MODES,
+    help: 'Port filter: off, report (default for a new segment), or enforce',
+  },
   { name: 'host', kind: 'text', help: 'Unique name of this hypervisor (default: its host name)' },
   { name: 'token-file', kind: 'text', completes: 'file', help: "Use this host's existing token; do not create one" },
   { name: 'dry-run', kind: 'switch', help: 'Print the steps, and change nothing' },
@@ -145,7 +153,9 @@ function selectionOf(input: Input): { libvirt_network?: string; bridge?: string 
     ? undefined
     : ['range', 'gateway', ...ADOPTION_FLAGS.map(({ name }) => name)].find(isGiven);
   if (orphan !== undefined) throw flagError(orphan, 'needs --bridge');
-  if (isGiven('force') && !isGiven('undo')) throw flagError('force', 'needs --undo');
+  const isEnforcing = input.oneOf('filter', FILTER_MODES) === 'enforce';
+  if (isGiven('force') && !isGiven('undo') && !isEnforcing)
+    throw flagError('force', 'needs --undo or --filter enforce');
   if (first === undefined) return isGiven('cidr') ? { libvirt_network: 'ippool' } : undefined;
   return defined({ libvirt_network: input.text('name') ?? input.text('adopt'), bridge: input.text('bridge') });
 }

@@ -1,0 +1,38 @@
+import { type Binding, isFiltered } from '../../agent/settings.ts';
+import type { AgentStatus } from '../setup/agent-status.ts';
+import { type Diagnosis, ok, unknown, warning } from './diagnosis.ts';
+
+const ABOUT = 'Port filter';
+
+/** Says nothing about a binding whose filter is off. */
+export function checkFilter(binding: Binding, status: AgentStatus | undefined, repair: string): Diagnosis[] {
+  if (!isFiltered(binding)) return [];
+  const name = binding.libvirt_network ?? binding.bridge ?? '';
+  if (!status) return [unknown(ABOUT, `${name}: only the agent can check it`)];
+  const filter = status.agent.bindings.find(({ dnsmasq }) => dnsmasq === binding.dnsmasq)?.filter;
+  if (!filter) return [warning(ABOUT, `${name}: the agent runs without it, so all traffic passes`, repair)];
+  const { problem, ports, findings, unfiltered, unguarded } = filter;
+  if (problem !== null)
+    return [warning(ABOUT, `${name}: ${problem}`, `check that nftables is installed, and ${repair}`)];
+
+  const doubts = Array.from(new Set(unfiltered.map(({ reason }) => reason)), (reason) => {
+    const vms = unfiltered.filter((each) => each.reason === reason).map(({ vm }) => vm);
+    return warning(
+      ABOUT,
+      `${name}: all traffic of ${vms.join(', ')} passes, because ${reason}`,
+      'check the service and its version: ippool status',
+    );
+  });
+  const beyond = `${name}: it guards only the first /96 of a network, so any guest can use ${unguarded.join(', ')}`;
+  return [
+    ok(
+      ABOUT,
+      `${name}: it ${binding.filter === 'enforce' ? 'blocks' : 'only reports'} wrong addresses; ports: ${ports}`,
+    ),
+    ...findings.map((text) =>
+      warning(ABOUT, `${name}: ${text}`, 'correct the guest, or exempt a router: ippool exemption add VM'),
+    ),
+    ...doubts,
+    ...(unguarded.length > 0 ? [unknown(ABOUT, beyond)] : []),
+  ];
+}
