@@ -1,13 +1,14 @@
 import { parseArgs } from 'node:util';
 import { playProxmox } from './proxmox/play.ts';
 import { summaryOf } from './refusals/summary.ts';
-import { playFenced } from './run.ts';
+import { playFenced, playFiltered } from './run.ts';
 import { runRange } from './suite.ts';
 
-const USAGE = `Usage: node --import tsx test/faults/agents/main.ts [--seeds A-B] [--fenced | --proxmox] [--trace | --quiet]
+const USAGE = `Usage: node --import tsx test/faults/agents/main.ts [--seeds A-B] [--fenced | --filter | --proxmox] [--trace | --quiet]
 
   --seeds    one seed or a range; default: 1-100
   --fenced   let a cluster manager run the VMs, in a fenced group
+  --filter   enforce the port filter, and let static guests keep an address on their disks
   --proxmox  play a Proxmox cluster instead of libvirt hosts
   --trace    print every step, hook, request, and stored event
   --quiet    print one line for a seed that fails, instead of a short trace`;
@@ -29,12 +30,19 @@ function parseCommandLine() {
   try {
     const flag = { type: 'boolean' } as const;
     const { values } = parseArgs({
-      options: { seeds: { type: 'string', default: '1-100' }, fenced: flag, proxmox: flag, trace: flag, quiet: flag },
+      options: {
+        seeds: { type: 'string', default: '1-100' },
+        fenced: flag,
+        filter: flag,
+        proxmox: flag,
+        trace: flag,
+        quiet: flag,
+      },
     });
     const [, first, last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(values.seeds) ?? [];
     if (!(Number(first) <= Number(last))) throw new Error(`"${values.seeds}" is not a seed or an ascending range`);
     const trace = values.trace ? 'full' : values.quiet ? 'none' : 'short';
-    const play = values.proxmox ? playProxmox : values.fenced ? playFenced : undefined;
+    const play = values.proxmox ? playProxmox : values.fenced ? playFenced : values.filter ? playFiltered : undefined;
     return { first: Number(first), last: Number(last), play, trace } as const;
   } catch (error) {
     console.error(`${(error as Error).message}\n\n${USAGE}`);

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { Patches } from '../workload/patches.ts';
 import { Checks } from './checks.ts';
+import { Traffic } from './filter/traffic.ts';
 import { heal } from './healing.ts';
 import type { Routes } from './service/routes.ts';
 import { Site } from './site.ts';
@@ -61,6 +62,11 @@ function anyOf(signals: readonly AbortSignal[]): AbortSignal {
   return any.signal;
 }
 
+export function playFiltered(stage: Stage, routes: Routes): Promise<void> {
+  stage.hasFilter = true;
+  return playLibvirt(stage, routes);
+}
+
 export function playFenced(stage: Stage, routes: Routes): Promise<void> {
   return playLibvirt(stage, routes, fencedMix);
 }
@@ -74,6 +80,7 @@ async function playLibvirt(stage: Stage, routes: Routes, prepare?: (site: Site) 
   await site.open();
   service.onCommit = () => checks.run();
   stage.spawn(runGuests(site, checks));
+  if (stage.hasFilter) stage.spawn(new Traffic(site).run());
   const mix = prepare ? await prepare(site) : drawMix(stage);
   const opening = prepare ? mix : [START];
   const longPauseAt = stage.chance(0.01) ? stage.random.below(profile.steps) : undefined;

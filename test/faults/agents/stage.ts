@@ -33,6 +33,8 @@ export class Stage {
   readonly repairs = newProcess();
   readonly lines: Line[] = [];
   readonly counts = new Map<string, number>();
+  /** Whether the hosts enforce the port filter. */
+  hasFilter = false;
   /** The first one, which ends the seed. */
   failure: Failure | undefined;
 

@@ -34,6 +34,7 @@ export class AgentRun {
     await stage.wait(stage.between(1, 300), process);
     const servers = new Map([...machine.dnsmasqs].map(([network, dnsmasq]) => [bindingOf(network).dnsmasq, dnsmasq]));
     const settings = withDefaults({ host, server: SERVER, bindings: [...machine.dnsmasqs.keys()].map(bindingOf) });
+    if (machine.kernel) for (const binding of settings.bindings) binding.filter = 'enforce';
     const say = (text: string) => stage.note('detail', `${machine.name} logs: ${text}`);
     const log = { info: say, warn: say };
     const agent = await Agent.open(settings, {
@@ -42,6 +43,7 @@ export class AgentRun {
       now: () => machine.now(),
       hasHypervisor: true,
       machine: machine.marks,
+      table: machine.kernel?.tableFor(process),
       folder: cache.open((write) => this.#durably(write)),
       ports: () => [],
       ownAddresses: () => [...[...machine.dnsmasqs.keys()].map(({ prefix }) => `${prefix}1`), ...machine.addresses],

@@ -17,6 +17,7 @@ const WAIT = 5;
 const PERMIT_MS = 300_000;
 
 export async function runHook(machine: Machine, operation: string, input: string): Promise<HookResult> {
+  if (operation === 'start') return runStartHook(machine, input);
   if (!['restore', 'prepare', 'port-created'].includes(operation)) return ask(machine, `libvirt/${operation}`, input);
   const { stage, permits, cache } = machine;
   const [, uuid = ''] = /<uuid>(.*?)<\/uuid>/.exec(input.split('<owner>').at(-1)!) ?? [];
@@ -33,6 +34,12 @@ export async function runHook(machine: Machine, operation: string, input: string
   }
   const override = `If the VM starts anyway, it may get no address, or use one that another guest has. To accept that, run: ippool force ${uuid}`;
   return result.text.includes('ippool force ') ? result : { isOk: false, text: `${result.text}. ${override}` };
+}
+
+async function runStartHook(machine: Machine, input: string): Promise<HookResult> {
+  const result = await post(machine, 'libvirt/start', input, 5000);
+  if (!result?.isOk) machine.kernel?.clearPorts(/<uuid>(.*?)</.exec(input)![1]!, input);
+  return { isOk: true, text: '' };
 }
 
 export function runStartedHook({ permits, usedPermits }: Machine, uuid: string): void {
@@ -64,6 +71,7 @@ export async function runReleaseHook(machine: Machine, uuid: string, input: stri
   if (machine.usedPermits.delete(uuid)) machine.permits.delete(uuid);
   const result = await post(machine, 'libvirt/release', input, 5000);
   if (!result?.isOk && machine.cache.exists) machine.cache.stopped.add(uuid);
+  if (!result?.isOk) machine.kernel?.clearPorts(uuid, input);
 }
 
 /** Undefined: nothing listens, or the agent has crashed before its answer. It never resolves if the host loses power. */

@@ -1,3 +1,4 @@
+import { Kernel } from '../filter/kernel.ts';
 import { Libvirt } from '../libvirt/libvirt.ts';
 import type { Network } from '../profile.ts';
 import { Link } from '../service/link.ts';
@@ -38,6 +39,8 @@ export class Machine {
   /** Everything that runs on the machine waits as this process, or as one that is killed with it. */
   power: Process = { ...newProcess(), isKilled: true };
   boots = 0;
+  /** Undefined without a port filter. */
+  kernel: Kernel | undefined;
   run: AgentRun | undefined;
   /** How far its clock is ahead; milliseconds. */
   skewMs = 0;
@@ -85,6 +88,7 @@ export class Machine {
     if (!this.isOn) {
       this.power = newProcess();
       this.boots++;
+      if (this.stage.hasFilter) this.kernel = new Kernel(this);
     }
     this.libvirt.start();
     this.startAgent();

@@ -62,8 +62,11 @@ export class Domain {
   }
 }
 
-export function definitionOf({ uuid, name }: Vm, nics: readonly Nic[]): DomainDefinition {
-  const interfaces = nics.map(({ mac, network }) => ({
+type TapOf = (nic: Nic) => string | undefined;
+
+export function definitionOf({ uuid, name }: Vm, nics: readonly Nic[], tapOf?: TapOf): DomainDefinition {
+  const interfaces = nics.map(({ mac, network }, index) => ({
+    tap: tapOf?.(nics[index]!),
     mac,
     network: network.isBridge ? undefined : network.name,
     bridge: network.isBridge ? network.name : undefined,
@@ -72,10 +75,11 @@ export function definitionOf({ uuid, name }: Vm, nics: readonly Nic[]): DomainDe
   return { uuid, name, interfaces };
 }
 
-export function domainXml({ uuid, name }: Vm, nics: readonly Nic[], ticket?: string): string {
-  const interfaces = nics.map(({ mac, network }) => {
+export function domainXml({ uuid, name }: Vm, nics: readonly Nic[], ticket?: string, tapOf?: TapOf): string {
+  const interfaces = nics.map(({ mac, network }, index) => {
+    const target = tapOf ? `<target dev='${tapOf(nics[index]!)}'/>` : '';
     const type = network.isBridge ? 'bridge' : 'network';
-    return `<interface type='${type}'><mac address='${mac}'/><source ${type}='${network.name}'/></interface>`;
+    return `<interface type='${type}'><mac address='${mac}'/><source ${type}='${network.name}'/>${target}</interface>`;
   });
   const xml = `<domain type='kvm'><name>${name}</name><uuid>${uuid}</uuid><devices>${interfaces.join('')}</devices></domain>`;
   return ticket === undefined ? xml : withTicket(xml, ticket);

@@ -32,6 +32,10 @@ export class Daemon {
     return !this.process.isKilled;
   }
 
+  get kernel(): Machine['kernel'] {
+    return this.#machine.kernel;
+  }
+
   get now(): number {
     return this.#machine.stage.time.now;
   }

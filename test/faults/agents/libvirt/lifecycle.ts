@@ -11,6 +11,13 @@ export async function prepare(daemon: Daemon, domain: Domain, qemu: Qemu): Promi
   try {
     await daemon.hook(domain, 'prepare', domainXml(vm, qemu.nics, qemu.ticket));
     for (const nic of qemu.nics) if (!nic.network.isBridge) await daemon.hook(domain, 'port-created', portXml(vm, nic));
+    const { kernel } = daemon;
+    if (kernel)
+      await daemon.hook(
+        domain,
+        'start',
+        domainXml(vm, qemu.nics, qemu.ticket, (nic) => kernel.addTap(qemu, nic)),
+      );
   } catch (error) {
     if (error instanceof Refused) await daemon.stop(domain, 'unknown');
     throw error;
@@ -116,6 +123,7 @@ export async function plug(daemon: Daemon, domain: Domain, nic: Nic): Promise<st
   if (!nic.network.isBridge) await daemon.hook(domain, 'port-created', portXml(domain.vm, nic));
   await daemon.work(200);
   const qemu = domain.qemu!;
+  daemon.kernel?.addTap(qemu, nic);
   qemu.guest!.leases.set(nic, undefined);
   if (nic.network.isBridge) qemu.pluggedAt = daemon.now;
   qemu.nics = qemu.guest!.nics;

@@ -32,7 +32,7 @@ export function queriesOf(libvirt: Libvirt, process: Process): Domains {
     list: () => ask('all', ({ vm, qemu }) => ({ name: vm.name, isActive: qemu !== undefined })),
     definitions: (uuids) =>
       ask(uuids, ({ vm, qemu, persistent }) => ({
-        live: definitionOf(vm, qemu?.nics ?? persistent!),
+        live: definitionOf(vm, qemu?.nics ?? persistent!, (nic) => qemu && libvirt.machine.kernel?.tapOf(qemu, nic)),
         persistent: definitionOf(vm, persistent ?? qemu!.nics),
       })),
     endings: (uuids) => ask(uuids, ({ qemu, managed, reason }) => (managed ? 'managed' : qemu ? undefined : reason)),
