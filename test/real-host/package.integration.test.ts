@@ -5,11 +5,12 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { mac, nicXml } from '../libvirt/checks.ts';
+import { mac } from '../libvirt/checks.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { pageText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { guestScript, KERNEL_FLAGS } from '../support/programs/guest.ts';
+import { nicXml } from '../support/programs/hypervisor.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { commandsIn, complaints, define, failure, lease, newPackage, unitsInUse } from './libvirt.ts';
 
