@@ -58,7 +58,7 @@ export const METADATA_FIELDS = {
     help: 'Labels such as team=web, separated by commas; none clears them',
   },
   dns_servers: { kind: 'addresses', rule: 'a list of at most 16 addresses', help: 'DNS servers for its VMs' },
-  domain: { kind: 'domain', rule: 'a domain such as example.net', help: 'DNS domain for its VMs' },
+  domain: { kind: 'domain', rule: 'a DNS domain such as example.net', help: 'DNS domain for its VMs' },
   mtu: { kind: 'whole', rule: 'a whole number from 68 to 65535', min: 68, max: 65_535, help: 'MTU for its VMs' },
   routes: {
     kind: 'routes',
@@ -77,7 +77,7 @@ export const METADATA_FIELDS = {
   },
   search_domains: {
     kind: 'domains',
-    rule: 'a list of at most 16 domains such as example.net',
+    rule: 'a list of at most 16 DNS domains such as example.net',
     help: 'Further DNS search domains for its VMs',
   },
   ntp_servers: {

@@ -25,7 +25,7 @@ export const ALLOCATION_METADATA_FLAGS: readonly Flag[] = METADATA_FLAGS.filter(
 
 /** The further DNS names of a VM or an allocation. */
 export const NAME_FLAGS: readonly Flag[] = [
-  { name: 'aliases', kind: 'list', allowsEmpty: true, help: "Further DNS names in the network's domain, or none" },
+  { name: 'aliases', kind: 'list', allowsEmpty: true, help: "Further DNS names in the network's DNS domain, or none" },
   { name: 'ptr', kind: 'text', allowsEmpty: true, help: "Name for the PTR record in the site's DNS, or none" },
 ];
 

@@ -164,7 +164,7 @@ export class Zone {
     await barrier();
     await settle();
     if (hasMarkers && !this.#isClaimed) {
-      const cause = `It has records of the owner ${owner}, but no network with a domain belongs to it, so they are kept`;
+      const cause = `It has records of the owner ${owner}, but no network with a DNS domain belongs to it, so they are kept`;
       throw new Error(`${cause}. Check --data and --dns-vrf. If the records are obsolete, delete them`);
     }
     this.#copy = copy;

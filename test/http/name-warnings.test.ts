@@ -27,9 +27,9 @@ describe('warnings about names', () => {
     assert.match(await warningFor({ hostname: 'mx.example.org.' }), /resolves as mx\.example\.org\.vm\.test/);
     assert.match(await warningFor({ hostname: 'db.lab' }), /another network/);
     assert.equal(await warningFor({ network: 'wan', hostname: 'My VM' }), '');
-    assert.match(await warningFor({ network: 'wan', aliases: ['www'] }), /give that network a domain/);
+    assert.match(await warningFor({ network: 'wan', aliases: ['www'] }), /give that network a DNS domain/);
     await patch('/networks/wan', { unique_mac: true });
-    assert.match(await warningFor({ network: 'wan', hostname: 'mx.example.org' }), /give that network a domain/);
+    assert.match(await warningFor({ network: 'wan', hostname: 'mx.example.org' }), /give that network a DNS domain/);
   });
 
   it('come from every route that sets a host name, and not from other changes', async () => {

@@ -2,7 +2,7 @@ import { FilterExemption, FilterExemptionList } from '../schemas/filter.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { path, VM_ID } from './parameter.ts';
 
-const vmId = path('vm_id', 'the ID of the VM, or the UUID of its domain', VM_ID);
+const vmId = path('vm_id', 'the ID of the VM, or the UUID of its guest', VM_ID);
 
 /** The VMs that the port filter leaves alone. */
 export const FILTER_OPERATIONS = {

@@ -52,7 +52,7 @@ export type MissingVm = Static<typeof MissingVm>;
 
 const UnservedNic = Type.Object(
   {
-    vm_id: Type.String({ maxLength: 255, description: 'the UUID of a domain' }),
+    vm_id: Type.String({ maxLength: 255, description: 'the UUID of a guest' }),
     mac: Mac,
     binding: Type.Integer({ minimum: 0, maximum: 255, description: 'an index in bindings' }),
   },
@@ -96,7 +96,7 @@ export const Host = Type.Object({
   holds: Type.Optional(Type.Array(Hold, { description: 'the addresses that held_addresses counts' })),
   fenced_vms: Type.Optional(
     Type.Array(Type.String(), {
-      description: 'the domains in its fenced groups, if any; only when a single host is read',
+      description: 'the guests in its fenced groups, if any; only when a single host is read',
     }),
   ),
   guest_problems: Type.Optional(

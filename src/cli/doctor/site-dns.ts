@@ -35,7 +35,8 @@ function diagnose({ zone, names, lag_seconds, error, failed_names, problems }: D
   if (more > 0) found.push(warning(ABOUT, `${zone} has ${plural(more, 'more failed name')}`, 'fix those above first'));
   if (lag_seconds >= SLOW_SECONDS) return [warning(ABOUT, lag, 'check the load of the DNS server'), ...found];
   if (names === 0) {
-    const remedy = 'give a network a domain (ippool network update NETWORK --domain DOMAIN), and its VMs host names';
+    const remedy =
+      'give a network a DNS domain (ippool network update NETWORK --domain DOMAIN), and its VMs host names';
     return [unknown(ABOUT, `${zone} accepts updates, but the pool has no name for it`, remedy), ...found];
   }
   return [ok(ABOUT, `${zone}: ${plural(names, 'name')}, ${Math.round(lag_seconds)} s behind`), ...found];

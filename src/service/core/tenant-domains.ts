@@ -46,6 +46,6 @@ function refuseOverlap({ pool, tenants }: TenantDomainsOptions, id: string, vrf 
     [...own].some((each) => each !== other && isInDomain(each, other) && isInDomain(domain, each));
   const overlaps = (other: string) => isInDomain(other, domain) || (isInDomain(domain, other) && !isInOwnPartOf(other));
   if (![...foreign].some(overlaps)) return;
-  const message = `The domain ${domain} is equal to, inside, or above a domain of another tenant in the VRF ${vrf}: choose another, or ask an admin to set it`;
+  const message = `The DNS domain ${domain} is equal to, inside, or above a DNS domain of another tenant in the VRF ${vrf}: choose another, or ask an admin to set it`;
   throw new PoolError('forbidden', message, { field: 'domain' });
 }

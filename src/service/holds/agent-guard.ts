@@ -90,7 +90,7 @@ export class AgentGuard {
   protect(decided: readonly PoolEvent[], origin: Origin, assurances: Assurances = {}): readonly PoolEvent[] {
     if (!this.#canLink && decided.some((event) => 'linked_uuid' in event)) {
       const text =
-        'A VM cannot be linked to a domain while the cluster has a node of an earlier release: upgrade all nodes, and wait a minute';
+        'A VM cannot be linked to a guest while the cluster has a node of an earlier release: upgrade all nodes, and wait a minute';
       throw new PoolError('store_unavailable', text);
     }
     const events = withInheritedLinks({ pool: this.#pool, realms: this.#realms }, decided);

@@ -48,7 +48,7 @@ function refuseLinked(pool: AddressSpace, event: PoolEvent): void {
   const network = pool.find(event.network);
   const allocation = network && allocationAt(network, event);
   if (!allocation || allocation.attributes.floating || !outlivesDomain(allocation.attributes)) return;
-  const text = `${allocation.vm_id} was entered by a user, and is only linked to a domain on this host: use a token that is not limited to a host`;
+  const text = `${allocation.vm_id} was entered by a user, and is only linked to a guest on this host: use a token that is not limited to a host`;
   throw new PoolError('forbidden', text, { field: 'vm_id' });
 }
 

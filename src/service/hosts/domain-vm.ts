@@ -73,7 +73,7 @@ function ownAllocationsOf(options: LinkingOptions, scope: Scope, domain: Domain)
 function refuseUserId({ id, local }: Domain, all: readonly LocatedAllocation[]): void {
   const linked = all.find((each) => isLinked(each) && !isOfGuest(each.allocation, id))?.allocation;
   if (!linked) return;
-  const text = `${id} is linked to a domain: report the VM under the UUID of that domain`;
+  const text = `${id} is linked to a guest: report the VM under the UUID of that guest`;
   throw new PoolError('host_mismatch', text, { field: 'vm_id', vm_id: id, host: linked.attributes.host ?? local.name });
 }
 

@@ -80,7 +80,10 @@ export class FencedGroups {
   /** A misspelled ID would otherwise go unnoticed until a host fails. */
   #requireVm(scope: Scope, vmId: string): void {
     if (this.#options.finder.onAnyHost(scope, { vmId }).length > 0) return;
-    throw invalid('vms', `no VM has the ID ${JSON.stringify(vmId)}. Use the UUID of its domain, from virsh domuuid`);
+    throw invalid(
+      'vms',
+      `no VM has the ID ${JSON.stringify(vmId)}. Use the UUID of its libvirt domain, from virsh domuuid`,
+    );
   }
 }
 

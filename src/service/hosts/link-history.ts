@@ -40,7 +40,7 @@ export function refuseUnchecked(scope: Scope, domain: Domain, checked: readonly 
   const isChecked = (match: Match) =>
     checked.some((each) => isSameAllocation(each, match) && stateOf(each) === stateOf(match));
   if (candidatesOf(scope, domain).every(isChecked)) return;
-  throw new PoolError('conflict', 'Another request has just assigned a MAC of this domain: try again', {
+  throw new PoolError('conflict', 'Another request has just assigned a MAC of this guest: try again', {
     field: 'mac',
   });
 }
@@ -70,7 +70,7 @@ async function refuseReusedMac({ history }: LinkingOptions, domain: Domain, matc
   if (formerId === undefined) return;
   throw linkRefusal(
     match,
-    `but this domain has had the VM ID ${formerId}: use another MAC, or force the start if this domain is that VM`,
+    `but this guest has had the VM ID ${formerId}: use another MAC, or force the start if this guest is that VM`,
   );
 }
 

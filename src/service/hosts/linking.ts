@@ -104,12 +104,12 @@ function refuseOtherDomain(
   if (joining.some(own.length === 0 ? hasDomain : isLinked))
     throw linkRefusal(
       match,
-      'which belongs to another domain: use another MAC, or delete that domain, or declare its host dead if it is off',
+      'which belongs to another guest: use another MAC, or delete that guest, or declare its host dead if it is off',
     );
   if (own.length === 0 && isUuid(match.allocation.vm_id) && !domain.force && !domain.isRestored)
     throw linkRefusal(
       match,
-      'which was entered under another UUID: use another MAC, or force the start if this domain is that VM',
+      'which was entered under another UUID: use another MAC, or force the start if this guest is that VM',
     );
 }
 
@@ -149,7 +149,7 @@ export function refuseOtherHost(
       const id = match.isIdSecret ? 'VM' : match.allocation.vm_id;
       const move = command('vm move', id, '--to', name, '--force', ...vrfFlagOf(match.network.vrf));
       const remedy = hasVm ? `run ${move}` : 'force the start';
-      throw linkRefusal(match, `not on ${name}: if it is this domain, ${remedy}`, { host });
+      throw linkRefusal(match, `not on ${name}: if it is this guest, ${remedy}`, { host });
     }
     const seen_on = force ? undefined : lastHostOf?.(match.network, match.mac);
     if (seen_on !== undefined && seen_on !== name && !hosts.isDead(seen_on))
@@ -175,7 +175,7 @@ function otherIdError(match: Match, ownId: string): PoolError {
   const { network, allocation } = match;
   const release = command('release', network.ipAt(allocation.offset), ...vrfFlagOf(network.vrf));
   const remedy = hasDomain(match) ? 'use another MAC' : `use another MAC, or remove the second entry with ${release}`;
-  return linkRefusal(match, `but this domain has addresses under the VM ID ${ownId}: ${remedy}`);
+  return linkRefusal(match, `but this guest has addresses under the VM ID ${ownId}: ${remedy}`);
 }
 
 export function linkRefusal(

@@ -87,9 +87,9 @@ export class NameCheck {
     const full = this.#qualify(text, network);
     if (full === undefined) this.#texts.add(`The ${kind} '${text}' ${whyUnserved(text, network)}`);
     else if (full !== dnsName(text) && dnsName(text)?.includes('.')) {
-      const hint = kind === 'alias' ? '' : '. For a PTR record in another domain, set ptr';
+      const hint = kind === 'alias' ? '' : '. For a PTR record in another DNS domain, set ptr';
       this.#texts.add(
-        `The ${kind} '${text}' resolves as ${full}, because names stay inside the domain of their network${hint}`,
+        `The ${kind} '${text}' resolves as ${full}, because names stay inside the DNS domain of their network${hint}`,
       );
     }
   }
@@ -278,6 +278,6 @@ function whyUnserved(text: string, { settings, cidrText }: Network): string {
   const domain = settings.meta?.domain;
   if (dnsName(text) === undefined)
     return 'gets no DNS record: use only letters, digits, and inner hyphens, at most 63 between two dots';
-  if (domain === undefined) return `gets no DNS record in ${cidrText}: give that network a domain`;
-  return `gets no DNS record, because in ${domain} it is too long or belongs to the domain of another network: choose another name`;
+  if (domain === undefined) return `gets no DNS record in ${cidrText}: give that network a DNS domain`;
+  return `gets no DNS record, because in ${domain} it is too long or belongs to the DNS domain of another network: choose another name`;
 }

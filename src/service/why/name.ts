@@ -23,7 +23,7 @@ export function nameLink(sources: Sources, subject: Subject, delivery: Findings)
   if (hostname !== undefined && name === undefined)
     return broken(
       `DNS cannot serve the host name "${hostname}" of ${ip}`,
-      `Use letters, digits, and hyphens, and dots only in a network with a domain: ${renaming(subject, false)}`,
+      `Use letters, digits, and hyphens, and dots only in a network with a DNS domain: ${renaming(subject, false)}`,
     );
   const names = name === undefined ? aliases : [name, ...aliases];
   if (names.length === 0) return skipped(`${ip} has no host name`);

@@ -72,7 +72,7 @@ export function DnsNames({ vm }: { readonly vm: Vm }) {
         <p class="empty">
           {vm.hostname === null
             ? 'None, because the VM has no host name. Edit the VM to add one.'
-            : 'None. A host name needs letters, digits, and hyphens only; with dots, its network needs a domain.'}
+            : 'None. A host name needs letters, digits, and hyphens only; with dots, its network needs a DNS domain.'}
         </p>
       )}
     </Panel>

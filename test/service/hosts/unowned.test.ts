@@ -107,7 +107,7 @@ describe('an address that was entered with a MAC, but without a VM', () => {
   for (const host of ['hv1', 'HV2']) {
     it(`goes to a domain on hv2 only by force if it was entered for ${host}`, async (t) => {
       const { hv2 } = await start(t, [{ ...ROW, host }]);
-      await assert.rejects(hv2.start(), { ...REFUSED, message: /not on hv2: if it is this domain, force the start/ });
+      await assert.rejects(hv2.start(), { ...REFUSED, message: /not on hv2: if it is this guest, force the start/ });
       assert.deepEqual(ipsOf(await hv2.start({ force: true })), [IP]);
     });
   }

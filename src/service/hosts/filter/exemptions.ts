@@ -45,7 +45,7 @@ export class FilterExemptions {
       if (hosts.exemptions.has(name)) return [];
       if (isUuid(name) || finder.onAnyHost(scope, { vmId }).length > 0)
         return [{ type: 'filter_exemption_added', name, ...origin }];
-      const text = `VM ${vmId} not found. Use an ID from ippool vm list, or the UUID of its domain`;
+      const text = `VM ${vmId} not found. Use an ID from ippool vm list, or the UUID of its guest`;
       throw new PoolError('allocation_not_found', text, { vm_id: vmId });
     });
     return this.#describe(scope, name);
