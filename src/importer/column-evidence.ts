@@ -50,13 +50,24 @@ export function hasAddresses(column: Evidence): boolean {
  * @param vrf values in different VRFs are not the same
  */
 export function repeats(column: Evidence, machine: Evidence | undefined, vrf?: Evidence): boolean {
+  const isShared = sharingOf(column, machine, vrf);
+  return mostly(column, (_, row) => isShared(row));
+}
+
+/** Like {@link repeats}, but no machine has a value of its own. */
+export function alwaysRepeats(column: Evidence, machine: Evidence | undefined, vrf?: Evidence): boolean {
+  const isShared = sharingOf(column, machine, vrf);
+  return column.values.every((value, row) => value === '' || isShared(row));
+}
+
+function sharingOf(column: Evidence, machine: Evidence | undefined, vrf?: Evidence): (row: number) => boolean {
   const keyAt = (row: number) => `${vrf?.values[row] ?? ''} ${column.values[row] ?? ''}`;
   const machines = new Map<string, Set<unknown>>();
   for (const row of column.values.keys()) {
     const name = machine?.values[row] ?? row;
     if (name !== '') machines.set(keyAt(row), (machines.get(keyAt(row)) ?? new Set()).add(name));
   }
-  return mostly(column, (_, row) => (machines.get(keyAt(row))?.size ?? 0) > 1);
+  return (row) => (machines.get(keyAt(row))?.size ?? 0) > 1;
 }
 
 /** Whether two columns mostly name the same thing, as `web1` and `WEB1.example.com` do. */

@@ -63,6 +63,8 @@ export class FileRows {
   readonly possibleBridges = new Set<unknown>();
   /** The lines that have several addresses in one cell. */
   readonly withAddressList = new Set<number>();
+  /** The lines whose address another running VM has too. Only the user can say which VM keeps it. */
+  readonly conflicting = new Set<number>();
   /** Whether columns set single labels, so that an allocation keeps its other labels. */
   hasLabelColumns = false;
   readonly #waitingSeconds = new RowList();

@@ -1,10 +1,19 @@
 import { PoolError } from '../errors.ts';
-import { type ColumnChoice, columnNameOf, ColumnReader, isChoiceOf, keyOf, matchColumns } from '../input/columns.ts';
-import { quoted } from '../input/file-error.ts';
+import {
+  type Column,
+  type ColumnChoice,
+  columnNameOf,
+  ColumnReader,
+  isChoiceOf,
+  keyOf,
+  matchColumns,
+} from '../input/columns.ts';
+import { fileError, quoted } from '../input/file-error.ts';
 import { hasAddress, networkIn, onOneLine, rangeIn } from '../input/spelling.ts';
 import type { Row } from '../input/table.ts';
 import { formatCidr, lastAddress } from '../net/cidr.ts';
 import { cidrOf, rangeTextOf } from './cells.ts';
+import { namesAddresses, wordsOf } from './column-evidence.ts';
 import { judgeColumns } from './judged-columns.ts';
 import { ADDRESS_FIELDS, NETWORK_FIELDS, RANGE_HEADINGS } from './vocabulary.ts';
 
@@ -16,7 +25,8 @@ export const SAMPLE_ROWS = 100;
 const MAX_READINGS = 20;
 
 const SECOND_ADDRESS =
-  /^(?:(?:vm|guest|primary)?ipv?[46]|(?:second|secondary)ip|ip(?=.*2$))(?:addr|address|addresses|adresse)?2?$/;
+  /^(?:(?:vm|guest|primary)?ipv?[46]|(?:second|secondary)ip|nic2ip|ip(?=.*2$))(?:addr|address|addresses|adresse)?2?$/;
+const SECOND_MAC = /^(?:(?:second|secondary|nic2)mac|mac(?=.*2$))(?:addr|address|adresse)?2?$/;
 
 /** A header, with the first rows below it. */
 export interface Beginning {
@@ -54,12 +64,25 @@ export function inferColumns(
     .slice(0, MAX_READINGS)
     .map((reading) => describe(reading.map(([{ index }, field]) => ({ column: columnNameOf(header, index), field }))));
   if (readings.length > 0) throw ambiguityError(beginning, readings, file);
+  if (!columns.some(({ field }) => field === 'ip') && !certain.some(([, field]) => field === 'ip'))
+    refuseLostLists(columns, sample, file);
   const judged = certain.map(([{ index }, field]): ColumnChoice => ({
     column: `#${index + 1}`,
     field,
     isJudged: true,
   }));
   return [...judged, ...inferFurther(beginning, isInUse, [...choices, ...judged], file)];
+}
+
+/** PowerShell's Export-Csv writes the type of a list instead of its items. */
+function refuseLostLists(columns: readonly Column[], sample: readonly Row[], file: string): void {
+  for (const { heading, index, isChosen } of columns) {
+    const value = sample[0]?.cells[index] ?? '';
+    if (isChosen || !namesAddresses(wordsOf(heading)) || !/^System\.\w+\[\]$/.test(value)) continue;
+    const remedy =
+      "export it again with the list joined, as in Select-Object VMName, @{n='IP';e={$_.IPAddresses -join ' '}}";
+    throw fileError(file, `has ${value} instead of addresses under ${quoted(heading)}: ${remedy}`);
+  }
 }
 
 function ambiguityError({ header, sample }: Beginning, readings: readonly string[], file: string): PoolError {
@@ -107,7 +130,11 @@ function inferFurther(
   }
   const second = unread.find(({ heading }) => SECOND_ADDRESS.test(keyOf(heading)));
   const isChosen = choices.some(({ field }) => field === 'second_ip');
-  return second && !isChosen ? [...ends, choose(second.index, 'second_ip')] : ends;
+  if (!second || isChosen) return ends;
+  const mac = columns.find(({ heading }) => SECOND_MAC.test(keyOf(heading)));
+  // A column such as `IPv6` belongs to the first NIC.
+  const hasMac = mac && /2|second/i.test(second.heading) && !choices.some(({ field }) => field === 'second_mac');
+  return [...ends, choose(second.index, 'second_ip'), ...(hasMac ? [choose(mac.index, 'second_mac')] : [])];
 }
 
 /**

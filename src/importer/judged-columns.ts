@@ -4,6 +4,7 @@ import { hasAddress } from '../input/spelling.ts';
 import type { Row } from '../input/table.ts';
 import {
   agree,
+  alwaysRepeats,
   type Evidence,
   evidenceOf,
   hasAddresses,
@@ -23,6 +24,8 @@ export type Reading = readonly (readonly [column: Column, field: string])[];
 // Words in a heading that say whose address a column has.
 const OF_GUEST = /\b(?:vm|guest)\b(?! host)/;
 const MAIN = /\b(?:primary|main)\b/;
+const UNQUALIFIED = /^(?:ips|ip(?:v4)? (?:addresses|address es|s))$/;
+const OF_NEIGHBOR = /\b(?:switch|uplink|neighbou?r|peer|parent|bridge|ap|bssid)\b/;
 const OF_HYPERVISOR = /\b(?:host|hypervisor|hv|esxi?|node|pve|kvm|cluster|vcenter|sdk)\b/;
 const OF_NO_MACHINE =
   /\b(?:gateway|gw|router|dns|name ?servers?|ntp|wins|dhcp server|scope(?:id)?|subnet|broadcast|version|firmware)\b/;
@@ -32,7 +35,11 @@ const ADDITIONAL =
 /** The keys of headings that may stand above the names of machines, best first. */
 const NAMES: readonly string[] = ['vmname', 'name', 'vm', 'virtualmachine', 'guestname', 'displayname'];
 const VAGUE_NAMES: readonly string[] = ['guest', 'machine', 'machinename', 'instance', 'instancename', 'server'];
+const HOSTS: readonly string[] = ['host', ...HYPERVISOR_HEADINGS].map(keyOf);
 const HYPERVISOR_NAME = /(?:^|[^a-z])(?:esxi?|hv|hyper-?v|pve|kvm|xen)(?![a-z])/i;
+const FOREIGN_HYPERVISOR = /(?<![a-z])(?:esx|vmware|ntnx|nutanix|xcp|(?:ahv|hyper-?v)(?![a-z]))/i;
+const NIC_NAME = /^(?:network adapter|(?:eth|en[ops]|nic|vlan|bond|ethernet) ?\d)/i;
+const POWER_STATE = /^(?:running|stopped|halted|saved|off|shut ?off|powered ?o(?:n|ff))$/i;
 
 const AS_HEADINGS_SAY: readonly Reading[] = [[]];
 
@@ -76,22 +83,53 @@ function machineOf(columns: readonly Evidence[]): Evidence | undefined {
 }
 
 function hypervisorOf(columns: readonly Evidence[]): Evidence | undefined {
-  return unreadWithKey(columns, ['host', ...HYPERVISOR_HEADINGS].map(keyOf));
+  return unreadWithKey(columns, HOSTS);
 }
 
 function isOwnAddress({ words }: Evidence): boolean {
   return namesAddresses(words) && (OF_GUEST.test(words) || MAIN.test(words)) && !OF_NO_MACHINE.test(words);
 }
 
+/** The first rows may be VMs that are switched off. */
+function awaitsAddresses(column: Evidence): boolean {
+  return isEmpty(column) && (isOwnAddress(column) || UNQUALIFIED.test(column.words));
+}
+
 function isUnrelated({ words }: Evidence): boolean {
   return OF_NO_MACHINE.test(words) || OF_HYPERVISOR.test(words);
+}
+
+function hasNetworks(columns: readonly Evidence[]): boolean {
+  return withField(columns, 'network', 'network_id', 'cidr', 'subnet', 'prefix') !== undefined;
+}
+
+/** Whether a column has an address that the machines of a network share, such as that of their proxy. */
+function isSetting(column: Evidence, columns: readonly Evidence[]): boolean {
+  // Under a heading such as `LAN IP`, the repetition may be a mistake.
+  if (!hasNetworks(columns) || (namesAddresses(column.words) && !/\b(?:server|proxy)\b/.test(column.words)))
+    return false;
+  return hasAddresses(column) && alwaysRepeats(column, machineOf(columns), withField(columns, 'vrf'));
+}
+
+function hasPowerStates(columns: readonly Evidence[]): boolean {
+  return columns.some(
+    (column) => mostly(column, (value) => POWER_STATE.test(value)) && /stat|power/.test(column.words),
+  );
 }
 
 function listsNetworks(columns: readonly Evidence[]): boolean {
   if (withField(columns, 'ip', 'vm_id', 'hostname', 'mac') ?? columns.some(isOwnAddress)) return false;
   const isOfNetworks = ({ field = '', words }: Evidence) =>
     /^(?:network|cidr|subnet|prefix)$/.test(field) || /^(?:network|subnet) address$/.test(words);
-  return columns.some((column) => isOfNetworks(column) && mostly(column, hasAddress));
+  const networks = columns.find((column) => isOfNetworks(column) && mostly(column, hasAddress));
+  if (!networks) return false;
+  // A list of machines repeats its networks, with another address in each row.
+  const isOfMachines = (column: Evidence) =>
+    namesAddresses(column.words) &&
+    !isUnrelated(column) &&
+    hasAddresses(column) &&
+    repeats(networks, column, withField(columns, 'vrf'));
+  return !unreadOf(columns).some(isOfMachines);
 }
 
 /** Those that pass a test, or all if none does. */
@@ -109,32 +147,31 @@ function asAddress(column: Evidence): Reading {
 
 function addressReadings(columns: readonly Evidence[]): readonly Reading[] {
   const known = withField(columns, 'ip');
-  if (known && (known.isChosen || known.words === 'ip')) return AS_HEADINGS_SAY;
+  if (known && (known.isChosen || known.heading === 'ip')) return AS_HEADINGS_SAY;
   const [machine, vrf] = [machineOf(columns), withField(columns, 'vrf')];
   const isShared = (column: Evidence) => repeats(column, machine, vrf);
-  const unread = unreadOf(columns).filter((column) => !isUnrelated(column));
+  const unread = unreadOf(columns).filter((column) => !isUnrelated(column) && !isSetting(column, columns));
   const candidates = unread.filter((column) => hasAddresses(column) && !(known && agree(column, known)));
   const isMain = ({ words }: Evidence) => !ADDITIONAL.test(words);
   const best = [hasIpv4, (column: Evidence) => !isShared(column), isOwnAddress].reduce(preferring, candidates);
   if (known) return contestedReadings(columns, known, best.filter(isMain), isShared);
 
-  const hasNetwork = withField(columns, 'network', 'network_id', 'cidr', 'subnet', 'prefix') !== undefined;
   // Of `IP 1` and `IP 2`, the first is the main one. Of `Old IP` and `New IP`, either may be.
   const plausible = preferring(best, ({ words }) => !/\b(?:[2-9]|secondary|ilo|idrac|ipmi|bmc)\b/.test(words));
   const [only, other] = plausible;
   if (other) return plausible.map(asAddress);
   if (!only) {
-    // The first rows may be VMs that are switched off.
-    const empty = unread.find((column) => isEmpty(column) && isOwnAddress(column));
+    const empty = unread.find(awaitsAddresses);
     if (empty) return [asAddress(empty)];
-    // A node may be a VM too, which must not get a new address.
-    const node = unreadOf(columns).find(
-      (column) =>
-        OF_HYPERVISOR.test(column.words) && namesAddresses(column.words) && hasAddresses(column) && !isShared(column),
+    // `Node IP` or `IP/Subnet` may have the address of the VM after all, which must then not get a new one.
+    const mayBeOwn = ({ words }: Evidence) =>
+      OF_HYPERVISOR.test(words) || /^(?:ip|ipv4|address|vm ip|guest ip)\b/.test(words);
+    const doubtful = unreadOf(columns).find(
+      (column) => mayBeOwn(column) && namesAddresses(column.words) && hasAddresses(column) && !isShared(column),
     );
-    return node ? [asAddress(node), [[node, IGNORE]]] : AS_HEADINGS_SAY;
+    return doubtful ? [asAddress(doubtful), [[doubtful, IGNORE]]] : AS_HEADINGS_SAY;
   }
-  const isClear = isMain(only) && (namesAddresses(only.words) || (!hasNetwork && !isShared(only)));
+  const isClear = isMain(only) && (namesAddresses(only.words) || (!hasNetworks(columns) && !isShared(only)));
   // A duplicate in the VMs' own column must not make another column win.
   const loser = candidates.find((column) => isOwnAddress(column) && !isOwnAddress(only) && hasIpv4(column));
   if (loser) return [loser, only].map(asAddress);
@@ -151,17 +188,26 @@ function contestedReadings(
   const [machine, hypervisor] = [machineOf(columns), hypervisorOf(columns)];
   const replaceBy = (rivals: readonly Evidence[]) =>
     rivals.map((rival): Reading => [...asAddress(rival), [known, IGNORE]]);
+  if (known.words === 'ip') {
+    // In `Host, IP, VM, VM IP`, the headings themselves leave open whose address `IP` is.
+    const ofGuests = others.filter((column) => OF_GUEST.test(column.words) && hasIpv4(column));
+    return hypervisor?.index === known.index - 1 && ofGuests.length > 0
+      ? [...ofGuests, known].map(asAddress)
+      : AS_HEADINGS_SAY;
+  }
   if (OF_HYPERVISOR.test(known.words)) {
+    const unqualified = others.filter(({ words }) => UNQUALIFIED.test(words));
+    if (unqualified.length > 0) return replaceBy(unqualified);
     const hasVms = withField(columns, 'vm_id') !== undefined;
     const hasHosts = hasVms && machine !== undefined && hypervisor !== undefined && !agree(hypervisor, machine);
     const rivals = others.filter((column) => isOwnAddress(column) || !isShared(column));
     if (rivals.length === 0) {
-      const empty = unreadOf(columns).find((column) => isEmpty(column) && isOwnAddress(column));
+      const empty = unreadOf(columns).find(awaitsAddresses);
       if (empty) return replaceBy([empty]);
       return hasHosts ? [asAddress(known), [[known, IGNORE]]] : AS_HEADINGS_SAY;
     }
     if (hasHosts || isShared(known) || rivals.some(isOwnAddress)) return replaceBy(rivals);
-    return hasVms || hypervisor ? [...rivals, known].map(asAddress) : AS_HEADINGS_SAY;
+    return hasVms || hasPowerStates(columns) || hypervisor ? [...rivals, known].map(asAddress) : AS_HEADINGS_SAY;
   }
   const rivals = others.filter(
     (column) => (namesAddresses(column.words) || isShared(known)) && hasIpv4(column) && !isShared(column),
@@ -184,18 +230,30 @@ function nameReadings(columns: readonly Evidence[]): readonly Reading[] {
     const named: Reading = name && !repeats(name, vm) ? [[name, 'hostname']] : [];
     if (!known) return [named];
     // In the output of Hyper-V's commands, ComputerName is the hypervisor.
-    const isHyperV = vm.heading === 'VMName' && known.heading === 'ComputerName' && !agree(known, vm);
+    const isHyperV =
+      known.heading === 'ComputerName' &&
+      columns.some((column) => column.heading === 'VMName' && !agree(known, column));
     return isHyperV || namesHypervisors(known, vm) ? [[...named, [known, IGNORE]]] : AS_HEADINGS_SAY;
   }
   const name = unreadWithKey(columns, [...NAMES, ...VAGUE_NAMES]);
+  if (name && mostly(name, (value) => NIC_NAME.test(value))) {
+    // PowerCLI lists each NIC with its VM as the parent.
+    const parent = known ? undefined : unreadWithKey(columns, ['parent']);
+    return parent ? [[[parent, 'vm_id']]] : AS_HEADINGS_SAY;
+  }
   if (!known || !name || agree(known, name) || repeats(name, known)) return AS_HEADINGS_SAY;
   const replaced: Reading = [
     [name, 'hostname'],
     [known, IGNORE],
   ];
-  if (namesHypervisors(known, name)) return [replaced];
+  const mayBeHypervisor = known.words === 'host' || known.heading === 'ComputerName';
+  const listsVms = name.words === 'guest' || (name.words === 'name' && hasPowerStates(columns));
+  const hasHypervisors = namesHypervisors(known, name);
+  if (repeats(known, name) || (mayBeHypervisor && (hasHypervisors || listsVms || hasAddresses(known))))
+    return [replaced];
   // A name with spaces is more likely that of a person, or a description.
-  const isInDoubt = known.words === 'host' && name.words === 'name' && !mostly(name, (value) => value.includes(' '));
+  const isInDoubt =
+    hasHypervisors || (mayBeHypervisor && name.words === 'name' && !mostly(name, (value) => value.includes(' ')));
   return isInDoubt ? [replaced, [[known, 'hostname']]] : AS_HEADINGS_SAY;
 }
 
@@ -215,23 +273,32 @@ function macReading(columns: readonly Evidence[]): Reading {
     );
   const [only, other] = unreadOf(columns).filter(
     (column) =>
-      !isUnrelated(column) && !ADDITIONAL.test(column.words) && hasMacs(column) && !repeats(column, machineOf(columns)),
+      !isUnrelated(column) &&
+      !ADDITIONAL.test(column.words) &&
+      !OF_NEIGHBOR.test(column.words) &&
+      hasMacs(column) &&
+      !repeats(column, machineOf(columns)),
   );
   return only && !other ? [[only, 'mac']] : [];
 }
 
-/** No agent runs on a host of VMware, so a VM that is entered for one could not start anywhere. */
+/** No agent runs on a host of VMware, Nutanix, XCP-ng, or Hyper-V, so a VM that is entered for one could not start anywhere. */
 function formerHostReading(columns: readonly Evidence[]): Reading {
-  const host = withField(columns, 'vm_id') && hypervisorOf(columns);
-  if (!host || host.heading === 'host') return [];
+  const hosts = unreadOf(columns).filter(({ heading }) => HOSTS.includes(keyOf(heading)));
+  if (!withField(columns, 'vm_id') || hosts.some(({ heading }) => heading === 'host')) return [];
   const hasPowerState = columns.some((column) => mostly(column, (value) => /^poweredO(?:n|ff)$/i.test(value)));
-  return hasPowerState || mostly(host, (value) => /(?<![a-z])esx/i.test(value)) ? [[host, IGNORE]] : [];
+  const isForeign = hasPowerState || hosts.some((host) => mostly(host, (value) => FOREIGN_HYPERVISOR.test(value)));
+  return isForeign ? hosts.map((host) => [host, IGNORE]) : [];
 }
 
 /** The addresses of hypervisors, DNS servers, and the like. */
 function unrelatedReading(columns: readonly Evidence[]): Reading {
-  const hypervisor = hypervisorOf(columns);
+  // `Host` is still read: as the hypervisor of a VM, or as the host name if no other column has one.
+  const hypervisor =
+    (withField(columns, 'vm_id') ?? !unreadWithKey(columns, NAMES)) ? hypervisorOf(columns) : undefined;
   return unreadOf(columns)
-    .filter((column) => column !== hypervisor && isUnrelated(column) && hasAddresses(column))
+    .filter(
+      (column) => column !== hypervisor && (isUnrelated(column) || isSetting(column, columns)) && hasAddresses(column),
+    )
     .map((column) => [column, IGNORE]);
 }

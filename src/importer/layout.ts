@@ -30,6 +30,7 @@ export type Purpose = 'import' | 'allocate';
 export const FIELDS: readonly string[] = Object.keys({
   ...ADDRESS_FIELDS,
   second_ip: [],
+  second_mac: [],
   host: [],
   primary: [],
   ...NETWORK_FIELDS,
@@ -110,7 +111,7 @@ export function layoutOf(header: Row, choices: readonly ColumnChoice[], purpose:
     ...(isForeign ? FOREIGN_FIELDS : { id: [], allocated_at: [] }),
     // Nautobot's parent is a prefix, and its host is the address.
     ...(isNetBox && !isNautobot && { vm_id: [...(ADDRESS_FIELDS.vm_id ?? []), 'parent', 'device/vm'] }),
-    ...(purpose === 'import' && { second_ip: [] }),
+    ...(purpose === 'import' && { second_ip: [], second_mac: [] }),
     // In other programs, `Primary` marks the address by which a device is managed.
     ...((hasHeading('vmid') || choices.some(({ field }) => field === 'primary')) && { primary: [] }),
     ...(isNautobot ? {} : hostFields(hasField, choices, purpose)),

@@ -72,6 +72,7 @@ async function repair(
 ): Promise<boolean> {
   const { rows, networks, expendable } = options;
   const isSecond = list === 'allocations' && rows.seconds.has(index);
+  if (code === 'address_taken' && !isSecond && rows.conflicting.has(rows[list].lineOf(index))) return false;
   // A column of second addresses may repeat those of other rows, but the main column may not.
   const isDuplicate = code === 'address_taken' && rows.withAddressList.has(rows[list].lineOf(index));
   const isLenient = options.isLenient || (isSecond && !options.isStrict && !isDuplicate);

@@ -38,6 +38,25 @@ export function rvToolsColumns(table: Table, chosen: readonly ColumnChoice[]): C
   return table.header.cells.map((_, index) => ({ column: `#${index + 1}`, field: fields.get(index) ?? IGNORE }));
 }
 
+/** The lines of running VMs that have an address of an earlier VM. That of a stopped VM may only be outdated. */
+export function conflictingLinesOf(table: Table): number[] {
+  const [vmOf, ipsOf, stateOf] = [
+    readerOf(table, HEADINGS.vm_id),
+    readerOf(table, HEADINGS.ip),
+    readerOf(table, ['powerstate']),
+  ];
+  const owners = new Map<string, string>();
+  const lines: number[] = [];
+  for (const row of table.rows) {
+    if (stateOf(row) === 'poweredOff') continue;
+    for (const ip of addressesIn(ipsOf(row))) {
+      if (!owners.has(ip)) owners.set(ip, vmOf(row));
+      else if (owners.get(ip) !== vmOf(row)) lines.push(row.line);
+    }
+  }
+  return lines;
+}
+
 /** Completes vNetwork from vInfo, which keeps only the rows that add an address or a VM. Other tables stay as they are. */
 export function joinRvTools(tables: readonly Table[]): readonly Table[] {
   const own = tables.filter(isRvTools);

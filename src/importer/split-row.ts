@@ -4,13 +4,14 @@ import type { Fields } from '../input/columns.ts';
 /** Makes a row for each address of a row. They share their owner and description, but not their network. */
 export function splitByAddress(values: Fields): Fields[] {
   if (values.second_ip === undefined && /^[\w.:/-]*$/.test(values.ip ?? '')) return [values];
-  const { second_ip, ...first } = values;
+  const { second_ip, second_mac, ...first } = values;
   const { ip, end_ip, count, prefix, prefix_length, network, network_id, cidr, subnet, netmask, gateway, ...shared } =
     first;
   const own = listOf(ip);
   const seconds = listOf(second_ip).filter((each) => !isLinkLocal(each) && !saysNoAddress(each) && !own.includes(each));
   const [main, ...further] = withNics(shared, own);
-  const others = [...further, ...withNics(shared, seconds)];
+  const secondNic = second_mac === undefined ? shared : { ...shared, mac: second_mac, nic: undefined };
+  const others = [...further, ...withNics(secondNic, seconds)];
   // Without its own address, a row that names a network asks for any address in it.
   const isRequest = ip === undefined ? (prefix ?? network ?? network_id ?? cidr) !== undefined : !saysNoAddress(ip);
   return isRequest || others.length === 0 ? [{ ...first, ...main }, ...others] : others;

@@ -27,7 +27,7 @@ import {
 } from './layout.ts';
 import { convertNetworks } from './network-rows.ts';
 import type { ReadChoices } from './choices.ts';
-import { isRvTools, rvToolsColumns } from './rvtools.ts';
+import { conflictingLinesOf, isRvTools, rvToolsColumns } from './rvtools.ts';
 import { splitByAddress } from './split-row.ts';
 import { checkChoices, headingsOf, nameOf, warnOfUnused } from './tables.ts';
 import { type TitledNetwork, titledNetworkOf } from './titled-network.ts';
@@ -151,6 +151,7 @@ function startSection(
   const isInUse = (row: Row) => isAllInUse || saysInUse(row.cells);
   const isImport = purpose === 'import';
   const preset = isImport && isRvTools(table) ? rvToolsColumns(table, choices.columns) : undefined;
+  if (preset) for (const line of conflictingLinesOf(table)) rows.conflicting.add(offset + line);
   const inferred =
     preset ??
     (isImport ? inferColumns({ header, sample }, isInUse, choices.columns, file, options.describeReading) : []);
@@ -174,6 +175,8 @@ function startSection(
   const networks: { line: number; values: Fields }[] = [];
   const isVmList = isImport && hasVmNames(layout);
   rows.hasVmNames ||= isVmList;
+  // Other hypervisors have names such as `Network adapter 1`. Without them, the MACs tell the NICs apart.
+  if (isVmList && !header.cells.includes('nic')) rows.guessed.add('nic');
   const hasIps = layout.columns.some(({ field }) => field === 'ip');
   const mayNameBridges = hasIps || (isVmList && table.sheet !== undefined);
   const isOurNetwork = !isVmList && header.cells.includes('network');

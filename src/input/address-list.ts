@@ -1,7 +1,7 @@
 import { addressIn, macIn } from './spelling.ts';
 
 const NO_ADDRESS =
-  /^(?:\(?(?:(?:via )?dhcp(?:v?[46])?(?:[ /-][a-z ()]+)?|0\.0\.0\.0|dynamic|auto(?:matic)?|slaac|none|null|unknown|unassigned|not (?:set|assigned|available)|no ip|off(?:line)?|tb[ad]|#?n\/?a)\)?|<none>|[-?\u2013\u2014]+|\{\}|\[\])$/i;
+  /^(?:\(?(?:(?:via )?dhcp(?:v?[46])?(?:[ /-][a-z ()]+)?|0\.0\.0\.0|dynamic|auto(?:matic)?|slaac|none|null|unknown|unassigned|not (?:set|assigned|available|running)|no (?:ip(?: address)?|address|(?:guest )?agent)|stopped|powered ?off|off(?:line)?|tb[ad]|#?n\/?a)\)?|<none>|[-?\u2013\u2014]+|\{\}|\[\])$/i;
 
 /** Whether a cell says that there is no fixed address, as `DHCP` does. */
 export function saysNoAddress(cell: string): boolean {

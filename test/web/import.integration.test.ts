@@ -41,7 +41,7 @@ describe('the import page', () => {
   });
 
   it('asks which reading is right, and shows only the sheets of RVTools that it reads', async (t) => {
-    const { choose, meaningOf, shows } = await start(t);
+    const { page, choose, meaningOf, shows } = await start(t);
     await choose('vms.csv', 'VM,Front,Back\nweb1,10.6.0.10,10.6.0.11');
     await shows('Set "Back" to "Address"');
     await meaningOf('Back').selectOption('ip');
@@ -49,6 +49,13 @@ describe('the import page', () => {
     await choose('rvtools.xlsx', fixture('site/06-rvtools.xlsx'));
     await shows('birch has no address');
     assert.deepEqual([await meaningOf('IPv4 Address').inputValue(), await meaningOf('CPUs').count()], ['ip', 0]);
+    await page.getByText('dates, VRF names').click();
+    const cpus = page.getByLabel('Read the sheet "vCPU"');
+    assert.equal(await cpus.isChecked(), false);
+    await cpus.check();
+    await shows('it has no column of addresses or networks');
+    await cpus.uncheck();
+    await shows('is an export of RVTools');
   });
 
   it('offers the missing network, and turns a column into a label', async (t) => {

@@ -9,6 +9,7 @@ const TITLES: Readonly<Record<string, string>> = {
   ...Object.fromEntries(SETTINGS.map(({ name, label }) => [name, label])),
   ip: 'Address',
   second_ip: 'Second address',
+  second_mac: 'MAC of the second address',
   end_ip: 'Last address',
   count: 'Number of addresses',
   prefix: 'Delegated prefix',

@@ -11,6 +11,7 @@ const [A, B, C] = ['10.0.1.50', '10.0.1.51', '10.0.1.52'];
 const [M1, M2, M3] = ['52:54:00:00:00:01', '52:54:00:00:00:02', '52:54:00:00:00:03'];
 const UUID = 'abcdef00-0000-4000-8000-000000000001';
 const BOTH = [`${A} alder alder`, `${B} birch birch`];
+const TWO_NICS = [`${A} alder alder ${M1}`, `${B} alder eth1 alder ${M2}`];
 const NAMED = [`${A} alder`, `${B} birch`];
 
 /** @param input the name of a fixture, or a text */
@@ -67,6 +68,22 @@ const IMPORTED: [input: string, held: string[], output?: RegExp][] = [
   ['VM,Network,IP\nalder,lan,\nbirch,VM Network,\ncedar,lan,DHCP', ['10.0.1.2 alder alder'], /2 left out/],
   [`alder,RUNNING,${A} (eth0),,CONTAINER,0\nbirch,STOPPED,,,CONTAINER,0`, [`${A} alder`], /line 2: birch/],
   [`+--+--+\n| NAME | IPV4 |\n+--+--+\n| alder | 172.17.0.1 (docker0) |\n| | ${A} (eth0) |\n+--+--+`, [`${A} alder`]],
+  [`Parent,Name,IP\nalder,Network adapter 1,${A}\nbirch,Network adapter 1,${B}`, BOTH],
+  [`VMName,VMId,ComputerName,IPAddresses\nalder,${UUID},SRV1,${A}`, [`${A} ${UUID} alder`]],
+  [`Name,ComputerName,State,IPAddress\nalder,SRV1,Running,${A}\nbirch,SRV2,Off,${B}`, NAMED],
+  [`Name,Host,IP Address\nMail Server,10.0.1.5,${A}`, [`${A} Mail Server`], /"Host" is not imported/],
+  [`Guest,Host,Guest Address\nalder,one,${A}`, [`${A} alder`]],
+  [`Device Name,Name,IP Address\nsw1,eth0,${A}\nsw1,eth1,${B}`, [`${A} sw1`, `${B} sw1`]],
+  [`VM Name,Host,IP Addresses,Hypervisor\nalder,one,${A},AHV\nbirch,two,${B},AHV`, BOTH],
+  [`Name,Host IP,CVM IP,IP Addresses\nalder,10.0.1.5,10.0.1.7,${A}`, [`${A} alder`]],
+  ['vm_id,network,proxy\na,lan,10.0.1.5\nb,lan,10.0.1.5', ['10.0.1.2 a', '10.0.1.3 b']],
+  [`vm_id,network,syslog,ip\na,lan,10.0.1.5,\nb,lan,10.0.1.5,${B}`, ['10.0.1.2 a', `${B} b`]],
+  [`Hostname,IP,Switch MAC\nalder,${A},${M1}`, [`${A} alder`]],
+  [`Name,Network,Addr\nalder,10.0.1.0/24,${A}\nbirch,10.0.1.0/24,${B}`, NAMED],
+  [`VM,IP 1,MAC 1,IP 2,MAC 2\nalder,${A},${M1},${B},${M2}`, TWO_NICS],
+  [`VM,NIC1 IP,NIC1 MAC,NIC2 IP,NIC2 MAC\nalder,${A},${M1},${B},${M2}`, TWO_NICS],
+  [`VM,NIC,IP,MAC\nalder,Network adapter 1,${A},${M1}\nalder,Network adapter 2,${B},${M2}`, TWO_NICS],
+  [`VM,IP Addresses\n${'cedar,Not running\n'.repeat(100)}alder,${A}\nbirch,${B}`, BOTH],
 ];
 
 const REFUSED: [input: string, message: RegExp][] = [
@@ -82,6 +99,12 @@ const REFUSED: [input: string, message: RegExp][] = [
   [`VM,IP,MAC\nalder,${A},${M1}\nalder,${B},${M1}`, /earlier row/],
   [`vm_id,network,ip\nalder,lna,${A}`, /network_not_found/],
   [`VM,Network,IP,Was\nalder,lan,,${A}`, /has one under "Was"/],
+  [`VM,Network,IP/Subnet\nalder,lan,${A}/24`, /IP\/Subnet=ip/],
+  [`VM,Network,LAN IP\nalder,lan,${A}\nbirch,lan,${A}`, /address_taken/],
+  [`Host,IP,VM,VM IP\none,10.0.1.5,alder,${A}`, /VM IP=ip/],
+  [`Host Name,Name,IP\nesx1,Production,${A}`, /2 ways/],
+  ['VMName,IPAddresses\nalder,System.String[]', /-join/],
+  [`VM;Powerstate;Primary IP Address;Network #1\na;poweredOn;${A};x\nb;poweredOn;${A};x`, /address_taken/],
   ['VM,Host,Host IP\nalder,hv1,10.0.1.2', /2 ways/],
   [`Name,Host,IP\nalder,one,${A}\nbirch,two,${B}`, /Name=hostname.*\n.*Host=hostname/],
 ];
