@@ -93,7 +93,7 @@ export class GuestReporter {
     const backoff = () => (this.isWorking ? 0 : backoffMs(this.#failures, ROUND_MS, MAX_BACKOFF_MS));
     const idle = new IdleRounds(records);
     while (await pause(Math.max(ROUND_MS, records.all.length * ROUND_MS_PER_VM, backoff()))) {
-      if (idle.skip() && this.#sent && isConnected() && this.#refusals.length === 0) continue;
+      if (idle.skip() && isConnected() && !this.#expectsNews) continue;
       await this.#rounds.runExclusive(() => this.#round(isConnected()));
     }
   }
@@ -101,6 +101,11 @@ export class GuestReporter {
   /** Reports without waiting for the next round. A failure is only logged. */
   reportNow(): Promise<void> {
     return this.#rounds.runExclusive(() => this.#round(true));
+  }
+
+  get #expectsNews(): boolean {
+    const { latest, lasting } = this.#portFaults;
+    return !this.#sent || this.#refusals.length > 0 || this.#states.expectsLease || latest.length > lasting.length;
   }
 
   async #round(isConnected: boolean): Promise<void> {

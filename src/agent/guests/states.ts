@@ -19,6 +19,14 @@ export class GuestStates {
   /** The last two readings of the leases. dnsmasq rewrites its file in place, so a single one may miss leases. */
   #latest: ReadonlyMap<string, string> = new Map();
   #previous: ReadonlyMap<string, string> = new Map();
+  /** Since when each address of a live guest has lacked a current lease. */
+  #unleased: ReadonlyMap<string, number> = new Map();
+  #expectsLease = false;
+
+  /** Whether the last reading has found a guest that will probably ask for its lease soon, whether or not a hook has announced it. */
+  get expectsLease(): boolean {
+    return this.#expectsLease;
+  }
 
   started({ id, dhcp }: VmRecord, resumes: boolean, at: number): void {
     const last = this.#boots.get(id);
@@ -33,9 +41,13 @@ export class GuestStates {
     [this.#previous, this.#latest] = [this.#latest, expiries];
     const ids = new Set(records.map(({ id }) => id));
     for (const id of this.#boots.keys()) if (!ids.has(id)) this.#boots.delete(id);
-    return records.flatMap((record) =>
+    const all = records.flatMap((record) =>
       record.dhcp.map(({ vrf, ip, mac }) => ({ vrf, ip, mac, ...this.#stateOf(record, keyOf({ vrf, ip }), now) })),
     );
+    const keys = all.filter(({ guest, lease }) => guest !== 'stopped' && lease !== 'current').map(keyOf);
+    this.#unleased = new Map(keys.map((key) => [key, this.#unleased.get(key) ?? now]));
+    this.#expectsLease = [...this.#unleased.values()].some((since) => now - since < BOOT_MS);
+    return all;
   }
 
   #stateOf({ id, state }: VmRecord, key: string, now: number): Pick<GuestAddress, 'guest' | 'lease'> {

@@ -9,6 +9,9 @@ function startReporter(t: TestContext, count: number) {
   const entryOf = (n: number) => ({ vrf: 'default', ip: `10.9.${n >> 8}.${n & 255}`, mac: '52:54:00:00:00:01' });
   const all = Array.from({ length: count }, (_, n) => ({ id: `vm${n}`, state: 'stopped', dhcp: [entryOf(n)] }));
   const [reports, service] = [[], { isDown: false, calls: 0 }];
+  const records = { all, changes: 0 };
+  const expiries = [];
+  const segment = { binding: {}, faults: [], includes: () => false, expiries: () => expiries };
   const reporter = new GuestReporter({
     hosts: {
       reportGuests: async (_, report) => {
@@ -17,8 +20,9 @@ function startReporter(t: TestContext, count: number) {
         reports.push(report);
       },
     },
-    book: { segments: [], userOf: () => undefined },
-    records: { all },
+    book: { segments: [segment], userOf: () => undefined },
+    records,
+    ports: () => [],
     log: { info: () => undefined, warn: () => undefined },
     now: () => Date.now(),
   });
@@ -28,16 +32,19 @@ function startReporter(t: TestContext, count: number) {
     await nextTurn();
     return reports.splice(0);
   };
-  return { reporter, all, service, round };
+  return { reporter, records, expiries, service, round };
 }
 
 describe('the reports about guests', () => {
   it('have thousands of VMs in small parts, and then only the changes', async (t) => {
-    const { all, round } = startReporter(t, 3000);
+    const { records, expiries, round } = startReporter(t, 3000);
     const sizes = async () => (await round()).map(({ addresses }) => addresses.length);
     assert.deepEqual(await sizes(), Array(15).fill(200));
     assert.deepEqual(await sizes(), []);
-    all[7].state = 'running';
+    records.all[7].state = 'running';
+    records.changes++;
+    assert.deepEqual(await sizes(), [1]);
+    expiries.push(['default 10.9.0.7', '100']);
     assert.deepEqual(await sizes(), [1]);
   });
 

@@ -30,6 +30,17 @@ describe('the state of a guest', () => {
     assert.deepEqual([read('100'), read('200')], ['earlier', 'current']);
   });
 
+  it('expects a lease from a guest that was found running, but only for the time of a boot', () => {
+    const { states, read } = watch();
+    const expects = (now: number, expiry?: string) => {
+      read(expiry, now);
+      return states.expectsLease;
+    };
+    assert.deepEqual([expects(0), expects(BOOT_MS - 1), expects(BOOT_MS)], [true, true, false]);
+    states.read([{ ...record, state: 'stopped' }], new Map(), BOOT_MS);
+    assert.deepEqual([expects(BOOT_MS), expects(BOOT_MS, '100')], [true, false]);
+  });
+
   it('expects no renewal from a guest that resumes', () => {
     const { states, read } = watch();
     read('100');
