@@ -2,6 +2,7 @@
 import type { Vm } from '../../client/client.ts';
 import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
 import { renderConfig } from '../../guest/render.ts';
+import { withDefaultResolvers } from '../../guest/resolvers.ts';
 import type { Warn } from '../../guest/settings.ts';
 import type { AddressBook } from '../address-book.ts';
 import type { Place } from '../record.ts';
@@ -10,19 +11,16 @@ import { type Guest, isInNetwork } from './guests.ts';
 /** The arguments of `qm set` that give a guest its addresses, one on each line. */
 export function ipconfigArguments(vm: Vm, guest: Guest, book: AddressBook, warn: Warn): string {
   const { name = null, nameserver } = guest.config.options;
-  const withResolvers = (address: Vm['nics'][number]['addresses'][number]) =>
-    address.dns_servers?.length || nameserver !== undefined
-      ? address
-      : { ...address, dns_servers: defaultResolvers(book, address) };
   // A NIC that has changed its bridge or VLAN may still have addresses in the former one.
-  const nics = guest.nics.flatMap(({ device, mac, binding }) =>
+  const bound = guest.nics.flatMap(({ device, mac, binding }) =>
     vm.nics
       .filter((nic) => nic.mac === mac)
       .map((nic) => {
         const addresses = nic.addresses.filter((address) => book.isInBinding(binding, address));
-        return { ...nic, name: device, addresses: addresses.map(withResolvers) };
+        return { ...nic, name: device, addresses };
       }),
   );
+  const nics = nameserver === undefined ? withDefaultResolvers(bound, (place) => defaultResolvers(book, place)) : bound;
   const { text, warnings } = renderConfig({ ...vm, hostname: name, nics }, 'proxmox');
   for (const warning of warnings) warn(warning);
   return text.replaceAll(/^(\w+): /gm, '--$1\n');

@@ -1,6 +1,7 @@
 import type { VM_OPERATIONS } from '../../api/operations/vms.ts';
 import type { DeclaredVm, DeletedVm, MovedVm, RestoredVm } from '../../api/schemas/vms.ts';
 import { renderConfig } from '../../guest/render.ts';
+import { withDefaultResolvers } from '../../guest/resolvers.ts';
 import { parseListPosition } from '../../service/allocations/list-position.ts';
 import { parseSortKey } from '../../service/core/sorted-list.ts';
 import type { UseCases } from '../../service/use-cases.ts';
@@ -23,7 +24,18 @@ const TAKEN_OVER =
 
 /** The handlers of VMs. */
 export function vmHandlers(
-  { vmDirectory, vmChanges, readdressing, vmMoves, vmNaming, vmRestores, sightings, strangers, chains }: UseCases,
+  {
+    vmDirectory,
+    vmChanges,
+    readdressing,
+    vmMoves,
+    vmNaming,
+    vmRestores,
+    sightings,
+    strangers,
+    chains,
+    hosts,
+  }: UseCases,
   log: Log,
 ): Handlers<typeof VM_OPERATIONS> {
   const view = new VmViews();
@@ -53,8 +65,13 @@ export function vmHandlers(
     },
 
     'GET /api/v1/vms/{vm_id}/config': async (ctx, { params, query: { format = 'cloud-init', nic, family, vrf } }) => {
-      const vm = await vmDirectory.get(scopeOf(ctx), { vmId: params.vm_id, vrf });
-      const { text, warnings } = renderConfig(view.vm(vm), format, { nic, family: family && FAMILIES[family] });
+      const scope = scopeOf(ctx);
+      const vm = await vmDirectory.get(scope, { vmId: params.vm_id, vrf });
+      const guest = view.vm(vm);
+      const nics = withDefaultResolvers(guest.nics, ({ network_id }) =>
+        hosts.defaultResolvers(scope, network_id, vm.host),
+      );
+      const { text, warnings } = renderConfig({ ...guest, nics }, format, { nic, family: family && FAMILIES[family] });
       addWarnings(ctx, ...warnings);
       ctx.type = 'text';
       ctx.body = text;

@@ -33,7 +33,7 @@ import {
 import { decideHoldsAfterDisputes } from './lost-holds.ts';
 import { decideAwaitedHeirs, decideInheritance, peerStatesOf } from './peers.ts';
 import { type AgentReport, decideReport, recoveryAfter, refuseLateReport } from './report.ts';
-import { otherResolversOf } from './resolvers.ts';
+import { defaultResolversOf, otherResolversOf } from './resolvers.ts';
 import { type HostStatus, statusOf, type StatusOptions } from './status.ts';
 
 export type HostsOptions = BindingOptions &
@@ -115,6 +115,12 @@ export class Hosts {
         peers: peerStatesOf(hosts, agent.host),
       };
     });
+  }
+
+  /** See {@link defaultResolversOf}. Empty for a network that no agent serves. */
+  defaultResolvers(scope: Scope, networkId: string, host: string | undefined): string[] {
+    const network = this.#options.visibility.find(scope, networkId);
+    return network ? defaultResolversOf(this.#options.hosts, host, network) : [];
   }
 
   /** The networks about which an agent may report. @throws PoolError as {@link requireRegistered} */

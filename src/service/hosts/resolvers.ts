@@ -23,3 +23,10 @@ export function otherResolversOf(hosts: HostTable, name: string, network: Networ
   }
   return resolvers;
 }
+
+/** What DHCP announces in a network without DNS servers: the guest's own host, if it has one there, and then other hosts. */
+export function defaultResolversOf(hosts: HostTable, host: string | undefined, network: Network): string[] {
+  const name = host !== undefined && hosts.serves(host, network.id) ? host : '';
+  const own = hosts.all.get(name)?.report.addresses?.find((ip) => network.offsetOf(ip) !== undefined);
+  return [...(own === undefined ? [] : [own]), ...otherResolversOf(hosts, name, network)];
+}

@@ -109,3 +109,16 @@ describe('a VMID', () => {
     assert.equal(await shownVmIdOf(admin, '201'), '201');
   });
 });
+
+it('the configuration of a guest has the resolvers of DHCP, unless its network has DNS servers', async (t) => {
+  const { admin, report, boot, allocate } = await start(t);
+  await report([], 'pve1', { addresses: ['192.0.2.1', '10.9.0.5'] });
+  await report([], 'pve2', { addresses: ['192.0.2.2', '10.9.0.6'] });
+  await boot(1, undefined, 'pve2');
+  await allocate('unplaced');
+  assert.match(await admin.vms.config(uuidOf(1), 'proxmox'), /^nameserver: 10\.9\.0\.6 10\.9\.0\.5$/m);
+  assert.match(await admin.vms.config(uuidOf(1), 'networkd'), /^DNS=10\.9\.0\.6/m);
+  assert.match(await admin.vms.config('unplaced', 'proxmox'), /^nameserver: 10\.9\.0\.5 10\.9\.0\.6$/m);
+  await admin.networks.update('lan', { dns_servers: ['192.0.2.53'] });
+  assert.match(await admin.vms.config(uuidOf(1), 'proxmox'), /^nameserver: 192\.0\.2\.53$/m);
+});
