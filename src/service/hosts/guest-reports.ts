@@ -53,7 +53,10 @@ export class GuestReports {
   async noteRefusal(scope: Scope, agent: Agent, request: LocalRequest, error: unknown): Promise<void> {
     const { vmId: vm_id, reason, hostname, nics } = request;
     if (!['start', 'migrate'].includes(reason) || !(error instanceof PoolError) || NOT_FINAL.has(error.code)) return;
-    const { code, message: text } = error;
+    const { code, message: text, details } = error;
+    // A Proxmox node takes a guest from another node of its cluster with a second request, or else reports the refusal itself.
+    const peers = this.#options.hosts.all.get(agent.host)?.report.peers ?? [];
+    if (reason === 'start' && code === 'host_mismatch' && peers.some((peer) => peer === details.host)) return;
     const facts = { host: agent.host, vm_id, hostname, code, request_id: scope.requestId };
     this.#options.warn?.(facts, `refused the start of a VM: ${text}`);
     const macs = nics.map(({ mac }) => mac);
