@@ -10,6 +10,7 @@ export class Inventory {
   /** Both by VMID. */
   #guests: ReadonlyMap<string, ConfiguredGuest> = new Map();
   #problems: ReadonlyMap<string, string> = new Map();
+  #firstOmitted: ConfiguredGuest | undefined;
 
   constructor(agent: Agent) {
     this.#agent = agent;
@@ -17,10 +18,9 @@ export class Inventory {
 
   /** What is wrong with the list as a whole. */
   get problems(): string[] {
-    const { guests: limit } = INVENTORY_LIMITS;
-    if (this.#guests.size <= limit) return [];
+    if (!this.#firstOmitted?.addresses) return [];
     return [
-      `Only ${limit} guests can be reported, so some static addresses may be unprotected. Exclude them from their networks`,
+      `There are too many guests to report, so the static addresses of those from VMID ${this.#firstOmitted.vmid} on are not protected. Exclude them from their networks`,
     ];
   }
 
@@ -48,10 +48,19 @@ export class Inventory {
     );
   }
 
+  /** The service refuses a report that is too large, so static addresses come first, then the other guests, and then the problems. */
   #publish(): void {
-    const guests = [...this.#guests.values()].slice(0, INVENTORY_LIMITS.guests).map((guest) => {
+    let room: number = INVENTORY_LIMITS.bytes;
+    const fits = (value: object) => {
+      room -= Buffer.byteLength(JSON.stringify(value));
+      return room >= 0;
+    };
+    const all = [...this.#guests.values()];
+    const listed = all.slice(0, INVENTORY_LIMITS.guests).filter(fits);
+    this.#firstOmitted = all[listed.length];
+    const guests = listed.map((guest) => {
       const problem = this.#problems.get(guest.vmid)?.slice(0, INVENTORY_LIMITS.problem);
-      return problem === undefined ? guest : { ...guest, problem };
+      return problem !== undefined && fits({ problem }) ? { ...guest, problem } : guest;
     });
     this.#agent.reporter.setInventory(guests);
   }

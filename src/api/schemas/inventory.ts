@@ -3,7 +3,7 @@ import * as Type from 'typebox';
 import { Vrf } from './networks.ts';
 
 /** The limits of an inventory, which make it fit into a host's report. */
-export const INVENTORY_LIMITS = { guests: 3000, name: 255, problem: 1000 } as const;
+export const INVENTORY_LIMITS = { guests: 3000, bytes: 750_000, name: 255, problem: 1000 } as const;
 
 const StaticAddress = Type.Object(
   {
