@@ -8,9 +8,14 @@ import { isGuarded, type VmRecord } from './record.ts';
  * so a new field that older agents can safely ignore is optional and keeps the version.
  */
 const VERSION = 2;
+/**
+ * The same format, for a Proxmox guest without a UUID. An older agent cannot see such a guest, and would release its addresses while it
+ * runs. Without the record, that agent keeps them for a VM that is yet to be defined.
+ */
+const VERSION_WITHOUT_UUID = 3;
 
 /** Checks the content of a file, and converts it to the current version. */
-type Reader = (content: unknown, version: 1 | typeof VERSION) => unknown;
+type Reader = (content: unknown, version: number) => unknown;
 
 // Of what the service has sent, these schemas check only the outline, so that the answers of any release stay readable.
 const PLACE = { vrf: Type.String(), ip: Type.String() } as const;
@@ -56,14 +61,15 @@ export const READERS = {
   owner: (content) => checked(Owner, content),
 } as const satisfies Record<string, Reader>;
 
-export function formatFile(content: object): string {
-  return JSON.stringify({ version: VERSION, content });
+export function formatFile(content: object & Pick<VmRecord, 'definition'>): string {
+  return JSON.stringify({ version: content.definition?.lacksUuid ? VERSION_WITHOUT_UUID : VERSION, content });
 }
 
 /** @throws Error with the reason why the file is not usable */
 export function parseFile(text: string, reader: Reader): unknown {
   const { version, content } = checked(Type.Object({}), JSON.parse(text)) as { version: unknown; content: unknown };
-  if (version !== 1 && version !== VERSION) throw new Error(`its version is neither 1 nor ${VERSION}`);
+  if (version !== 1 && version !== VERSION && version !== VERSION_WITHOUT_UUID)
+    throw new Error(`its version is not between 1 and ${VERSION_WITHOUT_UUID}`);
   return reader(content, version);
 }
 

@@ -13,15 +13,16 @@ file=/etc/pve/$kind/$vmid.conf
 cgroup=/sys/fs/cgroup/lxc/$vmid
 pidfile=/var/run/qemu-server/$vmid.pid
 
-# Like pmxcfs, gives each file a version that changes with it.
+# Like pmxcfs, gives each file a version that changes with it, and counts the changes.
 list() {
-  local path node id type entries=()
+  local path node id type version=0 entries=()
   for path in /etc/pve/nodes/*/{qemu-server,lxc}/*.conf; do
     IFS=/ read -r _ _ _ _ node type id <<<"$path"
     entries+=("\"${id%.conf}\": { \"node\": \"$node\", \"type\": \"${type%-server}\", \"version\": $(cksum <<<"$path$(<"$path")" | cut -d' ' -f1) }")
   done
   path=$(readlink -f /etc/pve/.vmlist)
-  (IFS=, && echo "{\"version\": $RANDOM${entries[*]:+, \"ids\": {${entries[*]}\}}}") >"$path.tmp"
+  if [[ -e $path && $(<"$path") =~ [0-9]+ ]]; then version=${BASH_REMATCH[0]}; fi
+  (IFS=, && echo "{\"version\": $((version + 1))${entries[*]:+, \"ids\": {${entries[*]}\}}}") >"$path.tmp"
   mv "$path.tmp" "$path"
 }
 

@@ -20,6 +20,8 @@ export interface Membership {
 /** The VMs and containers of a cluster at one moment. */
 export interface Cluster extends Membership {
   readonly vms: readonly VmConfig[];
+  /** When pmxcfs started on this node, and how often the files of guests have changed since. */
+  readonly revision?: { readonly starttime: number; readonly changes: number };
 }
 
 /** A guest that runs on this node. It may be paused, or still receiving a migration. */
@@ -30,6 +32,7 @@ export interface Process {
 }
 
 interface VmList {
+  readonly version: number;
   readonly ids?: Readonly<Record<string, { readonly node: string; readonly type: string; readonly version: number }>>;
 }
 
@@ -146,8 +149,9 @@ export class ProxmoxFiles {
     const read = (name: string) => readFile(join(this.#root, 'etc/pve', name), 'utf8');
     const { starttime } = JSON.parse(await read('.version')) as { starttime: number };
     const list = await read('.vmlist');
+    const { version: changes, ids = {} } = JSON.parse(list) as VmList;
     const vms = new Map<string, VmConfig>();
-    for (const [vmid, { node, type, version }] of Object.entries((JSON.parse(list) as VmList).ids ?? {})) {
+    for (const [vmid, { node, type, version }] of Object.entries(ids)) {
       if (type !== 'qemu' && type !== 'lxc') continue;
       const [kind, folder] = type === 'qemu' ? (['VM', 'qemu-server'] as const) : (['container', 'lxc'] as const);
       const key = `${starttime} ${vmid} ${version}`;
@@ -160,7 +164,7 @@ export class ProxmoxFiles {
     // For a moment, the list lacks a VM that moves to another node. The first read can also be a second old.
     if ((await read('.vmlist')) !== list) throw new Error('they keep changing');
     this.#cache = vms;
-    return { ...membership, vms: [...vms.values()] };
+    return { ...membership, vms: [...vms.values()], revision: { starttime, changes } };
   }
 }
 

@@ -4,7 +4,7 @@ import { familyOf } from '../../guest/settings.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import type { Agent, LocalVm } from '../agent.ts';
 import type { Binding } from '../settings.ts';
-import type { Cluster, ProxmoxFiles } from './cluster.ts';
+import type { Cluster, Process, ProxmoxFiles } from './cluster.ts';
 import {
   type BoundNic,
   boundNics,
@@ -67,6 +67,15 @@ export class Guests {
     return cluster;
   }
 
+  /** Adds the IDs of guests that run without a UUID. A guest keeps running when its file is emptied or lost, so its record counts then. */
+  identify(processes: readonly Process[], { vms }: Cluster): Process[] {
+    const ids = new Map<string, string | undefined>();
+    for (const { id, state, definition } of this.#agent.records.all)
+      if (definition && state === 'running') ids.set(definition.vmid, id);
+    for (const config of vms) if (!isBlank(config)) ids.set(config.vmid, config.id);
+    return processes.map(({ vmid, uuid }) => ({ vmid, uuid: uuid ?? ids.get(vmid) }));
+  }
+
   /** @returns undefined for a template, and for a guest without a NIC to serve */
   of(config: VmConfig, { vms }: Pick<Cluster, 'vms'>): Guest | undefined {
     const { id } = config;
@@ -106,7 +115,12 @@ export class Guests {
   /** Records which file a guest has. */
   async remember(id: string, config: VmConfig): Promise<void> {
     const { records } = this.#agent;
-    const definition = { vmid: config.vmid, macs: config.macs, startsUnseen: !callsHook(config) };
+    const definition = {
+      vmid: config.vmid,
+      macs: config.macs,
+      startsUnseen: !callsHook(config),
+      ...(uuidOf(config.options) === undefined && { lacksUuid: true }),
+    };
     if (JSON.stringify(definition) !== JSON.stringify(records.find(id)?.definition))
       await records.change(id, () => ({ definition }));
   }

@@ -21,13 +21,14 @@ import {
   type VmConfig,
 } from './config.ts';
 import { copyError, findCopies } from './copies.ts';
+import { Destructions } from './destructions.ts';
 import type { Guest } from './guests.ts';
 import type { HookCalls } from './hook-calls.ts';
 import { portsOf } from './ports.ts';
 import { Schedule } from './schedule.ts';
 import { refuseForeignAddress } from './static-addresses.ts';
 
-/** A script can destroy this many VMs between two passes, so their loss is no reason for suspicion, even on a small node. */
+/** The unexplained loss of this many VMs is no reason for suspicion, even on a small node. */
 const MAX_DESTROYED_TOGETHER = 2;
 /** How many guests are admitted at once. */
 const BATCH = 16;
@@ -62,6 +63,7 @@ export class Reconciler {
   readonly #files: ProxmoxFiles;
   readonly #mutex = new Mutex();
   readonly #admissions: Admissions;
+  readonly #destructions: Destructions;
   readonly #schedule = new Schedule();
   #problems: string[] = [];
   /** The records that a pass has left as they were, each with what it has seen. */
@@ -72,6 +74,7 @@ export class Reconciler {
     this.#hooks = hooks;
     this.#files = files;
     this.#admissions = new Admissions(agent, hooks);
+    this.#destructions = new Destructions(agent.records);
   }
 
   /** @returns the problems of single VMs @throws Error if the files cannot be trusted; nothing has been changed then */
@@ -220,8 +223,8 @@ export class Reconciler {
     const processes = await this.#files.processes();
     const cluster = await this.#hooks.guests.read();
     if (!cluster.isQuorate) throw new Error(NO_QUORUM);
-    const idByVmid = new Map(cluster.vms.map(({ vmid, id }) => [vmid, id]));
-    const running = processes.map(({ vmid, uuid }) => ({ vmid, uuid: uuid ?? idByVmid.get(vmid) }));
+    this.#destructions.update(cluster);
+    const running = this.#hooks.guests.identify(processes, cluster);
     const runningByUuid = new SetMap<string | undefined, Process>();
     for (const each of running) runningByUuid.add(each.uuid, each);
     const byUuid = new Map<string | undefined, VmConfig[]>();
@@ -352,7 +355,7 @@ export class Reconciler {
     const isPlaced = ({ state, vm }: KnownVm) => state !== 'unknown' && state !== 'deleted' && vm.nics.length > 0;
     const all = this.#agent.vms.list();
     const placed = all.filter(isPlaced);
-    const vanished = new Set(placed.filter(({ id }) => !exists(id)));
+    const vanished = new Set(placed.filter(({ id }) => !exists(id) && !this.#destructions.has(id)));
     const added = [...vanished].filter(({ isMissing }) => !isMissing).length;
     const isMost = added > MAX_DESTROYED_TOGETHER && vanished.size * 2 > placed.length;
     const changed = all.filter((vm) => vm.isMissing !== (vanished.has(vm) && (isMost || vm.isMissing)));

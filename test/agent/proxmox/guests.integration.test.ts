@@ -1,7 +1,9 @@
 // Guests that call no hook, containers, and static addresses. Two agents and a real service run in this process.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { HOOKSCRIPT } from '../../../src/agent/proxmox/config.ts';
+import { HOOKSCRIPT, parseConfig } from '../../../src/agent/proxmox/config.ts';
 import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
 import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
 import { startLan } from '../service.ts';
@@ -98,6 +100,27 @@ describe('with the hookscript alone', () => {
     assert.deepEqual([await ips(100), await count()], ['10.9.0.6', 1]);
   });
 
+  it('static addresses stay protected when the guests and their problems exceed a report', async (t) => {
+    const { admin, pve1 } = await start(t, { all_guests: false });
+    const { inventory } = pve1.hooks.guests;
+    const vms = Array.from({ length: 3001 }, (_, index) => ({
+      vmid: String(100 + index),
+      node: 'pve1',
+      ...parseConfig(
+        `hostname: ${'a'.repeat(200)}\n${veth(1, index === 3000 ? 'ip=10.9.0.2/29' : 'ip=dhcp')}`,
+        'container',
+      ),
+    }));
+    const cluster = { ...(await pve1.root.files.membership()), vms };
+    inventory.update(cluster);
+    inventory.setProblems(new Map(vms.map(({ vmid }) => [vmid, 'The network is full. '.repeat(20)])));
+    await pve1.host.agent.reporter.report();
+    assert.equal((await admin.allocations.create({ network: 'lan', vm_id: 'other' })).ip, '10.9.0.3');
+    assert.deepEqual(inventory.problems, []);
+    inventory.update({ ...cluster, vms: vms.map(({ vmid }) => ({ ...vms[3000], vmid })) });
+    assert.match(inventory.problems.join(), /from VMID \d+ on are not protected/);
+  });
+
   it('a VM gets its static address, and a refused one allocates nothing', async (t) => {
     const { admin, pve1, ips, count } = await start(t, { all_guests: false });
     await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.3'], excluded: ['10.9.0.6'] });
@@ -167,6 +190,45 @@ describe('a guest without the hookscript', () => {
       await pve1.pass();
       assert.equal(await count(), expected);
     }
+  });
+
+  it('is released when all guests are destroyed at once, also if that has to wait for a restore', async (t) => {
+    const { pve1, count } = await start(t);
+    for (const number of [1, 2, 3]) pve1.root.define(100 + number, vm(number));
+    await pve1.pass();
+    pve1.root.define(110, 'lock: create\n');
+    for (const vmid of [101, 102, 103]) pve1.root.define(vmid, 'lock: destroyed\n');
+    for (const vmid of [101, 102]) pve1.root.destroy(vmid);
+    await pve1.pass();
+    assert.equal(await count(), 3);
+    pve1.root.destroy(110);
+    await pve1.pass();
+    assert.equal(await count(), 0);
+  });
+
+  it('keeps its address when all files are removed by hand, or are gone after a restart of pmxcfs', async (t) => {
+    const { pve1, count } = await start(t);
+    for (const isRestart of [false, true]) {
+      for (const number of [1, 2, 3]) pve1.root.define(100 + number, vm(number));
+      await pve1.pass();
+      for (const vmid of [101, 102, 103]) pve1.root.destroy(vmid);
+      if (isRestart) {
+        pve1.root.write('etc/pve/.version', '{"starttime": 2}');
+        pve1.root.write('etc/pve/.vmlist', '{"version": 1000}');
+      }
+      await pve1.pass();
+      assert.equal(await count(), 3);
+    }
+  });
+
+  it('leaves no refused start when it moves to another node', async (t) => {
+    const { admin, pve1, pve2, roots, get } = await start(t);
+    pve1.root.define(100, vm(1));
+    await pve1.pass();
+    for (const root of roots) root.define(100, vm(1), 'pve2');
+    await pve2.pass();
+    assert.equal((await get(100)).host, 'pve2');
+    assert.doesNotMatch(JSON.stringify(await admin.vms.why(uuidOf(1))), /"refused\w*":\{/);
   });
 
   it('gets nothing new with ippool-ignore, and takes what it has to another node', async (t) => {
@@ -267,6 +329,32 @@ describe('a container', () => {
       ids.push((await get(200)).vm_id);
     }
     assert.deepEqual([ids[0] === ids[1], ids[1] === ids[2], await ips(200)], [true, false, '10.9.0.5']);
+  });
+
+  it('keeps its address while it runs without a file', async (t) => {
+    const { pve1, count } = await start(t);
+    pve1.root.defineContainer(200, veth(1));
+    pve1.root.setContainerRunning(200, true);
+    await pve1.pass();
+    pve1.root.defineContainer(200, '');
+    await pve1.pass();
+    pve1.root.destroy(200);
+    await pve1.pass();
+    assert.equal(await count(), 1);
+    pve1.root.setContainerRunning(200, false);
+    await pve1.pass();
+    assert.equal(await count(), 0);
+  });
+
+  it('has a record that older agents ignore, unlike a VM', async (t) => {
+    const { pve1, get } = await start(t);
+    pve1.root.define(100, vm(1));
+    pve1.root.defineContainer(200, veth(2));
+    await pve1.pass();
+    const versionOf = async (vmid: number) =>
+      JSON.parse(readFileSync(join(pve1.host.settings.state_dir, `vms/${(await get(vmid)).vm_id}.json`), 'utf8'))
+        .version;
+    assert.deepEqual([await versionOf(100), await versionOf(200)], [2, 3]);
   });
 
   it('holds a released address until its cgroup is empty', async (t) => {

@@ -1,0 +1,50 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Records } from '../records.ts';
+import type { Cluster } from './cluster.ts';
+
+/**
+ * Tells guests that Proxmox has destroyed from those whose files were lost.
+ *
+ * Proxmox replaces a file with `lock: destroyed` before it removes it (destroy_vm in API2/Qemu.pm and API2/LXC.pm), and pmxcfs counts both
+ * changes. It counts only one for a file that is removed by hand, and one for a whole database that it copies from another node.
+ */
+export class Destructions {
+  readonly #records: Pick<Records, 'find'>;
+  readonly #ids = new Set<string>();
+  #last: Cluster | undefined;
+
+  constructor(records: Pick<Records, 'find'>) {
+    this.#records = records;
+  }
+
+  has(id: string): boolean {
+    return this.#ids.has(id);
+  }
+
+  /** Call it in each pass. */
+  update(cluster: Cluster): void {
+    const before = this.#last;
+    this.#last = cluster;
+    const present = new Set(cluster.vms.map(({ id }) => id));
+    const gone = before?.vms.flatMap(({ id }) => (id === undefined || present.has(id) ? [] : id)) ?? [];
+    if (before && gone.length > 0 && countedChanges(before, cluster) >= expectedChanges(before, cluster))
+      for (const id of gone) this.#ids.add(id);
+    for (const id of this.#ids) if (present.has(id) || !this.#records.find(id)) this.#ids.delete(id);
+  }
+}
+
+function countedChanges({ revision: before }: Cluster, { revision: after }: Cluster): number {
+  return before && before.starttime === after?.starttime ? after.changes - before.changes : 0;
+}
+
+/** The fewest changes with which Proxmox gets from one state to the other. */
+function expectedChanges(before: Cluster, after: Cluster): number {
+  const former = new Map(before.vms.map(({ vmid, options }) => [vmid, options]));
+  let changes = 0;
+  for (const { vmid, options } of after.vms) {
+    if (!isDeepStrictEqual(options, former.get(vmid))) changes++;
+    former.delete(vmid);
+  }
+  for (const { lock } of former.values()) changes += lock === 'destroyed' ? 1 : 2;
+  return changes;
+}
