@@ -100,6 +100,16 @@ export class Service {
     health.phase = 'ready';
     const fetch = this.#routes.serve({ useCases: cases, health, log, identify: byToken({ tokens, now }) });
     this.run = { process, fetch, reducers, connections: new Set() };
+    // In the other profiles, only requests release expired leases, so that their seeds keep their steps.
+    if (stage.hasFilter) stage.spawn(this.#sweep(cases, process));
+  }
+
+  /** Releases expired leases every second, as a real service does. */
+  async #sweep({ networks }: ReturnType<typeof useCases>, process: Process): Promise<void> {
+    for (;;) {
+      await this.#stage.wait(1000, process);
+      await networks.sweep({ actor: 'ippool', requestId: this.nextRequestId() });
+    }
   }
 
   async crash(): Promise<void> {
