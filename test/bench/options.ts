@@ -82,6 +82,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   holds      the service's CPU time for adding, replaying, and removing 800 and 8,000 holds
   import     the CPU time for importing lists of 2,000 and 20,000 NICs
   sightings  the service's CPU time for what ten agents see among 20,000 addresses
+  filter     what the port filter costs a packet and a start, with 1,000 ports; needs root
   cni        CPU time of the CNI plugin beside host-local, in an empty pool and with 20,000 allocated
   image      size of the container image; needs root
 

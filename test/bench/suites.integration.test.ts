@@ -326,6 +326,12 @@ describe('bench', { concurrency: 2 }, () => {
     assertTable(stdout, { heading: "The service's CPU", rows: ['its own guests', 'every address'], columns: 3 });
   });
 
+  it('measures the cost of the port filter', async () => {
+    const { code, stdout, stderr } = await bench('filter', '--quick', '--markdown');
+    assert.equal(code, 0, stderr);
+    assert.match(stdout, /IPv6 packet with enforce.*\d/);
+  });
+
   it('compares the CNI plugin with host-local', async () => {
     const { code, stdout, stderr } = await bench('cni', '--quick', '--markdown');
     assert.equal(code, 0, stderr);

@@ -28,6 +28,7 @@ const SUITES = {
   proxmox: async () => (await import('./proxmox/suite.ts')).proxmox,
   holds: async () => (await import('./holds/suite.ts')).holds,
   sightings: async () => (await import('./sightings/suite.ts')).sightings,
+  filter: async () => (await import('./filter/suite.ts')).filter,
   cni: async () => (await import('./cni/suite.ts')).cni,
   image: async () => (await import('./image/suite.ts')).image,
 } satisfies Record<string, () => Promise<Suite>>;
