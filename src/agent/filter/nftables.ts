@@ -35,7 +35,14 @@ export class Nftables {
 
   /** Asks the kernel whether it would accept the rules, and changes nothing. */
   async check(): Promise<void> {
-    const zone = { id: 'trial', vrf: '', isEnforced: false, ranges: [], macs: new Set<string>() };
+    const zone = {
+      id: 'trial',
+      vrf: '',
+      isEnforced: false,
+      ranges: [],
+      macs: new Set<string>(),
+      runningIps: new Set<string>(),
+    };
     await this.#run(replacementOf({ zones: new Map([[zone.id, zone]]), ports: new Map() }), '--check');
   }
 

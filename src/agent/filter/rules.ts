@@ -3,7 +3,7 @@ import type { FilterFinding } from '../../api/schemas/filter.ts';
 import { parseAddress } from '../../net/address.ts';
 import { parseRange } from '../../net/range.ts';
 import { needlessHolds } from '../memory.ts';
-import { isLive, type VmRecord } from '../record.ts';
+import { includes, isLive, type ServedEntry, type VmRecord } from '../record.ts';
 import type { Segment } from '../segment.ts';
 
 /** The host's end of a guest's NIC. */
@@ -14,6 +14,8 @@ export interface Port {
   readonly mac: string;
   /** The {@link Zone.id} of its binding. */
   readonly zone: string;
+  /** The addresses that the hypervisor configures on the NIC. */
+  readonly staticIps?: readonly string[];
 }
 
 /** What the filter guards on the segment of one binding. */
@@ -23,6 +25,8 @@ export interface Zone {
   readonly isEnforced: boolean;
   readonly ranges: readonly string[];
   readonly macs: ReadonlySet<string>;
+  /** The addresses whose owners are known to run on this host. */
+  readonly runningIps: ReadonlySet<string>;
 }
 
 /** A filtered port, with those guarded addresses and MACs that it may use. */
@@ -47,14 +51,22 @@ export function zoneOf(id: string, segment: Segment, records: readonly VmRecord[
   const { vrf, binding, networks } = segment;
   // A VM that the hypervisor has never reported may be about to be linked to the domain that has its MAC.
   const owners = records.filter(({ state, view }) => state !== 'unknown' && view.filter && !view.awaited);
-  const entries = owners.flatMap(({ dhcp }) => dhcp.filter((entry) => !entry.isTaken && segment.includes(entry)));
+  const running = owners.filter((record) => doubtOf(record) === undefined);
+  const entriesOf = (record: VmRecord) => fixedEntriesOf(record).filter((entry) => segment.includes(entry));
   return {
     id,
     vrf,
     isEnforced: binding.filter === 'enforce',
     ranges: networks.flatMap(({ guarded = [] }) => guarded),
-    macs: new Set(entries.map(({ mac }) => mac)),
+    macs: new Set(owners.flatMap(entriesOf).map(({ mac }) => mac)),
+    runningIps: new Set(running.flatMap(entriesOf).map(({ ip }) => ip)),
   };
+}
+
+/** Leaves out floating addresses, whose virtual MACs move with them. */
+function fixedEntriesOf({ dhcp, view }: VmRecord): ServedEntry[] {
+  const floating = view.vm.nics.flatMap(({ addresses }) => addresses.filter((address) => address.floating));
+  return dhcp.filter((entry) => !entry.isTaken && !includes(floating, entry));
 }
 
 /** Why the agent cannot be sure which addresses a running guest may use. */
@@ -73,6 +85,9 @@ export function rulesOf(port: Port, zone: Zone, record: VmRecord): PortRules | u
   const held = view.held.filter(({ id }) => !needless.includes(id));
   const macs = [...view.vm.nics, ...dhcp, ...retired].flatMap(({ mac }) => mac ?? []);
   if (zone.macs.has(port.mac) && !macs.includes(port.mac)) return { ...port, ips: [], macs: [] };
+  // A clone that is configured with the address of its original gets no allocation, so the service says nothing about it.
+  const isClone = !view.filter && macs.length === 0 && port.staticIps?.some((ip) => zone.runningIps.has(ip));
+  if (isClone) return { ...port, ips: [], macs: [] };
   if (doubtOf(record) !== undefined) return undefined;
   const ips = [...(view.filter?.addresses ?? []), ...dhcp, ...held].flatMap(({ vrf, ip }) =>
     vrf === zone.vrf ? ip : [],

@@ -10,6 +10,7 @@ export const REMOVAL = `add table ${TABLE}\ndelete table ${TABLE}\n`;
 /** The target of a neighbor advertisement, as a number. nft 1.0.6 lacks `icmpv6 taddr`. */
 const TARGET = '@nh,384,128';
 const SENDER = 'iifname . ether saddr';
+const MAC = /^[\da-f:]{17}$/;
 
 /** The sets in which the kernel notes wrong uses. */
 export const SEEN: Readonly<Record<string, { readonly kind: Use['kind']; readonly type: string }>> = {
@@ -38,8 +39,8 @@ interface Element {
 }
 
 /** nft cannot escape characters, so a port with an unusual name is not filtered. */
-export function isExpressible({ name, vmId }: Port): boolean {
-  return /^[\w-]{1,36}$/.test(vmId) && /^[\w.+@=-]{1,15}$/.test(name);
+export function isExpressible({ name, vmId, mac }: Port): boolean {
+  return /^[\w-]{1,36}$/.test(vmId) && /^[\w.+@=-]{1,15}$/.test(name) && MAC.test(mac);
 }
 
 /** Replaces the whole table in one transaction. */
@@ -131,7 +132,8 @@ function differenceOf(before: Rules, after: Rules): string {
 function elementsNotIn({ zones, ports }: Rules, other: Rules): Map<string, Element> {
   const elements: Element[] = [];
   for (const zone of zones.values())
-    if (other.zones.get(zone.id) !== zone) for (const key of zone.macs) elements.push({ set: `${zone.id}_macs`, key });
+    if (other.zones.get(zone.id) !== zone)
+      for (const key of zone.macs) if (MAC.test(key)) elements.push({ set: `${zone.id}_macs`, key });
   for (const port of ports.values())
     if (other.ports.get(port.name) !== port) elements.push(...portElementsOf(port, zones.get(port.zone)));
   return new Map(elements.map((each) => [[each.set, each.key, each.rest].join(), each]));
@@ -144,7 +146,7 @@ function portElementsOf({ name, vmId, mac, zone: id, macs, ips }: PortRules, zon
   return [
     { set: 'ports', key, rest: ` comment "${vmId} ${mac}" : goto ${id}` },
     ...(zone?.isEnforced ? [{ set: 'enforced', key }] : []),
-    ...macs.filter((each) => /^[\da-f:]{17}$/.test(each)).map((each) => pair('own_macs', each)),
+    ...macs.filter((each) => MAC.test(each)).map((each) => pair('own_macs', each)),
     ...addresses.map(({ family, value }) => pair(`own${family}`, formatAddress(family, value))),
     ...addresses.flatMap(({ family, value }) => (family === 6 ? pair('own_targets', hexOf(value)) : [])),
   ];

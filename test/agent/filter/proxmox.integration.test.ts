@@ -28,7 +28,7 @@ it(
       dnsmasqOf: withoutProcess,
     });
     Object.assign(host.settings, { hypervisor: 'proxmox', all_guests: true });
-    const wire = await Wire.attach(t, host, 'enforce', 'tap100i0 veth101i1');
+    const wire = await Wire.attach(t, host, 'enforce', 'tap100i0 veth101i1 veth102i1');
     const { agent } = await host.start();
     const root = new Root(t);
     const hooks = new HookCalls(agent, root.files);
@@ -50,6 +50,19 @@ it(
     root.setContainerRunning(101, true);
     await eventually(() => reconciler.pass().then(() => wire.drops(container, arp('10.9.0.2'))));
     await wire.passes(container, arp('10.9.0.5'));
+
+    // A clone keeps the static address, so it gets no allocation, and no hook keeps it from starting.
+    const clone = ['veth102i1', macOf(3)] as const;
+    root.defineContainer(102, CONTAINER.replace(macOf(2), macOf(3)));
+    root.setContainerRunning(102, true);
+    await agent.filter!.refresh();
+    await reconciler.pass();
+    await wire.drops(clone, arp('10.9.0.5'));
+    await wire.passes(container, arp('10.9.0.5'));
+    root.defineContainer(102, CONTAINER.replace(macOf(2), macOf(3)).replace('10.9.0.5', '10.9.0.6'));
+    await reconciler.pass();
+    await wire.passes(clone, arp('10.9.0.6'));
+
     root.defineContainer(101, `${CONTAINER}tags: ippool-ignore\n`);
     await reconciler.pass();
     await wire.passes(container, arp('10.9.0.2'));
