@@ -81,6 +81,8 @@ export function statusOf(
     heldFor(name, network)
       .sort((a, b) => Number(a.offset - b.offset))
       .map((each) => ({ ...each, kept: reasons.get(each.id) }));
+  // Only a later report would end a finding.
+  const findings = report.filter && (isOnline ? report.filter : []);
   return {
     name,
     status: death ? 'dead' : isOnline ? 'online' : 'offline',
@@ -95,6 +97,6 @@ export function statusOf(
     holds: listHolds ? guarded.flatMap(holdsIn) : undefined,
     missing: death ? [] : missing,
     filterFindings:
-      death || scope.host !== undefined ? undefined : report.filter?.map((each) => explain(each, name, networks)),
+      death || scope.host !== undefined ? undefined : findings?.map((each) => explain(each, name, networks)),
   };
 }

@@ -10,7 +10,7 @@ import { ASK_OPERATOR, broken, type Finding, ok, skipped } from './finding.ts';
 import type { Sources } from './subject.ts';
 
 /** What the port filters have found about a VM: its guest uses what is not its own, or another guest uses its address or MAC. */
-export function filterLinks({ hosts, visibility }: Sources, scope: Scope, vm: Vm): Finding[] {
+export function filterLinks({ hosts, statuses, visibility }: Sources, scope: Scope, vm: Vm): Finding[] {
   const addresses = vm.nics.flatMap((nic) => nic.addresses);
   // A limited token must not learn about another tenant's VM with the same ID.
   if (isLimited(scope) && addresses.length === 0) return [];
@@ -26,9 +26,10 @@ export function filterLinks({ hosts, visibility }: Sources, scope: Scope, vm: Vm
   const links =
     exemptIdsOf(hosts, vm.id, addresses).length > 0 ? [skipped('The VM is exempt from the port filter')] : [];
   for (const [name, host] of hosts.all) {
-    for (const finding of host.death ? [] : (host.report.filter ?? [])) {
+    const findings = host.report.filter?.filter((finding) => isSender(finding) || isOwner(finding)) ?? [];
+    if (findings.length === 0 || statuses.statusOf(scope, host).status !== 'online') continue;
+    for (const finding of findings) {
       const hasSent = isSender(finding);
-      if (!hasSent && !isOwner(finding)) continue;
       const text = isLimited(scope)
         ? `${hasSent ? 'The' : 'Another'} guest ${deedOf(finding)}. ${outcomeOf(finding)}`
         : explain(finding, name, networksOf(visibility, scope, host)).text;

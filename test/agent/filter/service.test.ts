@@ -31,6 +31,27 @@ describe('the service and port filters', () => {
     assert.equal((await guarded([]))![1], '10.1.0.100-10.1.0.149');
   });
 
+  it('stops showing the findings of a host that has gone silent', async (t) => {
+    const { app, admin } = await startLan(t);
+    const { ip } = await admin.allocations.create({ network: 'lan', vm_id: 'web' });
+    const finding = {
+      vm_id: 'clone',
+      kind: 'address',
+      vrf: 'default',
+      mac: '52:54:00:00:00:01',
+      ip,
+      blocked: false,
+    } as const;
+    await admin.hosts.report('hv1', { bindings: [{ networks: ['lan'] }], filter: [finding] });
+    const counts = async () => [
+      (await admin.hosts.get('hv1')).filter_findings?.length,
+      (await admin.vms.why('web')).links.filter(({ text }) => text.includes('port filter')).length,
+    ];
+    assert.deepEqual(await counts(), [1, 1]);
+    app.clock.now += 600_000;
+    assert.deepEqual(await counts(), [0, 0]);
+  });
+
   it('reads findings and exemptions from a journal of format 9, and keeps them in a snapshot', async (t) => {
     const place = await Place.make(t);
     await place.restore(new Map([['journal-0.jsonl', readFileSync(JOURNAL)]]));
