@@ -14,12 +14,13 @@ const skip =
   missingMachine({ 'iptables-nft': 'iptables' }) || missingProgram(() => ['nftables', 'chroot-firewalls'].map(cached));
 const bridgeNetfilter = (value: 0 | 1) => `echo ${value} > /proc/sys/net/bridge/bridge-nf-call-iptables`;
 
-/** As Docker writes them for its default bridge. There is no Docker engine in the tests. */
+/** The essence of Docker's rules for its default bridge. There is no Docker engine in the tests. */
 const dockerRules = (iptables: string) => `${bridgeNetfilter(1)}; ${iptables} -P FORWARD DROP
   ${iptables} -N DOCKER; ${iptables} -N DOCKER-USER; ${iptables} -A FORWARD -j DOCKER-USER
   ${iptables} -A FORWARD -o docker0 -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
   ${iptables} -A FORWARD -o docker0 -j DOCKER; ${iptables} -A FORWARD -i docker0 -j ACCEPT
-  ${iptables} -t nat -A POSTROUTING -s 172.17.0.0/16 ! -o docker0 -j MASQUERADE`;
+  ${iptables} -t nat -A POSTROUTING -s 172.17.0.0/16 ! -o docker0 -j MASQUERADE
+  ${iptables} -t nat -N DOCKER; ${iptables} -t nat -A PREROUTING -m addrtype --dst-type LOCAL -j DOCKER`;
 /** The essence of libvirt's rules for a NAT network; test/libvirt has the real ones. */
 const natRules = (iptables: string) => `${iptables} -I INPUT -i br0 -p udp --dport 53 -j ACCEPT
   ${iptables} -I FORWARD -s 10.20.0.0/24 -i br0 -j ACCEPT
@@ -67,7 +68,10 @@ describe("the check of a host's firewall", { skip }, () => {
       await run(bridgeNetfilter(0));
       await finds(/^warning br0: traffic between guests and eth0 is dropped$/, 'eth0');
       await run(`${bridgeNetfilter(1)}; ${remedy.replace(/.*: iptables/, iptables)}; ${natRules(iptables)}`);
-      await finds(/^ok br0: its rules allow DNS, bridged traffic, and NAT\. Not checked: IPv6 and TCP$/, 'eth0');
+      await finds(
+        /^ok br0: its rules allow DNS, bridged traffic, and NAT\. Not checked: IPv6, TCP, and the rules of bridges and single VMs$/,
+        'eth0',
+      );
     });
 
   it('names the NAT that a flush has removed, and changes nothing on the host', async (t) => {
@@ -93,6 +97,24 @@ describe("the check of a host's firewall", { skip }, () => {
     await finds(/^unknown .*unless the rules for single guests/);
     await run(`ip link add br1 type bridge; ${input('iif br1 accept')}`);
     await finds(/^unknown br0: cannot test a copy of the rules/);
+  });
+
+  it('raises no alarm about rules that single out its own test packets', async (t) => {
+    const { run, finds } = await startHost(t);
+    await run(`${bridgeNetfilter(1)}; ${natRules('iptables-nft')}`);
+    for (const rule of [
+      'PREROUTING -t nat -i br0 -p udp --dport 53 -j REDIRECT',
+      'FORWARD -p udp --dport 53 -j REJECT',
+      'FORWARD -d 203.0.113.0/24 -j DROP',
+    ]) {
+      await run(`iptables-nft -I ${rule}`);
+      await finds(/^unknown br0: cannot test forwarding.*$/, 'eth0');
+      await run(`iptables-nft -D ${rule}`);
+    }
+    await run('iptables-nft -I INPUT -p udp --dport 53 -j DROP');
+    await finds(/^problem br0: guests have no DNS.*$/, 'eth0');
+    await run('iptables-nft -t nat -I PREROUTING -d 10.20.0.1 -p udp --dport 53 -j DNAT --to 172.17.0.2');
+    await finds(/^unknown br0: cannot test DNS.*$/);
   });
 
   it('gives the commands for ufw, and is content with them', async (t) => {

@@ -10,6 +10,10 @@ export const FIREWALL = 'Firewall';
 /** A rule that accepts what the guests of the copy lack: the port or MAC of a real guest, an interface group, or a queue's program. */
 const SPECIFIC_RULE =
   /(?:--physdev-(?:in|out) |--mac-source|ether [sd]addr|[io]ifgroup).*(?:ACCEPT|accept)|NFQUEUE|\bqueue /;
+/** A rule that sends DNS to another resolver, which the copy lacks. */
+const DNS_REDIRECTION = /dport 53\b.*\b(?:dnat|redirect)\b/i;
+/** A rule against the port or the outside address of the test packets, which says nothing about other traffic. */
+const RULE_AGAINST_TRIAL = /dport 53\b.*\b(?:drop|reject)\b|203\.0\.113\.0\/24/i;
 
 export interface GuestPath extends Layout {
   /** Whether DHCP names this host as a resolver. */
@@ -31,8 +35,8 @@ export async function checkFirewall(path: GuestPath, programs: Programs): Promis
     return [unknown(FIREWALL, `${bridge}: cannot test a copy of the rules: ${(error as Error).message}`)];
   }
   const text = rules.map((dump) => dump.text).join('\n');
-  const faults = faultsOf(path, answers, text);
-  if (faults.length > 0 && SPECIFIC_RULE.test(text))
+  const faults = [...dnsFaultsOf(path, answers, text), ...forwardingFaultsOf(path, answers, text)];
+  if (faults.some(({ level }) => level !== 'unknown') && SPECIFIC_RULE.test(text))
     return faults.map(({ what }) => unknown(FIREWALL, `${what}, unless the rules for single guests let it pass`));
   if (faults.length > 0) return faults;
   const passed = [
@@ -40,22 +44,25 @@ export async function checkFirewall(path: GuestPath, programs: Programs): Promis
     ...(neighborIp === undefined ? [] : ['bridged traffic']),
     ...(uplink === undefined ? [] : ['NAT']),
   ];
-  const unchecked = programs.find('nft') ? 'IPv6 and TCP' : 'IPv6, TCP, and nftables (nft is not installed)';
-  const what = `${bridge}: its rules allow ${new Intl.ListFormat('en').format(passed)}. Not checked: ${unchecked}`;
+  const unchecked = programs.find('nft') ? 'the rules of bridges and single VMs' : 'nftables (nft is not installed)';
+  const what = `${bridge}: its rules allow ${new Intl.ListFormat('en').format(passed)}. Not checked: IPv6, TCP, and ${unchecked}`;
   return passed.length === 0 ? [] : [ok(FIREWALL, what)];
 }
 
-function faultsOf(path: GuestPath, { host, neighbor, outside }: Answers, rules: string): Diagnosis[] {
-  const { bridge, hostIp, guestIp, neighborIp, uplink, usesHostDns } = path;
-  const remedies = remediesFor(shellWord(bridge), rules);
+function dnsFaultsOf({ bridge, hostIp, usesHostDns }: GuestPath, { host }: Answers, rules: string): Diagnosis[] {
+  if (!usesHostDns || host !== undefined) return [];
+  if (DNS_REDIRECTION.test(rules))
+    return [unknown(FIREWALL, `${bridge}: cannot test DNS, because a rule redirects it`)];
+  const what = `${bridge}: guests have no DNS, because port 53 of ${hostIp} is blocked`;
+  return [problem(FIREWALL, what, remediesFor(shellWord(bridge), rules).dns)];
+}
+
+function forwardingFaultsOf(path: GuestPath, { neighbor, outside }: Answers, rules: string): Diagnosis[] {
+  const { bridge, guestIp, neighborIp, uplink } = path;
   const faults: Diagnosis[] = [];
-  if (usesHostDns && host === undefined)
-    faults.push(
-      problem(FIREWALL, `${bridge}: guests have no DNS, because port 53 of ${hostIp} is blocked`, remedies.dns),
-    );
   if (neighborIp !== undefined && neighbor === undefined) {
     const what = `${bridge}: bridged traffic is dropped, because bridge netfilter sends it through the rules for forwarding`;
-    faults.push(problem(FIREWALL, what, remedies.bridged));
+    faults.push(problem(FIREWALL, what, remediesFor(shellWord(bridge), rules).bridged));
   }
   const reload = `to restore libvirt's rules, run: ${restartLibvirtCommand('virtnetworkd')}`;
   if (outside === guestIp)
@@ -64,7 +71,9 @@ function faultsOf(path: GuestPath, { host, neighbor, outside }: Answers, rules: 
     const remedy = `${reload}. If that does not help, let the firewall forward from ${bridge}, and the replies to it`;
     faults.push(warning(FIREWALL, `${bridge}: traffic between guests and ${uplink} is dropped`, remedy));
   }
-  return faults;
+  if (faults.length === 0 || !(DNS_REDIRECTION.test(rules) || RULE_AGAINST_TRIAL.test(rules))) return faults;
+  const cause = 'there are special rules for port 53 or 203.0.113.0/24, which the test packets use';
+  return [unknown(FIREWALL, `${bridge}: cannot test forwarding, because ${cause}`)];
 }
 
 /** The commands of the program that manages the rules. */
