@@ -1,5 +1,7 @@
+import { TABLE } from '../../agent/filter/ruleset.ts';
 import { type Binding, isFiltered } from '../../agent/settings.ts';
 import type { AgentStatus } from '../setup/agent-status.ts';
+import type { Programs } from '../setup/programs.ts';
 import { type Diagnosis, ok, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'Port filter';
@@ -20,7 +22,7 @@ export function checkFilter(binding: Binding, status: AgentStatus | undefined, r
     return warning(
       ABOUT,
       `${name}: all traffic of ${vms.join(', ')} passes, because ${reason}`,
-      'check the service and its version: ippool status',
+      'see ippool why VM, and check the service and its version with ippool status',
     );
   });
   const beyond = `${name}: it guards only the first /96 of a network, so any guest can use ${unguarded.join(', ')}`;
@@ -35,4 +37,12 @@ export function checkFilter(binding: Binding, status: AgentStatus | undefined, r
     ...doubts,
     ...(unguarded.length > 0 ? [unknown(ABOUT, beyond)] : []),
   ];
+}
+
+/** A saved ruleset can bring the table back after the filter was turned off, and no agent updates it then. */
+export async function checkLeftoverFilter(bindings: readonly Binding[], programs: Programs): Promise<Diagnosis[]> {
+  if (bindings.some(isFiltered) || !programs.find('nft')) return [];
+  if (!(await programs.attempt('nft', `list chain ${TABLE} guests`)).isSuccess) return [];
+  const remedy = `remove the table from any saved ruleset, such as /etc/nftables.conf, and run: nft delete table ${TABLE}`;
+  return [warning(ABOUT, 'it is off, but its old rules are still loaded, and can cut off guests', remedy)];
 }

@@ -13,7 +13,7 @@ import { ifPermitted } from '../setup/service.ts';
 import { hasSystemd } from '../setup/systemd.ts';
 import { repairOf } from './chain.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
-import { checkFilter } from './filter.ts';
+import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
 import { checkChecksums, checkConfinement, checkOffer, checkPorts } from './guests.ts';
 import { checkLibvirt } from './libvirt.ts';
@@ -67,6 +67,7 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
     ...service,
     ...dnsmasqs,
     ...settings.bindings.flatMap((binding) => checkFilter(binding, status, repair)),
+    ...(await checkLeftoverFilter(settings.bindings, programs)),
     ...(status ? checkPorts(status.agent) : []),
   ];
 }

@@ -1,6 +1,8 @@
 // What the port filter stops, with real nft, a real agent, and a real service.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { checkLeftoverFilter } from '../../../src/cli/doctor/filter.ts';
+import { Programs } from '../../../src/cli/setup/programs.ts';
 import { hostMetrics } from '../../../src/compose/host-metrics.ts';
 import { macOf, uuidOf } from '../libvirt/xml.ts';
 import { advertisement, arp, inVlan, ipv4, ipv6, routerAdvertisement } from './frames.ts';
@@ -113,6 +115,16 @@ describe('the port filter and a guest that is wrong', { skip: missingLab(), conc
       await wire.drops(2, arp('10.9.0.2'));
       await wire.passes(2, arp('10.9.0.3'));
     }
+  });
+
+  it('lets doctor find rules that are loaded although the filter is off', async (t) => {
+    const { host, wire } = await startLab(t);
+    await host.stopAgent();
+    const check = (filter: 'off' | 'enforce') =>
+      checkLeftoverFilter([{ ...host.hv.settings.bindings[0]!, filter }], new Programs({ PATH: wire.PATH }));
+    assert.deepEqual(await check('enforce'), []);
+    await wire.run((await check('off'))[0]!.remedy!.replace(/.*run: /, ''));
+    assert.deepEqual(await check('off'), []);
   });
 
   it('repairs a table that was flushed or replaced with a saved one, and removes only its own when it is off', async (t) => {
