@@ -1,6 +1,7 @@
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { plural } from '../output/output.ts';
+import { connectionProblem } from './connection.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 import { processUsing } from './folder.ts';
 
@@ -39,7 +40,7 @@ export async function checkService({ client, dir, hasHandshake, now }: Installat
     if (error instanceof ApiError) return [problem(about, `${client.server}: ${error.message}`, 'see its log')];
     if (hasHandshake)
       return [
-        problem(about, (error as Error).message, 'pass its CA certificate with --cacert, or renew its certificate'),
+        connectionProblem(about, error as Error, 'pass its CA certificate with --cacert, or renew its certificate'),
       ];
     const text = `nothing responds at ${client.server}${used}`;
     if (holder !== undefined) return [warning(about, text, 'pass its address with --server, or see its log')];
