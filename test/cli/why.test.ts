@@ -87,7 +87,9 @@ describe("a guest at its neighbor's address", () => {
     assert.match(status, /Address conflict: 10\.9\.0\.2 is used by VM vm2 on hv2 .* VM vm1 on hv1/);
     assert.doesNotMatch(status, /Critical drift/);
     assert.match((await piped('status')).stdout, /Critical drift: 1/);
-    const shown = await run('drift', 'show', /drift show (\S+)/.exec(status)![1]);
+    const show = ['drift', 'show', /drift show (\S+)/.exec(status)![1]!];
+    assert.match((await piped(...show)).stdout, /tenure=/);
+    const shown = await run(...show);
     assert.deepEqual([shown.includes('host=hv1'), shown.includes('tenure')], [true, false]);
 
     const viewer = clientWith((await admin.tokens.create({ name: 'v', role: 'viewer', networks: ['lan'] })).secret);

@@ -127,12 +127,12 @@ const driftShow: Command = {
     ]);
     if (out.isJson) return 0;
     await out.line('');
-    await out.stream(sidesOf(drift), SIDES);
+    await out.stream(sidesOf(drift, out.isTable && out.stdout.isTTY === true), SIDES);
     return 0;
   },
 };
 
-function sidesOf({ observed, desired }: Drift): Side[] {
+function sidesOf({ observed, desired }: Drift, isForPeople: boolean): Side[] {
   const pairs = (tags: Readonly<Record<string, string>> = {}) =>
     Object.entries(tags)
       .map((pair) => pair.join('='))
@@ -144,7 +144,7 @@ function sidesOf({ observed, desired }: Drift): Side[] {
     ['Addresses', observed?.addresses.join(', '), allocation?.ip ?? desired?.cidr],
     ['Account', observed?.account, desired?.account],
     ['Region', observed?.region, desired?.region],
-    ['Tags', observed && pairs(shownTagsOf(observed)), pairs(desired?.labels)],
+    ['Tags', observed && pairs(isForPeople ? shownTagsOf(observed) : observed.tags), pairs(desired?.labels)],
     ['VM', observed?.vm_id, allocation?.vm_id],
     ['MAC', observed?.mac, allocation?.mac],
     ['Last seen', observed && `${observed.last_seen}${observed.stale ? ', gone since' : ''}`, undefined],
