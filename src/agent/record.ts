@@ -85,6 +85,8 @@ export interface VmRecord {
     readonly macs: readonly string[];
     /** Whether it can start without a hook, so that it may be running although its state is `stopped`. */
     readonly startsUnseen: boolean;
+    /** Whether a user has disconnected all its bound NICs. */
+    readonly isDisconnected?: true;
     /** Whether it is known by its MACs, as every container is. */
     readonly lacksUuid?: boolean;
   };

@@ -59,6 +59,7 @@ export function checkPorts(
   const faults = segments.flatMap((segment) => {
     const byState = new Map<string, { names: Set<string>; ips: Set<string> }>();
     for (const { dhcp, definition } of running) {
+      if (definition?.isDisconnected) continue;
       for (const { ip, mac } of dhcp.filter((entry) => segment.includes(entry))) {
         const own = byGuest.get(definition?.vmid ?? mac.slice(2));
         for (const port of own) checked.add(port);

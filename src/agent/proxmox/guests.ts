@@ -114,11 +114,14 @@ export class Guests {
 
   /** Records which file a guest has. */
   async remember(id: string, config: VmConfig): Promise<void> {
-    const { records } = this.#agent;
+    const { records, settings } = this.#agent;
+    const nics = boundNics(config.options, settings.bindings).map(({ device }) => config.options[device] ?? '');
+    const isDisconnected = nics.length > 0 && nics.every((nic) => nic.split(',').includes('link_down=1'));
     const definition = {
       vmid: config.vmid,
       macs: config.macs,
       startsUnseen: !callsHook(config),
+      ...(isDisconnected && { isDisconnected }),
       ...(uuidOf(config.options) === undefined && { lacksUuid: true }),
     };
     if (JSON.stringify(definition) !== JSON.stringify(records.find(id)?.definition))

@@ -21,7 +21,7 @@ export function leaseLink(subject: Subject, state: Pick<GuestAddress, 'guest' | 
   const { mac = '' } = allocation.attributes;
   const isIpv6 = ip.includes(':');
   if (guest === 'stopped') return skipped('A stopped VM needs no lease');
-  if (guest === 'booting') return unknown(`The guest has just started, and has not leased ${ip} yet`);
+  if (guest === 'booting') return unknown(`The guest has just started or migrated, and has not leased ${ip} yet`);
   // Linux answers for all its addresses on each of its NICs.
   if (typeof answer === 'string' && answer !== mac && !vm.nics.some((nic) => nic.mac === answer)) {
     const device = describeDevice(subject, answer);

@@ -2,6 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { restartDnsmasqCommand } from '../../../src/agent/commands.ts';
 import { checkPorts } from '../../../src/agent/guests/ports.ts';
+import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
+import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { Root } from '../proxmox/root.ts';
+import { startLan } from '../service.ts';
+import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
 
 const dhcp = [{ vrf: 'default', ip: '10.9.0.2', mac: '52:54:00:00:00:01' }];
 const segment = { vrf: 'default', binding: { bridge: 'br0' }, includes: () => true };
@@ -33,6 +38,25 @@ describe('the port of a running guest', () => {
       [{ bridge: 'br1' }, {}],
     ])
       assert.equal(faultOf(ports), '');
+  });
+
+  it('may be on no bridge if a user has disconnected the guest in Proxmox', async (t) => {
+    const { url, tokenOf } = await startLan(t);
+    const options = { token: await tokenOf('pve1'), hasHypervisor: true, dnsmasqOf: withoutProcess };
+    const host = new Hypervisor(t, 'pve1', url, options);
+    Object.assign(host.settings, { hypervisor: 'proxmox', all_guests: true });
+    const { agent } = await host.start();
+    const root = new Root(t);
+    const reconciler = new Reconciler(agent, new HookCalls(agent, root.files), root.files);
+    const faultWith = async (option: string) => {
+      root.defineContainer(100, `net0: name=eth0,bridge=br0,hwaddr=${macOf(1)},ip=dhcp${option}\n`);
+      root.setContainerRunning(100, true);
+      await reconciler.pass();
+      return faultOf([{ name: 'veth100i0', ...LOOSE }], agent.records.all[0]?.definition);
+    };
+    await eventually(async () => assert.match(await faultWith(''), /on no bridge/));
+    assert.equal(await faultWith(',link_down=1'), '');
+    assert.match(await faultWith(''), /on no bridge/);
   });
 
   it('is found by its VMID on Proxmox, also behind a firewall bridge', () => {
