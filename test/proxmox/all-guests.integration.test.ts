@@ -165,4 +165,19 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
     await vmsBecome(6);
     await pve1.machine.until(`${API}/hosts | jq -e 'all(.in_step and .held_addresses == 0)'`);
   });
+
+  it('gives a VM from RVTools its old address, with and without the hook', async () => {
+    for (const [vmid, hook] of [
+      [180, ''],
+      [181, HOOKSCRIPT],
+    ] as const) {
+      const row = `Old ${vmid},poweredOn,Network adapter 1,${macOf(vmid)},10.1.0.${vmid},esx1`;
+      pve1.write('vNetwork.csv', `VM,Powerstate,NIC label,Mac Address,IPv4 Address,Host\n${row}\n`);
+      await pve1.run(`${IPPOOL} import vNetwork.csv
+        qm create ${vmid} --name g${vmid} --net0 vmxnet3=${macOf(vmid)},bridge=vmbr0 ${hook}; qm start ${vmid}`);
+      assert.deepEqual((await settledOn('pve1', [vmid]))[0].slice(1), [`10.1.0.${vmid}`]);
+      assert.equal(await reconciled(pve1), null);
+      assert.equal(await pve1.lease('vmbr0', macOf(vmid)), `10.1.0.${vmid}`);
+    }
+  });
 });
