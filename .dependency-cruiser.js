@@ -60,8 +60,8 @@ export default {
     ),
     forbid(
       'client-in-browsers',
-      "The client also runs in browsers: only node-fetch.ts imports Node's own modules.",
-      { path: below('client/'), pathNot: below('client/node-fetch.ts') },
+      "The client also runs in browsers: only node-fetch.ts and its TLS errors import Node's own modules.",
+      { path: below('client/'), pathNot: [below('client/node-fetch.ts'), below('client/tls-error.ts')] },
       { dependencyTypes: ['core'] },
     ),
     forbid('no-cycle', 'Files must not import each other in a cycle.', {}, { circular: true }),

@@ -18,7 +18,7 @@ export const LAYERS = {
   'time-slicer.ts': { imports: ['collections/', 'errors.ts'] },
   'pool/': { imports: ['net/', 'collections/', 'errors.ts', 'marks.ts', 'claim.ts'], packages: ['flatqueue'] },
   'access/': { imports: ['errors.ts', 'claim.ts'] },
-  'system/': { imports: ['collections/set-map.ts', 'errors.ts', 'claim.ts'] },
+  'system/': { imports: ['net/address.ts', 'collections/set-map.ts', 'collections/span.ts', 'errors.ts', 'claim.ts'] },
   'guest/': { imports: ['net/', 'errors.ts', 'shell-quote.ts'] },
   'drift/': { imports: ['net/', 'collections/', 'errors.ts', 'marks.ts', 'claim.ts'] },
   'input/': {
@@ -245,7 +245,7 @@ export const LAYERS = {
     node: true,
   },
   'library/': { imports: ['errors.ts', 'api/suggestion.ts', 'client/', 'config/', 'compose/'] },
-  'main.ts': { imports: ['cli/'] },
+  'main.ts': { imports: ['cli/'], node: true },
 };
 
 /** The files that a part may import from a neighbor in its own layer. */

@@ -33,7 +33,7 @@ const LONG_NAMES: Readonly<Record<string, string>> = {
   O: 'dhcp-option',
   S: 'server',
 };
-const RESOLVER_OPTIONS = { 4: ['6', 'option:dns-server'], 6: ['option6:23', 'option6:dns-server'] };
+const RESOLVER_OPTIONS = { 4: ['6', 'option:dns-server'], 6: ['option6:23', 'option6:dns-server'] } as const;
 
 /** The configuration of a process, as far as we may read it. */
 export function configurationOf(pid: number): Configuration {

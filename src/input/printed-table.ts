@@ -1,7 +1,6 @@
 import { readCsv } from './csv.ts';
 import type { HeadingCounter, Row, Table } from './table.ts';
 
-const BORDER = /^\+[-+= ]+\+$/gm;
 /** `incus list --format csv` and `lxc list --format csv` print no header. */
 const INCUS_ROW = /^[\w-]+,[A-Z]+,(?:(?:"[^"]*"|[^,"\n]*),){2}(?:CONTAINER|VIRTUAL-MACHINE)[^,\n]*,\d+(,.*)?(?:\n|$)/;
 const INCUS_HEADER = 'NAME,STATE,IPV4,IPV6,TYPE,SNAPSHOTS';
@@ -9,9 +8,10 @@ const INCUS_HEADER = 'NAME,STATE,IPV4,IPV6,TYPE,SNAPSHOTS';
 /** Reads the list of Incus, or any table with borders of `+---+`. Returns undefined for any other text. */
 export function readPrintedTable(text: string, file: string, count: HeadingCounter): Table | undefined {
   if (/^\s*\+-[-+]+\n\|/.test(text)) {
-    const table = readCsv(text.replaceAll(BORDER, ''), file, count);
+    const borders = /^\+[-+= ]+\+$/gm;
+    const table = readCsv(text.replaceAll(borders, ''), file, count);
     // Only a table with borders between its rows can have a row of several lines.
-    const hasTallRows = (text.match(BORDER) ?? []).length > 3 || table.header.cells.includes('IPV4');
+    const hasTallRows = (text.match(borders) ?? []).length > 3 || table.header.cells.includes('IPV4');
     return hasTallRows ? { ...table, rows: joinLines(table.rows) } : table;
   }
   const incus = INCUS_ROW.exec(text);

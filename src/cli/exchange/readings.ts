@@ -22,7 +22,7 @@ export function commandWith({ operands, flags }: Input, choices: readonly Column
   const given = Object.entries(flags).flatMap(([name, values]) =>
     [values ?? []].flat().flatMap((value) => {
       if (typeof value === 'boolean') return value ? `--${name}` : `--no-${name}`;
-      return `--${name}=${name === 'token' ? 'TOKEN' : String(value)}`;
+      return `--${name}=${name === 'token' ? 'TOKEN' : value}`;
     }),
   );
   const added = choices.flatMap(({ column, field }) => ['--map', `${column}=${field}`]);

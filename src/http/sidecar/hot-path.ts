@@ -55,7 +55,6 @@ const WORDS: ReadonlySet<string> = new Set(ROUTE_WORDS);
 export function hotPath(options: AppOptions, regular: Handler): Handler {
   const {
     useCases,
-    health,
     log,
     logRequests,
     ignoredNames,

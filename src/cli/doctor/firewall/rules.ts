@@ -9,7 +9,7 @@ export interface Dump {
 }
 
 /** nft needs a real pipe, and Node gives its children sockets. */
-const LOAD_NFT = ['sh', '-c', 'cat | nft -f -'];
+const LOAD_NFT: readonly string[] = ['sh', '-c', 'cat | nft -f -'];
 /** What nft prints for an extension of iptables, and cannot load again. */
 const EXTENSION = /managed by iptables-nft|\bxt (?:match|target) /;
 

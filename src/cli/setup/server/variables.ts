@@ -5,14 +5,14 @@ import { rewriteFile, textOf } from '../files.ts';
 const BEGIN = '# Begin of ippool setup server, which rewrites these lines. Put your settings above them.';
 const END = '# End of ippool setup server';
 const BLOCK = /^# Begin of ippool setup server.*\n([^]*?)^# End of ippool setup server.*\n?/m;
-const OWN_LINE = /^IPPOOL_(?:HOST|ALLOW_HOST|TLS_AUTO|TLS_NAME|REQUIRE_TOKEN|SERVER|CACERT)=.*\n/gm;
+const OWN_LINE = /^IPPOOL_(?:HOST|ALLOW_HOST|TLS_AUTO|TLS_NAME|REQUIRE_TOKEN|SERVER|CACERT)=.*\n/;
 
 export type Variables = Readonly<Record<string, string>>;
 
 /** The text that a file would have with these variables from setup. Other lines between the markers are moved above them. */
 export function textWith(path: string, variables: Variables): string {
   const users = (textOf(path) ?? '')
-    .replace(BLOCK, (_, lines: string) => lines.replaceAll(OWN_LINE, ''))
+    .replace(BLOCK, (_, lines: string) => lines.replaceAll(new RegExp(OWN_LINE, 'gm'), ''))
     .replace(/(?<=[^\n])$/, '\n');
   const lines = Object.entries(variables).map(([name, value]) => `${name}=${value}\n`);
   return lines.length === 0 ? users : `${users}${BEGIN}\n${lines.join('')}${END}\n`;
