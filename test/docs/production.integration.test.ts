@@ -59,7 +59,7 @@ describe(PAGE, { skip: missingHypervisor() }, () => {
     await other.run(
       `cp ${from}/{ca.pem,hv-1.token,ippool-ca.tar} .; install -D -m 600 -t /etc/ippool ${from}/admin.token`,
     );
-    await other.run(`${lines[0]}; rm /var/lib/ippool-backups/*; cp ${from}/ippool-backups/* /var/lib/ippool-backups/`);
+    await other.run(`cp -r ${from}/ippool-backups /var/lib; ${lines[0]}`);
     await other.run(blocksFrom('docs/operate/backup.md', 'Restore under systemd')[0]!);
     await other.run(putCaBack!);
     assert.equal(await statusOn(other, HOST_TOKEN), '200');

@@ -23,6 +23,8 @@ as_dynamic_user() {
   user=$((61184 + $(cksum <<<"$unit" | cut -d' ' -f1) % 4000))
   state=$(values StateDirectory)
   mkdir -p "/var/lib/private/$state"
+  # systemd moves a folder that exists already.
+  if [ -d "/var/lib/$state" ] && [ ! -L "/var/lib/$state" ]; then mv -T "/var/lib/$state" "/var/lib/private/$state"; fi
   chmod "$(values StateDirectoryMode)" "/var/lib/private/$state"
   ln -sfn "private/$state" "/var/lib/$state"
   # Like systemd, this leaves the files alone if the folder itself has the right owner.

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
+import { seriesIn } from '../../backup/series.ts';
 import { SETTINGS_FOLDER, textOf, writeFile } from '../files.ts';
 import type { Programs } from '../programs.ts';
 import { BACKUP_TIMER, BACKUP_UNIT } from '../shipped.ts';
@@ -37,11 +38,13 @@ export async function backupTokenSteps(admin: Admin): Promise<Step[]> {
 }
 
 /** Makes one backup after any change, so that a mistake shows now and not at night. @param variables how to reach the service */
-export async function backupSteps(variables: Variables, programs: Programs): Promise<Step[]> {
+export async function backupSteps(variables: Variables, admin: Admin, programs: Programs): Promise<Step[]> {
   const { service, timer } = backupUnits(programs);
   const changes = [...settingsSteps(variables), ...service.installSteps(), ...timer.installSteps()];
   const starts = await timer.startSteps(false);
   if (changes.length + starts.length === 0) return [];
+  // A new service beside older backups is probably about to be restored, and `ippool restore` picks the newest backup.
+  if (admin.tokens.length === 0 && (await seriesIn(BACKUP_FOLDER)).length > 0) return [...changes, ...starts];
   return [...changes, { ...service.launchStep('Start'), text: `Make a backup in ${BACKUP_FOLDER}` }, ...starts];
 }
 

@@ -121,7 +121,7 @@ export async function planServer(goal: Goal, { input, env }: Context, programs: 
       : planOf([]),
     planOf(hasCa ? publicCaSteps(endpoint) : removeSteps(PUBLIC_CA_PATH)),
     planOf(isLoggedIn(endpoint, admin.secret, env) ? [] : [loginStep(endpoint, admin.secret, env)]),
-    planOf(await backupSteps(backup, programs)),
+    planOf(await backupSteps(backup, admin, programs)),
   );
 }
 
