@@ -22,7 +22,9 @@ const builtins = {
   name: 'builtins',
   setup({ onResolve, onLoad }) {
     const filter = new RegExp(`^(node:|(${builtinModules.join('|')})$)`);
-    onResolve({ filter }, ({ path, kind }) => (kind === 'dynamic-import' ? { path, external: true } : undefined));
+    onResolve({ filter }, ({ path, kind, namespace }) =>
+      kind === 'dynamic-import' || namespace === 'polyfill' ? { path, external: true } : undefined,
+    );
     onResolve({ filter }, ({ path, importer, kind }) => ({
       namespace: 'builtin',
       path: path.replace(/^node:/, ''),
@@ -33,13 +35,21 @@ const builtins = {
     }));
     onLoad({ filter: /./, namespace: 'builtin' }, ({ path, pluginData: kind }) => {
       const builtin = `process.getBuiltinModule('node:${path}')`;
-      if (kind === 'require-call') return { contents: `module.exports = ${builtin};` };
+      if (kind === 'require-call') return { contents: `require('get-builtin-module'); module.exports = ${builtin};` };
+      const names = new Set(Object.keys(createRequire(import.meta.url)(`node:${path}`)));
+      // Node.js 21.0 to 22.1 lack it, and can still build the client.
+      if (path === 'zlib') names.add('crc32');
       // esbuild keeps only the exports that the importer uses.
-      const lines = Object.keys(process.getBuiltinModule(`node:${path}`) ?? {}).map(
-        (name) => `export const ${name} = /* @__PURE__ */ Reflect.get(builtin, '${name}');`,
-      );
-      return { contents: [`const builtin = ${builtin};`, 'export { builtin as default };', ...lines].join('\n') };
+      const lines = [...names].map((name) => `export const ${name} = /* @__PURE__ */ Reflect.get(builtin, '${name}');`);
+      const head = `import 'get-builtin-module'; const builtin = ${builtin}; export { builtin as default };`;
+      return { contents: [head, ...lines].join('\n') };
     });
+    // Node.js 21.0 to 22.2 lack the function.
+    onResolve({ filter: /^get-builtin-module$/ }, ({ path }) => ({ path, namespace: 'polyfill' }));
+    onLoad({ filter: /./, namespace: 'polyfill' }, () => ({
+      contents: `import { createRequire, isBuiltin } from 'node:module';
+        process.getBuiltinModule ??= (id) => (isBuiltin(id) ? createRequire(import.meta.url)(id) : undefined);`,
+    }));
   },
 };
 

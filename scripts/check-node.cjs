@@ -3,9 +3,7 @@
 
 /** @type {string} */
 // eslint-disable-next-line @typescript-eslint/no-require-imports -- bin.cjs must load this file synchronously.
-const oldest = require('../package.json').engines.node.replace('>=', '');
-// The versions from 21.0 to 22.2 lack functions that 20.19 has.
-const needed = rank(process.versions.node) >= rank('21') ? '22.3' : oldest;
+const needed = require('../package.json').engines.node.replace('>=', '');
 
 /** @param {string} version @returns {number} */
 function rank(version) {

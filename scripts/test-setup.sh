@@ -55,6 +55,7 @@ install_all() {
   cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
   cached moto from_conda_forge moto=5.1.22 flask=3.1.3 flask-cors=6.0.2 jsonpath-ng=1.8.0
   cached nodejs-org-24 unpack_node 24
+  cached nodejs-org-21 unpack_node 21
   # Two versions that are too old for ippool, and one that cannot be packaged, because it needs conda's libraries.
   for version in 12 18 22; do
     cached "nodejs-conda-$version" from_conda_forge "nodejs=$version"

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { cached } from '../support/programs/cache.ts';
 import { missingProgram } from '../support/programs/tools.ts';
+import { startServer } from '../support/server.ts';
 import { SOURCE } from './checkout.ts';
 import { spawnRun } from './run.ts';
 
@@ -23,3 +24,23 @@ for (const major of ['12', '18']) {
     }
   });
 }
+
+const node21 = () => join(cached('nodejs-org-21'), 'package/bin/node');
+
+describe('Node 21, which lacks functions of 20.19', { skip: missingProgram(node21) }, () => {
+  const ippool = (...args: string[]) => spawnRun(node21(), ['src/bin.cjs', ...args], { cwd: SOURCE, env: {} });
+
+  it('runs a command against a server', async (t) => {
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.stop());
+    const run = ippool('network', 'list', '--server', server.url);
+    assert.equal((await run.exited).code, 0, run.stderr());
+    assert.match(run.stdout(), /172\.16\.0\.0/);
+  });
+
+  it('gets one sentence instead of a server', async () => {
+    const run = ippool('serve', '--memory', '--port', 'none');
+    assert.equal((await run.exited).code, 2, run.stderr());
+    assert.match(run.stderr(), /^ippool: Node\.js 21[.\d]+ cannot run the service .* install Node\.js 22\.2 or later/);
+  });
+});

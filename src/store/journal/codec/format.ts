@@ -5,6 +5,14 @@ import { NEWEST } from '../../formats.ts';
 import type { DomainEvent } from '../../reducers.ts';
 import { FastEncoder } from './fast-encode.ts';
 
+// Node.js 21.0 to 22.1 can run a client, but lack this function. They must not get as far as reading a journal.
+if (typeof crc32 !== 'function') {
+  throw new PoolError(
+    'usage',
+    `Node.js ${process.versions.node} cannot run the service or open its data: install Node.js 22.2 or later`,
+  );
+}
+
 /*
  * A journal is a text file with one JSON object per line:
  *
