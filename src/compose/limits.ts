@@ -1,4 +1,3 @@
-import { Redis } from 'ioredis';
 import type { TokenTable } from '../access/token-table.ts';
 import type { LimitSettings } from '../config/limit-settings.ts';
 import type { Log } from '../http/error-handler.ts';
@@ -8,8 +7,6 @@ import { RateLimits } from '../http/limits/rate-limits.ts';
 
 /** A Redis that takes longer counts as failed: the limit is not worth the delay of an allocation. Milliseconds. */
 const REDIS_TIMEOUT_MS = 50;
-const CONNECT_MS = 1000;
-const RECONNECT_MS = 1000;
 
 type Limiting = Omit<LimitSettings, 'profile'> & { readonly profile: keyof typeof PROFILES };
 
@@ -27,20 +24,8 @@ export async function rateLimits(
   if (redis === undefined) {
     return { limits: new RateLimits({ quotas, counter: memory, proxies, tokens }), close: () => undefined };
   }
-  const client = new Redis(redis, {
-    commandTimeout: timeoutMs,
-    enableOfflineQueue: false,
-    maxRetriesPerRequest: 0,
-    retryStrategy: () => RECONNECT_MS,
-  });
-  client.on('error', () => undefined); // each request notices it
-  await new Promise<void>((resolve) => {
-    const timeout = setTimeout(resolve, CONNECT_MS);
-    client.once('ready', () => {
-      clearTimeout(timeout);
-      resolve();
-    });
-  });
+  const { connectRedis } = await import('./redis.ts');
+  const client = await connectRedis(redis, timeoutMs);
   const counter = withFallback(sharedCounter(quotas, client), memory, { log, elapsed: () => performance.now() });
   return { limits: new RateLimits({ quotas, counter, proxies, tokens }), close: () => client.disconnect() };
 }
