@@ -13,14 +13,13 @@ const Id = Type.String({
 });
 const ShortText = Text(255, 'a string');
 const Address = Type.String({ maxLength: 64, description: 'an address such as 10.1.0.1 or fd00:1::1' });
-const { Optional } = Type;
 
 /** The members of all kinds; docs/guides/observe.md says which kind has which. */
 export const Resource = Type.Object({
   kind: ResourceKind,
   id: Id,
-  name: Optional(ShortText),
-  tags: Optional(
+  name: Type.Optional(ShortText),
+  tags: Type.Optional(
     Type.Record(Type.String(), Text(1024, 'a string'), {
       maxProperties: 100,
       // The value of a name with a line break would not be checked: a record's pattern for names is `^.*$`.
@@ -29,31 +28,31 @@ export const Resource = Type.Object({
         'an object with at most 100 entries, with keys of up to 255 and string values of up to 1024 characters, without control characters',
     }),
   ),
-  cidrs: Optional(Type.Array(CidrText, { maxItems: 256, description: 'a list of at most 256 CIDRs' })),
-  is_default: Optional(
+  cidrs: Type.Optional(Type.Array(CidrText, { maxItems: 256, description: 'a list of at most 256 CIDRs' })),
+  is_default: Type.Optional(
     Type.Boolean({ description: 'true or false: whether the provider created the resource automatically' }),
   ),
-  is_pool: Optional(
+  is_pool: Type.Optional(
     Type.Boolean({ description: 'true or false: whether the resource is only used to plan addresses' }),
   ),
-  network: Optional(Id),
-  gateway: Optional(Address),
-  reserved: Optional(Type.Array(Address, { maxItems: 256, description: 'a list of at most 256 addresses' })),
-  is_reserved: Optional(
+  network: Type.Optional(Id),
+  gateway: Type.Optional(Address),
+  reserved: Type.Optional(Type.Array(Address, { maxItems: 256, description: 'a list of at most 256 addresses' })),
+  is_reserved: Type.Optional(
     Type.Boolean({ description: 'true or false: whether the provider keeps the whole subnet for itself' }),
   ),
-  zone: Optional(ShortText),
-  ip: Optional(Address),
-  source: Optional(
+  zone: Type.Optional(ShortText),
+  ip: Type.Optional(Address),
+  source: Type.Optional(
     Type.Enum(['interface', 'lease', 'neighbor', 'static'], {
       description: 'one of interface, lease, neighbor, static',
     }),
   ),
-  network_account: Optional(AccountRequest.properties.key),
-  subnet: Optional(Id),
-  mac: Optional(Type.String({ maxLength: 17, description: 'a MAC address such as 52:54:00:12:34:56' })),
-  vm: Optional(Id),
-  hostname: Optional(ShortText),
+  network_account: Type.Optional(AccountRequest.properties.key),
+  subnet: Type.Optional(Id),
+  mac: Type.Optional(Type.String({ maxLength: 17, description: 'a MAC address such as 52:54:00:12:34:56' })),
+  vm: Type.Optional(Id),
+  hostname: Type.Optional(ShortText),
 });
 export type Resource = Static<typeof Resource>;
 
@@ -84,8 +83,10 @@ export type DiscoveredResource = Static<typeof DiscoveredResource>;
 export const DiscoveredResourceList = Type.Array(DiscoveredResource);
 
 const Listing = Type.Object({
-  account: Optional(AccountRequest.properties.key),
-  region: Optional(Type.String({ pattern: '^[\\w.-]{0,64}$', description: 'at most 64 letters, digits, and . _ -' })),
+  account: Type.Optional(AccountRequest.properties.key),
+  region: Type.Optional(
+    Type.String({ pattern: '^[\\w.-]{0,64}$', description: 'at most 64 letters, digits, and . _ -' }),
+  ),
   kind: ResourceKind,
   complete: Type.Boolean({
     description: 'true or false: whether the listing is complete, in which case unlisted resources become stale',
