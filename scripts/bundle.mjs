@@ -2,7 +2,7 @@
 // Runs esbuild on the sources, and describes the packages that end up in dist/.
 import { readdirSync, readFileSync } from 'node:fs';
 import { builtinModules, createRequire } from 'node:module';
-import { basename, join } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { componentOf, writeBom } from './container/files.mjs';
@@ -49,6 +49,67 @@ const builtins = {
     onLoad({ filter: /./, namespace: 'polyfill' }, () => ({
       contents: `import { createRequire, isBuiltin } from 'node:module';
         process.getBuiltinModule ??= (id) => (isBuiltin(id) ? createRequire(import.meta.url)(id) : undefined);`,
+    }));
+  },
+};
+
+/** The core of the command line, and small modules that a server shares with various commands. Every command loads all of them. */
+const COMMON = {
+  '.': ['marks', 'shell-quote', 'time-slicer'],
+  access: ['roles'],
+  api: [
+    'config-formats',
+    'csv-cell',
+    'drift-words',
+    'established-names',
+    'join-secret',
+    'limits',
+    'metadata-fields',
+    'plan-text',
+    'proposal-words',
+    'proxmox-row',
+    'suggestion',
+    'vm-id',
+  ],
+  cli: ['cli', 'stop'],
+  collections: ['steps'],
+  config: ['auto-tls', 'cluster-backend', 'input-file', 'node-folder'],
+  net: ['cidr', 'hex', 'host-name', 'mac', 'netmask', 'placement', 'range', 'reverse-name', 'vrf'],
+  pool: ['allocation', 'nic-name', 'uuid'],
+  provider: ['error', 'present'],
+};
+/** Files whose `import()` calls run only in a process that has already loaded the whole service. */
+const IN_SERVICE = /^src\/(?:compose\/(?:compose|limits|tracing)\.ts|http\/)/;
+
+/**
+ * Puts {@link COMMON} into a few files, because Node.js takes longer to find and link a small file than to run it. esbuild joins
+ * only modules that the same `import()` calls lead to, so this makes all calls lead to them, except those of the client.
+ * In the same way, it keeps the optional features of the service from splitting the service's code.
+ *
+ * @type {import('esbuild').Plugin}
+ */
+const commonCode = {
+  name: 'common-code',
+  setup({ onResolve, onLoad }) {
+    const imports = Object.entries(COMMON).flatMap(([folder, names]) =>
+      names.map((name) => `import './src/${folder}/${name}.ts';`),
+    );
+    onResolve({ filter: /^\..*\.ts$/ }, ({ path, kind, importer, resolveDir }) =>
+      kind === 'dynamic-import' && !resolveDir.startsWith(join(ROOT, 'src/client'))
+        ? {
+            namespace: 'on-demand',
+            path: relative(ROOT, join(resolveDir, path)),
+            suffix: IN_SERVICE.test(relative(ROOT, importer)) ? '?service' : '',
+          }
+        : undefined,
+    );
+    onLoad({ filter: /./, namespace: 'on-demand' }, ({ path, suffix }) => ({
+      contents: [
+        ...imports,
+        suffix === '?service' ? "import './src/compose/compose.ts';" : '',
+        `export * from ${JSON.stringify(`./${path}`)};`,
+      ].join('\n'),
+      resolveDir: ROOT,
     }));
   },
 };
@@ -123,6 +184,7 @@ export async function bundle() {
     legalComments: 'none',
     plugins: [
       builtins,
+      commonCode,
       mediaTypes,
       tables,
       {

@@ -8,7 +8,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 /** With their imports, these files of dist/ are what a server, an agent, and the commands load at their start. */
-const STARTS = /^(?:agent|cli|commands|connection|print-table|serve-flags|server)-[A-Z\d]+\.js$/;
+const STARTS = /^(?:agent|cli|commands|config|connection|list|print-table|serve|serve-flags|server)-[A-Z\d]+\.js$/;
 
 const [, , home] = process.argv;
 if (home === undefined) throw new Error('Usage: node scripts/copy-program.mjs FOLDER');
