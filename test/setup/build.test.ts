@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { loadedBy, loadedByPlainStart } from '../support/loaded.ts';
+import { MAIN, startServer } from '../support/server.ts';
 import { copyProgram } from './copy-program.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -48,6 +49,15 @@ describe('dist/', () => {
     );
   });
 
+  // One use of `Type` as a value, as in `const { Optional } = Type`, makes every start load the whole package.
+  it('has only the parts of TypeBox that the schemas use', () => {
+    const files = readdirSync(join(ROOT, 'dist')).filter((file) => file.endsWith('.js'));
+    assert.deepEqual(
+      files.filter((file) => read(`dist/${file}`).includes('typebox_exports')),
+      [],
+    );
+  });
+
   it('has no file that needs node_modules to load', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-dist-'));
     t.after(() => rmSync(folder, { recursive: true }));
@@ -78,6 +88,22 @@ describe('the compiled server', () => {
       sources.filter((path) => path.startsWith('cli/commands')),
       ['cli/commands/operate/serve.ts'],
     );
+  });
+
+  it('loads no Redis client for the rate limits that the image has by default', async () => {
+    const { packages } = await loadedByPlainStart('--limits', 'shared');
+    assert.ok(packages.includes('rate-limiter-flexible'));
+    assert.ok(!packages.includes('ioredis'));
+  });
+});
+
+describe('a compiled command', () => {
+  it('loads few files', async (t) => {
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.stop());
+    const args = [MAIN, 'list', '--server', server.url];
+    const { files } = await loadedBy((env) => execFileSync(process.execPath, args, { env, stdio: 'pipe' }));
+    assert.ok(files.length <= 30, `${files.length} files; see COMMON in scripts/bundle.mjs`);
   });
 });
 

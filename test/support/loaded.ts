@@ -38,10 +38,10 @@ export async function loadedBy(run: (env: Record<string, string>) => unknown): P
   }
 }
 
-/** What a server without any optional feature loads up to its first allocation. */
-export function loadedByPlainStart(): Promise<Loaded> {
+/** What a server without any optional feature loads up to its first allocation. @param args further flags */
+export function loadedByPlainStart(...args: string[]): Promise<Loaded> {
   return loadedBy(async (env) => {
-    const server = await startServer({ args: ['--memory'], env });
+    const server = await startServer({ args: ['--memory', ...args], env });
     try {
       const { status } = await fetch(`${server.url}/api/v1/ip/allocate`, {
         method: 'POST',
