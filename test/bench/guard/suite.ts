@@ -11,7 +11,7 @@ import { type Figure, isWithin, lowest, ratioOf } from './figure.ts';
 /** By connections: 3% above the ratios of `npm run bench -- instructions`. Lower them when the path gets cheaper. */
 const REQUEST_LIMITS = { 1: 1.1, 64: 1.115 };
 /** What a plain start loads today. Raise these only for code that every server needs; put the rest behind an `import()`. */
-const START = { files: 126, KiB: 2742, packages: 83 };
+const START = { files: 54, KiB: 2704, packages: 83 };
 const BULK = 10_000;
 
 /**
