@@ -8,7 +8,7 @@ import { domainXml, interfaceXml, macOf, portXml, uuidOf } from './xml.ts';
 const VLAN = "<vlan><tag id='42'/></vlan>";
 const binding = { bridge: 'br0' };
 const nic = { mac: macOf(1), binding };
-const agentWith = (nics = []) => ({ settings: { bindings: [binding] }, get: () => ({ nics }) });
+const agentWith = (nics = []) => ({ settings: { bindings: [binding] }, vms: { get: () => ({ nics }) } });
 const domainWith = (vlan: string, source = "bridge='br0'") =>
   parseDomain(domainXml(uuidOf(1), 'vm1', interfaceXml(nic.mac, source).replace('<model', `${vlan}<model`)));
 const portWith = (vlan: string) =>
