@@ -25,7 +25,11 @@ export const ConfiguredGuest = Type.Object(
     name: Type.String({ maxLength: INVENTORY_LIMITS.name, description: 'its name in Proxmox' }),
     host: Type.String({ maxLength: 255, description: 'the host that has its configuration' }),
     addresses: Type.Optional(
-      Type.Array(StaticAddress, { description: 'a list of its static addresses, which no other guest gets' }),
+      // An inventory reaches its limit in bytes first, so an agent need not check this one.
+      Type.Array(StaticAddress, {
+        maxItems: 20_000,
+        description: 'a list of at most 20,000 static addresses, which no other guest gets',
+      }),
     ),
     left_out: Type.Optional(Type.Enum(['ignored', 'no_hookscript'], { description: 'ignored or no_hookscript' })),
     problem: Type.Optional(
