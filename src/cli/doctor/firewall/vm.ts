@@ -1,6 +1,6 @@
 // The part of `ippool why` that works only on the VM's host, because the agent has no right to read the firewall.
-import { readSettings } from '../../../agent/settings.ts';
 import type { Client } from '../../../client/client.ts';
+import { localAgent } from '../../connect/agent-target.ts';
 import { readAgentStatus } from '../../setup/agent-status.ts';
 import { Programs } from '../../setup/programs.ts';
 import { isIn } from '../../../dnsmasq/datagrams.ts';
@@ -10,7 +10,7 @@ import { checkFirewallOf } from './binding.ts';
 
 /** Empty unless this process is root on the host of the VM. */
 export async function checkFirewallOfVm(client: Client, id: string, env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
-  const socket = process.getuid?.() === 0 ? agentSocket() : undefined;
+  const socket = process.getuid?.() === 0 ? localAgent()?.socket : undefined;
   const status = socket === undefined ? undefined : await readAgentStatus(socket);
   if (!status) return [];
   const { host, nics } = await client.vms.get(id);
@@ -22,12 +22,4 @@ export async function checkFirewallOfVm(client: Client, id: string, env: NodeJS.
     if (own.length > 0) findings.push(...(await checkFirewallOf(binding, new Programs(env), own)));
   }
   return findings;
-}
-
-function agentSocket(): string | undefined {
-  try {
-    return readSettings().socket;
-  } catch {
-    return undefined; // this host has no agent
-  }
 }
