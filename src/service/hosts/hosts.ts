@@ -79,6 +79,11 @@ export class Hosts {
     const disputed = agents.guardsUnserved ? report.disputed : undefined;
     const peers = agents.guardsUnserved ? report.peers : undefined;
     const inventory = agents.guardsUnserved ? report.inventory : undefined;
+    const problems = [...report.problems];
+    if (!inventory && report.inventory?.some((guest) => guest.addresses?.length))
+      problems.push(
+        'Static addresses of guests are not protected unless they are allocated. Upgrade all nodes of the ippool cluster',
+      );
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
       await this.#holdAfterDisputes(scope, agent, { ...report, disputed });
@@ -95,7 +100,7 @@ export class Hosts {
         return decideReport(
           this.#options,
           agent,
-          { ...report, addresses, subnets, disputed, peers, inventory },
+          { ...report, addresses, subnets, disputed, peers, inventory, problems },
           bindings,
           origin,
         );

@@ -87,7 +87,7 @@ function isOtherMachine(host: Host | undefined, { machine }: Agent): boolean {
 function decideRefusal(host: Host | undefined, agent: Agent, origin: Origin): HostReported[] {
   const { machine } = agent;
   if (!host || !machine || !isOtherMachine(host, agent)) return [];
-  const { report } = host;
+  const { inventory: _unchanged, ...report } = host.report;
   const { refused, seen_at = report.at } = report;
   if (refused && isSameMachine(refused.machine, machine) && origin.at - refused.at < STORE_MS) return [];
   return [{ ...report, refused: { machine, at: origin.at }, seen_at, ...origin }];

@@ -111,7 +111,8 @@ export function decideReport(
     before?.unserved ??
     [];
   const peers = report.peers?.length === 0 ? known?.report.peers : report.peers;
-  const inventory = report.inventory ?? before?.inventory;
+  const inventory =
+    JSON.stringify(report.inventory) === JSON.stringify(before?.inventory) ? undefined : report.inventory;
   const event: HostReported = {
     type: 'host_reported',
     name,
@@ -135,7 +136,7 @@ export function decideReport(
     ...origin,
   };
   const isRecent = before !== undefined && origin.at - (before.seen_at ?? before.at) < STORE_MS;
-  if (isRecent && contentOf(before) === contentOf(event)) return [];
+  if (isRecent && !inventory && contentOf(before) === contentOf(event)) return [];
   return [
     event,
     ...decideTriggers(
@@ -196,7 +197,6 @@ function contentOf(report: HostReported): string {
     report.unserved,
     report.reports_guests,
     report.peers,
-    report.inventory,
     report.filter,
   ]);
 }

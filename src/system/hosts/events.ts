@@ -81,6 +81,7 @@ export interface HostReported extends Origin {
   readonly unserved?: readonly UnservedNic[];
   /** The hosts of its Proxmox cluster, including itself. They can start its VMs without the service. */
   readonly peers?: readonly string[];
+  /** Absent: unchanged, or none after the host was declared dead. It is large, so {@link ./table.ts} carries it over. */
   readonly inventory?: readonly ConfiguredGuest[];
   /** What its port filter has found recently. Absent: the filter is off. */
   readonly filter?: readonly FilterFinding[];

@@ -11,6 +11,12 @@ export interface Host {
   readonly death?: HostDeclaredDead;
 }
 
+/** Completes a report that leaves out an unchanged inventory, so that snapshots and backups need no earlier event. */
+function withInventory(report: HostReported, known: Host | undefined): HostReported {
+  const inventory = known?.death ? undefined : known?.report.inventory;
+  return inventory && !report.inventory ? { ...report, inventory } : report;
+}
+
 /** The hypervisors that run an agent. */
 export class HostTable {
   readonly groups = new FencedGroupTable();
@@ -105,7 +111,7 @@ export class HostTable {
     const known = this.#hosts.get(event.name);
     this.#revision++;
     this.#index('delete', known);
-    if (event.type === 'host_reported') this.#hosts.set(event.name, { report: event });
+    if (event.type === 'host_reported') this.#hosts.set(event.name, { report: withInventory(event, known) });
     else if (event.type === 'host_removed') this.#hosts.delete(event.name);
     else if (known) this.#hosts.set(event.name, { ...known, death: event });
     this.#index('add', this.#hosts.get(event.name));

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { shownVmIdOf } from '../../../src/cli/find-vm.ts';
+import { MemoryStore } from '../../../src/store/memory.ts';
+import { HostReducer } from '../../../src/system/hosts/reducer.ts';
 import { startLan } from '../../agent/service.ts';
 import { macOf } from '../../agent/site.ts';
 
@@ -13,7 +15,8 @@ function container(number: number, ip?: string, host = 'pve1') {
 }
 
 async function start(t: TestContext) {
-  const { admin } = await startLan(t);
+  const store = new MemoryStore();
+  const { admin, app } = await startLan(t, { store });
   const report = (inventory?: object[], host = 'pve1', more = {}) =>
     admin.hosts.report(host, { bindings: [{ networks: ['lan'] }], inventory, ...more });
   const boot = async (number: number, ip?: string, host = 'pve1') => {
@@ -22,7 +25,7 @@ async function start(t: TestContext) {
   };
   const allocate = async (vm_id: string, ip?: string) =>
     (await admin.allocations.create({ network: 'lan', vm_id, ip })).ip;
-  return { admin, report, boot, allocate };
+  return { admin, app, store, report, boot, allocate };
 }
 
 describe('the static address of a guest', () => {
@@ -92,6 +95,48 @@ describe('the static address of a guest', () => {
     const both = /10\.9\.0\.2 is claimed by container 201 \(ct1\) on pve1 and container 202 \(ct2\) on pve1/;
     assert.match(String((await admin.hosts.get('pve1')).guest_problems), both);
     for (const id of [uuidOf(1), '202', 'ct2']) assert.match((await admin.vms.why(id)).links[0]?.text ?? '', both);
+  });
+});
+
+describe('the inventory of a host', () => {
+  it('is stored only when it changes, and stays in snapshots until the host is dead', async (t) => {
+    const { admin, app, store, report, allocate } = await start(t);
+    const commit = t.mock.method(store, 'commit');
+    const inventory = [container(1, '10.9.0.2')];
+    await report(inventory);
+    await report(inventory, 'pve1', { problems: ['dnsmasq is stopped'] });
+    await report();
+    app.clock.now += 600_000;
+    await report(inventory);
+    await report(inventory);
+    const events = commit.mock.calls
+      .flatMap((call) => call.arguments[0])
+      .filter(({ type }) => type === 'host_reported');
+    assert.deepEqual(
+      events.map((event) => event.inventory),
+      [inventory, undefined, undefined, undefined],
+    );
+    const replayed = new HostReducer();
+    for (const event of events) replayed.apply(event);
+    for (const [event] of [replayed.snapshot(), replayed.offline.afterRestore(app.clock.now)])
+      assert.deepEqual(event.inventory, inventory);
+    await assert.rejects(allocate('other', '10.9.0.2'), RESERVED);
+
+    await admin.hosts.declareDead('pve1', { force: true });
+    await report(inventory);
+    await assert.rejects(allocate('other', '10.9.0.2'), RESERVED);
+    await admin.hosts.declareDead('pve1', { force: true });
+    await report();
+    assert.equal(await allocate('other'), '10.9.0.2');
+  });
+
+  it('causes a warning while a cluster cannot store its static addresses', async (t) => {
+    const { store, report } = await start(t);
+    Object.assign(store, { sharedFormat: 9 });
+    assert.deepEqual((await report([container(1)])).problems, []);
+    assert.match((await report([container(1, '10.9.0.2')])).problems.join(), /Upgrade all nodes/);
+    Object.assign(store, { sharedFormat: undefined });
+    assert.deepEqual((await report([container(1, '10.9.0.2')])).problems, []);
   });
 });
 
