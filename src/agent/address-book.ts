@@ -56,6 +56,11 @@ export class AddressBook {
     return this.segments.some((segment) => segment.includes(place));
   }
 
+  /** Whether an address is known to be allocated: it has a name, or belongs to a VM of this host. */
+  isAllocated(place: Place): boolean {
+    return this.#users.has(keyOf(place)) || this.#names.get(place) !== undefined;
+  }
+
   /** Whether an address is in the networks of a binding. */
   isInBinding(binding: Binding, place: Place): boolean {
     return this.segments.some((segment) => segment.binding === binding && segment.includes(place));

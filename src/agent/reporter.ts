@@ -40,6 +40,10 @@ interface ReporterOptions {
   readonly onChange: () => void;
 }
 
+function withinLimits(problems: readonly string[]): string[] {
+  return problems.slice(0, MAX_PROBLEMS).map((text) => text.slice(0, MAX_PROBLEM_LENGTH));
+}
+
 /** Registers this host with the service, and reports its state. */
 export class Reporter {
   readonly #options: ReporterOptions;
@@ -117,7 +121,7 @@ export class Reporter {
     const { recovered_from, disputed } = this.#recovery();
     const report = {
       bindings: book.segments.map(({ vrf, binding: { networks } }) => ({ vrf, ...(networks && { networks }) })),
-      problems: problems.slice(0, MAX_PROBLEMS).map((text) => text.slice(0, MAX_PROBLEM_LENGTH)),
+      problems: withinLimits([...this.#problemsWithoutInventory(), ...problems]),
       confirmed,
       ...(recovered_from !== undefined && { recovered_from }),
     };
@@ -136,7 +140,7 @@ export class Reporter {
     const inventory = this.#inventory;
     const withPeers = { ...newest, ...(disputed && { disputed }), ...(peers && { peers }) };
     const versions = [
-      { ...withPeers, ...(inventory && { inventory }), ...(filter && { filter }) },
+      { ...withPeers, problems: withinLimits(problems), ...(inventory && { inventory }), ...(filter && { filter }) },
       withPeers,
       newest,
       { ...report, ...details, addresses },
@@ -157,6 +161,18 @@ export class Reporter {
     this.#restoredAt = response.restored_at ?? undefined;
     if ((await book.setNetworks(response.bindings)) || isRestored) onChange();
     return response;
+  }
+
+  /** Only the reports for a service that refuses the inventory include these. */
+  #problemsWithoutInventory(): string[] {
+    const { book } = this.#options;
+    const exposed = this.#inventory
+      ?.flatMap(({ addresses = [] }) => addresses)
+      .find((address) => book.includes(address) && !book.isAllocated(address));
+    if (!exposed) return [];
+    return [
+      `The service is too old to protect the static addresses of guests, so ${exposed.ip} and others could go to another VM. Upgrade the service`,
+    ];
   }
 
   /** How far this host has recovered from a restore. */

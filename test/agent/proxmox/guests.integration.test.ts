@@ -6,6 +6,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT, parseConfig } from '../../../src/agent/proxmox/config.ts';
 import { HookCalls } from '../../../src/agent/proxmox/hook-calls.ts';
 import { Reconciler } from '../../../src/agent/proxmox/reconciler.ts';
+import { ApiError } from '../../../src/client/client.ts';
+import { HostsClient } from '../../../src/client/hosts.ts';
 import { startLan } from '../service.ts';
 import { eventually, Hypervisor, macOf, withoutProcess } from '../site.ts';
 import { Root } from './root.ts';
@@ -119,6 +121,25 @@ describe('with the hookscript alone', () => {
     assert.deepEqual(inventory.problems, []);
     inventory.update({ ...cluster, vms: vms.map(({ vmid }) => ({ ...vms[3000], vmid })) });
     assert.match(inventory.problems.join(), /from VMID \d+ on are not protected/);
+  });
+
+  it('an older service is told which static address it does not protect', async (t) => {
+    const { admin, pve1 } = await start(t, { all_guests: false });
+    const { report } = HostsClient.prototype;
+    const older = t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
+      if (body.inventory)
+        throw new ApiError({ status: 400, details: {}, error: 'inventory is unknown', code: 'invalid_request' });
+      return report.call(this, host, body, options);
+    });
+    const problems = () => pve1.pass().then(async () => (await admin.hosts.get('pve1')).problems.join());
+    pve1.root.define(100, vm(1, `${HOOK}ipconfig0: ip=10.9.0.5/29\n`));
+    await pve1.preStart(100);
+    pve1.root.defineContainer(201, veth(3, 'ip=192.0.2.1/24'));
+    assert.equal(await problems(), '');
+    pve1.root.defineContainer(200, veth(2, 'ip=10.9.0.2/29'));
+    assert.match(await problems(), /10\.9\.0\.2 .*Upgrade/);
+    older.mock.restore();
+    assert.equal(await problems(), '');
   });
 
   it('a VM gets its static address, and a refused one allocates nothing', async (t) => {
