@@ -16,6 +16,8 @@ export interface Port {
   readonly zone: string;
   /** The addresses that the hypervisor configures on the NIC. */
   readonly staticIps?: readonly string[];
+  /** Those of them that pass because the service cannot be asked for them. */
+  readonly undecidedIps?: readonly string[];
 }
 
 /** What the filter guards on the segment of one binding. */
@@ -92,7 +94,7 @@ export function rulesOf(port: Port, zone: Zone, record: VmRecord): PortRules | u
   const ips = [...(view.filter?.addresses ?? []), ...dhcp, ...held].flatMap(({ vrf, ip }) =>
     vrf === zone.vrf ? ip : [],
   );
-  return { ...port, ips: [...new Set(ips)], macs: [...new Set(macs)] };
+  return { ...port, ips: [...new Set([...ips, ...(port.undecidedIps ?? [])])], macs: [...new Set(macs)] };
 }
 
 /** Whether the rules object to a use. ruleset.ts makes the same decision for each packet. */

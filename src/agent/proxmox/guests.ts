@@ -2,7 +2,9 @@ import { SetMap } from '../../collections/set-map.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
 import { familyOf } from '../../guest/settings.ts';
 import { parseCidr } from '../../net/cidr.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Agent, LocalVm } from '../agent.ts';
+import type { GuestPort } from '../filter/filter.ts';
 import type { Binding } from '../settings.ts';
 import type { Cluster, Process, ProxmoxFiles } from './cluster.ts';
 import {
@@ -32,6 +34,8 @@ export interface Guest extends LocalVm {
 /** Decides which guest a configuration file describes, and which addresses that guest needs. */
 export class Guests {
   readonly inventory: Inventory;
+  /** The static address that the service has last refused to each guest, by ID. */
+  readonly refusedIps = new Map<string, string>();
   readonly #agent: Agent;
   readonly #files: ProxmoxFiles;
   readonly #takeovers: Takeovers;
@@ -96,6 +100,17 @@ export class Guests {
   addressesOf(id: string, mac: string): string[] {
     const view = this.#isHere(id) ? this.#agent.records.find(id)?.view : this.#offers.get(id)?.view;
     return view?.vm.nics.flatMap((nic) => (nic.mac === mac ? nic.addresses.map(({ ip }) => ip) : [])) ?? [];
+  }
+
+  /** During an outage of the service: the static addresses of a port that are not known to be taken or refused. */
+  undecidedIps(id: string, { staticIps = [], binding }: GuestPort): string[] {
+    const { isConnected, book } = this.#agent;
+    if (isConnected) return [];
+    const vrf = binding?.vrf ?? DEFAULT_VRF;
+    return staticIps.filter(
+      (ip) =>
+        ip !== this.refusedIps.get(id) && !book.isAllocated({ vrf, ip }) && !this.inventory.findRival(id, ip, vrf),
+    );
   }
 
   /** The CIDRs of a binding; empty until the service has named them. */

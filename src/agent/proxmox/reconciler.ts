@@ -209,7 +209,8 @@ export class Reconciler {
     const isSettled = (id: string) => !touched.has(id) && !this.#hooks.isStarting(id);
     const ports = Array.from(all, ([id, { configs, processes }]) => {
       const running = configs.filter((config) => activeOf([config], processes) && this.#isOurs(id, config));
-      return [id, running.flatMap((config) => portsOf(config, settings.bindings))] as const;
+      const own = running.flatMap((config) => portsOf(config, settings.bindings));
+      return [id, own.map((port) => ({ ...port, undecidedIps: this.#hooks.guests.undecidedIps(id, port) }))] as const;
     });
     await filter?.setPorts(new Map(ports.filter(([id]) => isSettled(id))), isSettled);
   }

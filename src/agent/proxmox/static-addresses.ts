@@ -40,12 +40,15 @@ export async function withStaticAddresses<T>(
     }
   }
   try {
-    return await serve({ ...guest, nics });
+    const served = await serve({ ...guest, nics });
+    guests.refusedIps.delete(guest.id);
+    return served;
   } catch (error) {
     if (!(error instanceof ApiError) || !UNAVAILABLE.has(error.code)) throw error;
     const requested = nics.flatMap((nic) => nic.ips.map((ip) => ({ nic, ip })));
     const refused = requested.find(({ ip }) => ip === error.details.ip) ?? requested[0];
     if (!refused) throw error;
+    guests.refusedIps.set(guest.id, refused.ip);
     const link =
       error.code === 'address_taken'
         ? `; if that allocation stands for this guest, give it the MAC ${refused.nic.mac}`

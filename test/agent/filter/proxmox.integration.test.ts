@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
@@ -21,7 +22,7 @@ it(
   'filters the VMs and containers of Proxmox, unless they are ignored or forced',
   { skip: missingLab() },
   async (t) => {
-    const { url, tokenOf } = await startLan(t);
+    const { url, admin, app, tokenOf } = await startLan(t);
     const host = new Hypervisor(t, 'pve1', url, {
       token: await tokenOf('pve1'),
       hasHypervisor: true,
@@ -62,6 +63,24 @@ it(
     root.defineContainer(102, CONTAINER.replace(macOf(2), macOf(3)).replace('10.9.0.5', '10.9.0.6'));
     await reconciler.pass();
     await wire.passes(clone, arp('10.9.0.6'));
+
+    // During an outage, a new static address passes, unless the agent knows that the guest cannot have it.
+    const changeTo = (ip: string) => {
+      root.defineContainer(101, CONTAINER.replace('10.9.0.5', ip));
+      return reconciler.pass();
+    };
+    await admin.networks.reserve('lan', { range: '10.9.0.3', reason: 'printer' });
+    await changeTo('10.9.0.3');
+    t.mock.method(app, 'handler', (request) => request.socket.destroy());
+    app.feed.close();
+    await eventually(async () => assert.equal(agent.isConnected, false));
+    for (const ip of ['10.9.0.3', '10.9.0.2']) {
+      await changeTo(ip);
+      await wire.drops(container, arp(ip));
+    }
+    await changeTo('10.9.0.4');
+    await wire.passes(container, arp('10.9.0.4'));
+    await wire.drops(container, arp('10.9.0.2'));
 
     root.defineContainer(101, `${CONTAINER}tags: ippool-ignore\n`);
     await reconciler.pass();
