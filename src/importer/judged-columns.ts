@@ -207,7 +207,14 @@ function contestedReadings(
       return hasHosts ? [asAddress(known), [[known, IGNORE]]] : AS_HEADINGS_SAY;
     }
     if (hasHosts || isShared(known) || rivals.some(isOwnAddress)) return replaceBy(rivals);
-    return hasVms || hasPowerStates(columns) || hypervisor ? [...rivals, known].map(asAddress) : AS_HEADINGS_SAY;
+    // Unlike `Hostname`, a heading such as `Name` does not say that the rows are the hosts.
+    const mayListVms =
+      machine !== undefined &&
+      NAMES.includes(keyOf(machine.heading)) &&
+      rivals.some((rival) => namesAddresses(rival.words) && hasIpv4(rival));
+    return hasVms || mayListVms || hasPowerStates(columns) || hypervisor
+      ? [...rivals, known].map(asAddress)
+      : AS_HEADINGS_SAY;
   }
   const rivals = others.filter(
     (column) => (namesAddresses(column.words) || isShared(known)) && hasIpv4(column) && !isShared(column),

@@ -78,6 +78,8 @@ const IMPORTED: [input: string, held: string[], output?: RegExp][] = [
   [`Name,Host IP,CVM IP,IP Addresses\nalder,10.0.1.5,10.0.1.7,${A}`, [`${A} alder`]],
   ['vm_id,network,proxy\na,lan,10.0.1.5\nb,lan,10.0.1.5', ['10.0.1.2 a', '10.0.1.3 b']],
   [`vm_id,network,syslog,ip\na,lan,10.0.1.5,\nb,lan,10.0.1.5,${B}`, ['10.0.1.2 a', `${B} b`]],
+  [`Name,Host IP,iLO IP\nalder,${A},${B}`, [`${A} alder`]],
+  [`Hostname,Host IP,Management IP\nalder,${A},${B}`, [`${A} alder`]],
   [`Hostname,IP,Switch MAC\nalder,${A},${M1}`, [`${A} alder`]],
   [`Name,Network,Addr\nalder,10.0.1.0/24,${A}\nbirch,10.0.1.0/24,${B}`, NAMED],
   [`VM,IP 1,MAC 1,IP 2,MAC 2\nalder,${A},${M1},${B},${M2}`, TWO_NICS],
@@ -105,6 +107,7 @@ const REFUSED: [input: string, message: RegExp][] = [
   [`Host Name,Name,IP\nesx1,Production,${A}`, /2 ways/],
   ['VMName,IPAddresses\nalder,System.String[]', /-join/],
   [`VM;Powerstate;Primary IP Address;Network #1\na;poweredOn;${A};x\nb;poweredOn;${A};x`, /address_taken/],
+  [`Name,Host IP,Management IP\nalder,10.0.1.5,${A}`, /Management IP=ip.*\n.*Host IP=ip/],
   ['VM,Host,Host IP\nalder,hv1,10.0.1.2', /2 ways/],
   [`Name,Host,IP\nalder,one,${A}\nbirch,two,${B}`, /Name=hostname.*\n.*Host=hostname/],
 ];
@@ -176,6 +179,21 @@ describe('ippool import of an inventory', () => {
 });
 
 describe('an imported VM that starts with its old MACs', () => {
+  it('is refused with a working remedy if the file names its former host', async (t) => {
+    const site = await start(t);
+    await site.import(`VM,Host,IP,MAC\nalder,srv1,${A},${M1}`);
+    const remedy = 'vm move alder --to kvm1 --force';
+    await assert.rejects(site.boot({ [M1]: 'lan' }), new RegExp(`on host srv1.*run ippool ${remedy}`));
+    assert.equal((await site.run(...remedy.split(' '))).code, 0);
+    assert.deepEqual(await site.boot({ [M1]: 'lan' }), [`${M1} ${A}`]);
+  });
+
+  it('starts on any host if the column of its former host is ignored', async (t) => {
+    const site = await start(t);
+    await site.import(`VM,Host,IP,MAC\nalder,srv1,${A},${M1}`, '--map', 'Host=ignore');
+    assert.deepEqual(await site.boot({ [M1]: 'lan' }), [`${M1} ${A}`]);
+  });
+
   for (const [input, nics, served] of [
     ['01-row-without-vm.csv', { [M1]: 'lan' }, [`${M1} ${A}`]],
     ['06-rvtools.xlsx', { [M1]: 'lan' }, [`${M1} ${A}`]],
