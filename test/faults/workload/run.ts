@@ -9,6 +9,7 @@ import { Holds } from './checks/holds.ts';
 import { checkPromises } from './checks/promises.ts';
 import { checkRetired } from './checks/retired.ts';
 import { checkRouted } from './checks/routed.ts';
+import { checkStatic } from './checks/static.ts';
 import { checkClaims, checkContinues, checkReplay, readStored, type Stored } from './checks/stored.ts';
 import { Client } from './client.ts';
 import type { World } from './draw.ts';
@@ -106,7 +107,8 @@ class Run {
     this.#failures.push(...checkPromises(this.#history.exchanges, stored));
     this.#failures.push(...new Holds(stored.log).failures, ...checkClaims(stored), ...checkRouted(stored));
     this.#failures.push(...checkGrowth(stored.log));
-    if (this.#nodes.length === 1) this.#failures.push(...checkRetired(stored));
+    if (this.#nodes.length === 1)
+      this.#failures.push(...checkRetired(stored), ...checkStatic(this.#history.exchanges, stored.log));
     await this.#stop();
     await this.#start();
     await this.#check('after the restart');

@@ -125,6 +125,14 @@ async function enteredNics(draw: Draw, vm: string) {
   return entered.map(({ mac, addresses }) => ({ mac, networks: [addresses[0].network_id] }));
 }
 
+/** A container with a static address. No other operation uses its ID, name, or MAC. */
+function staticGuest(draw: Draw, host: string) {
+  const number = draw.pick([1, 2]);
+  const addresses = [{ vrf: 'default', ip: draw.ip(draw.world.networks[0]), mac: `52:54:00:00:08:0${number}` }];
+  const vm_id = `c0000000-0000-4000-8000-00000000000${number}`;
+  return { vm_id, vmid: `20${number}`, kind: 'container', name: `ct${number}`, host, addresses };
+}
+
 /** What agents send. An agent has a token with the name of its host. */
 export const HOSTS: readonly Operation[] = [
   api('PUT /hosts/{host}', 4, async (draw) => {
@@ -140,7 +148,15 @@ export const HOSTS: readonly Operation[] = [
       cidr,
       needs: draw.maybe(0.2, ['restart']) ?? [],
     }));
-    const body = { bindings, subnets, addresses, missing, ...(draw.chance(0.8) ? { confirmed: ids } : { kept }) };
+    const inventory = draw.maybe(0.4, draw.chance(0.8) ? [staticGuest(draw, host)] : []);
+    const body = {
+      bindings,
+      subnets,
+      addresses,
+      missing,
+      inventory,
+      ...(draw.chance(0.8) ? { confirmed: ids } : { kept }),
+    };
     return { path: [host], token: host, headers: identity(draw), body };
   }),
   api('PUT /hosts/{host}/vms/{vm_id}', 8, async (draw) => {
@@ -167,6 +183,14 @@ export const HOSTS: readonly Operation[] = [
     const body = { reason: 'start', nics: [{ mac, networks: [id] }] };
     const headers = await headersOf(draw, host, vm);
     return { path: [host, vm], token: draw.maybe(0.5, host), headers, body, granted: ({ vm }) => addressesOf(vm) };
+  }),
+  // A container starts with a static address, which its host may or may not have reported.
+  api('PUT /hosts/{host}/vms/{vm_id}', 1, async (draw) => {
+    const host = draw.host();
+    const { vm_id, addresses } = staticGuest(draw, host);
+    const nics = addresses.map(({ mac, ip }) => ({ mac, networks: [draw.world.networks[0]!.id], ips: [ip] }));
+    const [headers, body] = [await headersOf(draw, host, vm_id), { reason: 'start', nics }];
+    return { path: [host, vm_id], token: host, headers, body, granted: ({ vm }) => addressesOf(vm) };
   }),
   api('PATCH /hosts/{host}/vms/{vm_id}', 3, async (draw) => {
     const [host, vm] = [draw.host(), guestId(draw)];
