@@ -1,32 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Mutex } from 'async-mutex';
 import type { MissingVm } from '../../api/schemas/hosts.ts';
-import { ApiError } from '../../client/client.ts';
 import { SetMap } from '../../collections/set-map.ts';
 import type { Agent, Inspection, KnownVm, LocalVm } from '../agent.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
-import { hasNic } from '../hooks/nics.ts';
 import { isHome, type VmRecord } from '../record.ts';
 import { Admissions } from './admissions.ts';
 import { type Cluster, NO_QUORUM, type Process, type ProxmoxFiles } from './cluster.ts';
-import {
-  boundNics,
-  HOOKSCRIPT,
-  isBlank,
-  isIgnored,
-  isTemplate,
-  labelOf,
-  usesHookscript,
-  uuidOf,
-  type VmConfig,
-} from './config.ts';
+import { boundNics, HOOKSCRIPT, isIgnored, isTemplate, labelOf, uuidOf, type VmConfig } from './config.ts';
 import { copyError, findCopies } from './copies.ts';
 import { Destructions } from './destructions.ts';
+import { activeOf, GuestSteps, type Observed, type Steps } from './guest-steps.ts';
 import type { Guest } from './guests.ts';
 import type { HookCalls } from './hook-calls.ts';
 import { portsOf } from './ports.ts';
 import { Schedule } from './schedule.ts';
-import { refuseForeignAddress } from './static-addresses.ts';
 
 /** The unexplained loss of this many VMs is no reason for suspicion, even on a small node. */
 const MAX_DESTROYED_TOGETHER = 2;
@@ -34,15 +22,6 @@ const MAX_DESTROYED_TOGETHER = 2;
 const BATCH = 16;
 /** After how many polls a pass with problems is repeated. */
 const RETRY_POLLS = 30;
-
-/** What Proxmox has with one UUID. */
-interface Observed {
-  readonly cluster: Cluster;
-  /** Including the VMs that have this UUID only in a snapshot or a pending change. */
-  readonly configs: readonly VmConfig[];
-  readonly processes: readonly Process[];
-  readonly inspection: Inspection;
-}
 
 /** A guest of this node that lacks addresses. */
 interface Candidate {
@@ -53,9 +32,6 @@ interface Candidate {
 /** Runs the steps for an ID, and notes their error as a problem of a guest. */
 type Run = (id: string, config: VmConfig | undefined, steps: Steps) => Promise<void>;
 
-/** Each step is decided after the previous one has finished. */
-type Steps = Generator<() => Promise<unknown>>;
-
 /** Tells the agent what no hook reports: new guests, deletions, renames, moves to other nodes, the end of a migration, and changed NICs. */
 export class Reconciler {
   readonly #agent: Agent;
@@ -64,6 +40,7 @@ export class Reconciler {
   readonly #mutex = new Mutex();
   readonly #admissions: Admissions;
   readonly #destructions: Destructions;
+  readonly #steps: GuestSteps;
   readonly #schedule = new Schedule();
   #problems: string[] = [];
   /** The records that a pass has left as they were, each with what it has seen. */
@@ -74,6 +51,7 @@ export class Reconciler {
     this.#hooks = hooks;
     this.#files = files;
     this.#admissions = new Admissions(agent, hooks);
+    this.#steps = new GuestSteps(agent, hooks);
     this.#destructions = new Destructions(agent.records);
   }
 
@@ -143,13 +121,13 @@ export class Reconciler {
     };
     for (const [id, observed] of changed) {
       const [config] = observed.configs;
-      await run(id, config, this.#loanSteps(id, observed));
-      await run(id, config, config ? this.#steps(id, observed) : this.#deletion(id, observed));
+      await run(id, config, this.#steps.forLoan(id, observed));
+      await run(id, config, config ? this.#steps.forExisting(id, observed) : this.#steps.forDeleted(id, observed));
     }
     // New guests come last, because they may need the address or the MAC of a destroyed one.
     const candidates = changed.flatMap(([id, observed]) => this.#candidateOf(id, observed) ?? []);
     await this.#admit(candidates, run);
-    for (const [id, observed] of all) await run(id, observed.configs[0], this.#finalSteps(id, observed));
+    for (const [id, observed] of all) await run(id, observed.configs[0], this.#steps.final(id, observed));
     for (const { guest } of candidates) unsettled.add(guest.id);
     for (const [id, observed] of changed)
       if (!unsettled.has(id) && !touched.has(id)) this.#noteSettled(before.get(id), observed);
@@ -362,139 +340,6 @@ export class Reconciler {
     const changed = all.filter((vm) => vm.isMissing !== (vanished.has(vm) && (isMost || vm.isMissing)));
     await Promise.all(changed.map(({ id, isMissing }) => this.#agent.vms.setMissing(id, !isMissing)));
   }
-
-  /** For a VM that has started from an offer: tells the service while it runs, and returns the addresses when it has stopped. */
-  *#loanSteps(id: string, { cluster, configs, processes }: Observed): Steps {
-    const agent = this.#agent;
-    const isBorrowed = () => agent.vms.get(id)?.isBorrowed === true;
-    if (!isBorrowed() || this.#hooks.isStarting(id)) return;
-    const local = configs.filter(({ node }) => node === cluster.node);
-    const user = activeOf(local, processes) ?? local.find(({ images }) => images.length > 0);
-    if (!user && processes.length === 0) {
-      yield () => agent.vms.stopped(id);
-      yield () => agent.vms.returnLoan(id);
-    }
-    const guest = user && this.#hooks.guests.of(user, { vms: configs });
-    // The service would take the request for the end of a migration.
-    if (guest?.id !== id || !agent.isConnected || guest.config.options.lock === 'migrate') return;
-    // If the service has lost the addresses, this registers them, whereas a start would get others.
-    yield () => agent.reconciler.reconcile(id);
-    if (isBorrowed()) yield () => this.#hooks.register(guest, cluster);
-  }
-
-  *#finalSteps(id: string, { cluster, configs, processes }: Observed): Steps {
-    const { guests, takeovers } = this.#hooks;
-    const record = this.#agent.records.find(id);
-    yield () => takeovers.update(id, record?.definition?.vmid, cluster, processes.length > 0);
-    const active = activeOf(configs, processes);
-    const guest = record && active?.node === cluster.node ? guests.of(active, { vms: configs }) : undefined;
-    if (guest?.id === id && !this.#hooks.isStarting(id)) this.#checkRunning(guest, processes);
-  }
-
-  *#deletion(id: string, { cluster, processes, inspection }: Observed): Steps {
-    const state = this.#agent.vms.get(id)?.state;
-    if (processes.length === 0 && state === 'unknown') yield () => inspection.images(id, []);
-    // A VM that Proxmox has never had may be waiting for its file.
-    if (processes.length > 0 || state === undefined || state === 'unknown' || state === 'deleted') return;
-    yield () => this.#agent.vms.stopped(id);
-    if (this.#agent.vms.get(id)?.isMissing) return;
-    const blank = cluster.vms.find(isBlank);
-    if (blank)
-      throw new Error(
-        `Its addresses stay until ${blank.kind} ${blank.vmid}, which may be the same guest, is restored or destroyed`,
-      );
-    yield () => this.#agent.vms.release(id);
-  }
-
-  *#steps(id: string, { cluster, configs, processes, inspection }: Observed): Steps {
-    const agent = this.#agent;
-    const { bindings } = agent.settings;
-    const known = agent.vms.get(id);
-    if (!known || this.#hooks.isStarting(id)) return;
-    // A copy that was restored to another bridge says nothing about the original.
-    const bound = configs.filter(({ options }) => boundNics(options, bindings).length > 0);
-    const relevant = bound.length > 0 ? bound : configs;
-    const active = activeOf(relevant, processes);
-    // A migration to this node is under way, or one from this node is about to stop its process.
-    if (active && active.node !== cluster.node) return;
-    const owner = this.#hooks.guests.ownerOf(id, cluster) ?? active ?? relevant[0];
-    if (owner && !isBlank(owner)) yield () => this.#hooks.guests.remember(id, owner);
-
-    if (active && known.state !== 'running') yield () => agent.vms.running(id);
-    if (!active && known.state !== 'stopped') yield () => agent.vms.stopped(id);
-    if (!active && relevant.some(({ node }) => node !== cluster.node)) yield () => agent.vms.explain(id, 'migrated');
-    // Snapshots move with a VM, so a node also keeps its holds for those of a VM that has left.
-    const images = configs.flatMap((config) => config.images);
-    const isAway = () => owner !== undefined && owner.node !== cluster.node && this.#mayRunUnreported(id, owner);
-    // The feed does not tell when another node registers a guest for which this node has only holds.
-    if (isAway() && known.isReleased && agent.isConnected) yield () => agent.reconciler.reconcile(id);
-    if (!isAway()) yield () => inspection.images(id, images);
-
-    const [only, twin] = relevant;
-    // While a VM is being restored, its copy on another bridge is the only VM with its UUID.
-    const mayBeCopy = only !== owner || (bound.length === 0 && cluster.vms.some(isBlank));
-    if (only && !twin && !mayBeCopy && only.node === cluster.node && only.options.lock === undefined) {
-      const name = only.options.name ?? only.options.hostname;
-      if (name !== undefined) yield () => agent.vms.rename(id, name);
-      if (!active) yield* this.#newMacSteps(id, only, cluster);
-      // A running guest may keep its static address when its NIC is replaced or comes back.
-      if (!active || !hasStaticAddress(active))
-        for (const mac of this.#lostMacs(id, only)) yield () => agent.vms.removeNic(id, mac);
-    }
-  }
-
-  /** Whether a guest whose file has left may be using addresses of this node, although no other node would inherit their holds. */
-  #mayRunUnreported(id: string, config: VmConfig): boolean {
-    const record = this.#agent.records.find(id);
-    if (!record || usesHookscript(config)) return false;
-    return record.view.vm.nics.length > 0 || record.view.epoch === 0;
-  }
-
-  /** Passes the addresses of a stopped VM to the MACs that have replaced its former ones, as its next start would. */
-  *#newMacSteps(id: string, config: VmConfig, cluster: Cluster): Steps {
-    const agent = this.#agent;
-    const served = agent.vms.get(id)?.nics ?? [];
-    const lostMacs = this.#lostMacs(id, config);
-    const lost = served.filter(({ mac }) => lostMacs.includes(mac));
-    const guest = lost.length > 0 ? this.#hooks.guests.of(config, cluster) : undefined;
-    const added = guest?.nics.filter((nic) => !hasNic(served, nic)) ?? [];
-    if (guest?.id !== id || !added.some((nic) => lost.some(({ binding }) => binding === nic.binding))) return;
-    yield () =>
-      agent.starts.start(guest).catch((error: unknown) => {
-        // Two VMs that have swapped their MACs would wait for each other.
-        if (!(error instanceof ApiError) || error.code !== 'mac_taken') throw error;
-      });
-    yield () => agent.vms.stopped(id);
-  }
-
-  /** The served MACs that a VM has no use for. A guest that is rolled back to a snapshot with its memory resumes with its old addresses. */
-  #lostMacs(id: string, { options, otherSections }: VmConfig): string[] {
-    const needed = [options, ...otherSections].flatMap((each) => boundNics(each, this.#agent.settings.bindings));
-    const served = this.#agent.vms.get(id)?.nics ?? [];
-    const macs = new Set(served.map(({ mac }) => mac));
-    return [...macs].filter((mac) => !served.some((nic) => nic.mac === mac && hasNic(needed, nic)));
-  }
-
-  /** A guest can run although `pre-start` has refused it, if it was resumed during a backup. @throws Error if it may share an address */
-  #checkRunning(guest: Guest, processes: readonly Process[]): void {
-    const isRunning = ({ vmid, options }: VmConfig) =>
-      options.lock !== 'backup' && processes.some((each) => each.vmid === vmid);
-    if (!isRunning(guest.config)) return;
-    const twin = guest.twins.find(isRunning);
-    if (twin) throw copyError(guest.config, twin);
-    refuseForeignAddress(this.#hooks.guests, guest);
-  }
-}
-
-/** Proxmox itself removes the address of a container's NIC, whereas a VM keeps what cloud-init has configured. */
-function hasStaticAddress({ options }: VmConfig): boolean {
-  return Object.entries(options).some(
-    ([key, value]) => key.startsWith('ipconfig') && /(?:^|,)ip6?=[^,]*[.:]/.test(value ?? ''),
-  );
-}
-
-function activeOf(configs: readonly VmConfig[], processes: readonly Process[]): VmConfig | undefined {
-  return configs.find(({ vmid }) => processes.some((each) => each.vmid === vmid));
 }
 
 function missingVmOf({ id: vm_id }: KnownVm): MissingVm {
