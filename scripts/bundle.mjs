@@ -92,7 +92,7 @@ const commonCode = {
   name: 'common-code',
   setup({ onResolve, onLoad }) {
     const imports = Object.entries(COMMON).flatMap(([folder, names]) =>
-      names.map((name) => `import './src/${folder}/${name}.ts';`),
+      names.map((name) => `import "./src/${folder}/${name}.ts";`),
     );
     onResolve({ filter: /^\..*\.ts$/ }, ({ path, kind, importer, resolveDir }) =>
       kind === 'dynamic-import' && !resolveDir.startsWith(join(ROOT, 'src/client'))
@@ -106,7 +106,7 @@ const commonCode = {
     onLoad({ filter: /./, namespace: 'on-demand' }, ({ path, suffix }) => ({
       contents: [
         ...imports,
-        suffix === '?service' ? "import './src/compose/compose.ts';" : '',
+        suffix === '?service' ? 'import "./src/compose/compose.ts";' : '',
         `export * from ${JSON.stringify(`./${path}`)};`,
       ].join('\n'),
       resolveDir: ROOT,
