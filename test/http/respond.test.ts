@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { MAIN, startServer } from '../support/server.ts';
 
@@ -18,9 +17,6 @@ describe('a response that is a stream', () => {
     assert.equal(events.status, 200);
     await events.body?.cancel();
     await server.stop();
-    // Node 24 loads fetch as soon as a module imports node:http, so the server is compared with such a module.
-    const bare = spawnSync(process.execPath, ['--import', hook, '--input-type=module', '--eval', "import 'node:http'"]);
-    const [expected] = /fetch: \w+/.exec(String(bare.stderr))!;
-    assert.match(server.stderr(), new RegExp(expected));
+    assert.match(server.stderr(), /fetch: false/);
   });
 });
