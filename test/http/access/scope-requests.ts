@@ -36,7 +36,7 @@ const at = (path: string, query: Readonly<Record<string, string>> = {}): ScopedR
   const text = new URLSearchParams(query).toString();
   return { at: text === '' ? path : `${path}?${text}` };
 };
-const one = (path: string) => () => [at(path)];
+const one = (path: string, body?: object) => () => [{ ...at(path), ...(body && { body }) }];
 
 /** A path for each network in each VRF. */
 const REALIZE = { realize: true, provider: 'lab', dry_run: false };
@@ -297,7 +297,7 @@ export const SCOPED_REQUESTS: Table = {
       sort: ['name'],
       limit: ['1'],
     }),
-  'GET /api/v1/vms/{vm_id}': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}`, {})),
+  'GET /api/v1/vms/{vm_id}': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}`, { by: ['vmid'] })),
   'GET /api/v1/vms/{vm_id}/why': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}/why`, { vrf: ['default'] })),
   'GET /api/v1/vms/{vm_id}/config': ({ vms }) => vms.flatMap((vm) => lists(`/vms/${vm}/config`, { format: ['env'] })),
   'PUT /api/v1/vms/{vm_id}': ({ networks, vms }) => [
