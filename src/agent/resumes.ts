@@ -1,7 +1,7 @@
 // Refuses a start that could bring back a guest with an address which is no longer its own.
 import { PoolError } from '../errors.ts';
 import type { AddressBook } from './address-book.ts';
-import { isProtected, isSaved } from './memory.ts';
+import { isProtected, isSaved, needlessHolds } from './memory.ts';
 import type { Image, VmRecord } from './record.ts';
 import { hasUnseenRun } from './unseen.ts';
 
@@ -34,9 +34,17 @@ export async function refuseUnknownMemory(record: VmRecord, resume: Resume): Pro
 /** Whether the record has every address that the saved guest may have. */
 async function isTraced(record: VmRecord, { isFromFile, hasKeptAllAddresses }: Resume): Promise<boolean> {
   if (record.images.some(isSaved) || record.lastRun !== undefined) return true;
-  if (!record.wasForgotten) return hasUnseenRun(record);
+  if (!record.wasForgotten) return hasUnseenRun(record) || (mayHaveMissedSave(record) && (await hasKeptAllAddresses()));
   // Before it lost its cache, the agent kept the holds of each state that the hypervisor listed. It may have missed a user's file.
   return !isFromFile || (await hasKeptAllAddresses());
+}
+
+/**
+ * Whether a guest may have arrived and been saved since the hypervisor was last inspected. No hold may be about to end, because the
+ * service still counts its address as kept.
+ */
+function mayHaveMissedSave(record: VmRecord): boolean {
+  return record.unchecked.length > 0 && needlessHolds(record).length === 0;
 }
 
 /**
