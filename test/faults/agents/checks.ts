@@ -84,12 +84,13 @@ export class Checks {
 
   /** When all hosts have registered their VMs after a restore, none has won a VM with what it remembers of an earlier start. */
   #checkHomes(): void {
-    const { stage, service, homes, exceptions } = this.#site;
+    const { stage, service, homes, laterStarts, exceptions } = this.#site;
     for (const [vm, spot] of homes) {
       if (spot.domain.qemu?.guest !== spot.guest || spot.domain.jobs > 0) continue;
+      const startedLastOn = laterStarts.get(spot.domain.qemu);
       const moved = service.ledger
         .grantsOf(vm.uuid)
-        .find(({ host }) => host !== undefined && host !== spot.machine.host);
+        .find(({ host }) => host !== undefined && host !== spot.machine.host && host !== startedLastOn);
       if (moved && !exceptions.mayShare(moved.ip))
         stage.fail('moved by a restore', `${describe(spot)} now belongs to ${moved.host}`, moved.ip, vm.name);
     }

@@ -36,6 +36,8 @@ export class Site {
   backup: Backup | undefined;
   /** The guests that ran on their VM's host when the last backup was restored, until an operator assigns the VM to another host. */
   readonly homes = new Map<Vm, Spot & { readonly guest: Guest }>();
+  /** For a QEMU process, the other host on which its VM has since been started by force. */
+  readonly laterStarts = new WeakMap<object, string>();
   readonly #link: Link;
 
   constructor(stage: Stage, routes: Routes) {

@@ -27,6 +27,9 @@ export function launch(site: Site, spot: Spot, work: Work, remark = '', image = 
     if (isForced) site.exceptions.startsByForce(spot);
     const outcome = await site.judge.watch({ ...spot, nics, image, isForced }, () => work(daemon, domain));
     if (isForced) site.exceptions.startsByForce(spot);
+    if (isForced && domain.qemu?.guest)
+      for (const { domain: other } of site.guests)
+        if (other.vm === domain.vm && other !== domain) site.laterStarts.set(other.qemu!, spot.machine.host);
     site.exceptions.starts(spot);
     return outcome;
   };
