@@ -21,7 +21,10 @@ export function stemOf(text: string): string {
   return label.match(/[a-z\d]+/g)?.sort((a, b) => b.length - a.length)[0] ?? label;
 }
 
-/** Whether {@link isKnownAs} may find more than a search for the text itself. Addresses, MACs, and labels (`key=value`) are no names. */
+/**
+ * Whether {@link isKnownAs} may find more than a search for the text itself. Addresses, MACs, labels (`key=value`), and prefixes
+ * such as `web-` are not names.
+ */
 export function mayBeOtherName(text: string): boolean {
-  return !isLabel(text) && /^[^.]*[a-z\d]/i.test(text) && !/^[\d./ ]*$|[:=]/.test(text);
+  return !isLabel(text) && /^[^.]*[a-z\d]/i.test(text) && !/^[\d./ ]*$|[:=]|-$/.test(text);
 }
