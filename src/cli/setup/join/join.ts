@@ -105,7 +105,7 @@ export class Join {
     const missing = networks.find(({ cidr }) => !findNetwork(covered, cidr, vrf));
     if (!missing) return;
     const subject = `${titleOf({ ...missing, vrf })}, which ${labelOf(segment)} needs`;
-    const advice = `Check --bridge, --cidr, and --vrf. If that network does not exist, an admin can run: ${creationOf({ ...missing, vrf })}. Then`;
+    const advice = `Check --bridge and --vrf. If that network does not exist, an admin can run: ${creationOf({ ...missing, vrf })}. Then`;
     throw this.uncoveredError(subject, covered, advice);
   }
 
