@@ -28,9 +28,10 @@ describe('an error of the service advises commands and flags:', () => {
       'network add 10.1.32.0/20 --container',
       'network add 10.2.0.0/24 --vrf red',
       'network add 10.2.0.0/24 --vrf blue',
-      'observe --name dhcp empty',
     ])
       await output(...line.split(' '));
+    const { code, stderr } = await run('observe', '--name', 'dhcp', 'empty');
+    assert.deepEqual([code, stderr], [0, 'Warning: empty has no leases or static hosts\n']);
   });
 
   const lines: readonly [line: string, advice: RegExp][] = [
