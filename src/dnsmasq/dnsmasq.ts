@@ -49,6 +49,14 @@ interface Coverage {
   readonly needs: ('netmask' | 'restart')[];
 }
 
+/** One reading of the lease file. */
+interface LeaseFile {
+  readonly text: string;
+  readonly leases: readonly Lease[];
+  /** By address. */
+  readonly expiries: ReadonlyMap<string, string>;
+}
+
 /** Keeps a dnsmasq that somebody else runs in step with a list of entries: change {@link files}, and then call {@link sync}. */
 export class Dnsmasq {
   readonly files: Pick<Files, 'get' | 'nameFaultAt' | 'set' | 'replace' | 'configPath'>;
@@ -79,6 +87,7 @@ export class Dnsmasq {
   /** How many changes of the files there have been. */
   #changes = 0;
   #lastRead: { readonly pid: number; readonly configuration: Configuration } | undefined;
+  #lastLeases: LeaseFile | undefined;
   #isBehind = true;
   #isServing = false;
   #isSilent = false;
@@ -187,16 +196,15 @@ export class Dnsmasq {
   }
 
   /** When each lease ends, by address. A lease may be missing while dnsmasq writes its file. */
-  expiries(): Map<string, string> {
-    return parseExpiries(this.#readLeases());
+  expiries(): ReadonlyMap<string, string> {
+    return this.#readLeases().expiries;
   }
 
   /** The IPv4 leases. Those of IPv6 have no MAC. */
   leases(): { ip: string; mac: string; expiry: string }[] {
-    const text = this.#readLeases();
-    const expiries = parseExpiries(text);
-    return parseLeases(text).flatMap((lease) =>
-      'mac' in lease ? { ...lease, expiry: expiries.get(lease.ip) ?? '' } : [],
+    const { leases, expiries } = this.#readLeases();
+    return leases.flatMap((lease) =>
+      'mac' in lease ? { ip: lease.ip, mac: lease.mac, expiry: expiries.get(lease.ip) ?? '' } : [],
     );
   }
 
@@ -219,7 +227,7 @@ export class Dnsmasq {
     const changes = this.#changes;
     const running = findDnsmasq(this.#pidFile);
     if (running !== undefined) this.#files.omitDefaultResolvers(resolverFamiliesOf(this.#configurationOf(running)));
-    await this.#files.write(this.#note, () => parseLeases(this.#readLeases()).length);
+    await this.#files.write(this.#note, () => this.#readLeases().leases.length);
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) {
       this.#unreached = [];
@@ -349,7 +357,7 @@ export class Dnsmasq {
     await roundTrip(server);
     const stale = new Map<string, Lease>();
     for (const [ip, mac] of this.#changed) if (mac !== undefined && !ip.includes(':')) stale.set(ip, { ip, mac });
-    for (const lease of [...new Set([first, this.#readLeases()])].flatMap(parseLeases)) {
+    for (const lease of [...new Set([first, this.#readLeases()])].flatMap(({ leases }) => leases)) {
       const mac = this.#files.get(lease.ip)?.mac;
       // An IPv6 lease does not name the MAC of its client.
       const isStale = 'mac' in lease ? mac !== undefined && mac !== lease.mac : this.#changed.has(lease.ip);
@@ -363,17 +371,21 @@ export class Dnsmasq {
     const first = this.#readLeases();
     // A later step of the pass reports a dnsmasq that does not answer.
     if (findDnsmasq(this.#pidFile) !== undefined) await findServers(this.#files.subnets).catch(() => []);
-    const texts = [first, this.#readLeases()];
-    const leases = new Map(texts.flatMap(parseLeases).map((lease) => [lease.ip, lease]));
-    const expiries = new Map(texts.flatMap((text) => [...parseExpiries(text)]));
+    const readings = [first, this.#readLeases()];
+    const leases = new Map(readings.flatMap((each) => each.leases).map((lease) => [lease.ip, lease]));
+    const expiries = new Map(readings.flatMap((each) => [...each.expiries]));
     return ({ ip, mac }) => {
       const lease = leases.get(ip);
       return lease && (!('mac' in lease) || lease.mac === mac) ? Number(expiries.get(ip) ?? 0) : 0;
     };
   }
 
-  #readLeases(): string {
-    return readIfExists(this.#leasesFile) ?? '';
+  /** Always reads the file, but parses it only if it has changed. */
+  #readLeases(): LeaseFile {
+    const text = readIfExists(this.#leasesFile) ?? '';
+    if (this.#lastLeases?.text !== text)
+      this.#lastLeases = { text, leases: parseLeases(text), expiries: parseExpiries(text) };
+    return this.#lastLeases;
   }
 }
 

@@ -68,7 +68,7 @@ export class Files {
   #entries = new Map<string, Entry>();
   /** The addresses whose files may be out of date. */
   readonly #dirty = new Set<string>();
-  #isAllDirty = false;
+  #isAllDirty = true;
   #needsScan = true;
   /** As of the last scan. */
   #hasOtherServersFile = false;
@@ -177,7 +177,8 @@ export class Files {
       }
       if (edits.some(({ folder }) => folder === this.#options)) this.#updateConfig();
     } catch (cause) {
-      this.#needsScan = true; // a folder may have been removed, and a scan makes everything dirty again
+      this.#needsScan = true; // a folder may have been removed
+      this.#isAllDirty = true;
       throw new Error(unwritable(this.#dir, cause), { cause });
     }
   }
@@ -226,10 +227,10 @@ export class Files {
     for (const folder of [this.#dhcp, this.#hosts, this.#options]) {
       // A running dnsmasq does not watch a new folder. A new configuration file shows that it needs a restart.
       if (folder.create()) writeNoticed(this.configPath, this.#configAfter(readIfExists(this.configPath)));
-      await folder.scan();
+      if (await folder.scan()) this.#isAllDirty = true;
     }
     this.#needsScan = false;
-    this.#isAllDirty = true;
+    if (!this.#isAllDirty) this.#updateConfig();
   }
 
   /**

@@ -48,17 +48,23 @@ export class Folder {
     return createFolder(this.#path);
   }
 
-  /** Reads what is really on disk. */
-  async scan(): Promise<void> {
+  /** Reads what is really on disk. @returns whether that differs from what was last read or written */
+  async scan(): Promise<boolean> {
     const texts = new Map<string, string>();
+    let isChanged = false;
     for (const [index, name] of readdirSync(this.#path).entries()) {
       const key = name.slice(PREFIX.length).replace('_', '/');
       const isOurs = name.startsWith(PREFIX) && (parseAddress(key) ?? parseCidr(key)) !== undefined;
       const text = isOurs ? readIfExists(join(this.#path, name)) : undefined;
-      if (text !== undefined) texts.set(key, text);
+      if (text !== undefined) {
+        texts.set(key, text);
+        isChanged ||= text !== this.#texts.get(key);
+      }
       if (index % FILES_PER_TURN === FILES_PER_TURN - 1) await nextTurn();
     }
+    isChanged ||= texts.size !== this.#texts.size;
     this.#texts = texts;
+    return isChanged;
   }
 
   /** @param text undefined: remove the file @returns whether the file has changed */

@@ -121,3 +121,33 @@ describe('an alias', () => {
     assert.equal(await write(open([WEB_OF_B, ALIAS_OF_A])), '10.1.0.99 db web\n');
   });
 });
+
+describe('a repair', () => {
+  const entry: Entry = { ...WEB_OF_A, mac: '52:54:00:00:00:01' };
+
+  for (const name of ['ippool.conf', 'dhcp/ippool-10.1.0.2', 'hosts/ippool-10.1.0.0_28', 'options/ippool-10.1.0.0_24'])
+    it(`restores ${name} if only that file was changed or removed`, async (t) => {
+      const { dir, open, write } = setUp(t);
+      const files = open([entry]);
+      await write(files);
+      const path = join(dir, name);
+      const text = readFileSync(path, 'utf8');
+      for (const damage of [() => writeFileSync(path, `#\n${text}`), () => rmSync(path)]) {
+        damage();
+        files.distrust();
+        await write(files);
+        assert.equal(readFileSync(path, 'utf8'), text);
+      }
+    });
+
+  it('does not go through the entries if the files are intact', async (t) => {
+    const { open, write } = setUp(t);
+    const get = t.mock.fn(() => entry.mac);
+    const files = open([Object.defineProperty({ ...entry }, 'mac', { get })]);
+    await write(files);
+    get.mock.resetCalls();
+    files.distrust();
+    await write(files);
+    assert.equal(get.mock.callCount(), 0);
+  });
+});
