@@ -53,7 +53,7 @@ describe('an open page', () => {
     await page.locator('.latest li').first().waitFor();
     const requests = Array.from({ length: 700 }, (_, index) => ({ network, vm_id: `counted-${index}` }));
     await client.allocations.bulk({ requests, atomic: true });
-    await page.locator('.latest li:first-child', { hasText: 'counted-699' }).waitFor();
+    await page.locator('.latest li:first-child', { hasText: 'counted-699, among other changes' }).waitFor();
     await page.getByTitle(/minutes ago: 70\d$/).waitFor({ state: 'attached' });
   });
 

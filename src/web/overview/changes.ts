@@ -12,16 +12,24 @@ export interface Change {
 /** Clients may reuse a request ID, so entries that are further apart are separate changes; milliseconds. */
 const SAME_REQUEST_MS = 5000;
 
-/** One change for each request, without the holds that ippool adds and removes by itself. Both lists have the newest first. */
-export function changesOf(entries: readonly AuditEntry[]): Change[] {
+/**
+ * One change for each request, without the holds that ippool adds and removes by itself. Both lists have the newest first.
+ *
+ * @param isCut whether older entries are missing, so that the oldest request may be incomplete
+ */
+export function changesOf(entries: readonly AuditEntry[], isCut = false): Change[] {
   const requests: [AuditEntry, ...AuditEntry[]][] = [];
   for (const entry of withoutHolds([...entries].reverse())) {
     const request = requests.findLast(([first]) => isSameRequest(first, entry));
     if (request) request.push(entry);
     else requests.push([entry]);
   }
+  const oldest = isCut ? entries.at(-1) : undefined;
   return requests.reverse().map(([first, ...rest]) => {
-    return { id: first.id, at: first.timestamp, user: first.user, text: textOf(first, rest) };
+    const last = rest.at(-1);
+    const isIncomplete = last && oldest && isSameRequest(oldest, first);
+    const text = isIncomplete ? `${sentenceOf(last)}, among other changes` : textOf(first, rest);
+    return { id: first.id, at: first.timestamp, user: first.user, text };
   });
 }
 

@@ -30,14 +30,16 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
     if (!isPermitted) return undefined;
     const byMinute = new Map<number, number>();
     let entries: readonly AuditEntry[] = [];
+    let isCut = false;
     /** @param more the newest first */
     const show = (more: readonly AuditEntry[]) => {
       const all = new Map([...more, ...entries].map((entry) => [entry.id, entry]));
       entries = [...all.values()].sort((a, b) => Date.parse(b.timestamp) - Date.parse(a.timestamp)).slice(0, PAST);
+      isCut ||= entries.length === PAST;
       const now = minuteOf(new Date());
       const perMinute = Array.from({ length: MINUTES }, (_, index) => byMinute.get(now - MINUTES + 1 + index) ?? 0);
       for (const minute of byMinute.keys()) if (minute <= now - MINUTES) byMinute.delete(minute);
-      setRecent({ changes: changesOf(entries).slice(0, SHOWN), perMinute });
+      setRecent({ changes: changesOf(entries, isCut).slice(0, SHOWN), perMinute });
     };
     const catchUp = async () => {
       const past = await take(client.audit({ limit: PAST })).catch(() => []);
@@ -51,7 +53,11 @@ export function useRecent({ client, live, can }: Omit<PageProps, 'route'>): Rece
     const receive = ({ count, latest = [] }: Activity) => {
       const minute = minuteOf(new Date());
       byMinute.set(minute, (byMinute.get(minute) ?? 0) + count);
-      if (latest.length > 0 && count > latest.length) entries = []; // the list would have a gap
+      if (latest.length > 0 && count > latest.length) {
+        // With the older entries, the list would have a gap.
+        entries = [];
+        isCut = true;
+      }
       show(latest.map(entryOf).reverse());
     };
     const listening = live.started.then(() => {
