@@ -42,7 +42,7 @@ describe('a bridge that is bound to another network while a guest runs', () => {
 
   for (const when of ['before', 'during']) {
     it(`keeps an address that a backup lacks from other VMs, if it is bound ${when} the restore`, async (t) => {
-      const { app, admin, hv, rebind, allocate } = await start(t);
+      const { app, admin, hv, rebind, keptBy, allocate } = await start(t);
       const restored = [...app.reducers.afterRestore(app.clock.now)];
       if (when === 'before') await rebind();
       await hv.stop();
@@ -54,6 +54,8 @@ describe('a bridge that is bound to another network while a guest runs', () => {
       // The agent registers an address that it was still serving, and only holds any other.
       if (when === 'during') await admin.vms.delete('vm1');
       assert.equal(await allocate('second'), '10.9.0.3');
+      // If the agent first heard of the hold after the restart, it would keep it for the new guest.
+      await keptBy('running');
       await hv.agent.vms.stopped('vm1');
       assert.match((await hv.boot(1)) ?? '', /^10\.8\./);
       await eventually(() => admin.allocations.create({ network: 'lan', vm_id: 'third', ip: '10.9.0.2' }));
