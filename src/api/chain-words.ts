@@ -21,8 +21,8 @@ export function isRunning({ links }: Chain): boolean {
   return links.some(({ link, status }) => link === 'start' && status === 'ok');
 }
 
-export function verdictOf({ broken, links }: Chain): string {
+export function verdictOf({ broken, links }: Chain, allClear = 'No problem found'): string {
   if (broken !== null) return `First broken link: ${LINK_TITLES[broken]}.`;
   const unknown = new Set(links.flatMap(({ link, status }) => (status === 'unknown' ? LINK_TITLES[link] : [])));
-  return unknown.size === 0 ? 'No problem found.' : `No problem found. Unknown: ${[...unknown].join(', ')}.`;
+  return unknown.size === 0 ? `${allClear}.` : `${allClear}. Unknown: ${[...unknown].join(', ')}.`;
 }

@@ -95,5 +95,5 @@ export async function printChain(out: Output, chain: Chain, isFirewallChecked: b
 /** Scripts may compare these words. */
 function pipedVerdictOf(chain: Chain): string {
   const hasUnknown = chain.links.some(({ status }) => status === 'unknown');
-  return verdictOf(chain).replace('No problem found', hasUnknown ? 'No broken link found' : 'No link is broken');
+  return verdictOf(chain, hasUnknown ? 'No broken link found' : 'No link is broken');
 }
