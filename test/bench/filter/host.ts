@@ -13,7 +13,6 @@ import { LibvirtHost } from '../../agent/libvirt/stand-in.ts';
 import { macOf } from '../../agent/libvirt/xml.ts';
 import { startLan } from '../../agent/service.ts';
 import { cached } from '../../support/programs/cache.ts';
-import { libraries } from '../../support/programs/libraries.ts';
 import { quoted } from '../../support/programs/machine.ts';
 import type { Result } from './suite.ts';
 
@@ -37,12 +36,8 @@ const note = (name: string, value: number) => (samples[name] ??= []).push(value)
 assert.deepEqual(networkInterfaces(), {}, 'This needs a network namespace of its own. Run: npm run bench -- filter');
 await run('ip link set lo up; mount -t tmpfs none /run');
 process.env.TMPDIR = '/run';
-const nft = cached('nftables');
-writeFileSync(
-  '/run/nft',
-  `#!/bin/sh\nLD_LIBRARY_PATH=${libraries(nft).LD_LIBRARY_PATH} exec ${nft}/usr/sbin/nft "$@"`,
-  { mode: 0o755 },
-);
+// A wrapper script for the unpacked nft would add a shell to each start.
+await run(`mount -t overlay none -o lowerdir=/usr:${quoted(cached('nftables'))}/usr /usr`);
 
 // Everything ends with this process and its namespaces.
 const context = { after: () => undefined } as never;
@@ -55,7 +50,7 @@ const { settings } = host.hv;
 writeFileSync('/run/off.conf', hookSettings({ ...settings, socket: SOCKET }));
 Object.assign(settings.bindings[0]!, { networks: Object.keys(networks), filter: 'enforce' });
 writeFileSync('/run/enforce.conf', hookSettings({ ...settings, socket: SOCKET }));
-host.hv.openTable = async () => new Nftables('/run:/usr/bin:/bin');
+host.hv.openTable = async () => new Nftables();
 host.stopLibvirtd();
 await host.startAgent();
 await serveSocket(SOCKET, { 'POST /libvirt/start': (xml) => host.hook('start', xml), 'GET /': () => '' });
@@ -75,7 +70,7 @@ for (let number = ports + 1; number <= ports + rounds; number++) {
     );
 }
 await host.stopAgent();
-assert.equal((await run('/run/nft list map bridge ippool ports')).match(/goto/g)?.length, ports + rounds);
+assert.equal((await run('/usr/sbin/nft list map bridge ippool ports')).match(/goto/g)?.length, ports + rounds);
 
 await run(`for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e $file ] || echo 0 > $file; done
   ip link add br0 up type bridge`);
@@ -89,7 +84,7 @@ for (const [family, ip] of Object.entries({ IPv4: '10.8.0.3', IPv6: 'fd00:8::3' 
   await run(`ip netns exec vm1 busybox ping -c 3 ${ip}`);
   for (let round = 0; round < rounds; round++)
     for (const [mode, flags] of Object.entries({ off: '{ flags dormant; }', enforce: '' })) {
-      await run(`/run/nft 'add table bridge ippool ${flags}'`);
+      await run(`/usr/sbin/nft 'add table bridge ippool ${flags}'`);
       note(
         `${family} packet with ${mode}, µs`,
         Number(await run(`ip netns exec vm1 python3 -S -c ${quoted(SEND)} ${ip}`)),
