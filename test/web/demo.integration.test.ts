@@ -52,16 +52,15 @@ describe('ippool demo', () => {
   });
 
   it('shows on the overview what status says', async (t) => {
-    await new Client({ server: demo.url }).drift.summary({});
     const conflict = /Address conflict: .* VM db6 on hv3 .* VM db2 on hv2/;
-    const { stdout } = await ippool(['status', '--server', demo.url]);
-    assert.match(stdout, conflict);
-    assert.match(stdout, /at least 80% full: 1/);
     const browser = await startChromium();
     t.after(() => browser.close());
     const { page } = await openPage(browser, demo.url);
     for (const name of [conflict, '1 network is nearly full']) await page.getByRole('link', { name }).waitFor();
     await page.getByText('Released 2 addresses of wiki').waitFor();
+    const { stdout } = await ippool(['status', '--server', demo.url]);
+    assert.match(stdout, conflict);
+    assert.match(stdout, /at least 80% full: 1/);
   });
 
   it('names the flag if its port is taken', async () => {

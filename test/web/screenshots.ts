@@ -15,7 +15,7 @@ const LOOKS = {
 } as const;
 /** The pictures of the manual: the URL of each, and the elements that show that it has loaded. */
 const IN_MANUAL = {
-  console: ['#/', '.filling li', '.latest li'],
+  console: ['#/', '.filling li', '.latest li', 'text=Address conflict'],
   networks: ['#/networks', '.tree'],
 } as const;
 
