@@ -28,3 +28,25 @@ describe('a VM that was started by force while it runs on another host', () => {
       await eventually(async () => assert.equal((await hostLink())?.status, 'ok'));
     });
 });
+
+describe('a host that returns without a transient domain that now runs on another host', () => {
+  it('advises a command that leaves the VM alone', async (t) => {
+    const { url, admin, tokenOf } = await startLan(t);
+    const hostOf = async (name: string) => new LibvirtHost(t, name, url, await tokenOf(name)).startAgent();
+    const [hv1, hv2] = [await hostOf('hv1'), await hostOf('hv2')];
+    hv1.transient.add(1);
+    const ip = await hv1.start(1);
+    await hv1.reconciled();
+    await hv1.stopAgent();
+    await admin.hosts.declareDead('hv1', { force: true });
+    await hv2.start(1);
+    hv1.domains.delete(1);
+    await hv1.startAgent();
+    const missing = async () => (await admin.hosts.get('hv1')).missing_vms ?? [];
+    await eventually(async () => assert.equal((await missing()).length, 1));
+    assert.match((await missing())[0]!.remedy, /ippool forget \S+$/);
+    await hv1.hook('forget', uuidOf(1));
+    await eventually(async () => assert.deepEqual(await missing(), []));
+    assert.equal((await admin.vms.get(uuidOf(1))).nics[0]?.addresses[0]?.ip, ip);
+  });
+});
