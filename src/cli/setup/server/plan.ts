@@ -70,7 +70,7 @@ export async function planStart({ settings, names, config: { port } }: Goal, pro
   const agent = readAgent();
   if (agent && !server && !(await localAgent(users.port)))
     throw refusal(
-      `This host uses the service at ${serversOf(agent).join(' and ')}, and a second service would give out the same addresses. Run this command on that machine`,
+      `This host uses the service at ${serversOf(agent).join(' and ')}, and a second service would give out the same addresses. Run this command on that machine. If it has failed, see docs/guides/host-failure.md`,
     );
   const trial = await trialServerAt(urlOf('http', LOOPBACK, port), programs);
   if (trial !== undefined)
