@@ -57,6 +57,23 @@ export function withFirewall(chain: Chain, findings: readonly Diagnosis[]): Chai
   });
   const links = [...chain.links];
   links.splice(links.findLastIndex(({ link }) => link === 'host') + 1, 0, ...added);
+  return withLinks(chain, links);
+}
+
+/** Breaks the link of an agent that the service still takes for online. */
+export function withSilentAgent(chain: Chain, host: string): Chain {
+  const silent = {
+    status: 'broken',
+    text: `The agent on ${host} does not answer`,
+    remedy: 'Run: systemctl restart ippool-agent',
+  } as const;
+  return withLinks(
+    chain,
+    chain.links.map((each) => (each.link === 'agent' ? { ...each, ...silent } : each)),
+  );
+}
+
+function withLinks(chain: Chain, links: Chain['links']): Chain {
   return { ...chain, links, broken: links.find(({ status }) => status === 'broken')?.link ?? null };
 }
 

@@ -56,4 +56,10 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     await host.machine.until('nslookup -type=A my-vm.vm.internal 10.21.0.1 | grep -w 10.20.0.2');
     assert.match((await host.machine.run('ippool why my-vm.vm.internal')).stdout, /ok +DNS name/);
   });
+
+  it('name an agent that has just stopped, which the service still takes for online', async () => {
+    const { code, stdout } = await host.machine.run('systemctl stop ippool-agent; ippool why my_vm');
+    assert.match(stdout, /broken +Agent +The agent on \S+ does not answer\n.*systemctl restart ippool-agent/);
+    assert.equal(code, 1);
+  });
 });

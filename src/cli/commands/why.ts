@@ -1,4 +1,3 @@
-import { isRunning } from '../../api/chain-words.ts';
 import type { Command } from '../command.ts';
 
 export const why: Command = {
@@ -10,15 +9,14 @@ export const why: Command = {
   examples: ['why web1', 'why 10.1.0.5', 'why 52:54:00:12:34:56'],
   usesAgentSettings: true,
   run: async ({ input, out, env, client }) => {
-    const { findChain, printChain, withFirewall } = await import('../chain.ts');
+    const { findChain, printChain, withFirewall, withSilentAgent } = await import('../chain.ts');
+    const { checkHostOfVm } = await import('../doctor/vm-host.ts');
     const service = await client();
     const found = await findChain(service, input.operand ?? '', input.text('vrf'));
-    const firewall = isRunning(found)
-      ? await (await import('../doctor/firewall/vm.ts')).checkFirewallOfVm(service, found.vm_id, env)
-      : [];
+    const { silentHost, firewall } = await checkHostOfVm(service, found, env);
     // For a script, the chain changes only if the firewall breaks it.
     const chain = withFirewall(
-      found,
+      silentHost === undefined ? found : withSilentAgent(found, silentHost),
       firewall.filter(({ level }) => out.stdout.isTTY === true || level === 'problem'),
     );
     await (out.isJson ? out.json(chain) : printChain(out, chain, firewall.length > 0));

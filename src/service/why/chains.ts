@@ -138,7 +138,7 @@ async function withoutAddress(
   if (!release)
     return broken(
       `There is no such VM${vrf === undefined ? '' : ` in the VRF ${vrf}`}: ${id}`,
-      'See ippool vm list. If the VM has started without asking ippool, run ippool doctor on its host',
+      'See ippool vm list. If the VM has started without asking ippool, check that ippool serves its network, and run ippool doctor on its host',
     );
   const restore = command('vm restore', id, ...vrfFlagOf(vrf));
   return broken(`${text}: ${release.ip} was released ${ago(release.at, now)}`, `To undo that, run ${restore}`);
