@@ -55,7 +55,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     await missing(1, 2);
     await compared(hv1, 'unbound');
     assert.deepEqual([await addressesOf(1), await addressesOf(2)], ips);
-    assert.match(await site.ippool('host show hv1'), new RegExp(`most domains .* ippool vm delete ${uuidOf(1)}`));
+    assert.match(await site.ippool('host show hv1'), new RegExp(`most domains .*ippool forget ${uuidOf(1)}`));
 
     await restartLibvirtd('mv away/* /etc/libvirt/qemu');
     await missing();

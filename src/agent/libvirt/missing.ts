@@ -49,12 +49,9 @@ export class Missing {
   }
 }
 
-function remedyFor({ id, vm, images, needsCheck, transientInBoot, isReleased }: KnownVm, isMost: boolean): string {
-  // The agent would not confirm a release by the service while a guest may still have the addresses.
-  const mayHaveImage = images.length > 0 || (needsCheck && transientInBoot === undefined);
-  // Unlike `forget`, `vm delete` would delete a VM that a user has entered, or that now runs on another host.
-  const mayBeNeeded = vm.linked_uuid !== undefined || vm.host === null;
-  const command = mayHaveImage || mayBeNeeded ? `on its host: ${HOOK} forget ${id}` : `ippool vm delete ${id}`;
+function remedyFor({ id, images, isReleased }: KnownVm, isMost: boolean): string {
+  // `ippool vm delete` would also delete a VM that a user has entered, or that runs on another host by the time someone reads this.
+  const command = `on its host: ${HOOK} forget ${id}`;
   if (images.length > 0) return `It is kept because it has a saved guest or a snapshot. To release it, run ${command}`;
   if (isMost && !isReleased)
     return `It is kept because most domains of its host are missing. To release it, run ${command}`;

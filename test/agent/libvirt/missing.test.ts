@@ -16,7 +16,7 @@ describe('a missing domain', () => {
     t.mock.timers.tick(1000);
     const { due, kept } = missing.judge([plain, saved, flaky], 6);
     assert.deepEqual(due, ['plain']);
-    assert.match(kept.map(({ remedy }) => remedy).join('\n'), /ippool forget saved\n.*ippool vm delete flaky$/);
+    assert.match(kept.map(({ remedy }) => remedy).join('\n'), /ippool forget saved\n.*ippool forget flaky$/);
     assert.deepEqual(missing.judge([plain, saved, flaky], 5).due, []);
   });
 
