@@ -26,8 +26,8 @@ export function changesOf(entries: readonly AuditEntry[], isCut = false): Change
   }
   const oldest = isCut ? entries.at(-1) : undefined;
   return requests.reverse().map(([first, ...rest]) => {
-    const last = rest.at(-1);
-    const isIncomplete = last && oldest && isSameRequest(oldest, first);
+    const last = rest.at(-1) ?? first;
+    const isIncomplete = oldest && isSameRequest(oldest, first);
     const text = isIncomplete ? `${sentenceOf(last)}, among other changes` : textOf(first, rest);
     return { id: first.id, at: first.timestamp, user: first.user, text };
   });
