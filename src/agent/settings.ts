@@ -86,6 +86,11 @@ export function hypervisorOf({ hypervisor = 'libvirt' }: SettingsFile): Hypervis
   return hypervisor;
 }
 
+/** Whether a hypervisor's hook calls the agent. Otherwise the agent has no socket. */
+export function usesHook({ bindings }: SettingsFile): boolean {
+  return bindings.some(({ libvirt_network, bridge }) => (libvirt_network ?? bridge) !== undefined);
+}
+
 /** The service, or the nodes of its cluster; without final slashes. */
 export function serversOf({ server }: Pick<AgentSettings, 'server'>): string[] {
   return [server].flat().map((url) => url.replace(/\/+$/, ''));

@@ -60,16 +60,19 @@ export function withFirewall(chain: Chain, findings: readonly Diagnosis[]): Chai
   return withLinks(chain, links);
 }
 
-/** Breaks the link of an agent that the service still takes for online. */
+/** Breaks the link of an agent that the service still takes for online, and leaves out what that agent reported last. */
 export function withSilentAgent(chain: Chain, host: string): Chain {
+  const online = chain.links.find(({ link, status }) => link === 'agent' && status === 'ok');
   const silent = {
+    link: 'agent',
     status: 'broken',
     text: `The agent on ${host} does not answer`,
-    remedy: 'Run: systemctl restart ippool-agent',
+    remedy: `Run ippool doctor on ${host}`,
   } as const;
+  const links = chain.links.filter(({ link }) => !['dnsmasq', 'start', 'lease'].includes(link));
   return withLinks(
     chain,
-    chain.links.map((each) => (each.link === 'agent' ? { ...each, ...silent } : each)),
+    links.map((each) => (each === online ? silent : each)),
   );
 }
 

@@ -5,7 +5,7 @@ import { listDhcpServers } from '../agent/hooks/dhcp-servers.ts';
 import { startLibvirt } from '../agent/libvirt/libvirt.ts';
 import { readMachine } from '../agent/machine.ts';
 import { startProxmox } from '../agent/proxmox/proxmox.ts';
-import type { AgentSettings } from '../agent/settings.ts';
+import { type AgentSettings, usesHook } from '../agent/settings.ts';
 import { createLog } from '../host/log.ts';
 import { notify } from '../host/systemd.ts';
 
@@ -21,7 +21,7 @@ interface AgentEnvironment {
 /** Starts the agent of a hypervisor. Resolves when VMs can start. @throws PoolError as {@link Agent.open} and {@link startLibvirt} */
 export async function startAgent(settings: AgentSettings, environment: AgentEnvironment) {
   const log = await createLog('info', undefined, environment.journalStream);
-  const hasHook = settings.bindings.some(({ libvirt_network, bridge }) => (libvirt_network ?? bridge) !== undefined);
+  const hasHook = usesHook(settings);
   const client = clientOf(settings, environment.token, { log, now: Date.now });
   const agent = await Agent.open(settings, {
     client,

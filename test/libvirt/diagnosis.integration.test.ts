@@ -59,7 +59,13 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
 
   it('name an agent that has just stopped, which the service still takes for online', async () => {
     const { code, stdout } = await host.machine.run('systemctl stop ippool-agent; ippool why my_vm');
-    assert.match(stdout, /broken +Agent +The agent on \S+ does not answer\n.*systemctl restart ippool-agent/);
+    assert.match(stdout, /broken +Agent +The agent on \S+ does not answer\n.*ippool doctor/);
+    assert.doesNotMatch(stdout, /Offers/);
     assert.equal(code, 1);
+    // An agent without a hook has no socket, so its silence means nothing.
+    const withoutHook = JSON.stringify({ host: 'hv1', bindings: [{ networks: ['ippool'], dnsmasq: '/run/dhcp' }] });
+    await host.run(`cp /etc/ippool/agent.json saved.json; echo '${withoutHook}' > /etc/ippool/agent.json`);
+    assert.match((await host.machine.run('ippool why my_vm')).stdout, /ok +Agent/);
+    await host.run('cp saved.json /etc/ippool/agent.json; systemctl start ippool-agent');
   });
 });

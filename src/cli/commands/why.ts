@@ -12,8 +12,9 @@ export const why: Command = {
     const { findChain, printChain, withFirewall, withSilentAgent } = await import('../chain.ts');
     const { checkHostOfVm } = await import('../doctor/vm-host.ts');
     const service = await client();
-    const found = await findChain(service, input.operand ?? '', input.text('vrf'));
-    const { silentHost, firewall } = await checkHostOfVm(service, found, env);
+    const vrf = input.text('vrf');
+    const found = await findChain(service, input.operand ?? '', vrf);
+    const { silentHost, firewall } = await checkHostOfVm(service, found, vrf, env);
     // For a script, the chain changes only if the firewall breaks it.
     const chain = withFirewall(
       silentHost === undefined ? found : withSilentAgent(found, silentHost),

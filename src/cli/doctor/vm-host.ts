@@ -1,4 +1,5 @@
 // The part of `ippool why` that works only on the VM's host.
+import { usesHook } from '../../agent/settings.ts';
 import { isRunning } from '../../api/chain-words.ts';
 import type { Chain } from '../../api/schemas/why.ts';
 import type { Client } from '../../client/client.ts';
@@ -18,11 +19,17 @@ interface HostFindings {
 }
 
 /** Finds nothing unless this process is root on the host of the VM. */
-export async function checkHostOfVm(client: Client, chain: Chain, env: NodeJS.ProcessEnv): Promise<HostFindings> {
+export async function checkHostOfVm(
+  client: Client,
+  chain: Chain,
+  vrf: string | undefined,
+  env: NodeJS.ProcessEnv,
+): Promise<HostFindings> {
   const firewall: Diagnosis[] = [];
   const settings = process.getuid?.() === 0 ? localAgent() : undefined;
-  if (!settings || !chain.links.some(({ link, status }) => link === 'agent' && status === 'ok')) return { firewall };
-  const { host, nics } = await client.vms.get(chain.vm_id);
+  const seemsOnline = chain.links.some(({ link, status }) => link === 'agent' && status === 'ok');
+  if (!settings || !usesHook(settings) || !seemsOnline) return { firewall };
+  const { host, nics } = await client.vms.get(chain.vm_id, { vrf });
   const status = await readAgentStatus(settings.socket);
   if (host !== (status?.agent ?? settings).host) return { firewall };
   if (!status) return { silentHost: host, firewall };
