@@ -99,6 +99,8 @@ describe('a Proxmox cluster that serves all guests', { skip: missingHypervisor()
   it('names both containers if a clone has inherited a static address', async () => {
     await pve1.run('pct clone 300 302');
     await pve1.machine.until(`${API}/hosts/pve1 | grep claimed`);
+    // pve2 may report the conflict first, but the service finds a VMID only in the report of its own node.
+    await pve1.machine.until(`${API}/vms/302/why | grep claimed`);
     for (const command of ['status', 'why 300', 'why 302']) {
       const { stdout } = await pve1.machine.run(`${IPPOOL} ${command}`);
       assert.match(stdout.replaceAll(/\s+/g, ' '), /10\.1\.0\.100 is claimed by container 300 .* and container 302/);
