@@ -52,6 +52,12 @@ describe('the test runner', () => {
     assert.match(stdout, /\nℹ tests 3\nℹ pass 1\nℹ fail 2\nℹ skipped 0\nℹ duration_ms \d+\n$/);
   });
 
+  it('says in the list of failures why and where a test failed, however long its message is', async (t) => {
+    const test = String.raw`it('fails', () => { throw new Error('a reason\n\n' + 'a log line\n'.repeat(100)); });`;
+    const { stderr } = await new Fixture(t, { 'a.test.ts': test }).run();
+    assert.match(stderr, /a\.test\.ts: fails\n +Error: a reason( \| a log line){7}\n +at .*a\.test\.ts:3:\d+\)?\n$/);
+  });
+
   it('runs a file with a process of its own without tsx, and as if from its own folder', async (t) => {
     const test = `import { url } from './helper.ts';
       it('fails', () => { console.log(process.execArgv.includes('tsx'), url, 'import.meta.url'); throw new Error(); });`;

@@ -3,10 +3,11 @@ import { EventEmitter, once } from 'node:events';
 import { writeSync } from 'node:fs';
 import type { TestEvent } from 'node:test/reporters';
 import { inspect } from 'node:util';
+import { errorExcerptOf } from './excerpt.ts';
 
 export interface Tally {
   passed: number;
-  /** The names of tests, with those of their suites. */
+  /** For each test, its name after those of its suites, and then an excerpt of its error. */
   readonly failed: string[];
   readonly skipped: string[];
 }
@@ -35,8 +36,9 @@ export default async function report(events: AsyncIterable<TestEvent>): Promise<
     if (type === 'test:fail') {
       const { failureType, cause = data.details.error } = data.details.error as Error & { failureType?: string };
       if (failureType !== 'subtestsFailed') {
-        tally.failed.push(name);
-        print(`✖ ${name}\n${(typeof cause === 'string' ? cause : inspect(cause, { depth: 5 })).replace(/^/gm, '  ')}`);
+        const error = typeof cause === 'string' ? cause : inspect(cause, { depth: 5 });
+        tally.failed.push([name, ...errorExcerptOf(error)].join('\n    '));
+        print(`✖ ${name}\n${error.replace(/^/gm, '  ')}`);
       }
     } else if (data.skip !== undefined) {
       tally.skipped.push(name);

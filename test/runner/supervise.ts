@@ -4,6 +4,7 @@ import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import type { FileEnd } from './batch.ts';
+import { excerptOf } from './excerpt.ts';
 import { argumentsFor } from './launch.ts';
 import type { Batch, Task } from './plan.ts';
 import { killAll } from './processes.ts';
@@ -12,8 +13,6 @@ import { Scratch } from './scratch.ts';
 
 /** A longer timer would fire at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
-/** How much of a process's last output goes into the list of failures. */
-const EXCERPT = { lines: 8, lineLength: 600 };
 
 /** What happened in one run of a file. Times are in seconds. */
 export interface Attempt extends Tally {
@@ -102,15 +101,6 @@ function start(args: readonly string[], scratch: Scratch) {
   });
   closeSync(output);
   return child;
-}
-
-/** The beginning of some output, on one line. */
-function excerptOf(output: string): string {
-  const lines = output.match(/\S.*/g) ?? [];
-  return lines
-    .slice(0, EXCERPT.lines)
-    .map((line) => line.slice(0, EXCERPT.lineLength))
-    .join(' | ');
 }
 
 function takeCrash({ crashes }: Scratch): string | undefined {
