@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { pageText } from '../support/page.ts';
 import { missingRealHost, RealHost } from './host.ts';
+import { joinBridges } from './lan.ts';
 import { commandsIn, define, failure, lease, newPackage } from './libvirt.ts';
 
 describe('the hypervisor that survives the host of the service', { skip: missingRealHost() }, () => {
@@ -12,12 +13,8 @@ describe('the hypervisor that survives the host of the service', { skip: missing
     const shared = { 'ippool.deb': await newPackage() };
     hv1 = await RealHost.make(shared, 'hv1');
     hv2 = await RealHost.make(shared, 'hv2');
-    hv1.connect(hv2);
-    for (const [index, host] of [hv1, hv2].entries())
-      await host.run(String.raw`ip link add br0 up address 02:00:00:00:00:0${index + 1} type bridge; ip link set lan0 master br0 up
-        ip address add 10.1.0.1${index + 1}/24 dev br0; ip route add default via 10.1.0.1
-        printf '10.1.0.11 hv1\n10.1.0.12 hv2\n' | grep -v $HOSTNAME >> /etc/hosts
-        dpkg --no-triggers --install /srv/ippool.deb`);
+    await joinBridges(hv1, hv2);
+    for (const host of [hv1, hv2]) await host.run('dpkg --no-triggers --install /srv/ippool.deb');
   });
   after(() => Promise.all([hv1?.stop(), hv2?.stop()]));
 

@@ -31,14 +31,21 @@ export function lanFiles(): Record<string, string> {
   return { guest, openssh: cached('real-host-ssh') };
 }
 
-export async function buildLan(hv1: RealHost, hv2: RealHost): Promise<void> {
+/** Connects the bridges br0 of two hosts, as 10.1.0.11 and 10.1.0.12. */
+export async function joinBridges(hv1: RealHost, hv2: RealHost): Promise<void> {
   hv1.connect(hv2);
   for (const [index, host] of [hv1, hv2].entries()) {
-    // libvirt refuses to migrate between hosts with the same DMI UUID.
     await host.run(String.raw`ip link add br0 up address 02:00:00:00:00:0${index + 1} type bridge; ip link set lan0 master br0 up
       ip address add 10.1.0.1${index + 1}/24 dev br0; ip route add default via 10.1.0.1
-      printf '10.1.0.11 hv1\n10.1.0.12 hv2\n' | grep -v $HOSTNAME >> /etc/hosts
-      echo 'host_uuid_source = "machine-id"' >> /etc/libvirt/libvirtd.conf; systemctl restart libvirtd
+      printf '10.1.0.11 hv1\n10.1.0.12 hv2\n' | grep -v $HOSTNAME >> /etc/hosts`);
+  }
+}
+
+export async function buildLan(hv1: RealHost, hv2: RealHost): Promise<void> {
+  await joinBridges(hv1, hv2);
+  for (const host of [hv1, hv2]) {
+    // libvirt refuses to migrate between hosts with the same DMI UUID.
+    await host.run(`echo 'host_uuid_source = "machine-id"' >> /etc/libvirt/libvirtd.conf; systemctl restart libvirtd
       cp /srv/guest/{vmlinuz,initrd.cpio} /opt; cp -a /srv/openssh/usr /; mkdir -p .ssh /etc/ssh`);
   }
   await allowSsh(hv2, hv1);
