@@ -46,6 +46,11 @@ const Binding = Type.Object(
 /** Connects a segment of this host, and its dnsmasq, to networks of ippool. */
 export type Binding = Static<typeof Binding>;
 
+/** Whether a hypervisor's hook asks for the addresses of the NICs on this binding. */
+export function isHooked({ libvirt_network, bridge }: Binding): boolean {
+  return (libvirt_network ?? bridge) !== undefined;
+}
+
 export function isFiltered({ filter = 'off' }: Binding): boolean {
   return filter !== 'off';
 }
@@ -88,7 +93,7 @@ export function hypervisorOf({ hypervisor = 'libvirt' }: SettingsFile): Hypervis
 
 /** Whether a hypervisor's hook calls the agent. Otherwise the agent has no socket. */
 export function usesHook({ bindings }: SettingsFile): boolean {
-  return bindings.some(({ libvirt_network, bridge }) => (libvirt_network ?? bridge) !== undefined);
+  return bindings.some(isHooked);
 }
 
 /** The service, or the nodes of its cluster; without final slashes. */
@@ -160,9 +165,9 @@ export function checkSettings(value: unknown): SettingsFile {
           earlier.some((other) => other[name] !== undefined && other[name] === binding[name]),
         );
     if (repeated) throw new Error(`bindings[${index}].${repeated} is the same in another binding: merge the two`);
-    if (isFiltered(binding) && (binding.libvirt_network ?? binding.bridge) === undefined)
+    if (isFiltered(binding) && !isHooked(binding))
       throw new Error(`bindings[${index}].filter needs to know the guests: add libvirt_network or bridge`);
-    if (!binding.networks && (binding.libvirt_network ?? binding.bridge) !== undefined)
+    if (!binding.networks && isHooked(binding))
       throw new Error(`bindings[${index}].networks is missing: list the networks in which its NICs get addresses`);
   }
   if ((file.cert_file === undefined) !== (file.key_file === undefined))

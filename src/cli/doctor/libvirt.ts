@@ -1,4 +1,4 @@
-import type { AgentSettings, Binding } from '../../agent/settings.ts';
+import { type AgentSettings, type Binding, isHooked } from '../../agent/settings.ts';
 import { parseNetwork } from '../../provider/libvirt/definition.ts';
 import { HOOK_PATHS, isCurrentHook, oldHooks } from '../setup/libvirt/hooks.ts';
 import { Libvirtd, type LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
@@ -12,7 +12,7 @@ const REPAIR = 'run: ippool setup libvirt';
 
 /** libvirt, its bound networks, and its hooks; nothing if the agent has no binding for a hook. */
 export async function checkLibvirt(settings: AgentSettings, programs: Programs): Promise<Diagnosis[]> {
-  const bindings = settings.bindings.filter(({ libvirt_network, bridge }) => (libvirt_network ?? bridge) !== undefined);
+  const bindings = settings.bindings.filter(isHooked);
   if (bindings.length === 0) return [];
   const hooks = checkHooks(settings, programs);
   let networks: LibvirtNetwork[];
