@@ -15,7 +15,7 @@ export const why: Command = {
     const vrf = input.text('vrf');
     const found = await findChain(service, input.operand ?? '', vrf);
     const { silentHost, firewall } = await checkHostOfVm(service, found, vrf, env);
-    // For a script, the chain changes only if the firewall breaks it.
+    // Piped output mentions the firewall only if it breaks the chain.
     const chain = withFirewall(
       silentHost === undefined ? found : withSilentAgent(found, silentHost),
       firewall.filter(({ level }) => out.stdout.isTTY === true || level === 'problem'),
