@@ -109,6 +109,7 @@ export const LAYERS = {
       ...['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'retry.ts', 'host/flock.ts'],
       ...['pool/allocation-id.ts', 'pool/located-allocation.ts', 'pool/decide/mac.ts', 'pool/uuid.ts', 'guest/'],
       'pool/reservation-kind.ts',
+      'host/certificates.ts',
       'time-slicer.ts',
       'marks.ts',
     ],

@@ -47,11 +47,6 @@ export function isJoinUrl(text: string): boolean {
   return text.startsWith('https:') || isLoopbackUrl(text);
 }
 
-/** The certificates in a PEM text, without anything else, such as a private key. */
-export function pemCertificates(text = ''): string[] {
-  return text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
-}
-
 export function isLoopbackUrl(url: string): boolean {
   return /^(?:127\.[\d.]+|localhost|\[::1\])$/.test(new URL(url).hostname);
 }

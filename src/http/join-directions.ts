@@ -1,8 +1,9 @@
 // What a join secret tells the new host about this service: where it is, and how to recognize it.
-import { hash, X509Certificate } from 'node:crypto';
+import { hash, type X509Certificate } from 'node:crypto';
 import type { Context } from 'koa';
-import { isJoinUrl, isLoopbackUrl, type JoinSecret, pemCertificates } from '../api/join-secret.ts';
+import { isJoinUrl, isLoopbackUrl, type JoinSecret } from '../api/join-secret.ts';
 import { invalid, PoolError } from '../errors.ts';
+import { certificatesIn } from '../host/certificates.ts';
 import type { ClusterState } from '../service/cluster/cluster.ts';
 import type { AppOptions } from './app-options.ts';
 
@@ -104,13 +105,4 @@ export function trustFor({ tls }: Directions, ca: string | undefined): Pick<Join
 
 function rootOf(tls: Directions['tls']): X509Certificate | undefined {
   return certificatesIn(tls?.current.cert?.toString()).find((each) => each.verify(each.publicKey));
-}
-
-/** @returns nothing if a certificate is damaged */
-function certificatesIn(pem = ''): X509Certificate[] {
-  try {
-    return pemCertificates(pem).map((block) => new X509Certificate(block));
-  } catch {
-    return [];
-  }
 }

@@ -1,16 +1,16 @@
 // How the programs of this machine reach its service.
-import { X509Certificate } from 'node:crypto';
+import type { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { isIP, isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import { pemCertificates } from '../../../api/join-secret.ts';
 import { Client } from '../../../client/client.ts';
 import { nodeFetch } from '../../../client/node-fetch.ts';
 import { CA_CERTIFICATE, isCertifiable } from '../../../config/auto-tls.ts';
 import type { Config } from '../../../config/config.ts';
 import { machineAddresses } from '../../../config/machine-names.ts';
 import { isLoopback } from '../../../config/setting-parsers.ts';
+import { certificatesIn } from '../../../host/certificates.ts';
 import { flagError } from '../../parse/input.ts';
 import { SETTINGS_FOLDER, textOf } from '../files.ts';
 import { CA_PATH } from '../service.ts';
@@ -123,13 +123,4 @@ function leadsToRoot(chain: readonly X509Certificate[], trusted: readonly X509Ce
     for (const ca of [...chain, ...trusted])
       if (each.issuer === ca.subject && each.verify(ca.publicKey)) reached.add(ca);
   return trusted.some((ca) => reached.has(ca) && ca.issuer === ca.subject);
-}
-
-/** Returns an empty list for a damaged file. */
-function certificatesIn(pem = ''): X509Certificate[] {
-  try {
-    return pemCertificates(pem).map((each) => new X509Certificate(each));
-  } catch {
-    return [];
-  }
 }
