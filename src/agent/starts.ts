@@ -6,7 +6,7 @@ import type { Log } from '../dnsmasq/keeper.ts';
 import { PoolError } from '../errors.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import { newNicName } from '../pool/nic-name.ts';
-import { backoffMs, retry, within } from '../retry.ts';
+import { backoffMs, retry, type RetryPolicy, within } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
 import { onlyGuarded, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
@@ -33,6 +33,11 @@ const CONCURRENCY = 32;
 /** Refusals that pass within moments, for example while the service starts. Without a cache, a VM waits about 6 s for that. */
 const PASSING: ReadonlySet<string> = new Set(['loading', 'overloaded', 'rate_limited', 'conflict']);
 const ATTEMPTS = 6;
+/**
+ * For how long a start is repeated while the service cannot reach its database, as during an election in etcd; milliseconds. Counting
+ * the attempts is not enough, because each of them can take many seconds.
+ */
+const STORE_WAIT_MS = 10_000;
 /** With an expired token, or a network that was renamed or resized, the cache is as safe as it is in an outage. */
 const NOT_ABOUT_THE_VM: ReadonlySet<string> = new Set(['rate_limited', 'unauthorized', 'network_not_found']);
 
@@ -185,9 +190,9 @@ export class Starts {
   }
 
   async #hasKeptAllAddresses({ id }: LocalVm): Promise<boolean> {
-    const { hosts, host } = this.#options;
+    const { hosts, host, now } = this.#options;
     try {
-      const view = await retry(() => hosts.getVm(host, id, { history: true }), pauseAfter);
+      const view = await retry(() => hosts.getVm(host, id, { history: true }), whilePassing(now));
       return view.kept_all_addresses === true;
     } catch (error) {
       // An older service does not know the parameter.
@@ -261,7 +266,7 @@ export class Starts {
     const ask = (isLate?: () => boolean) =>
       this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request, isLate)));
     // Without a waiting hook, the caller tries again by itself.
-    const pause = intent.isUnseen ? () => undefined : pauseAfter;
+    const pause = intent.isUnseen ? () => undefined : whilePassing(this.#options.now);
     const view = (cached ?? loan) ? await this.#unlessAway(ask) : await retry(ask, pause).catch(refuseUnknown);
     if (!view && loan) {
       await loan.claim();
@@ -398,9 +403,13 @@ function isAway(error: unknown): boolean {
   return NOT_ABOUT_THE_VM.has(code) || (status >= 500 && code !== 'pool_exhausted');
 }
 
-function pauseAfter(error: unknown, attempt: number): number | undefined {
-  const isPassing = error instanceof ApiError && (PASSING.has(error.code) || error.details.awaited !== undefined);
-  return isPassing && attempt < ATTEMPTS ? backoffMs(attempt, 200, 3200) : undefined;
+/** Repeats a request whose refusal may pass within moments. A start that arrives twice gets the same addresses. */
+function whilePassing(now: () => number): RetryPolicy {
+  const deadline = now() + STORE_WAIT_MS;
+  const isPassing = ({ code, details }: ApiError) =>
+    code === 'store_unavailable' ? now() < deadline : PASSING.has(code) || details.awaited !== undefined;
+  return (error, attempt) =>
+    error instanceof ApiError && isPassing(error) && attempt < ATTEMPTS ? backoffMs(attempt, 200, 3200) : undefined;
 }
 
 function refuseIncomplete(): never {

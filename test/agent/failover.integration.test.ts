@@ -45,6 +45,24 @@ async function startSite(t: TestContext) {
   return { etcd, links, urls, nodes, hosts, admin, startNode };
 }
 
+/** Starts a proxy for a node, and returns its URL. `onStart` decides what becomes of the response to each start of a VM. */
+async function watchStarts(t: TestContext, url: string, onStart: (status?: number) => 'pass' | 'lose') {
+  const [port] = await freePorts(1);
+  const proxy = createServer((request, response) => {
+    const { method, headers, url: path = '' } = request;
+    const call = forward(`${url}${path}`, { method, headers }, (answer) => {
+      if (method === 'PUT' && path.includes('/vms/') && onStart(answer.statusCode) === 'lose') {
+        answer.resume();
+        response.destroy();
+      } else answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers));
+    });
+    request.pipe(call).on('error', () => response.destroy());
+  }).listen(port, '127.0.0.1');
+  t.after(() => proxy.close().closeAllConnections());
+  await once(proxy, 'listening');
+  return urlOf(port);
+}
+
 describe('agents with several nodes', () => {
   it('spread over three nodes, and keep starting VMs while one fails', { skip: missingEtcd() }, async (t) => {
     const { etcd, links, urls, nodes, hosts, admin, startNode } = await startSite(t);
@@ -125,23 +143,40 @@ describe('agents with several nodes', () => {
 
   it('allocate once for a start whose node fails after it has committed', async (t) => {
     const { url, tokenOf } = await startLan(t);
-    const [port] = await freePorts(1);
     const lost: unknown[] = [];
-    const failing = createServer((request, response) => {
-      const { method, headers, url: path = '' } = request;
-      const call = forward(`${url}${path}`, { method, headers }, (answer) => {
-        if (method === 'PUT' && path.includes('/vms/')) {
-          lost.push(answer.resume().statusCode);
-          response.destroy();
-        } else answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers));
-      });
-      request.pipe(call).on('error', () => response.destroy());
-    }).listen(port, '127.0.0.1');
-    t.after(() => failing.close().closeAllConnections());
-    await once(failing, 'listening');
-    const urls = [urlOf(port), url];
+    const failing = await watchStarts(t, url, (status) => {
+      lost.push(status);
+      return 'lose';
+    });
+    const urls = [failing, url];
     const [name] = hostsOf(urls, urls[0]);
     const host = await new Hypervisor(t, name, urls, { token: await tokenOf(name), dnsmasqOf: withoutProcess }).start();
     assert.deepEqual([await host.boot(1), await host.boot(2), lost], ['10.9.0.2', '10.9.0.3', [200]]);
+  });
+});
+
+describe('an agent with one node', () => {
+  it('starts a new VM although etcd pauses for a moment', { skip: missingEtcd() }, async (t) => {
+    const etcd = await startEtcd();
+    const node = await startServer({ args: ['--etcd', etcd.endpoints[0]] });
+    t.after(() => node.kill('SIGKILL').then(() => etcd.stop()));
+    const admin = new Client({ server: node.url });
+    await admin.networks.add({
+      name: 'lan',
+      cidr: '10.9.0.0/24',
+      gateway: '10.9.0.1',
+      strategy: 'lowest',
+      unique_mac: true,
+    });
+    const statuses: unknown[] = [];
+    // etcd continues when the node has refused the start.
+    const proxy = await watchStarts(t, node.url, (status) => {
+      statuses.push(status);
+      void etcd.members[0].kill('SIGCONT');
+      return 'pass';
+    });
+    const host = await new Hypervisor(t, 'hv1', proxy, { dnsmasqOf: withoutProcess }).start();
+    await etcd.members[0].kill('SIGSTOP');
+    assert.deepEqual([await host.boot(1), await host.boot(2), statuses[0]], ['10.9.0.2', '10.9.0.3', 503]);
   });
 });
