@@ -34,8 +34,11 @@ export async function refuseUnknownMemory(record: VmRecord, resume: Resume): Pro
 /** Whether the record has every address that the saved guest may have. */
 async function isTraced(record: VmRecord, { isFromFile, hasKeptAllAddresses }: Resume): Promise<boolean> {
   if (record.images.some(isSaved) || record.lastRun !== undefined) return true;
-  if (!record.wasForgotten) return hasUnseenRun(record) || (mayHaveMissedSave(record) && (await hasKeptAllAddresses()));
-  // Before it lost its cache, the agent kept the holds of each state that the hypervisor listed. It may have missed a user's file.
+  if (!record.wasForgotten) {
+    if (hasUnseenRun(record)) return true;
+    if (!mayHaveMissedSave(record)) return false;
+  }
+  // The agent gives up no hold that a state in the hypervisor's list may need. It may have missed a user's file.
   return !isFromFile || (await hasKeptAllAddresses());
 }
 

@@ -41,9 +41,11 @@ interface Migration {
 }
 
 /** What a hook of version 2 or later says about a start. Earlier ones pass on neither tickets nor `restore`. */
-interface Start {
+export interface Start {
   /** The ticket in the domain's XML, if it has one. */
   readonly ticket: string | undefined;
+  /** Whether an offline migration has left it in the definition, so that an ordinary start has it too. Undefined if that is unknown. */
+  readonly isTicketStored?: boolean | undefined;
 }
 
 /** Answers the hooks of libvirt, and remembers what reconciliation must not disturb. It never calls libvirt, which would deadlock. */
@@ -94,8 +96,7 @@ export class HookCalls {
   /** @param start undefined for a hook of version 1 */
   async prepare(domain: DomainDefinition, start?: Start): Promise<Served | undefined> {
     const { uuid } = domain;
-    const migration = this.#migrations.get(uuid);
-    if (start && migration?.isOffline === false && start.ticket !== migration.ticket) this.#migrations.delete(uuid);
+    if (start) this.#checkTicket(uuid, start);
     const resumes = start ? false : undefined; // `restore` has checked a guest that resumes
     try {
       return await this.#serve(domain, (vm, force) =>
@@ -172,6 +173,16 @@ export class HookCalls {
 
   plugged(uuid: string, mac: string): void {
     this.#plugs.delete(`${uuid} ${mac}`);
+  }
+
+  /** Decides whether a start is the live migration that was announced. */
+  #checkTicket(uuid: string, { ticket, isTicketStored }: Start): void {
+    const migration = this.#migrations.get(uuid);
+    if (!migration) return;
+    const isIncoming = ticket === migration.ticket && isTicketStored !== true;
+    if (!isIncoming && !migration.isOffline) this.#migrations.delete(uuid);
+    // Events can be late, so a `Defined` event may have been about a definition from before the migration.
+    if (isIncoming && isTicketStored === false) migration.isOffline = false;
   }
 
   /** @param serve unless the start belongs to a migration */

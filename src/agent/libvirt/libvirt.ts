@@ -1,7 +1,7 @@
 import { renderConfig } from '../../guest/render.ts';
 import { readBootId } from '../../host/process-identity.ts';
 import { type DomainDefinition, parseDomain, parsePort } from '../../provider/libvirt/definition.ts';
-import { storedTicket, ticketIn, withTicket } from '../../provider/libvirt/ticket.ts';
+import { isTicketStored, ticketIn, withTicket } from '../../provider/libvirt/ticket.ts';
 import { UUID } from '../../provider/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
 import { type Handler, type Routes, serveSocket } from '../hooks/socket.ts';
@@ -9,7 +9,7 @@ import { wouldStartLibvirt } from './activation.ts';
 import { Deletions } from './deletions.ts';
 import { type Domains, virshDomains } from './domains.ts';
 import { type EventListener, followEvents } from './events.ts';
-import { HookCalls } from './hook-calls.ts';
+import { HookCalls, type Start } from './hook-calls.ts';
 import { type MissedStops, missedStopsIn } from './missed-stops.ts';
 import { Reconciler } from './reconciler.ts';
 import { Stops } from './stops.ts';
@@ -32,8 +32,7 @@ export interface Libvirt {
   /** Resolves with the reason when the connection ends. */
   readonly follow: (listener: EventListener) => Promise<string>;
   readonly missedStops: MissedStops;
-  /** The ticket in the persistent definition of a domain, by its name. */
-  readonly storedTicket?: (name: string) => string | undefined;
+  readonly isTicketStored?: typeof isTicketStored;
 }
 
 /** Answers config/libvirt/hook.sh on the agent's socket, and follows libvirt. libvirt need not be running yet. */
@@ -51,7 +50,7 @@ export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promis
     bootId: readBootId(),
     follow,
     missedStops: missedStopsIn(agent.settings.state_dir),
-    storedTicket,
+    isTicketStored,
   });
   const socket = await serveSocket(agent.settings.socket, routes);
   const watching = watch(stop.signal);
@@ -91,10 +90,9 @@ export function connectLibvirt(
     if (!agent.vms.get(domain.uuid)) await deletions.settled();
     await stops.beforeStart(domain.uuid);
   };
-  /** An offline migration stores its ticket with the definition, so that an ordinary start has it too. */
-  const ticketOf = ({ name }: DomainDefinition, xml: string) => {
+  const startOf = ({ name }: DomainDefinition, xml: string): Start => {
     const ticket = ticketIn(xml);
-    return ticket !== undefined && ticket !== libvirt.storedTicket?.(name) ? ticket : undefined;
+    return { ticket, isTicketStored: ticket === undefined ? undefined : libvirt.isTicketStored?.(name, ticket) };
   };
   const hook =
     (
@@ -110,7 +108,7 @@ export function connectLibvirt(
   const routes: Routes = {
     'POST /libvirt/prepare': hook(parseDomain, async (domain, xml, version) => {
       await beforeStart(domain);
-      return answer(await hooks.prepare(domain, version >= 2 ? { ticket: ticketOf(domain, xml) } : undefined));
+      return answer(await hooks.prepare(domain, version >= 2 ? startOf(domain, xml) : undefined));
     }),
     // A failure of dnsmasq is left to `prepare`, after which libvirt reports that the start or the migration has failed.
     'POST /libvirt/restore': hook(parseDomain, async (domain, _xml, _version, hasManagedSave) => {

@@ -24,12 +24,14 @@ export function ticketIn(xml: string): string | undefined {
 }
 
 /**
- * The ticket in a domain's persistent definition, where an offline migration leaves it. This reads libvirt's file, because a hook may be
- * waiting.
+ * Whether a ticket is in a domain's persistent definition, where an offline migration leaves it. This reads libvirt's file, because a
+ * hook may be waiting.
+ *
+ * @returns undefined if there is no such file, or it cannot be read
  */
-export function storedTicket(name: string): string | undefined {
+export function isTicketStored(name: string, ticket: string): boolean | undefined {
   try {
-    return ticketIn(readFileSync(`/etc/libvirt/qemu/${name}.xml`, 'utf8'));
+    return ticketIn(readFileSync(`/etc/libvirt/qemu/${name}.xml`, 'utf8')) === ticket;
   } catch {
     return undefined;
   }

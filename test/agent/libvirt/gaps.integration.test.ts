@@ -188,6 +188,42 @@ describe('an offline migration that undefines its source', () => {
   });
 });
 
+describe('a Defined event between the two hooks of a migration', () => {
+  async function announce(t: TestContext) {
+    const { hv2 } = await start(t);
+    hv2.domains.set(1, { xml: xmlOf(1), state: 'unknown', snapshots: [] });
+    const incoming = await hv2.hook('migrate', xmlOf(1));
+    hv2.event(1, 'Defined');
+    return { hv2, incoming };
+  }
+
+  it('does not stop a live migration if it is about an earlier definition', async (t) => {
+    const { hv2, incoming } = await announce(t);
+    hv2.hasReadableFiles = true;
+    assert.match(await hv2.hook('prepare', incoming), new RegExp(`VM_NIC0_IP='${IP}'`));
+  });
+
+  it('counts as the end of an offline migration if the definition cannot be read', async (t) => {
+    const { hv2, incoming } = await announce(t);
+    await assert.rejects(hv2.start(1, incoming), /belong to host hv1/);
+  });
+});
+
+describe('a managed save of a new VM, before any event has reached the agent', () => {
+  it('resumes with a service that cannot tell the history of its addresses', async (t) => {
+    const { app, hv2 } = await start(t);
+    const { handler } = app;
+    t.mock.method(app, 'handler', (request, response) =>
+      request.url?.includes('history') ? response.writeHead(400).end() : handler(request, response),
+    );
+    hv2.stopLibvirtd();
+    await hv2.startAgent();
+    const ip = await hv2.start(2);
+    await hv2.managedSave(2);
+    assert.deepEqual([ip, await hv2.start(2)], ['10.9.0.3', '10.9.0.3']);
+  });
+});
+
 describe('a hold that only a restored backup has', () => {
   it('is confirmed although a guest of its VM is running', async (t) => {
     const { app, admin, hv1, keptBy } = await start(t);

@@ -27,6 +27,8 @@ export class LibvirtHost {
   /** The numbers of the domains without a definition. */
   readonly transient = new Set<number>();
   bootId = 'first';
+  /** Whether the agent can read the files in which libvirt keeps the definitions. */
+  hasReadableFiles = false;
   #routes: Routes = {};
   #stopWatching: (() => Promise<void>) | undefined;
   #listener: EventListener | undefined;
@@ -50,6 +52,8 @@ export class LibvirtHost {
         bootId: this.bootId,
         follow: (listener) => this.#follow(listener),
         missedStops: missedStopsIn(this.hv.settings.state_dir),
+        isTicketStored: (name, ticket) =>
+          this.hasReadableFiles ? this.domains.get(Number(name.slice(2)))?.xml.includes(ticket) : undefined,
       },
     );
     const stop = new AbortController();
