@@ -41,7 +41,8 @@ for (const [first, second] of [RELEASES, RELEASES.toReversed()]) {
     let number = 0;
     before(async () => {
       site = await Site.make();
-      await site.hv1.machine.start('etcd --data-dir etcd', 'etcd.log');
+      // This folder is in RAM. If other tests kept the disk busy for a second, the nodes would refuse requests.
+      await site.hv1.machine.start('etcd --data-dir /var/lib/etcd', 'etcd.log');
       // As in an upgrade, the old node is there first.
       for (const release of RELEASES) {
         const flags = `--etcd http://127.0.0.1:2379 --node-id ${release}`;
