@@ -120,7 +120,7 @@ export class Agent {
     const all = { ...shared, reporter, reconciler, follower, guests, unservedNics, forced };
     this.settings = settings;
     this.gate = new StartGate(all);
-    this.starts = new Starts(all);
+    this.starts = new Starts({ ...all, gate: this.gate });
     this.vms = new KnownVms(all);
     this.records = records;
     this.book = book;

@@ -33,11 +33,8 @@ const CONCURRENCY = 32;
 /** Refusals that pass within moments, for example while the service starts. Without a cache, a VM waits about 6 s for that. */
 const PASSING: ReadonlySet<string> = new Set(['loading', 'overloaded', 'rate_limited', 'conflict']);
 const ATTEMPTS = 6;
-/**
- * For how long a start is repeated while the service cannot reach its database, as during an election in etcd; milliseconds. Counting
- * the attempts is not enough, because each of them can take many seconds.
- */
-const STORE_WAIT_MS = 10_000;
+/** How long a hook waits for a service that cannot reach its database, as during an election in etcd; milliseconds. */
+const STORE_WAIT_MS = 6000;
 /** With an expired token, or a network that was renamed or resized, the cache is as safe as it is in an outage. */
 const NOT_ABOUT_THE_VM: ReadonlySet<string> = new Set(['rate_limited', 'unauthorized', 'network_not_found']);
 
@@ -99,6 +96,7 @@ interface StartsOptions {
   readonly reconciler: Reconciler;
   readonly follower: Follower;
   readonly guests: { reportNow(): Promise<void>; started(id: string, options: StartOptions): void };
+  readonly gate: { waitedMs(id: string): number | undefined };
   readonly log: Log;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -190,9 +188,9 @@ export class Starts {
   }
 
   async #hasKeptAllAddresses({ id }: LocalVm): Promise<boolean> {
-    const { hosts, host, now } = this.#options;
+    const { hosts, host } = this.#options;
     try {
-      const view = await retry(() => hosts.getVm(host, id, { history: true }), whilePassing(now));
+      const view = await retry(() => hosts.getVm(host, id, { history: true }), this.#retryPolicy(id));
       return view.kept_all_addresses === true;
     } catch (error) {
       // An older service does not know the parameter.
@@ -266,7 +264,7 @@ export class Starts {
     const ask = (isLate?: () => boolean) =>
       this.#slots.runExclusive(() => (isLate?.() ? undefined : this.#ask(before, request, isLate)));
     // Without a waiting hook, the caller tries again by itself.
-    const pause = intent.isUnseen ? () => undefined : whilePassing(this.#options.now);
+    const pause = intent.isUnseen ? () => undefined : this.#retryPolicy(vm.id);
     const view = (cached ?? loan) ? await this.#unlessAway(ask) : await retry(ask, pause).catch(refuseUnknown);
     if (!view && loan) {
       await loan.claim();
@@ -287,6 +285,19 @@ export class Starts {
       isStopUnexplained: undefined,
     };
     return { record: withEntries(admitted, this.#options.now()), isCached: false };
+  }
+
+  /** Repeats a request whose refusal may pass within moments. A start that arrives twice gets the same addresses. */
+  #retryPolicy(id: string): RetryPolicy {
+    return (error, attempt) => {
+      if (!(error instanceof ApiError) || attempt === ATTEMPTS) return undefined;
+      const pauseMs = backoffMs(attempt, 200, 3200);
+      if (PASSING.has(error.code) || error.details.awaited !== undefined) return pauseMs;
+      if (error.code !== 'store_unavailable') return undefined;
+      // Each of these attempts can take many seconds, so it is not enough to count them.
+      const leftMs = STORE_WAIT_MS - (this.#options.gate.waitedMs(id) ?? Infinity);
+      return leftMs > 0 ? Math.min(pauseMs, leftMs) : undefined;
+    };
   }
 
   /** @param isLate whether the VM has started from the cache meanwhile */
@@ -401,15 +412,6 @@ function isAway(error: unknown): boolean {
   if (!(error instanceof ApiError)) return error instanceof Unreachable;
   const { code, status } = error;
   return NOT_ABOUT_THE_VM.has(code) || (status >= 500 && code !== 'pool_exhausted');
-}
-
-/** Repeats a request whose refusal may pass within moments. A start that arrives twice gets the same addresses. */
-function whilePassing(now: () => number): RetryPolicy {
-  const deadline = now() + STORE_WAIT_MS;
-  const isPassing = ({ code, details }: ApiError) =>
-    code === 'store_unavailable' ? now() < deadline : PASSING.has(code) || details.awaited !== undefined;
-  return (error, attempt) =>
-    error instanceof ApiError && isPassing(error) && attempt < ATTEMPTS ? backoffMs(attempt, 200, 3200) : undefined;
 }
 
 function refuseIncomplete(): never {

@@ -9,6 +9,7 @@ import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { EtcdGateway } from '../support/programs/etcd-gateway.ts';
 import { freePorts, startEtcd } from '../support/programs/etcd.ts';
 import { type Server, startServer } from '../support/server.ts';
+import { LibvirtHost, xmlOf } from './libvirt/stand-in.ts';
 import { startLan } from './service.ts';
 import { eventually, Hypervisor, withoutProcess } from './site.ts';
 
@@ -157,9 +158,10 @@ describe('agents with several nodes', () => {
 
 describe('an agent with one node', () => {
   it('starts a new VM although etcd pauses for a moment', { skip: missingEtcd() }, async (t) => {
-    const etcd = await startEtcd();
+    const etcd = await startEtcd({ flags: ['--unsafe-no-fsync'] }); // so that a busy disk causes no other pause
+    t.after(() => etcd.stop());
     const node = await startServer({ args: ['--etcd', etcd.endpoints[0]] });
-    t.after(() => node.kill('SIGKILL').then(() => etcd.stop()));
+    t.after(() => node.kill('SIGKILL'));
     const admin = new Client({ server: node.url });
     await admin.networks.add({
       name: 'lan',
@@ -175,8 +177,27 @@ describe('an agent with one node', () => {
       void etcd.members[0].kill('SIGCONT');
       return 'pass';
     });
-    const host = await new Hypervisor(t, 'hv1', proxy, { dnsmasqOf: withoutProcess }).start();
+    const host = await new LibvirtHost(t, 'hv1', proxy).startAgent();
+    t.mock.timers.enable({ apis: ['Date'], now: Date.now() }); // a busy machine must not use up the agent's time
     await etcd.members[0].kill('SIGSTOP');
-    assert.deepEqual([await host.boot(1), await host.boot(2), statuses[0]], ['10.9.0.2', '10.9.0.3', 503]);
+    assert.deepEqual([await host.start(1), await host.start(2), statuses[0]], ['10.9.0.2', '10.9.0.3', 503]);
+  });
+
+  it('waits for the database only for a limited time, and only if a hook would be refused', async (t) => {
+    const { app, url, tokenOf } = await startLan(t);
+    const host = await new LibvirtHost(t, 'hv1', url, await tokenOf('hv1')).startAgent();
+    const { handler } = app;
+    const asked: string[] = [];
+    t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
+    t.mock.method(app, 'handler', (request, response) => {
+      if (request.method !== 'PUT' || !request.url?.includes('/vms/')) return handler(request, response);
+      asked.push(request.url.replace(/\?.*/, '').slice(-1));
+      t.mock.timers.tick(4000);
+      response.writeHead(503).end(JSON.stringify({ code: 'store_unavailable', error: 'etcd is down' }));
+    });
+    await assert.rejects(host.start(1), { code: 'store_unavailable' });
+    await assert.rejects(host.hv.agent.starts.addNic(host.hv.vm(2)), { code: 'store_unavailable' });
+    await host.hook('prepare', xmlOf(3), true);
+    assert.deepEqual(asked, ['1', '1', '2', '3']);
   });
 });

@@ -31,6 +31,8 @@ export class StartGate {
   readonly #options: StartGateOptions;
   /** By {@link Terms.vm}. On Proxmox that is the VMID, because copies of a VM can share a UUID. */
   readonly #forced = new Expiring<true>(FORCE_MINUTES * 60_000);
+  /** By the ID of the VM, when a hook began to wait for a start that is not forced. */
+  readonly #waitingSince = new Map<string, number>();
 
   constructor(options: StartGateOptions) {
     this.#options = options;
@@ -49,6 +51,12 @@ export class StartGate {
     return this.#forced.get(id) ?? false;
   }
 
+  /** For how many milliseconds a hook has waited for a VM. Undefined unless a refusal would keep that VM from starting. */
+  waitedMs(id: string): number | undefined {
+    const since = this.#waitingSince.get(id);
+    return since === undefined ? undefined : this.#options.now() - since;
+  }
+
   /** @returns undefined if there was nothing to serve, or if a forced VM starts unserved @throws Error with the refusal */
   async pass(
     vm: LocalVm,
@@ -57,6 +65,7 @@ export class StartGate {
   ): Promise<Served | undefined> {
     const force = terms.vm !== undefined && this.isForced(terms.vm);
     if (force) this.endForce(terms.vm);
+    else this.#waitingSince.set(vm.id, this.#options.now());
     const judge = (error: unknown) => (force ? this.#override(vm, error) : this.#refuse(vm, terms, error));
     try {
       const served = await serve(force);
@@ -65,6 +74,8 @@ export class StartGate {
       const refusal = judge(error);
       if (refusal) throw refusal;
       return undefined;
+    } finally {
+      this.#waitingSince.delete(vm.id);
     }
   }
 
