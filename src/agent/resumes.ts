@@ -38,7 +38,7 @@ async function isTraced(record: VmRecord, { isFromFile, hasKeptAllAddresses }: R
     if (hasUnseenRun(record)) return true;
     if (!mayHaveMissedSave(record)) return false;
   }
-  // The agent gives up no hold that a state in the hypervisor's list may need. It may have missed a user's file.
+  // The agent keeps the holds of every save that the hypervisor lists, but it may have missed a user's file.
   return !isFromFile || (await hasKeptAllAddresses());
 }
 

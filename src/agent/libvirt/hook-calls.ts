@@ -36,16 +36,16 @@ export const HOOK = '/etc/libvirt/hooks/qemu.d/ippool';
 interface Migration {
   readonly name: string;
   readonly ticket: string;
+  /** The version of the definition that this host had when the migration began, if that is known. */
+  readonly storedVersion: string | undefined;
   /** It has only defined the domain, so the next `prepare` is an ordinary start. */
   isOffline: boolean;
 }
 
 /** What a hook of version 2 or later says about a start. Earlier ones pass on neither tickets nor `restore`. */
-export interface Start {
+interface Start {
   /** The ticket in the domain's XML, if it has one. */
   readonly ticket: string | undefined;
-  /** Whether an offline migration has left it in the definition, so that an ordinary start has it too. Undefined if that is unknown. */
-  readonly isTicketStored?: boolean | undefined;
 }
 
 /** Answers the hooks of libvirt, and remembers what reconciliation must not disturb. It never calls libvirt, which would deadlock. */
@@ -66,8 +66,8 @@ export class HookCalls {
   }
 
   /** @returns the ticket by which {@link prepare} recognizes this migration */
-  async migrate(domain: DomainDefinition): Promise<string> {
-    const migration = { name: domain.name, ticket: randomUUID(), isOffline: false };
+  async migrate(domain: DomainDefinition, storedVersion?: string): Promise<string> {
+    const migration = { name: domain.name, ticket: randomUUID(), storedVersion, isOffline: false };
     this.#migrations.set(domain.uuid, migration);
     try {
       // Even an offline migration is reported, so that the source hands the VM over instead of releasing it when it is undefined.
@@ -96,7 +96,8 @@ export class HookCalls {
   /** @param start undefined for a hook of version 1 */
   async prepare(domain: DomainDefinition, start?: Start): Promise<Served | undefined> {
     const { uuid } = domain;
-    if (start) this.#checkTicket(uuid, start);
+    const migration = this.#migrations.get(uuid);
+    if (start && migration?.isOffline === false && start.ticket !== migration.ticket) this.#migrations.delete(uuid);
     const resumes = start ? false : undefined; // `restore` has checked a guest that resumes
     try {
       return await this.#serve(domain, (vm, force) =>
@@ -154,8 +155,12 @@ export class HookCalls {
   }
 
   /** Call it for a `Defined` event. Before a `prepare`, that is the end of an offline migration. */
-  defined(name: string): void {
-    for (const migration of this.#migrations.values()) migration.isOffline ||= migration.name === name;
+  defined(name: string, storedVersion?: string): void {
+    for (const migration of this.#migrations.values()) {
+      // If the definition has not changed, the event is from before the migration.
+      const isLate = storedVersion !== undefined && storedVersion === migration.storedVersion;
+      migration.isOffline ||= migration.name === name && !isLate;
+    }
   }
 
   /** Whether a migration or a restore has been announced, so that libvirt may not show the domain as active yet. */
@@ -173,16 +178,6 @@ export class HookCalls {
 
   plugged(uuid: string, mac: string): void {
     this.#plugs.delete(`${uuid} ${mac}`);
-  }
-
-  /** Decides whether a start is the live migration that was announced. */
-  #checkTicket(uuid: string, { ticket, isTicketStored }: Start): void {
-    const migration = this.#migrations.get(uuid);
-    if (!migration) return;
-    const isIncoming = ticket === migration.ticket && isTicketStored !== true;
-    if (!isIncoming && !migration.isOffline) this.#migrations.delete(uuid);
-    // Events can be late, so a `Defined` event may have been about a definition from before the migration.
-    if (isIncoming && isTicketStored === false) migration.isOffline = false;
   }
 
   /** @param serve unless the start belongs to a migration */

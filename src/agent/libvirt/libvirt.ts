@@ -1,7 +1,7 @@
 import { renderConfig } from '../../guest/render.ts';
 import { readBootId } from '../../host/process-identity.ts';
 import { type DomainDefinition, parseDomain, parsePort } from '../../provider/libvirt/definition.ts';
-import { isTicketStored, ticketIn, withTicket } from '../../provider/libvirt/ticket.ts';
+import { storedTicket, storedVersion, ticketIn, withTicket } from '../../provider/libvirt/ticket.ts';
 import { UUID } from '../../provider/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
 import { type Handler, type Routes, serveSocket } from '../hooks/socket.ts';
@@ -9,7 +9,7 @@ import { wouldStartLibvirt } from './activation.ts';
 import { Deletions } from './deletions.ts';
 import { type Domains, virshDomains } from './domains.ts';
 import { type EventListener, followEvents } from './events.ts';
-import { HookCalls, type Start } from './hook-calls.ts';
+import { HookCalls } from './hook-calls.ts';
 import { type MissedStops, missedStopsIn } from './missed-stops.ts';
 import { Reconciler } from './reconciler.ts';
 import { Stops } from './stops.ts';
@@ -32,7 +32,9 @@ export interface Libvirt {
   /** Resolves with the reason when the connection ends. */
   readonly follow: (listener: EventListener) => Promise<string>;
   readonly missedStops: MissedStops;
-  readonly isTicketStored?: typeof isTicketStored;
+  /** The ticket in the persistent definition of a domain, by its name. */
+  readonly storedTicket?: (name: string) => string | undefined;
+  readonly storedVersion?: typeof storedVersion;
 }
 
 /** Answers config/libvirt/hook.sh on the agent's socket, and follows libvirt. libvirt need not be running yet. */
@@ -50,7 +52,8 @@ export async function startLibvirt({ agent, log, PATH }: LibvirtOptions): Promis
     bootId: readBootId(),
     follow,
     missedStops: missedStopsIn(agent.settings.state_dir),
-    isTicketStored,
+    storedTicket,
+    storedVersion,
   });
   const socket = await serveSocket(agent.settings.socket, routes);
   const watching = watch(stop.signal);
@@ -78,7 +81,7 @@ export function connectLibvirt(
     stops,
     follow,
     onEvent: (event) => {
-      if (event.kind === 'Defined') hooks.defined(event.name);
+      if (event.kind === 'Defined') hooks.defined(event.name, libvirt.storedVersion?.(event.name));
       for (const uuid of reconciler.names.uuidsOf(event.name)) stops.follow(uuid, event);
     },
     warn: (text) => log.warn(text),
@@ -90,9 +93,10 @@ export function connectLibvirt(
     if (!agent.vms.get(domain.uuid)) await deletions.settled();
     await stops.beforeStart(domain.uuid);
   };
-  const startOf = ({ name }: DomainDefinition, xml: string): Start => {
+  /** An offline migration stores its ticket with the definition, so that an ordinary start has it too. */
+  const ticketOf = ({ name }: DomainDefinition, xml: string) => {
     const ticket = ticketIn(xml);
-    return { ticket, isTicketStored: ticket === undefined ? undefined : libvirt.isTicketStored?.(name, ticket) };
+    return ticket !== undefined && ticket !== libvirt.storedTicket?.(name) ? ticket : undefined;
   };
   const hook =
     (
@@ -108,7 +112,7 @@ export function connectLibvirt(
   const routes: Routes = {
     'POST /libvirt/prepare': hook(parseDomain, async (domain, xml, version) => {
       await beforeStart(domain);
-      return answer(await hooks.prepare(domain, version >= 2 ? startOf(domain, xml) : undefined));
+      return answer(await hooks.prepare(domain, version >= 2 ? { ticket: ticketOf(domain, xml) } : undefined));
     }),
     // A failure of dnsmasq is left to `prepare`, after which libvirt reports that the start or the migration has failed.
     'POST /libvirt/restore': hook(parseDomain, async (domain, _xml, _version, hasManagedSave) => {
@@ -118,7 +122,7 @@ export function connectLibvirt(
     }),
     'POST /libvirt/migrate': hook(parseDomain, async (domain, xml, version) => {
       await stops.catchUp();
-      const ticket = await hooks.migrate(domain);
+      const ticket = await hooks.migrate(domain, libvirt.storedVersion?.(domain.name));
       return version >= 2 ? withTicket(xml, ticket) : '';
     }),
     'POST /libvirt/release': hook(parseDomain, async (domain) => {

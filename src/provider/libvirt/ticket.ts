@@ -1,5 +1,5 @@
 // A ticket in the <metadata> of an incoming domain lets the hook `prepare` tell that migration from any other start.
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { below, escape, rootOf } from './definition.ts';
 
 const NAMESPACE = 'urn:ippool:migration:1';
@@ -24,15 +24,27 @@ export function ticketIn(xml: string): string | undefined {
 }
 
 /**
- * Whether a ticket is in a domain's persistent definition, where an offline migration leaves it. This reads libvirt's file, because a
- * hook may be waiting.
- *
- * @returns undefined if there is no such file, or it cannot be read
+ * The ticket in a domain's persistent definition, where an offline migration leaves it. This reads libvirt's file, because a hook may be
+ * waiting.
  */
-export function isTicketStored(name: string, ticket: string): boolean | undefined {
+export function storedTicket(name: string): string | undefined {
   try {
-    return ticketIn(readFileSync(`/etc/libvirt/qemu/${name}.xml`, 'utf8')) === ticket;
+    return ticketIn(readFileSync(definitionPath(name), 'utf8'));
   } catch {
     return undefined;
   }
+}
+
+/** Changes whenever libvirt stores a domain's definition, which replaces its file. Undefined if that file cannot be found. */
+export function storedVersion(name: string): string | undefined {
+  try {
+    const { ino, ctimeMs } = statSync(definitionPath(name));
+    return `${ino} ${ctimeMs}`;
+  } catch {
+    return undefined;
+  }
+}
+
+function definitionPath(name: string): string {
+  return `/etc/libvirt/qemu/${name}.xml`;
 }

@@ -189,21 +189,27 @@ describe('an offline migration that undefines its source', () => {
 });
 
 describe('a Defined event between the two hooks of a migration', () => {
-  async function announce(t: TestContext) {
+  async function announce(t: TestContext, versionBefore?: string, versionAfter?: string) {
     const { hv2 } = await start(t);
     hv2.domains.set(1, { xml: xmlOf(1), state: 'unknown', snapshots: [] });
+    hv2.storedVersion = versionBefore;
     const incoming = await hv2.hook('migrate', xmlOf(1));
+    hv2.storedVersion = versionAfter;
     hv2.event(1, 'Defined');
     return { hv2, incoming };
   }
 
   it('does not stop a live migration if it is about an earlier definition', async (t) => {
-    const { hv2, incoming } = await announce(t);
-    hv2.hasReadableFiles = true;
+    const { hv2, incoming } = await announce(t, 'first', 'first');
     assert.match(await hv2.hook('prepare', incoming), new RegExp(`VM_NIC0_IP='${IP}'`));
   });
 
-  it('counts as the end of an offline migration if the definition cannot be read', async (t) => {
+  it('counts as the end of an offline migration if the definition has changed', async (t) => {
+    const { hv2, incoming } = await announce(t, 'first', 'second');
+    await assert.rejects(hv2.start(1, incoming), /belong to host hv1/);
+  });
+
+  it('counts as the end of an offline migration if the definition cannot be found', async (t) => {
     const { hv2, incoming } = await announce(t);
     await assert.rejects(hv2.start(1, incoming), /belong to host hv1/);
   });

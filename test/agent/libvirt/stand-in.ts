@@ -27,15 +27,15 @@ export class LibvirtHost {
   /** The numbers of the domains without a definition. */
   readonly transient = new Set<number>();
   bootId = 'first';
-  /** Whether the agent can read the files in which libvirt keeps the definitions. */
-  hasReadableFiles = false;
+  /** The version of every stored definition. Undefined: the agent cannot find their files. */
+  storedVersion: string | undefined;
   #routes: Routes = {};
   #stopWatching: (() => Promise<void>) | undefined;
   #listener: EventListener | undefined;
   #disconnect: ((reason: string) => void) | undefined;
   #isLibvirtdRunning = true;
 
-  constructor(t: TestContext, name: string, server: string, token: string) {
+  constructor(t: TestContext, name: string, server: string, token?: string) {
     t.after(() => this.#stopWatching?.());
     this.hv = new Hypervisor(t, name, server, { token, hasHypervisor: true, dnsmasqOf: withoutProcess });
   }
@@ -52,8 +52,7 @@ export class LibvirtHost {
         bootId: this.bootId,
         follow: (listener) => this.#follow(listener),
         missedStops: missedStopsIn(this.hv.settings.state_dir),
-        isTicketStored: (name, ticket) =>
-          this.hasReadableFiles ? this.domains.get(Number(name.slice(2)))?.xml.includes(ticket) : undefined,
+        storedVersion: () => this.storedVersion,
       },
     );
     const stop = new AbortController();
