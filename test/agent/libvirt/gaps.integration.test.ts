@@ -160,6 +160,36 @@ describe('a running domain that is undefined and then saved at once', () => {
   });
 });
 
+describe('an Undefined event that arrives several passes after its domain has gone', () => {
+  async function vanish(t: TestContext) {
+    const { hv1 } = await start(t);
+    await hv1.destroy(1);
+    await hv1.reconciled();
+    hv1.domains.clear();
+    await hv1.reconciled();
+    await hv1.reconciled();
+    return hv1;
+  }
+
+  it('releases the VM', async (t) => {
+    const hv1 = await vanish(t);
+    hv1.event(1, 'Undefined');
+    await hv1.reconciled();
+    assert.notEqual(hv1.hv.agent.vms.get(uuidOf(1))?.state, 'stopped');
+    await eventually(() => assert.deepEqual(hv1.hv.lines('dhcp'), []));
+  });
+
+  it('does not if another domain has had that name since', async (t) => {
+    const hv1 = await vanish(t);
+    hv1.domains.set(2, { xml: xmlOf(2).replace('vm2', 'vm1'), state: 'unknown', snapshots: [] });
+    await hv1.reconciled();
+    hv1.domains.clear();
+    hv1.event(1, 'Undefined');
+    await hv1.reconciled();
+    assert.equal(hv1.hv.agent.vms.get(uuidOf(1))?.state, 'stopped');
+  });
+});
+
 describe('a NIC that returns while the agent is down', () => {
   it('is served again, although the agent had noted its removal', async (t) => {
     const { hv1 } = await start(t, xmlOf(1, [1, 101]));
