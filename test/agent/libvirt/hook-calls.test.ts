@@ -26,7 +26,7 @@ describe('the calls of a hook without tickets for an incoming migration', () => 
       };
       const hooks = new HookCalls({
         settings: { bindings: [{ libvirt_network: 'lan' }] },
-        gate: new StartGate({} as never),
+        gate: new StartGate({ now: Date.now } as never),
         vms: { get: () => ({ state: 'incoming' }), stopped: slow('stopped') },
         starts: { receive: slow('receive'), start: slow('start') },
       } as unknown as Agent);
