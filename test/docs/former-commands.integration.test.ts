@@ -135,7 +135,7 @@ async function useApi(run: Run, hostname: string): Promise<void> {
 }
 
 async function make(t: TestContext) {
-  const machine = await Machine.make();
+  const machine = await Machine.make(['make', 'npm']);
   t.after(() => machine.stop());
   const run: Run = async (line) => {
     const { code, stdout, stderr } = await machine.run(line);

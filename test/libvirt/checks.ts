@@ -3,6 +3,17 @@ import type { Hypervisor } from '../support/programs/hypervisor.ts';
 
 export const mac = (number: number) => `52:54:00:00:00:0${number}`;
 
+export const [CAP_KILL, CAP_NET_ADMIN] = [1n << 5n, 1n << 12n];
+
+/** A field of /proc/PID/status for the main process of a service. */
+export function processStatus(host: Hypervisor, service: string, field: string): Promise<string> {
+  return host.run(`sed -n 's/^${field}:\\s*//p' /proc/$(cat ${service}.service.pid)/status`);
+}
+
+export async function capabilitiesOf(host: Hypervisor, service: string): Promise<bigint> {
+  return BigInt(`0x${await processStatus(host, service, 'CapEff')}`);
+}
+
 /** Every file that setup may change, with its checksum, and libvirt's networks. */
 export function stateOf(host: Hypervisor): Promise<string> {
   return host.run(`find /etc/ippool /etc/libvirt/hooks /etc/systemd/system /var/lib/ippool-* ! -type d -exec cksum {} + 2>/dev/null | sort

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
-import { installNft } from '../support/programs/nft.ts';
+import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
+import { assertRefused, brokenLinks, CAP_KILL, capabilitiesOf, mac } from './checks.ts';
 
 it('sets up, checks, and removes the port filter', { skip: missingHypervisor() }, async (t) => {
   const host = await Hypervisor.make();
   t.after(() => host.stop());
-  await installNft(host.machine);
-  await host.run('cp bin/nft /usr/sbin/nft; nft add table bridge other');
+  await host.run('nft add table bridge other');
   const traces = () => host.run('nft list tables bridge; find /etc/systemd/system -name ippool-agent.service.d');
   const doctor = () => host.run('ippool doctor | grep "Port filter"');
 
@@ -20,4 +19,14 @@ it('sets up, checks, and removes the port filter', { skip: missingHypervisor() }
   assert.match(await traces(), /table bridge ippool/);
   await host.run('ippool setup libvirt --undo');
   assert.equal(await traces(), 'table bridge other\n');
+
+  // Without nftables, a network has no filter, and its VMs start.
+  await host.run('rm /usr/sbin/nft');
+  await assertRefused(host, '--filter report', 1, /nft is not installed/);
+  await host.run('ippool setup libvirt');
+  assert.equal(await host.run('jq .bindings[].filter /etc/ippool/agent.json'), 'null\n');
+  assert.equal(await capabilitiesOf(host, 'ippool-agent'), CAP_KILL);
+  await host.define({ name: 'vm1', nics: nicXml('network', 'ippool', mac(1)) });
+  await host.run('virsh start --paused vm1');
+  assert.deepEqual(await brokenLinks(host), []);
 });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
+import { CAP_KILL, CAP_NET_ADMIN, capabilitiesOf, processStatus } from './checks.ts';
 
 const [GATEWAY, IP] = ['10.20.0.1', '10.20.0.2'];
 
@@ -29,13 +30,10 @@ describe('the first VM', { skip: missingHypervisor() }, () => {
     await host.ping(IP);
   });
 
-  it('is served by an agent that can only signal dnsmasq, beside a service that cannot', async () => {
-    const status = (unit: string, field: string) =>
-      host.run(`sed -n 's/^${field}:\\s*//p' /proc/$(cat ${unit}.pid)/status`);
-    const CAP_KILL = 1n << 5n;
-    assert.equal(BigInt(`0x${await status('ippool-agent.service', 'CapEff')}`), CAP_KILL);
-    assert.equal(BigInt(`0x${await status('ippool.service', 'CapEff')}`), 0n);
-    const [user] = (await status('ippool.service', 'Uid')).split('\t');
+  it('is served by an agent that can only signal dnsmasq and filter ports, beside a service that cannot', async () => {
+    assert.equal(await capabilitiesOf(host, 'ippool-agent'), CAP_KILL | CAP_NET_ADMIN);
+    assert.equal(await capabilitiesOf(host, 'ippool'), 0n);
+    const [user] = (await processStatus(host, 'ippool', 'Uid')).split('\t');
     const asService = `setpriv --reuid ${user} --regid ${user} --clear-groups`;
     await host.run(`if ${asService} kill -0 $(cat /run/libvirt/network/ippool.pid); then false; fi`);
     assert.equal(await host.run(`find /var/lib/ippool-dnsmasq ! -user root -o -perm /022`), '');

@@ -6,7 +6,7 @@ import { openTable } from '../../../src/agent/filter/open-table.ts';
 import type { Binding } from '../../../src/agent/settings.ts';
 import { cached } from '../../support/programs/cache.ts';
 import { Machine, missingMachine } from '../../support/programs/machine.ts';
-import { installNft } from '../../support/programs/nft.ts';
+import { pathWithNftOf } from '../../support/programs/nft.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { LibvirtHost } from '../libvirt/stand-in.ts';
 import { domainXml, macOf, uuidOf } from '../libvirt/xml.ts';
@@ -46,9 +46,9 @@ export class Wire {
   static async attach(t: TestContext, hv: Hypervisor, filter: Binding['filter'], ports: string): Promise<Wire> {
     const wire = new Wire();
     wire.#hv = hv;
-    wire.machine = await Machine.make();
+    wire.machine = await Machine.make(['nft'], ['nftables']);
     t.after(() => wire.machine.stop());
-    wire.PATH = await installNft(wire.machine);
+    wire.PATH = await pathWithNftOf(wire.machine);
     writeFileSync(join(wire.machine.folder, 'send.py'), SEND);
     await wire.run(`mount -t tmpfs none /run
       echo 1 > /proc/sys/net/ipv6/conf/default/disable_ipv6

@@ -6,12 +6,12 @@ import { describe, it, type TestContext } from 'node:test';
 import type { Diagnosis } from '../../../src/cli/doctor/diagnosis.ts';
 import { compiled } from '../../support/bundle.ts';
 import { cached } from '../../support/programs/cache.ts';
-import { libraries } from '../../support/programs/libraries.ts';
 import { Machine, missingMachine, quoted } from '../../support/programs/machine.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 
 const skip =
   missingMachine({ 'iptables-nft': 'iptables' }) || missingProgram(() => ['nftables', 'chroot-firewalls'].map(cached));
+const IPTABLES = ['iptables-nft', 'iptables-legacy'].flatMap((name) => [name, `${name}-save`, `${name}-restore`]);
 const bridgeNetfilter = (value: 0 | 1) => `echo ${value} > /proc/sys/net/bridge/bridge-nf-call-iptables`;
 
 /** The essence of Docker's rules for its default bridge. There is no Docker engine in the tests. */
@@ -30,7 +30,7 @@ const natRules = (iptables: string) => `${iptables} -I INPUT -i br0 -p udp --dpo
 let program: Promise<string[]> | undefined;
 
 async function startHost(t: TestContext) {
-  const machine = await Machine.make();
+  const machine = await Machine.make(['nft', ...IPTABLES], ['nftables']);
   t.after(() => machine.stop());
   const run = async (lines: string) => {
     const { code, stdout, stderr } = await machine.run(`set -e; ${lines}`);
@@ -39,8 +39,6 @@ async function startHost(t: TestContext) {
   };
   const install = (name: string, command: string) =>
     writeFileSync(join(machine.folder, 'bin', name), `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 });
-  const nftables = cached('nftables');
-  install('nft', `env LD_LIBRARY_PATH=${libraries(nftables).LD_LIBRARY_PATH} ${nftables}/usr/sbin/nft`);
   for (const name of ['ufw', 'firewalld', 'firewall-cmd', 'dbus-daemon'])
     install(name, `env -u TMPDIR PATH=/usr/sbin:/usr/bin:/sbin:/bin chroot ${machine.folder}/layers/root ${name}`);
   await run(`mount -t sysfs none /sys; mount -t tmpfs none /run; ip link add br0 up type bridge

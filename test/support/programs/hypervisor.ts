@@ -13,14 +13,21 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 /** Where a host has this checkout. */
 export const PACKAGE = '/usr/local/lib/node_modules/ippool';
 const GUEST = '/var/lib/guest';
-/** The programs that are laid over those of this machine. */
 const CHROOTS = ['chroot-libvirt', 'chroot-virtinst'];
+/** The entries of the cache from which a host gets its programs. */
+const PACKAGES = [...CHROOTS, 'qemu-utils', 'nftables'];
+const IPTABLES = ['iptables-legacy', 'iptables-nft', 'ip6tables-legacy'].flatMap((name) =>
+  ['', '-save', '-restore'].map((suffix) => name + suffix),
+);
+/** The programs of every host. A test about the absence of one deletes it, as in `rm /usr/sbin/nft`. */
+const HOST_PROGRAMS = ['dnsmasq', 'nft', 'systemd-analyze', ...IPTABLES];
+const LIBVIRT_PROGRAMS = ['libvirtd', 'qemu-img', 'virsh', 'virt-clone', 'virt-install', 'virt-xml'];
 
 /** For `skip`: why a hypervisor cannot be made, or false. */
 export function missingHypervisor(): string | false {
   return (
-    missingMachine({ busybox: 'busybox-static', jq: 'jq', mount: 'mount', 'systemd-analyze': 'systemd' }) ||
-    missingProgram(() => [...CHROOTS, 'qemu-utils', 'guest-kernel'].map(cached))
+    missingMachine({ busybox: 'busybox-static', jq: 'jq', 'systemd-analyze': 'systemd' }) ||
+    missingProgram(() => [...PACKAGES, 'guest-kernel'].map(cached))
   );
 }
 
@@ -34,8 +41,9 @@ interface Domain {
 }
 
 /**
- * A host with real libvirtd, QEMU, and dnsmasq, and with ippool installed as /usr/local/bin/ippool. It has its own network,
- * processes, host name, /etc, /usr, /var/lib, and /run. `systemctl` is a stand-in that runs the real units.
+ * A host with real libvirtd, QEMU, dnsmasq, and nftables, and with ippool installed as /usr/local/bin/ippool. It has its own network,
+ * processes, host name, /etc, /usr, /var/lib, and /run. `systemctl` is a stand-in that runs the real units. Its /var/log is
+ * `log` in the machine's folder.
  *
  * A domain with a disk boots the guest of guest.ts. A domain without one starts QEMU and nothing else, which is much cheaper;
  * {@link lease} asks for its address.
@@ -47,17 +55,24 @@ export class Hypervisor {
     this.machine = machine;
   }
 
-  static make(hostname = 'hv1'): Promise<Hypervisor> {
-    return Hypervisor.makeBare(hostname, async (host) => {
+  /** @param programs further programs that the test needs */
+  static make(hostname = 'hv1', programs: readonly string[] = []): Promise<Hypervisor> {
+    const prepare = async (host: Hypervisor) => {
+      await host.run(libvirtInstallation());
       await host.run(guestScript(join(host.machine.folder, 'guest')));
       await host.run(`mv guest ${GUEST}`);
       await host.startLibvirtd();
-    });
+    };
+    return Hypervisor.makeBare(hostname, prepare, [...LIBVIRT_PROGRAMS, ...programs]);
   }
 
-  /** A host without a guest, on which libvirtd does not run. @param prepare if it fails, the host is removed */
-  static async makeBare(hostname: string, prepare: (host: Hypervisor) => Promise<void>): Promise<Hypervisor> {
-    const host = new Hypervisor(await Machine.make());
+  /** A host without libvirt. @param prepare if it fails, the host is removed */
+  static async makeBare(
+    hostname: string,
+    prepare: (host: Hypervisor) => Promise<void>,
+    programs: readonly string[] = [],
+  ): Promise<Hypervisor> {
+    const host = new Hypervisor(await Machine.make([...HOST_PROGRAMS, ...programs], PACKAGES));
     try {
       await host.run(installation(hostname));
       await prepare(host);
@@ -117,15 +132,16 @@ export class Hypervisor {
     const disk = `<disk type="file" device="cdrom"><source file="${GUEST}/initrd.cpio"/><target dev="hdc"/><readonly/></disk>`;
     const { image } = domain;
     const writable = `<disk type="file"><driver type="qcow2"/><source file="${image ?? ''}"/><target dev="vda"/></disk>`;
-    await this.#define(domain, 128, image === undefined ? disk : writable);
+    const serial = `<serial type="file"><source path="/var/log/${domain.name}-console.log" append="on"/></serial>`;
+    await this.#define(domain, 128, (image === undefined ? disk : writable) + serial);
   }
 
-  async #define({ name, nics, uuid = randomUUID() }: Domain, megabytes: number, disk: string): Promise<void> {
+  async #define({ name, nics, uuid = randomUUID() }: Domain, megabytes: number, devices: string): Promise<void> {
     this.write(
       'domain.xml',
       `<domain type="qemu"><name>${name}</name><uuid>${uuid}</uuid><memory unit="MiB">${megabytes}</memory>
         <os><type arch="x86_64" machine="pc">hvm</type></os><features><acpi/></features>
-        <devices>${disk}${nics}<controller type="usb" model="none"/><memballoon model="none"/></devices></domain>`,
+        <devices>${devices}${nics}<controller type="usb" model="none"/><memballoon model="none"/></devices></domain>`,
     );
     await this.run('virsh define domain.xml');
   }
@@ -173,49 +189,49 @@ function linkTo(folder: string): string {
   return String.raw`printf '#!/bin/sh\nexec /usr/local/lib/node ${folder}/dist/main.js "$@"\n' > /usr/local/bin/ippool`;
 }
 
-/** Lines of shell that give a machine its own system folders, and install everything in them. */
+/** Lines of shell that give a machine its own system folders, and install ippool in them. */
 function installation(hostname: string): string {
-  const layers = (...folders: string[]) =>
-    quoted(CHROOTS.flatMap((name) => folders.map((folder) => join(cached(name), folder))).join(':'));
+  return String.raw`
+    hostname ${hostname}
+    mkdir layers; mount -t tmpfs none layers
+    for folder in /etc /var/cache; do
+      mkdir -p layers$folder/{upper,work}
+      mount -t overlay none -o "lowerdir=$folder,upperdir=$PWD/layers$folder/upper,workdir=$PWD/layers$folder/work" $folder
+    done
+    # The packages have a /lib of their own, which is a link to /usr/lib here.
+    mount -t overlay none -o lowerdir=/usr/lib:${quoted(CHROOTS.map((name) => join(cached(name), 'lib')).join(':'))} /usr/lib
+    for folder in /run /var/lib; do mount -t tmpfs -o mode=755 none $folder; done
+    mkdir log; mount --bind log /var/log
+    mount -t sysfs none /sys
+
+    rm -rf /etc/ippool /etc/default/ippool /etc/libvirt /etc/apparmor.d /etc/systemd/system/ippool* /etc/hosts /etc/resolv.conf ${PACKAGE}
+    mkdir -p /run/systemd/system /var/lib/misc ${PACKAGE}
+    echo "127.0.0.1 localhost" > /etc/hosts; touch /etc/resolv.conf
+    for name in iptables ip6tables; do ln -sf $name-legacy /usr/sbin/$name; done
+    for name in ping nslookup; do ln -sf "$(command -v busybox)" /usr/bin/$name; done
+
+    mount --bind ${quoted(ROOT)} ${PACKAGE}
+    touch /usr/local/lib/node; mount --bind ${quoted(process.execPath)} /usr/local/lib/node
+    ${linkTo(PACKAGE)}
+    chmod 755 /usr/local/bin/ippool
+    for name in systemctl systemd-run; do ln -s ${PACKAGE}/test/docs/systemctl.sh bin/$name; done`;
+}
+
+/** Lines of shell that configure libvirt and QEMU. */
+function libvirtInstallation(): string {
   const qemu = `#!/bin/sh
 case "$*" in *-blockdev*) set -- "$@" -kernel ${GUEST}/vmlinuz -initrd ${GUEST}/initrd.cpio -append '${KERNEL_FLAGS}' ;; esac
 exec /usr/libexec/qemu-system-x86_64 "$@"`;
   return String.raw`
-    hostname ${hostname}
-    mkdir layers; mount -t tmpfs none layers
-    overlay() {
-      mkdir -p "layers$1/upper" "layers$1/work"
-      mount -t overlay none -o "lowerdir=$2,upperdir=$PWD/layers$1/upper,workdir=$PWD/layers$1/work" "$1"
-    }
-    overlay /usr /usr:${layers('usr')}:${quoted(join(cached('qemu-utils'), 'usr'))}
-    # The packages have a /lib of their own, which is a link to /usr/lib here.
-    mount -t overlay none -o lowerdir=/usr/lib:${layers('lib')} /usr/lib
-    overlay /etc /etc
-    overlay /var/cache /var/cache
-    for folder in /run /var/lib /var/log; do mount -t tmpfs -o mode=755 none $folder; done
-    mount -t sysfs none /sys
-
-    rm -rf /etc/ippool /etc/default/ippool /etc/libvirt /etc/systemd/system/ippool* /etc/hosts /etc/resolv.conf /usr/local/bin/ippool ${PACKAGE}
-    mkdir -p /etc/libvirt /run/systemd/system /var/lib/misc /var/lib/libvirt/images /usr/libexec ${PACKAGE}
-    echo "127.0.0.1 localhost" > /etc/hosts; touch /etc/resolv.conf
+    mkdir -p /etc/libvirt /var/lib/libvirt/images /usr/libexec
     for name in libvirt-qemu kvm; do echo $name:x:64055:64055::/:/bin/false >> /etc/passwd; echo $name:x:64055: >> /etc/group; done
     printf '%s\n' 'auth_unix_ro="none"' 'auth_unix_rw="none"' 'auth_tcp="none"' listen_tls=0 listen_tcp=1 'host_uuid="${randomUUID()}"' > /etc/libvirt/libvirtd.conf
     printf '%s\n' 'user="root"' 'group="root"' 'security_driver="none"' 'stdio_handler="file"' 'namespaces=[]' 'cgroup_controllers=[]' > /etc/libvirt/qemu.conf
-    for name in iptables ip6tables; do ln -sf $name-legacy /usr/sbin/$name; done
-    for name in ping nslookup; do ln -sf "$(command -v busybox)" /usr/bin/$name; done
     mkdir /var/lib/usbutils; touch /var/lib/usbutils/usb.ids
 
     # virt-install would use KVM if there is any, and under some nested hypervisors the guest then never boots.
     # While libvirt can write to /dev/kvm, it expects KVM to work, and probes QEMU again for every command.
     if [ -e /dev/kvm ]; then touch /run/no-kvm; mount --bind -o ro /run/no-kvm /dev/kvm; fi
-    # libvirt probes every emulator that it finds, which takes seconds.
-    rm /usr/bin/kvm /usr/bin/qemu-system-i386
     touch /usr/libexec/qemu-system-x86_64; mount --bind ${quoted(join(cached('chroot-libvirt'), 'usr/bin/qemu-system-x86_64'))} /usr/libexec/qemu-system-x86_64
-    rm /usr/bin/qemu-system-x86_64; echo ${quoted(qemu)} > /usr/bin/qemu-system-x86_64
-
-    mount --bind ${quoted(ROOT)} ${PACKAGE}
-    touch /usr/local/lib/node; mount --bind ${quoted(process.execPath)} /usr/local/lib/node
-    ${linkTo(PACKAGE)}
-    chmod 755 /usr/local/bin/ippool /usr/bin/qemu-system-x86_64
-    for name in systemctl systemd-run; do ln -s ${PACKAGE}/test/docs/systemctl.sh bin/$name; done`;
+    echo ${quoted(qemu)} > /usr/bin/qemu-system-x86_64; chmod 755 /usr/bin/qemu-system-x86_64`;
 }

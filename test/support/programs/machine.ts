@@ -1,18 +1,27 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Finished } from '../cli.ts';
+import { cached } from './cache.ts';
 import { reportIfCrashed } from './crash.ts';
 import { etcdBinary } from './etcd-binary.ts';
 import { assertAllReplay } from '../replay/replay.ts';
 import { MAIN } from '../server.ts';
-import { missingTools } from './tools.ts';
+import { BASE_PROGRAMS, MOUNT_USR, otherPrograms, PROGRAM_FOLDERS } from './own-usr.ts';
+import { missingTools, pathOf } from './tools.ts';
 import { LIMIT_MS } from '../limit.ts';
 
-const TOOLS = { unshare: 'util-linux', nsenter: 'util-linux', ip: 'iproute2', curl: 'curl', perl: 'perl-base' };
+const TOOLS = {
+  unshare: 'util-linux',
+  nsenter: 'util-linux',
+  mount: 'mount',
+  ip: 'iproute2',
+  curl: 'curl',
+  perl: 'perl-base',
+};
 
 /** Process 1 of a machine. For 1,000 seconds, it reaps orphans such as QEMU, and prints the signal and the name of each. */
 const REAPER = String.raw`
@@ -39,39 +48,63 @@ export function missingMachine(more: Readonly<Record<string, string>> = {}): str
 /**
  * An isolated machine with its own ports, processes, and host name. It runs the commands of a guide literally, with `ippool` and
  * `etcd` on the PATH and on any port that they name. Its processes exit when it is removed.
+ *
+ * It has only a base set of programs and those that its test names, both on its PATH and in its /usr, which it may change.
  */
 export class Machine {
   /** The working directory of the commands. */
   readonly folder = mkdtempSync(join(tmpdir(), 'ippool-machine-'));
   readonly #init: ChildProcess;
   readonly #env: Readonly<Record<string, string>>;
+  /** Resolves with whether the machine has started. */
+  readonly #started: Promise<boolean>;
 
-  private constructor() {
+  private constructor(programs: readonly string[], layers: readonly string[]) {
     const bin = join(this.folder, 'bin');
     mkdirSync(bin);
-    writeFileSync(join(bin, 'ippool'), `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`);
-    chmodSync(join(bin, 'ippool'), 0o755);
+    writeFileSync(join(bin, 'ippool'), `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`, { mode: 0o755 });
     symlinkSync(etcdBinary(), join(bin, 'etcd'));
+    symlinkSync(process.execPath, join(bin, 'node'));
+    for (const name of programs) {
+      const isInUsr = layers.some((layer) => PROGRAM_FOLDERS.some((folder) => existsSync(join(layer, folder, name))));
+      const path = isInUsr ? undefined : pathOf(name);
+      if (path !== undefined) symlinkSync(path, join(bin, name));
+    }
     const temporary = join(this.folder, 'tmp');
     mkdirSync(temporary);
-    this.#env = { PATH: `${bin}:${process.env.PATH ?? ''}`, TMPDIR: temporary, HOME: this.folder };
+    const PATH = [bin, ...PROGRAM_FOLDERS.map((folder) => `/usr/${folder}`)].join(':');
+    this.#env = { PATH, TMPDIR: temporary, HOME: this.folder };
+
     // Killing process 1 of a PID namespace kills all others.
-    const words = ['--net', '--pid', '--uts', '--mount-proc', '--fork', '--kill-child', 'sh', '-c'];
-    const script = 'ip link set lo up; exec perl -e "$0"';
-    this.#init = spawn('unshare', [...words, script, REAPER], { stdio: ['ignore', 'pipe', 'ignore'] });
-    createInterface(this.#init.stdout!).on('line', (line) => {
+    const words = ['--net', '--pid', '--uts', '--mount-proc', '--fork', '--kill-child', 'sh', '-ec'];
+    const script = `${MOUNT_USR}; ip link set lo up; echo started; exec perl -e "$0"`;
+    const init = spawn('unshare', [...words, script, REAPER, layers.join(':')], {
+      cwd: this.folder,
+      env: this.#env,
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    this.#init = init;
+    const hidden = otherPrograms(layers, [...programs, 'etcd', basename(process.execPath)]);
+    init.stdin.on('error', () => undefined).end(hidden.join('\n'));
+    const lines = createInterface(init.stdout).on('line', (line) => {
       const [signal = '', name = ''] = line.split(' ');
       if (name.startsWith('qemu-system')) reportIfCrashed('QEMU', signal);
     });
+    this.#started = new Promise((resolve) => {
+      lines.once('line', () => resolve(true)).once('close', () => resolve(false));
+    });
   }
 
-  static async make(): Promise<Machine> {
-    const machine = new Machine();
-    for (;;) {
-      const { code, stdout } = await machine.run('ip -o link show lo up').catch(() => ({ code: 1, stdout: '' }));
-      if (code === 0 && stdout !== '') return machine;
-      await sleep(20);
-    }
+  /**
+   * @param programs the programs that it has besides {@link BASE_PROGRAMS}
+   * @param packages entries of the cache whose /usr is merged into that of the machine
+   */
+  static async make(programs: readonly string[] = [], packages: readonly string[] = []): Promise<Machine> {
+    const layers = ['/usr', ...packages.map((name) => join(cached(name), 'usr'))];
+    const machine = new Machine([...BASE_PROGRAMS, ...programs], layers);
+    if (await machine.#started) return machine;
+    rmSync(machine.folder, { recursive: true });
+    throw new Error('The machine did not start; its error output is above');
   }
 
   /** Runs a line of shell until it exits. */
