@@ -9,7 +9,7 @@ export const BASE_PROGRAMS = `
   [ base64 basename cat chmod chown chroot cksum cp cut date dd dirname du echo env expr false head id install ln ls md5sum mkdir
   mkfifo mknod mktemp mv nohup od printf pwd readlink realpath rm rmdir seq sha256sum sleep sort stat sync tac tail tee test timeout
   touch tr true truncate uname uniq wc yes
-  awk bash busybox cmp diff find grep gzip hostname jq perl python3 sed sh tar xargs
+  awk bash busybox cmp diff find grep gzip hostname iconv jq perl python3 sed sh tar xargs
   bridge curl ip ss tc
   flock kill ldconfig mount nsenter pgrep ps setpriv setsid sysctl taskset umount unshare`
   .trim()
