@@ -8,7 +8,7 @@ const [GATEWAY, IP] = ['10.20.0.1', '10.20.0.2'];
 
 describe('the first VM', { skip: missingHypervisor() }, () => {
   let host: Hypervisor;
-  before(async () => (host = await Hypervisor.make()));
+  before(async () => (host = await Hypervisor.make('hv1', ['virt-install'])));
   after(() => host.stop());
 
   /** The name resolves at once, and the guest gets its address with one DISCOVER. */
