@@ -56,10 +56,40 @@ user_domain_id = default
 project_domain_id = default
 `;
 
-/** The migrations of Neutron do not run on SQLite, so its tables are made from its models. */
-const NEUTRON_PY = `from neutron.cmd.eventlet import server
+/** Starts both scripts. By default, the garbage collector scans their large heaps again and again. */
+const preamble = (database: string) => `import gc, sqlite3
+gc.set_threshold(100_000)
+# Otherwise, a connection that reads locks out one that writes.
+sqlite3.connect('/var/lib/${database}.db').execute('PRAGMA journal_mode=WAL').connection.close()
+`;
+
+/** Importing Keystone takes longer than any of its commands, so they run in forks of the server. */
+const keystonePy = (port: number, url: string) => `${preamble('keystone')}
+import os, runpy, sys
+from keystone.cmd import cli
+for command in [
+    'db_sync',
+    'fernet_setup --keystone-user root --keystone-group root',
+    'bootstrap --bootstrap-password admin --bootstrap-region-id One --bootstrap-public-url ${url}',
+]:
+    if os.fork() == 0:
+        cli.main(argv=['keystone-manage', *command.split()])
+        os._exit(0)
+    if os.wait()[1] != 0:
+        sys.exit(command + ' failed')
+sys.argv[1:] = ['--host', '127.0.0.1', '--port', '${port}']
+runpy.run_path('/usr/bin/keystone-wsgi-public', run_name='__main__')
+`;
+
+/**
+ * The migrations of Neutron do not run on SQLite, so its tables are made from its models. SQLAlchemy's loader `subquery` builds its
+ * statements again for each request; `selectin` loads the same rows with cached statements.
+ */
+const NEUTRON_PY = `${preamble('neutron')}
+from neutron.cmd.eventlet import server
+import sqlalchemy.orm.strategies
+sqlalchemy.orm.RelationshipProperty.strategy_for(lazy='subquery')(sqlalchemy.orm.strategies.SelectInLoader)
 from neutron.db.migration.models import head
-import sqlalchemy.orm
 sqlalchemy.orm.configure_mappers()
 head.get_metadata().create_all(sqlalchemy.create_engine('sqlite:////var/lib/neutron.db'))
 server.main()
@@ -93,20 +123,9 @@ export class OpenStack {
     chroot.write('etc/keystone/keystone.conf', KEYSTONE_CONF);
     chroot.write('etc/neutron/neutron.conf', neutronConf(neutron, this.keystone, options));
     chroot.write('etc/neutron/plugins/ml2/ml2_conf.ini', '');
-    chroot.write('serve.py', NEUTRON_PY);
-    // Otherwise, a connection that reads locks out one that writes.
-    for (const name of ['keystone', 'neutron']) {
-      await chroot.run(
-        `python3 -c "import sqlite3; sqlite3.connect('/var/lib/${name}.db').execute('PRAGMA journal_mode=WAL')"`,
-      );
-    }
-    await chroot.spawn('neutron', 'python3 serve.py');
-    await chroot.run('keystone-manage db_sync');
-    await chroot.run('keystone-manage fernet_setup --keystone-user root --keystone-group root');
-    await chroot.run(
-      `keystone-manage bootstrap --bootstrap-password admin --bootstrap-region-id One --bootstrap-public-url ${this.keystone}`,
-    );
-    await chroot.spawn('keystone', `keystone-wsgi-public --host 127.0.0.1 --port ${keystone}`);
+    chroot.write('serve-keystone.py', keystonePy(keystone, this.keystone));
+    chroot.write('serve-neutron.py', NEUTRON_PY);
+    for (const name of ['keystone', 'neutron']) await chroot.spawn(name, `python3 serve-${name}.py`);
     await chroot.until(async () => {
       ({ token: this.#token, project: this.adminProject } = await this.logIn('admin', 'admin', 'admin'));
     });
