@@ -5,6 +5,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { compiled } from '../support/bundle.ts';
 
 export type Kind = 'raw' | 'ippool' | 'koa' | 'koa-stack' | 'lines';
 
@@ -139,8 +140,8 @@ export class Servers {
   }
 
   /** Starts the load generator as a separate process with an IPC channel. */
-  startLoad(): ChildProcess {
-    const command = [process.execPath, '--import', 'tsx', path('load.ts')];
+  async startLoad(): Promise<ChildProcess> {
+    const command = [process.execPath, ...(await compiled(path('load.ts')))];
     return this.#spawn(command, LOAD_CORE, ['ignore', 'inherit', 'inherit', 'ipc']);
   }
 

@@ -231,7 +231,7 @@ describe('bench', { concurrency: 2 }, () => {
   });
 
   it('replaces VMs of a cluster', { skip: missingEtcd() }, async () => {
-    const { code, stdout, stderr } = await bench('churn', '--quick', '--markdown');
+    const { code, stdout, stderr } = await bench('churn', '--quick', '--allocations', '200', '--markdown');
     assert.equal(code, 0, stderr);
     for (const table of CHURN) assertTable(stdout, table);
     assert.match(stdout, /Failed requests: 0\./);
@@ -296,9 +296,9 @@ describe('bench', { concurrency: 2 }, () => {
   });
 
   it('connects a fleet of agents', async () => {
-    const { code, stdout, stderr } = await bench('fleet', '--quick', '--markdown');
+    const { code, stdout, stderr } = await bench('fleet', '--quick', '--allocations', '100', '--markdown');
     assert.equal(code, 0, stderr);
-    const rows = rowsOf(stdout, 'Connecting 20 agents');
+    const rows = rowsOf(stdout, 'Connecting 4 agents');
     assert.equal(rows.length, 16);
     for (const [name, cell] of rows) assert.match(cell, /^\d/, name);
     assertTable(stdout, {
@@ -344,7 +344,7 @@ describe('bench', { concurrency: 2 }, () => {
   });
 
   it('measures how long each operation holds up a hook', async () => {
-    const { code, stdout, stderr } = await bench('isolation', '--quick', '--networks', '200', '--markdown');
+    const { code, stdout, stderr } = await bench('isolation', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
     assert.equal(rowsOf(stdout, 'The cost of 200 empty networks').at(-1)?.[1], 'yes');
     const measured = rowsOf(stdout, 'Allocations during other requests').map(([name]) => name);

@@ -41,7 +41,7 @@ export async function measureSizes(
 ): Promise<Result> {
   const { quick } = options;
   const rounds = quick ? 1 : 4 * options.rounds;
-  const warmUp = quick ? 1 : 5;
+  const warmUp = quick ? 0 : 5;
   const servers = new Servers(options.folder);
   try {
     const server = await servers.start('ippool', { args: ['--network', NETWORK], pin: true });

@@ -43,7 +43,7 @@ export interface Recovery {
 
 /** How long no allocation is acknowledged after kill -9 of the etcd leader, and whether an address was allocated twice. */
 export async function measureRecovery(etcd: Etcd, options: Options, progress: Progress): Promise<Recovery> {
-  const [beforeMs, afterMs] = options.quick ? [500, 1_000] : [BEFORE_MS, AFTER_MS];
+  const [beforeMs, afterMs] = options.quick ? [250, 500] : [BEFORE_MS, AFTER_MS];
   const servers = await startNodes(etcd, { prefix: '/recovery/', cidr: '10.0.0.0/9' });
   const urls = servers.map(({ url }) => url);
   const responses = new Answers();

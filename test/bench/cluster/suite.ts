@@ -21,7 +21,7 @@ interface Result {
 /** Three members and three nodes on this machine. */
 async function measure(options: Options, progress: Progress): Promise<Result> {
   const etcd = await startEtcd({ members: 3 });
-  const workers = new Workers(NODES);
+  const workers = await Workers.start(NODES);
   try {
     return {
       rates: await measureEtcdRates(etcd, workers, options, progress),

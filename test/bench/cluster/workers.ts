@@ -1,6 +1,7 @@
-import { type ChildProcess, fork } from 'node:child_process';
+import { type ChildProcess, spawn, type SpawnOptions } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { compiled } from '../../support/bundle.ts';
 import type { Count, Order, Run } from './worker.ts';
 
 const FILE = fileURLToPath(new URL('worker.ts', import.meta.url));
@@ -9,8 +10,14 @@ const FILE = fileURLToPath(new URL('worker.ts', import.meta.url));
 export class Workers {
   readonly #children: readonly ChildProcess[];
 
-  constructor(count: number) {
-    this.#children = Array.from({ length: count }, () => fork(FILE, [], { execArgv: ['--import', 'tsx'] }));
+  private constructor(children: readonly ChildProcess[]) {
+    this.#children = children;
+  }
+
+  static async start(count: number): Promise<Workers> {
+    const args = await compiled(FILE);
+    const options: SpawnOptions = { stdio: ['inherit', 'inherit', 'inherit', 'ipc'] };
+    return new Workers(Array.from({ length: count }, () => spawn(process.execPath, args, options)));
   }
 
   /** Connects the first `count` of them to a prefix in etcd. */

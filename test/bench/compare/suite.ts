@@ -7,7 +7,7 @@ import { CONNECTIONS, type Costs, measureSlice } from './slice.ts';
 /** The slices of one round, and the requests of each kind in a slice. */
 const SIZES = {
   full: { warmUp: 5, measured: 10, requests: 2_000 },
-  quick: { warmUp: 0, measured: 1, requests: 200 },
+  quick: { warmUp: 0, measured: 1, requests: 20 },
 };
 
 type Round = Readonly<Record<'own' | 'other', Costs>>;

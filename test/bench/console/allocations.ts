@@ -7,7 +7,6 @@ import type { Options } from '../options.ts';
 import type { BenchServer } from '../servers.ts';
 import { type Spread, spreadOf } from '../spread.ts';
 import type { Progress } from '../suite.ts';
-import { CONSOLES } from './tables.ts';
 
 /** Allocations of a round: they take longer than the longest pause of a page. */
 const BATCH = 50_000;
@@ -26,17 +25,18 @@ export async function measureConsoles(
   browser: Browser,
   { watched, alone }: Readonly<Record<'watched' | 'alone', BenchServer>>,
   hash: string,
+  consoles: number,
   options: Pick<Options, 'quick' | 'rounds'>,
   progress: Progress,
 ): Promise<Spread> {
   const count = options.quick ? 64 : BATCH;
-  const open = await Promise.all(Array.from({ length: CONSOLES }, () => openPage(browser, `${watched.url}/${hash}`)));
+  const open = await Promise.all(Array.from({ length: consoles }, () => openPage(browser, `${watched.url}/${hash}`)));
   for (const { page } of open) await page.locator('.legend').first().waitFor(SLOW);
   const cpuOf = ({ pid }: BenchServer) => cpuMicroseconds(pid);
   const ratios = [];
   // Round 0 does not count: V8 compiles the code for the consoles then.
-  for (let round = 0; round <= options.rounds; round++) {
-    progress(`allocating with ${CONSOLES} open consoles, round ${round} of ${options.rounds}`);
+  for (let round = options.quick ? 1 : 0; round <= options.rounds; round++) {
+    progress(`allocating with ${consoles} open consoles, round ${round} of ${options.rounds}`);
     const { allocated_ips } = await new Client({ server: watched.url }).networks.stats('default');
     const before = [cpuOf(watched), cpuOf(alone)] as const;
     await Promise.all([

@@ -59,7 +59,7 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
     }
     return found;
   };
-  const seconds = quick ? 1 : 10;
+  const [seconds, consoles] = quick ? [0.2, 2] : [10, 10];
   try {
     progress(`writing ${formatNumber(allocations, 0)} allocations`);
     const large = await start(allocationEvents(allocations));
@@ -76,7 +76,7 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
     await large.stop();
     // Two new ones: they must differ in nothing but the consoles.
     const [watched, alone] = [await start(allocationEvents(allocations)), await start(allocationEvents(allocations))];
-    const ratio = await measureConsoles(browser, { watched, alone }, PAGE, options, progress);
+    const ratio = await measureConsoles(browser, { watched, alone }, PAGE, consoles, options, progress);
     await Promise.all([watched.stop(), alone.stop()]);
     progress(`writing ${formatNumber(networks, 0)} networks`);
     const many = await start(networkEvents(networks));
@@ -90,6 +90,7 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
       lists,
       readyMs: { overview: spreadOf(overview), map: spreadOf(map) },
       frames,
+      consoles,
       ratio,
     };
   } finally {

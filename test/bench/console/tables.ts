@@ -2,7 +2,6 @@ import { formatNumber, formatSpread, type Spread } from '../spread.ts';
 import type { Table } from '../table.ts';
 import type { PageCalls } from './calls.ts';
 
-export const CONSOLES = 10;
 /** Changes a second. */
 export const RATE = 500;
 
@@ -22,12 +21,13 @@ export interface Result {
   /** Milliseconds until a page can be used, with a CPU that is four times slower. */
   readonly readyMs: Readonly<Record<'overview' | 'map', Spread>>;
   readonly frames: readonly Frames[];
+  readonly consoles: number;
   /** CPU time of an allocation with open consoles ÷ the same without. */
   readonly ratio: Spread;
 }
 
 /** The figures of the console, beside their goals. */
-export function tables({ allocations, networks, pages, lists, readyMs, frames, ratio }: Result): Table[] {
+export function tables({ allocations, networks, pages, lists, readyMs, frames, consoles, ratio }: Result): Table[] {
   return [
     {
       title: 'The console',
@@ -43,7 +43,7 @@ export function tables({ allocations, networks, pages, lists, readyMs, frames, r
           formatSpread(time, 0),
           '1,000',
         ]),
-        [`an allocation with ${CONSOLES} open consoles ÷ without`, formatSpread(ratio, 2), '1.05'],
+        [`an allocation with ${consoles} open consoles ÷ without`, formatSpread(ratio, 2), '1.05'],
       ],
       notes: [
         'The last row is CPU time of two servers side by side, until every console shows the last allocation.',

@@ -68,10 +68,10 @@ export async function syncTwice(servers: Servers, accounts: number): Promise<rea
 }
 
 /** Allocates as fast as possible without a sync and during a first one, in the order ABBA, so that a trend cancels out. */
-export async function allocateMeanwhile(servers: Servers, { seconds, warmUp }: Options) {
+export async function allocateMeanwhile(servers: Servers, { seconds, warmUp, quick }: Options) {
   const server = await servers.start('ippool', { pin: true, args: ['--network', NETWORK] });
   const { providers } = new Client({ server: server.url });
-  const load = servers.startLoad();
+  const load = await servers.startLoad();
   const alone = () => measureLoad(load, server, { connections: CONNECTIONS, seconds, requests: MAX_REQUESTS });
   const during = async (): Promise<Sample> => {
     await providers.set({ name: 'bench', type: 'fake', settings: siteOf(200), interval_seconds: 0 });
@@ -83,6 +83,7 @@ export async function allocateMeanwhile(servers: Servers, { seconds, warmUp }: O
     return sample;
   };
   try {
+    if (quick) return { without: [await alone()], during: [await during()] };
     await measureLoad(load, server, warmUp);
     await during(); // so that its code is compiled, too
     const samples = { without: [await alone()], during: [await during(), await during()] };

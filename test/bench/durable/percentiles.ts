@@ -31,7 +31,7 @@ export async function measurePercentiles(
   { rounds, seconds, warmUp, connections: steps = CONNECTIONS }: Options,
   progress: Progress,
 ): Promise<Percentiles> {
-  const load = servers.startLoad();
+  const load = await servers.startLoad();
   const samples = steps.map((connections) => ({ connections, taken: [] as Sample[] }));
   for (let round = 1; round <= rounds; round++) {
     const server = await servers.start('ippool', { args: ['--network', NETWORK], pin: true });

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { compiled } from '../../support/bundle.ts';
 import { formatNumber, formatSpread, spreadOf } from '../spread.ts';
 import type { Suite } from '../suite.ts';
 
@@ -17,7 +18,7 @@ export const filter: Suite<Result> = {
   async measure({ quick }, progress) {
     const ports = quick ? 10 : 1000;
     progress(`starting ${ports} VMs`);
-    const args = ['--net', '--mount', process.execPath, '--import', 'tsx', HOST, String(ports), quick ? '2' : '21'];
+    const args = ['--net', '--mount', process.execPath, ...(await compiled(HOST)), String(ports), quick ? '1' : '21'];
     return JSON.parse((await promisify(execFile)('unshare', args)).stdout) as Result;
   },
 

@@ -44,8 +44,8 @@ export const fleet: Suite<readonly Part[]> = {
 };
 
 function measureConnecting(options: Options, progress: Progress): Promise<Part> {
-  const { hosts, allocations: vms, rounds } = options;
-  const real = Math.min(REAL_AGENTS, hosts - 1);
+  const { hosts, allocations: vms, rounds, quick } = options;
+  const real = Math.min(quick ? 1 : REAL_AGENTS, hosts - 1);
   progress('adding hosts and VMs');
   return withSites(options, [{ hosts, real, vms }], async (sites) => {
     const builds = sites.map((): Figures[] => []);
@@ -67,7 +67,7 @@ function measureSteady(options: Options, progress: Progress): Promise<Part> {
   return withSites(options, sizes, async (sites) => {
     progress('warming up');
     for (const site of sites.flat()) await site.connect('current');
-    await Promise.all(sites.flat().map((site) => site.startsDuring(() => sleep(ms), 20)));
+    if (!quick) await Promise.all(sites.flat().map((site) => site.startsDuring(() => sleep(ms), 20)));
     const builds = sites.map((): Figures[] => []);
     for (let round = 1; round <= rounds; round++) {
       progress(`starting VMs, round ${round} of ${rounds}`);

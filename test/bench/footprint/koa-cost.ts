@@ -7,7 +7,7 @@ import { Wire } from '../wire.ts';
 /** The slices of one round, and the requests in a slice. */
 const SIZES = {
   full: { warmUp: 20, measured: 20, requests: 1_000 },
-  quick: { warmUp: 0, measured: 1, requests: 200 },
+  quick: { warmUp: 0, measured: 1, requests: 20 },
 };
 
 /** It also limits how long the faster server waits for the next slice. */

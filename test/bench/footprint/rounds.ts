@@ -97,7 +97,7 @@ export async function peak({ servers, programs, quick }: Site): Promise<Reading[
     args: ['--network', NETWORK, ...IMAGE_LIMITS],
     pin: false,
   });
-  const length = quick ? 200 : 33_000;
+  const length = quick ? 20 : 33_000;
   await postEach(
     server,
     '/ip/allocate',

@@ -23,7 +23,7 @@ type Row = Readonly<Record<'count' | (typeof STEPS)[number], number>>;
 export const holds: Suite<readonly [Row, Row]> = {
   async measure({ folder, quick }, progress) {
     const servers = new Servers(folder);
-    const count = quick ? 100 : 800;
+    const count = quick ? 4 : 800;
     try {
       progress(`${count} holds, then ten times as many`);
       return [await measure(servers, count), await measure(servers, 10 * count)];
@@ -79,9 +79,9 @@ async function measure(servers: Servers, count: number): Promise<Row> {
 
 /** The addresses of the batches are interleaved and never adjacent, so that each hold divides the free space. */
 function batchesOf(vms: number) {
-  const length = vms / BATCH;
+  const length = Math.ceil(vms / BATCH);
   return Array.from({ length }, (_, index) =>
-    Array.from({ length: BATCH }, (_, number) => {
+    Array.from({ length: vms / length }, (_, number) => {
       const value = BigInt(0x0a000002 + 2 * (number * length + index));
       return {
         network: 'default',

@@ -15,7 +15,7 @@ const servers = new Servers(tmpdir());
 const samples = { raw: [] as Sample[], hot: [] as Sample[], regular: [] as Sample[] };
 const args = ['--network', NETWORK];
 try {
-  const load = servers.startLoad();
+  const load = await servers.startLoad();
   for (let round = 0; round < rounds; round++) {
     const running = {
       raw: await servers.start('raw', { pin: true }),

@@ -33,6 +33,7 @@ const SLICES = 4;
 interface Result {
   readonly rounds: number;
   readonly seconds: number;
+  readonly slices: number;
   readonly warmUp: Options['warmUp'];
   readonly pinned: boolean;
   readonly steps: readonly {
@@ -59,9 +60,10 @@ interface Result {
  */
 async function measure(options: Options, progress: Progress): Promise<Result> {
   const { rounds, seconds, warmUp, connections: steps = CONNECTIONS, auth, metrics, events } = options;
+  const slices = options.quick ? 1 : SLICES;
   const servers = new Servers(options.folder);
   try {
-    const load = servers.startLoad();
+    const load = await servers.startLoad();
     const loads = [
       ...steps.map((connections) => ({ connections, reconnect: false })),
       ...(steps.includes(RECONNECTING) ? [{ connections: RECONNECTING, reconnect: true }] : []),
@@ -94,10 +96,10 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
         if (reconnect)
           for (const [, server] of running)
             await measureLoad(load, server, { ...warmUp, requests: warmUp.requests / 4, reconnect });
-        for (let slice = 0; slice < SLICES; slice++) {
+        for (let slice = 0; slice < slices; slice++) {
           for (const [kind, server] of slice % 2 === 0 ? running : [...running].reverse()) {
             progress(`round ${round} of ${rounds}: ${kind}, ${connections} connections`);
-            const part = { connections, reconnect, seconds: seconds / SLICES, requests: MAX_REQUESTS / SLICES };
+            const part = { connections, reconnect, seconds: seconds / slices, requests: MAX_REQUESTS / slices };
             of[kind].push(await measureLoad(load, server, part));
           }
         }
@@ -107,7 +109,7 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
       for (const [, server] of running) await server.stop();
     }
     return {
-      ...{ rounds, seconds, warmUp, pinned: servers.pinned },
+      ...{ rounds, seconds, slices, warmUp, pinned: servers.pinned },
       steps: samples.map(({ connections, reconnect, raw, ippool, token, uncounted, events: told }) => ({
         connections,
         reconnect,
@@ -149,7 +151,7 @@ async function withToken(server: BenchServer): Promise<BenchServer> {
   return { ...server, url: url.href };
 }
 
-function tables({ rounds, seconds, warmUp, pinned, steps }: Result): Table[] {
+function tables({ rounds, seconds, slices, warmUp, pinned, steps }: Result): Table[] {
   const percent = ({ median }: Spread) => (Number.isNaN(median) ? '–' : `${formatNumber(median * 100, 0)} %`);
   return [
     {
@@ -172,7 +174,7 @@ function tables({ rounds, seconds, warmUp, pinned, steps }: Result): Table[] {
       notes: [
         `raw: node:http that parses and answers the same JSON and keeps nothing. ippool: the built server; every answer is on the disk (O_DSYNC).`,
         'Connections are kept alive, except in the rows marked "new": there, each request has its own connection, as with curl.',
-        `Median (lowest–highest) of ${rounds} interleaved rounds of ${seconds} s each, in ${SLICES} slices whose order alternates, after a warm-up of ${formatNumber(warmUp.requests, 0)} requests (${warmUp.seconds} s at most); fresh processes every round.`,
+        `Median (lowest–highest) of ${rounds} interleaved rounds of ${seconds} s each, in ${slices} slices whose order alternates, after a warm-up of ${formatNumber(warmUp.requests, 0)} requests (${warmUp.seconds} s at most); fresh processes every round.`,
         `CPU: the whole server process, all threads, user and system. ${pinning(pinned)}`,
       ],
     },

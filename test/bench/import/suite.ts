@@ -45,7 +45,7 @@ async function timeImport(file: string, rows: number): Promise<number> {
 }
 
 async function measure({ rounds, quick, folder }: Options, progress: Progress): Promise<Result> {
-  const sizes = quick ? [100, 1000] : [2000, 20_000];
+  const sizes = quick ? [20, 200] : [2000, 20_000];
   const servers = new Servers(folder);
   try {
     const file = join(servers.makeFolder(), 'vms');

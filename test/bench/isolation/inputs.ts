@@ -24,12 +24,13 @@ export async function measureInputs(
   servers: Servers,
   samplesOf: (share: number) => Samples,
   share: number,
+  quick: boolean,
   progress: Progress,
 ): Promise<Input[]> {
   const start = async (part: number) => {
     const [networks, large] = [Math.max(100, Math.ceil(part * 1000)), Math.ceil(part * 100_000)];
     const site = { networks, each: 1, large, heapMiB: HEAP_MIB, isComplete: true };
-    return new Meter(await startSite(servers, site));
+    return new Meter(await startSite(servers, site), quick);
   };
   const [small, large] = [await start(share / 10), await start(share)];
   const smaller = new Map(requestsOf(samplesOf(share / 10)).map((request) => [request.name, request]));
@@ -40,14 +41,14 @@ export async function measureInputs(
     const usual = smaller.get(name);
     if (!usual || bodyOf(usual) === bodyOf(request)) continue;
     progress(`${name}, at two sizes`);
-    inputs.push({ name, usual: await costOf(small, usual), tenfold: await costOf(large, request) });
+    inputs.push({ name, usual: await costOf(small, usual, quick), tenfold: await costOf(large, request, quick) });
   }
   await Promise.all([small.stop(), large.stop()]);
   return inputs;
 }
 
-async function costOf(meter: Meter, request: NamedSample): Promise<Cost> {
-  const outcome = await meter.request(request, () => meter.server.ask('heap'));
+async function costOf(meter: Meter, request: NamedSample, quick: boolean): Promise<Cost> {
+  const outcome = await meter.request(request, () => meter.server.ask(quick ? 'used' : 'heap'));
   if ('failure' in outcome) return outcome;
   return meter.server.ask('peak').then((bytes) => ({ cpu: outcome.cpu, bytes }), failureOf);
 }

@@ -3,7 +3,8 @@
 //     block   the longest turn of the event loop since the previous message, in CPU milliseconds of the main thread
 //     gc      the share of the turn of the previous `block` that the garbage collector took, 0 to 1, by the wall clock
 //     heap    the bytes that are in use after a garbage collection, including array buffers
-//     peak    by how many bytes the memory in use has exceeded the previous `heap`, at most
+//     used    the same without a garbage collection
+//     peak    by how many bytes the memory in use has exceeded the previous `heap` or `used`, at most
 //
 // CPU time, unlike the delay of a timer, does not grow on a busy machine. Linux updates it at least every 4 ms.
 import { openSync, readSync } from 'node:fs';
@@ -44,8 +45,8 @@ function sample() {
 }
 
 process.on('message', (question) => {
-  if (question === 'heap') {
-    globalThis.gc();
+  if (question === 'heap' || question === 'used') {
+    if (question === 'heap') globalThis.gc();
     const { heapUsed, arrayBuffers } = process.memoryUsage();
     [collected, peak] = [usedBytes(), 0];
     process.send(heapUsed + arrayBuffers);

@@ -73,13 +73,14 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
     ? await attempt(GROWTH, (servers) => measureGrowth(servers, { networks }, rounds, quick ? 1 : 50))
     : undefined;
   const inputs = isChosen(INPUTS)
-    ? await attempt(INPUTS, (servers) => measureInputs(servers, samplesOf, share, progress))
+    ? await attempt(INPUTS, (servers) => measureInputs(servers, samplesOf, share, quick, progress))
     : [];
   const compacts = isChosen(COMPACTION);
   if (requests.length > 0 || compacts) {
     await attempt('writing the networks and their allocations', async (servers) => {
       const meter = new Meter(
         await startSite(servers, { networks, each: EACH, large: networks, compacts, isComplete: true }),
+        quick,
       );
       previous = performance.now();
       if (compacts) add(COMPACTION, await meter.compaction());

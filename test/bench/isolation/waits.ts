@@ -38,13 +38,15 @@ const TIMEOUT_MS = 300_000;
 
 /** Measures work on a server while a hook allocates. */
 export class Meter {
+  readonly #baselineMs: number;
   #server: SiteServer;
   #hook: Door;
   #vms = 0;
   /** The fixture that is set up. */
   #current: { readonly fixture: Fixture; readonly path: PathValues } | undefined;
 
-  constructor(server: SiteServer) {
+  constructor(server: SiteServer, quick: boolean) {
+    this.#baselineMs = quick ? 0 : BASELINE_MS;
     this.#server = server;
     this.#hook = new Door(server);
   }
@@ -141,7 +143,7 @@ export class Meter {
   async #measure(work: () => Promise<void>, pauseMs?: number): Promise<Wait> {
     const server = this.#server;
     await this.#allocate(); // it may open a connection
-    const baseline = await this.#longestDuring(delay(BASELINE_MS));
+    const baseline = await this.#longestDuring(delay(this.#baselineMs));
     await server.ask('block');
     const before = cpuMicroseconds(server.pid);
     const wait = await this.#longestDuring(work(), pauseMs);

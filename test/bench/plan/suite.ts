@@ -47,7 +47,7 @@ function wantedOf(count: number): PlannedNetwork[] {
 }
 
 async function measure({ rounds, quick, folder }: Options, progress: Progress): Promise<Result> {
-  const count = quick ? 1000 : 10_000;
+  const count = quick ? 200 : 10_000;
   const wanted = wantedOf(count);
   const figures = CONTAINERS.flatMap((container) =>
     PLAN_STRATEGIES.map((strategy): Figures => {
@@ -67,14 +67,17 @@ async function measure({ rounds, quick, folder }: Options, progress: Progress): 
     }),
   );
   const forecasts = Object.entries({ generated: generatedCases, recorded: recordedCases }).flatMap(([name, casesOf]) =>
-    [30, 90].map((days) => ({ name: `${name}, ${days} days`, ...backtest(casesOf(days), days) })),
+    [30, 90].map((days) => ({
+      name: `${name}, ${days} days`,
+      ...backtest(casesOf(days).slice(0, quick ? 2 : undefined), days),
+    })),
   );
   const servers = new Servers(folder);
   try {
     progress('plans under load');
-    const applied = await applyUnderLoad(servers, count / 10);
+    const applied = await applyUnderLoad(servers, count / 10, quick ? 50 : 1000);
     progress('a year of changes');
-    const changes = quick ? 10_000 : 1_000_000;
+    const changes = quick ? 4000 : 1_000_000;
     return { count, figures, applied, changes, reads: await readYear(servers, changes, rounds), forecasts };
   } finally {
     servers.close();

@@ -22,8 +22,12 @@ export interface Applied {
   readonly slowest: number;
 }
 
-/** Makes and applies plans on a server that allocates {@link RATE} addresses a second in another network. */
-export async function applyUnderLoad(servers: Servers, count: number): Promise<Applied[]> {
+/**
+ * Makes and applies plans on a server that allocates {@link RATE} addresses a second in another network.
+ *
+ * @param pauseMs before, between, and after the two steps
+ */
+export async function applyUnderLoad(servers: Servers, count: number, pauseMs: number): Promise<Applied[]> {
   const server = await servers.start('ippool', { pin: false, args: ['--network', '172.16.0.0/12'] });
   const client = new Client({ server: server.url });
   const plans = {
@@ -37,13 +41,13 @@ export async function applyUnderLoad(servers: Servers, count: number): Promise<A
   for (const [name, request] of Object.entries(plans)) {
     const stop = startChanges(server.url);
     try {
-      await setTimeout(1000);
+      await setTimeout(pauseMs);
       const { id } = await client.plans.create(request);
-      await setTimeout(1000); // the state moves on between the plan and its application
+      await setTimeout(pauseMs); // the state moves on between the plan and its application
       const before = performance.now();
       const { blocks, unsatisfied } = await client.plans.apply(id);
       const time = performance.now() - before;
-      await setTimeout(1000);
+      await setTimeout(pauseMs);
       all.push({ name, added: blocks.length, unsatisfied: unsatisfied.length, time, ...(await stop()) });
     } finally {
       await stop();

@@ -55,7 +55,7 @@ export async function measureHeldByPostgres(
   try {
     const loads = servers.map((server) => new HttpLoad([server]));
     const ratios: number[] = [];
-    for (let round = 0; round <= rounds; round++) {
+    for (let round = quick ? 1 : 0; round <= rounds; round++) {
       progress(`allocations beside them: round ${round} of ${rounds}`);
       const rates: number[] = [];
       for (const load of loads) {

@@ -2,10 +2,10 @@ import type { Postgres } from '../../support/programs/postgres.ts';
 import type { Server } from '../../support/server.ts';
 import { HttpLoad } from '../cluster/http-load.ts';
 import { startNodeOn } from '../cluster/nodes.ts';
+import type { Options } from '../options.ts';
 import { formatNumber } from '../spread.ts';
 import type { Table } from '../table.ts';
 
-const LONE = 100;
 const BULK = 50;
 
 export interface Statements {
@@ -16,9 +16,10 @@ export interface Statements {
 export async function measureStatements(
   postgres: Postgres,
   flags: (schema: string) => string[],
-  seconds: number,
+  { seconds, quick }: Options,
 ): Promise<Statements> {
   await postgres.sql('CREATE EXTENSION IF NOT EXISTS pg_stat_statements');
+  const lone = quick ? 5 : 100;
   const rows: Statements['rows'][number][] = [];
   const count = async (what: string, work: () => Promise<number>) => {
     await postgres.sql('SELECT pg_stat_statements_reset()');
@@ -33,8 +34,8 @@ export async function measureStatements(
     try {
       const length = size.slice(size.indexOf('/'));
       await count(`a lone request in a ${length}`, async () => {
-        for (let n = 0; n < LONE; n++) await allocate(server, [`lone-${n}`]);
-        return LONE;
+        for (let n = 0; n < lone; n++) await allocate(server, [`lone-${n}`]);
+        return lone;
       });
       if (length === '/24') continue;
       const vms = Array.from({ length: BULK }, (_, n) => `bulk-${n}`);

@@ -25,7 +25,7 @@ const SETTINGS = ['fsync=on', 'max_connections=900', 'shared_preload_libraries=p
 async function measure(options: Options, progress: Progress): Promise<Result> {
   const postgres = await Postgres.start({ settings: SETTINGS });
   const flags = (schema: string) => ['--postgres', postgres.url, '--postgres-schema', schema];
-  const workers = new Workers(NODES);
+  const workers = await Workers.start(NODES);
   const cpu = () => cpuOfFamily(postgres.pid);
   try {
     const database = {
@@ -43,7 +43,7 @@ async function measure(options: Options, progress: Progress): Promise<Result> {
     return {
       rates: await measureRates(database, options, progress),
       few: await measureFewCallers(flags, cpu, options, progress),
-      statements: await measureStatements(postgres, flags, options.seconds),
+      statements: await measureStatements(postgres, flags, options),
       held: await measureHeldByPostgres(postgres, flags, options, progress),
     };
   } finally {

@@ -73,7 +73,7 @@ async function measureOne(servers: Servers, kind: Kind, folder: string, options:
     data,
     watched: true,
   });
-  const load = servers.startLoad();
+  const load = await servers.startLoad();
   try {
     await measureLoad(load, server, { connections: CONNECTIONS, seconds: warmUp.seconds, requests: WARM_UP });
     await server.longestHold();

@@ -19,6 +19,7 @@ export interface LargeFigures {
   readonly random: number;
   /** CPU of the server, microseconds. */
   readonly single: { readonly empty: Spread; readonly full: Spread; readonly ratio: Spread };
+  readonly bulkSize: number;
   readonly bulkPerAddress: Spread;
   /** Single calls ÷ an address of a bulk. */
   readonly bulkGain: Spread;
@@ -64,23 +65,24 @@ export async function measureLarge(
     const page = (cursor: string) => connection.get(`/allocations?network=${FULL}&limit=${PAGE}${cursor}`);
     const places = cursors(sequential);
     for (const place of places) await page(place);
+    const [batch, bulkSize] = quick ? [10, 100] : [BATCH, BULK];
     let next = 0;
-    for (let round = -1; round < (quick ? 1 : 4 * rounds); round++) {
+    for (let round = quick ? 0 : -1; round < (quick ? 1 : 4 * rounds); round++) {
       progress(`single calls, bulks and pages, round ${round + 1}`);
       const singles = async (cidr: string) => {
         const first = next;
-        next += BATCH;
+        next += batch;
         const all = async () => {
-          for (let i = first; i < first + BATCH; i++) {
+          for (let i = first; i < first + batch; i++) {
             await connection.post('/allocations', { network: cidr, vm_id: vmId('one', i) });
           }
         };
-        return (await connection.cpuOf(all)) / BATCH;
+        return (await connection.cpuOf(all)) / batch;
       };
       const cost = { empty: await singles(EMPTY), full: await singles(FULL) };
       if (round >= 0) empty.push(cost.empty);
       if (round >= 0) full.push(cost.full);
-      const perAddress = (await connection.cpuOf(() => bulk('more', (round + 1) * BULK, BULK))) / BULK;
+      const perAddress = (await connection.cpuOf(() => bulk('more', (round + 1) * bulkSize, bulkSize))) / bulkSize;
       if (round >= 0) bulks.push(perAddress);
       for (const [i, place] of places.entries()) {
         const cpu = await connection.cpuOf(() => page(place));
@@ -95,6 +97,7 @@ export async function measureLarge(
         full: spreadOf(full),
         ratio: spreadOf(full.map((cpu, i) => cpu / (empty[i] ?? Number.NaN))),
       },
+      bulkSize,
       bulkPerAddress: spreadOf(bulks),
       bulkGain: spreadOf(full.map((cpu, i) => cpu / (bulks[i] ?? Number.NaN))),
       pages: pages.map(spreadOf),
@@ -124,7 +127,16 @@ function randomGroup(from = 0): string {
 }
 
 /** The table of {@link measureLarge}. */
-export function largeTable({ sequential, random, single, bulkPerAddress, bulkGain, pages, rss }: LargeFigures): Table {
+export function largeTable({
+  sequential,
+  random,
+  single,
+  bulkSize,
+  bulkPerAddress,
+  bulkGain,
+  pages,
+  rss,
+}: LargeFigures): Table {
   const [first, middle, last] = pages.map((spread) => formatSpread(spread, 0));
   return {
     title: `An IPv6 /64 with ${formatNumber(sequential, 0)} sequential and ${formatNumber(random, 0)} random addresses, over HTTP, with its journal`,
@@ -133,7 +145,7 @@ export function largeTable({ sequential, random, single, bulkPerAddress, bulkGai
       ['one address, a call each, empty network', formatSpread(single.empty, 0)],
       ['one address, a call each, this network', formatSpread(single.full, 0)],
       ['… this ÷ empty (goal: 2.0 at most)', formatSpread(single.ratio, 2)],
-      [`an address of a bulk of ${formatNumber(BULK, 0)}`, formatSpread(bulkPerAddress, 1)],
+      [`an address of a bulk of ${formatNumber(bulkSize, 0)}`, formatSpread(bulkPerAddress, 1)],
       ['… single call ÷ that (goal: 20 at least)', formatSpread(bulkGain, 1)],
       ['a page of 1,000, at the beginning', first ?? ''],
       ['a page of 1,000, in the middle', middle ?? ''],

@@ -35,7 +35,7 @@ interface Host {
 /** What the reports of observing agents cost the service. Stand-ins send them, and the server's clock skips the pauses. */
 export const sightings: Suite<{ readonly addresses: number; readonly rows: readonly Row[] }> = {
   async measure({ folder, quick, rounds }, progress) {
-    const [addresses, periodMs] = quick ? [1000, 2 * ROUND_MS] : [20_000, SEEN_MS];
+    const [addresses, periodMs] = quick ? [200, 2 * ROUND_MS] : [20_000, SEEN_MS];
     const all = Array.from({ length: addresses }, (_, number) => deviceOf(number));
     const views = { 'its own guests': ({ guests }: Host) => guests, 'every address': () => all };
     const servers = new Servers(folder);

@@ -44,7 +44,7 @@ export async function measurePages(
     paths.push('/networks/all/blocks?status=free');
     const times = paths.map((): number[] => []);
     await server.longestHold();
-    for (let round = -2; round < (quick ? 1 : 4 * rounds); round++) {
+    for (let round = quick ? 0 : -2; round < (quick ? 1 : 4 * rounds); round++) {
       progress(`pages, round ${round}`);
       for (const [nth, path] of paths.entries()) {
         const time = await connection.cpuOf(() => connection.get(path));
@@ -54,7 +54,7 @@ export async function measurePages(
     const hold = await server.longestHold();
     const [free = spreadOf([]), ...tree] = times.map(spreadOf).reverse();
     progress('carving and allocating over HTTP');
-    const requests = await measureRequests(connection, 'all', quick ? 1 : 4 * rounds);
+    const requests = await measureRequests(connection, 'all', quick ? 1 : 4 * rounds, quick ? 5 : 200);
     return { tree: tree.reverse(), free, hold, requests };
   } finally {
     connection.close();

@@ -1,7 +1,6 @@
 import type { Door } from '../connection.ts';
 import { type Spread, spreadOf } from '../spread.ts';
 
-const BATCH = 200;
 const META = { role: 'web', site: 'ams1', labels: { team: 'core', tier: 'gold', app: 'shop' } };
 
 /** What one kind of request costs. */
@@ -13,8 +12,18 @@ export interface RequestCost {
   readonly ratio: Spread;
 }
 
-/** Durable requests from one connection, in an order that alternates. @param container has many children already */
-export async function measureRequests(connection: Door, container: string, rounds: number): Promise<RequestCost[]> {
+/**
+ * Durable requests from one connection, in an order that alternates.
+ *
+ * @param container has many children already
+ * @param batch requests of each kind in a round
+ */
+export async function measureRequests(
+  connection: Door,
+  container: string,
+  rounds: number,
+  batch: number,
+): Promise<RequestCost[]> {
   await connection.post('/networks', { cidr: '172.24.0.0/14', name: 'plain' });
   await connection.post('/networks', { cidr: '172.20.0.0/14', name: 'described', ...META });
   let vms = 0;
@@ -27,9 +36,9 @@ export async function measureRequests(connection: Door, container: string, round
   for (let round = -Math.floor(rounds / 2); round < rounds; round++) {
     for (const { send, times } of round % 2 === 0 ? kinds : kinds.toReversed()) {
       const cpu = await connection.cpuOf(async () => {
-        for (let n = 0; n < BATCH; n++) await send();
+        for (let n = 0; n < batch; n++) await send();
       });
-      if (round >= 0) times.push(cpu / BATCH);
+      if (round >= 0) times.push(cpu / batch);
     }
   }
   return kinds.map(({ name, times }) => ({
