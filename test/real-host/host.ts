@@ -1,17 +1,18 @@
 import assert from 'node:assert/strict';
-import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { machine, tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { machine } from 'node:os';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Cgroup } from '../support/cgroup.ts';
 import type { Finished } from '../support/cli.ts';
+import { discard, evidenceFolder } from '../support/evidence.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingMachine, quoted } from '../support/programs/machine.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 
-const CGROUPS = existsSync('/sys/fs/cgroup/unified') ? '/sys/fs/cgroup/unified' : '/sys/fs/cgroup';
 const ENVIRONMENT = ['HOME=/root', 'USER=root', 'LANG=C.UTF-8', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin'];
 
 /** For `skip`: why a host cannot be booted, or false. */
@@ -24,8 +25,7 @@ export function missingRealHost(): string | false {
  * changes are kept in memory, and survive a reboot. scripts/test-host.sh builds it.
  */
 export class RealHost {
-  readonly #folder = mkdtempSync(join(tmpdir(), 'host-'));
-  readonly #cgroup = join(CGROUPS, `ippool-test-${process.pid}-${basename(this.#folder)}`);
+  readonly #folder = evidenceFolder('host-');
   readonly #shared: Readonly<Record<string, string>>;
   readonly #name: string;
   /**
@@ -37,6 +37,7 @@ export class RealHost {
     ['--mount', 'sh', '-ec', 'mkdir layers; mount -t tmpfs none layers; echo; exec cat'],
     { cwd: this.#folder, stdio: ['pipe', 'pipe', 'inherit'] },
   );
+  #cgroup!: Cgroup;
   #nspawn!: ChildProcess;
   #exited!: Promise<unknown>;
 
@@ -47,7 +48,6 @@ export class RealHost {
 
   /** @param shared files and folders of this machine that the host can read, by their names in its /srv */
   static async make(shared: Readonly<Record<string, string>>, name = 'hv1'): Promise<RealHost> {
-    removeAbandonedCgroups();
     const host = new RealHost(shared, name);
     await once(host.#layers.stdout, 'readable');
     await host.#boot().catch(async (error: unknown) => {
@@ -75,7 +75,7 @@ export class RealHost {
       lines,
     ];
     return new Promise((resolve) => {
-      execFile('nsenter', args, { timeout: 3 * LIMIT_MS }, (error, stdout, stderr) => {
+      execFile('nsenter', args, { timeout: 3 * LIMIT_MS, maxBuffer: Infinity }, (error, stdout, stderr) => {
         resolve({ code: error === null ? 0 : Number(error.code ?? 1), stdout, stderr });
       }).stdin?.end();
     });
@@ -93,7 +93,9 @@ export class RealHost {
       if (code === 0) return stdout;
       if (Date.now() < end) continue;
       const log = await this.attempt('journalctl --lines 25');
-      assert.fail(`${lines}\n${stdout}${stderr}\n${log.stdout || readFileSync(join(this.#folder, 'console'), 'utf8')}`);
+      assert.fail(
+        `${lines}\n${stdout}${stderr}\n${log.stdout || readFileSync(join(this.#folder, 'console.log'), 'utf8')}`,
+      );
     }
   }
 
@@ -110,27 +112,39 @@ export class RealHost {
   async reboot(): Promise<void> {
     await this.attempt('systemctl poweroff');
     await this.#exited;
-    removeCgroup(this.#cgroup);
+    this.#cgroup.remove();
     await this.#boot();
   }
 
   async stop(): Promise<void> {
     const pid = this.#init();
     if (pid === undefined) this.#nspawn.kill();
-    else process.kill(Number(pid), 'SIGKILL');
+    else {
+      await this.#keepEvidence(pid);
+      process.kill(Number(pid), 'SIGKILL');
+    }
     await this.#exited;
-    removeCgroup(this.#cgroup);
+    this.#cgroup.remove();
     this.#layers.stdin.end();
-    rmSync(this.#folder, { recursive: true, maxRetries: 10 });
+    discard(this.#folder);
+  }
+
+  /** Copies the journal and ippool's files out of the host, whose file system ends with it. */
+  async #keepEvidence(pid: string): Promise<void> {
+    const { stdout } = await this.attempt('journalctl --lines 4000 --output short-precise');
+    writeFileSync(join(this.#folder, 'journal.log'), stdout);
+    const paths = 'etc/ippool var/lib/ippool* var/lib/private var/log/libvirt';
+    // A host may lack any of them, so the exit code does not matter.
+    spawnSync('sh', ['-c', `cd /proc/${pid}/root && cp --recursive --parents ${paths} ${quoted(this.#folder)}`]);
   }
 
   async #boot(): Promise<void> {
     const tools = cached('real-host-tools');
     const binds = Object.entries(this.#shared).map(([name, path]) => quoted(`--bind-ro=${path}:/srv/${name}`));
-    mkdirSync(this.#cgroup);
+    this.#cgroup = new Cgroup(basename(this.#folder));
     // The second mount hides a hierarchy of cgroup v1, on which systemd refuses to boot.
-    const script = `exec > console 2>&1
-      echo $$ > ${this.#cgroup}/cgroup.procs
+    const script = `exec >> console.log 2>&1
+      echo $$ > ${this.#cgroup.path}/cgroup.procs
       mount -t tmpfs none /run
       mount -t cgroup2 none /sys/fs/cgroup
       mkdir -p layers/upper layers/work root
@@ -157,17 +171,5 @@ export class RealHost {
     } catch {
       return undefined;
     }
-  }
-}
-
-function removeCgroup(path: string): void {
-  execFileSync('find', [path, '-type', 'd', '-delete']);
-}
-
-/** A test that is killed cannot remove its own. */
-function removeAbandonedCgroups(): void {
-  for (const name of readdirSync(CGROUPS)) {
-    const [, pid] = /^ippool-test-(\d+)-/.exec(name) ?? [];
-    if (pid !== undefined && !existsSync(`/proc/${pid}`)) removeCgroup(join(CGROUPS, name));
   }
 }

@@ -1,6 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { keepOutput } from './evidence.ts';
 import { LIMIT_MS } from './limit.ts';
 import { JournalReport, REPORTER_ARGS } from './replay/process.ts';
 import { secretIn } from './secrets.ts';
@@ -64,6 +65,7 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
   for (const stream of ['stdout', 'stderr'] as const) {
     child[stream].setEncoding('utf8').on('data', (text: string) => (output[stream] += text));
   }
+  keepOutput(child, 'ippool');
   const closed = new Promise<Exit>((resolve, reject) => {
     child.on('error', reject);
     child.on('close', (code, signal) => {

@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { chmodSync } from 'node:fs';
+import { discard, evidenceFolder } from '../../support/evidence.ts';
 import { shareTsxCache } from '../../support/tsx-cache.ts';
 
 const ENCLOSED = 'IPPOOL_ENCLOSED';
@@ -21,7 +20,7 @@ export const isEnclosed = process.env[ENCLOSED] !== undefined;
  * @param env variables in addition to those of this process
  */
 export async function enclose(env: Readonly<Record<string, string>>): Promise<number> {
-  const folder = mkdtempSync(join(tmpdir(), 'ippool-cluster-'));
+  const folder = evidenceFolder('ippool-cluster-');
   chmodSync(folder, 0o711); // PostgreSQL, which runs as another user, has its data in it
   shareTsxCache(folder);
   const namespaces = ['--net', '--mount', '--pid', '--fork', '--kill-child=SIGKILL', '--mount-proc'];
@@ -40,6 +39,6 @@ export async function enclose(env: Readonly<Record<string, string>>): Promise<nu
     });
   } finally {
     for (const signal of SIGNALS) process.off(signal, end);
-    rmSync(folder, { recursive: true, force: true, maxRetries: 20 });
+    discard(folder);
   }
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reportIfCrashed } from './crash.ts';
 import { etcdBinary } from './etcd-binary.ts';
+import { keepOutput } from '../evidence.ts';
 import { LIMIT_MS } from '../limit.ts';
 
 /** Generous, for a busy machine: a member usually starts within a second or two, including the election. */
@@ -86,6 +87,7 @@ export class EtcdMember {
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.#output = (this.#output + text).slice(-20_000);
     });
+    keepOutput(child, name, this.#settings.folder);
     child.on('exit', (_code, signal) => reportIfCrashed('etcd', signal));
     this.#child = child;
     this.#exited = new Promise((resolve) => {

@@ -1,8 +1,6 @@
 import { randomInt } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { discard, evidenceFolder } from '../evidence.ts';
 import { EtcdMember } from './etcd-member.ts';
 
 export interface EtcdOptions {
@@ -31,7 +29,7 @@ const LOOPBACK = { host: '127.0.0.1', under: [] };
  *     context.after(() => etcd.stop());
  */
 export async function startEtcd({ members: count = 1, flags = [], places = [] }: EtcdOptions = {}): Promise<Etcd> {
-  const folder = mkdtempSync(join(tmpdir(), 'ippool-etcd-'));
+  const folder = evidenceFolder('ippool-etcd-');
   const ports = await freePorts(2 * count);
   const sites = Array.from({ length: count }, (_, i) => {
     const { host, under } = places[i] ?? LOOPBACK;
@@ -41,7 +39,7 @@ export async function startEtcd({ members: count = 1, flags = [], places = [] }:
   const members = sites.map((site) => new EtcdMember({ ...site, cluster, folder, flags }));
   const stop = async () => {
     await Promise.all(members.map((member) => member.kill('SIGKILL')));
-    rmSync(folder, { recursive: true, force: true });
+    discard(folder);
   };
   try {
     await Promise.all(members.map((member) => member.start()));

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { discard, evidenceFolder, keepOutput } from '../evidence.ts';
 import { cached } from './cache.ts';
 import { missingProgram, pathOf } from './tools.ts';
 import { LIMIT_MS } from '../limit.ts';
@@ -19,7 +19,7 @@ export function missingNginx(): string | false {
 
 /** A real nginx in front of the servers, in a temporary folder. @param site the file for conf.d */
 export async function startNginx(site: string, url: string): Promise<{ stop(): Promise<void> }> {
-  const folder = mkdtempSync(join(tmpdir(), 'ippool-nginx-'));
+  const folder = evidenceFolder('ippool-nginx-');
   const places = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (name) => `${name}_temp_path ${folder}/${name};`,
   );
@@ -34,6 +34,7 @@ export async function startNginx(site: string, url: string): Promise<{ stop(): P
   });
   let output = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => (output += text));
+  keepOutput(child, 'nginx', folder);
   const ended = new Promise<void>((resolve) => {
     child.on('error', () => resolve());
     child.on('close', () => resolve());
@@ -41,7 +42,7 @@ export async function startNginx(site: string, url: string): Promise<{ stop(): P
   const stop = async () => {
     child.kill('SIGTERM');
     await ended;
-    rmSync(folder, { recursive: true, force: true });
+    discard(folder);
   };
   for (const end = Date.now() + LIMIT_MS; ;) {
     const isUp = await fetch(url).then(

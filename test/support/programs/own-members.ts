@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterStatus } from '../../../src/api/schemas/cluster.ts';
 import { runCli } from '../cli.ts';
+import { discard, evidenceFolder } from '../evidence.ts';
 import { etcdBinary } from './etcd-binary.ts';
 import { freePorts } from './etcd.ts';
 import { MAIN, type Server, startServer } from '../server.ts';
@@ -12,7 +12,7 @@ import { LIMIT_MS } from '../limit.ts';
 
 /** Nodes with their own etcd, made by the commands of the guide. {@link remove} deletes all of them. */
 export class OwnMembers {
-  readonly folder = mkdtempSync(join(tmpdir(), 'ippool-members-'));
+  readonly folder = evidenceFolder('ippool-members-');
   /** raft_addr by node. */
   readonly addresses = new Map<number, string>();
   readonly #nodes = new Map<number, Server>();
@@ -88,7 +88,7 @@ export class OwnMembers {
   async remove(): Promise<void> {
     await Promise.all([...this.#nodes.values()].map((node) => node.kill('SIGKILL')));
     await until('no etcd of ours runs', () => pidsWith(`--data-dir=${this.folder}/`).length === 0);
-    rmSync(this.folder, { recursive: true, force: true });
+    discard(this.folder);
   }
 }
 

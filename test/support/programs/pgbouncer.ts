@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { discard, evidenceFolder, keepOutput } from '../evidence.ts';
 import { libraries } from './libraries.ts';
 import { cached } from './cache.ts';
 import type { Place } from './postgres.ts';
@@ -15,7 +15,7 @@ export function missingPgBouncer(): string | false {
 /** A PgBouncer in transaction mode, in front of one server: a connection to it has another one to the server for each transaction. */
 export class PgBouncer {
   readonly place: Place;
-  readonly #folder = mkdtempSync(join(tmpdir(), 'ippool-pgbouncer-'));
+  readonly #folder = evidenceFolder('ippool-pgbouncer-');
   #child: ChildProcess | undefined;
 
   constructor(place: Place, server: { readonly host: string; readonly port: number }) {
@@ -48,7 +48,9 @@ export class PgBouncer {
     const root = cached('pgbouncer');
     const path = join(root, 'usr/sbin/pgbouncer');
     const [program, ...words] = [...this.place.under, 'setpriv', '--pdeathsig', 'KILL', path, this.#config];
-    this.#child = spawn(program, words, { env: { ...process.env, ...libraries(root) }, stdio: 'ignore' });
+    const env = { ...process.env, ...libraries(root) };
+    this.#child = spawn(program, words, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+    keepOutput(this.#child, 'pgbouncer', this.#folder);
   }
 
   async kill(): Promise<void> {
@@ -62,7 +64,7 @@ export class PgBouncer {
 
   async stop(): Promise<void> {
     await this.kill();
-    rmSync(this.#folder, { recursive: true, force: true });
+    discard(this.#folder);
   }
 
   get #config(): string {

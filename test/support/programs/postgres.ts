@@ -9,11 +9,12 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Client, type QueryResult } from 'pg';
+import { discard, evidenceFolder, keepOutput } from '../evidence.ts';
 import { CACHE } from './cache.ts';
 import { reportIfCrashed } from './crash.ts';
 import { freePorts } from './etcd.ts';
@@ -64,7 +65,7 @@ export class Postgres {
 
   /** Resolves when the server accepts connections. It ends with this process, however that ends. */
   static async start(options: PostgresOptions = {}): Promise<Postgres> {
-    const folder = mkdtempSync(join(tmpdir(), 'ippool-postgres-'));
+    const folder = evidenceFolder('ippool-postgres-');
     if (process.getuid?.() === 0) chownSync(folder, NOBODY, NOBODY);
     const server = new Postgres(folder, await placeOf(options), options);
     await server.#initialize();
@@ -79,7 +80,7 @@ export class Postgres {
    * @param place of the standby; by default, 127.0.0.1 and a free port
    */
   async standby(place?: Place): Promise<Postgres> {
-    const folder = mkdtempSync(join(tmpdir(), 'ippool-standby-'));
+    const folder = evidenceFolder('ippool-standby-');
     if (process.getuid?.() === 0) chownSync(folder, NOBODY, NOBODY);
     const server = new Postgres(folder, await placeOf({ place }), this.#options);
     const words = ['--write-recovery-conf', '--checkpoint=fast', '--no-sync', `--dbname=${this.url}`];
@@ -124,6 +125,7 @@ export class Postgres {
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.#output = (this.#output + text).slice(-20_000);
     });
+    keepOutput(child, 'postgres', this.folder);
     child.on('exit', (_code, signal) => reportIfCrashed('PostgreSQL', signal));
     this.#child = child;
     this.#exited = new Promise((resolve) => {
@@ -183,7 +185,7 @@ export class Postgres {
   async stop(): Promise<void> {
     this.#child?.kill('SIGCONT');
     await this.kill('SIGQUIT');
-    rmSync(this.folder, { recursive: true, force: true });
+    discard(this.folder);
   }
 
   /** Takes new data from the cache: `initdb` takes longer than all else of a start. All servers have one system identifier. */

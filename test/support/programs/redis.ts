@@ -1,8 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { on, once } from 'node:events';
 import { join } from 'node:path';
+import { discard, evidenceFolder, keepOutput } from '../evidence.ts';
 import { cached } from './cache.ts';
 import { reportIfCrashed } from './crash.ts';
 import { freePorts } from './etcd.ts';
@@ -27,11 +26,13 @@ export class RedisServer {
 
   static async start(): Promise<RedisServer> {
     const [port = 0] = await freePorts(1);
-    const folder = mkdtempSync(join(tmpdir(), 'ippool-redis-'));
+    const folder = evidenceFolder('ippool-redis-');
     const words = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--dir', folder];
     const child = spawn(redisBinary(), words, { stdio: ['ignore', 'pipe', 'inherit'] });
     child.on('exit', (_code, signal) => reportIfCrashed('Redis', signal));
-    for await (const text of child.stdout.setEncoding('utf8')) if (/Ready to accept/.test(text as string)) break;
+    keepOutput(child, 'redis', folder);
+    for await (const [text] of on(child.stdout, 'data', { close: ['end'] }))
+      if (/Ready to accept/.test(String(text))) break;
     return new RedisServer(child, folder, port);
   }
 
@@ -50,6 +51,6 @@ export class RedisServer {
       this.#child.kill('SIGKILL');
       await ended;
     }
-    rmSync(this.#folder, { recursive: true, force: true });
+    discard(this.#folder);
   }
 }
