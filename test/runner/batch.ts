@@ -1,14 +1,15 @@
 // A test process. It runs the files of a batch one after another. Each file becomes a suite, so its top-level hooks surround its own
 // tests only. A module that several files import is loaded once, and must therefore register no hooks while it loads.
 import { fstatSync, readFileSync, writeSync } from 'node:fs';
-import { describe } from 'node:test';
+import { beforeEach, describe, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { SEED } from '../faults/random.ts';
+import { dropEvidenceSince, now } from '../support/evidence.ts';
 import { hookSources } from '../support/replay/hooks.mjs';
 import { replayOnClose } from '../support/replay/in-process.ts';
 import { observeJournals } from '../support/replay/observe.mjs';
-import { type Batch, isInTime } from './plan.ts';
+import type { Batch } from './plan.ts';
 import { cpuSeconds } from './processes.ts';
 import { keepRealTimersClearable } from './real-timers.ts';
 import { type Tally, tallyOf } from './reporter.ts';
@@ -16,12 +17,13 @@ import { type Tally, tallyOf } from './reporter.ts';
 /** What the runner passes to this process, as a JSON file. */
 export interface Order {
   readonly batch: Batch;
-  /** The compiled form of the batch's only file. Without it, tsx loads the files. */
+  /** The compiled form of the batch's only file. Without it, the files are loaded as they are. */
   readonly bundled?: string;
 }
 
 /** What the runner receives after each file, as a line of JSON on descriptor 3. */
 export interface FileEnd extends Tally {
+  /** Seconds. It lacks the processes that were killed together with their parent. */
   readonly cpu: number;
   /** The number of bytes that the process has printed so far. */
   readonly printed: number;
@@ -39,6 +41,16 @@ keepRealTimersClearable();
 let acceptsTests = true;
 process.on('beforeExit', () => (acceptsTests = false));
 
+// The signal of a test aborts when it has ended, after its own hooks. Tests may overlap, so nothing from before a failure is dropped.
+let lastFailure = 0;
+beforeEach((context) => {
+  const began = now();
+  context.signal.addEventListener('abort', () => {
+    if ((context as TestContext).passed) dropEvidenceSince(Math.max(began, lastFailure));
+    else lastFailure = now();
+  });
+});
+
 let cpuBefore = 0;
 for (const [index, { file }] of batch.entries()) {
   const reported = tallyOf(file);
@@ -46,8 +58,9 @@ for (const [index, { file }] of batch.entries()) {
     await import(pathToFileURL(bundled ?? file).href);
   });
   const tally = await reported;
-  const next = batch[index + 1];
-  const continues = acceptsTests && next !== undefined && isInTime(next);
+  // After a failure, the runner saves what the file has left, and starts a new process for the others.
+  const continues = acceptsTests && tally.failed.length === 0 && index + 1 < batch.length;
+  if (continues) dropEvidenceSince(0);
   const cpu = cpuSeconds() - cpuBefore;
   cpuBefore += cpu;
   const end: FileEnd = { ...tally, cpu, printed: fstatSync(1).size, continues };

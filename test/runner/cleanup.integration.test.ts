@@ -6,9 +6,7 @@ import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMIT_MS } from '../support/limit.ts';
 import { missingTools } from '../support/programs/tools.ts';
-import { Fixture } from './fixture.ts';
-
-const INTEGRATION = ['--tier', 'integration'];
+import { Fixture, INTEGRATION } from './fixture.ts';
 
 /** Leaves folders and processes behind. Each process can be traced to the test in one way only. */
 const LITTERS = `import { execSync, spawn } from 'node:child_process';

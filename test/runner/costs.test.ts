@@ -17,13 +17,17 @@ describe('the costs of the test files', () => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-costs-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const [path, a, b] = [join(folder, 'costs.json'), 'test/errors.test.ts', 'test/retry.test.ts'];
-    writeFileSync(path, JSON.stringify({ quick: { [a]: 1, [b]: 2 }, full: { [a]: 3, 'test/gone.test.ts': 4 } }));
-    saveCosts('quick', { [a]: 5.678, [path]: 6 }, path);
-    assert.deepEqual(readCosts(path), { quick: { [a]: 5.7, [b]: 2 }, full: { [a]: 3 } });
+    const old = { elapsed: 2 };
+    writeFileSync(
+      path,
+      JSON.stringify({ quick: { [a]: old, [b]: old }, full: { [a]: old, 'test/gone.test.ts': old } }),
+    );
+    saveCosts('quick', { [a]: { cpu: 1.234, elapsed: 5.678 }, [path]: old }, path);
+    assert.deepEqual(readCosts(path), { quick: { [a]: { cpu: 1.2, elapsed: 5.7 }, [b]: old }, full: { [a]: old } });
   });
 
   it('give a file several times its cost before it is killed, and a new file a limit too', () => {
-    const costs = { short: 0.1, long: 600 };
+    const costs = { short: { elapsed: 0.1 }, long: { cpu: 1, elapsed: 600 } };
     assert.ok(limitOf(costs, 'quick', 'short') >= 300);
     assert.ok(limitOf(costs, 'quick', 'long') >= 4 * 600);
     assert.ok(limitOf(costs, 'quick', 'new') < limitOf(costs, 'full', 'new'));

@@ -1,6 +1,6 @@
 // Shortens output for the list of failures. The end of a long log is often all that a CI service keeps.
 const MAX_LINES = 8;
-const MAX_LINE_LENGTH = 600;
+export const MAX_LINE_LENGTH = 600;
 const STACK_FRAME = /^ +at .*/gm;
 
 /** The beginning of some output, on one line. */

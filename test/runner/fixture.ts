@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -10,12 +10,26 @@ import { fileURLToPath } from 'node:url';
 const RUNNER = fileURLToPath(new URL('../run.mjs', import.meta.url));
 const TSX_CACHE = `tsx-${process.geteuid?.() ?? ''}`;
 
+/** For the imports of a test file. */
+export const SUPPORT = fileURLToPath(new URL('../support', import.meta.url));
+export const INTEGRATION = ['--tier', 'integration'];
+export const PASSES = `it('passes', () => {});`;
+export const FAILS = `describe('a suite', () => it('fails', () => { console.log('a hint'); throw new Error('a reason'); }));`;
+
+/** The result and the name of each file, from the lines that the runner prints for them. */
+export function endsIn(stdout: string): string[] {
+  const lines = stdout.matchAll(/^ *\d+\/\d+ (\w+) +\d+\.\d s {2}.*\/(\w+)\..*$/gm);
+  return [...lines].map(([, end, name]) => `${name} ${end}`);
+}
+
 /** A folder of small test files for the runner, with results and temporary folders of its own. */
 export class Fixture {
   readonly folder = mkdtempSync(join(tmpdir(), 'ippool-runner-'));
 
   constructor(t: TestContext, files: Record<string, string>) {
     t.after(() => rmSync(this.folder, { recursive: true }));
+    // PostgreSQL runs as another user.
+    chmodSync(this.folder, 0o711);
     for (const name of ['tests', 'tmp', 'ram']) mkdirSync(join(this.folder, name));
     symlinkSync(join(tmpdir(), TSX_CACHE), join(this.folder, 'tmp', TSX_CACHE));
     writeFileSync(join(this.folder, 'package.json'), '{"type":"module"}');

@@ -1,23 +1,17 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { ESSENTIAL_BY_LOT } from './essential.ts';
-import { Fixture } from './fixture.ts';
+import { missingMachine } from '../support/programs/machine.ts';
+import { endsIn, FAILS, Fixture, INTEGRATION, PASSES, SUPPORT } from './fixture.ts';
 
-const PASSES = `it('passes', () => {});`;
-const FAILS = `describe('a suite', () => it('fails', () => { console.log('a hint'); throw new Error('a reason'); }));`;
 const SKIPS = `${PASSES} describe('lacks a program', { skip: 'missing' }, () => {});`;
-const INTEGRATION = ['--tier', 'integration'];
 /** So many files that each process gets two. */
 const TWO_EACH = 2 * (availableParallelism() + 1);
 
 const numbered = (count: number, code: string) =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [`${1000 + index}.test.ts`, code]));
-
-/** The result and the name of each file, from the lines that the runner prints for them. */
-const endsIn = (stdout: string) =>
-  [...stdout.matchAll(/^ *\d+\/\d+ (\w+) +\d+\.\d s {2}.*\/(\w+)\..*$/gm)].map(([, end, name]) => `${name} ${end}`);
 
 describe('the test runner', () => {
   it('prints the seed, gives it to fast-check, and prints the time of each file', async (t) => {
@@ -71,6 +65,26 @@ describe('the test runner', () => {
     assert.deepEqual(fixture.leftovers(), []);
   });
 
+  it('lets such a file import a unit as text', async (t) => {
+    const test = `import unit from './a.service'; it(unit.trim(), () => {});`;
+    const fixture = new Fixture(t, { 'a.integration.test.ts': test });
+    writeFileSync(join(fixture.folder, 'tests/a.service'), '[Unit]\n');
+    assert.match((await fixture.run(INTEGRATION)).stdout, /✔ \[Unit\]/);
+  });
+
+  const skip = missingMachine();
+  it('counts the CPU time of the processes of a machine, which nobody waits for', { skip }, async (t) => {
+    const test = `import { Machine } from '${SUPPORT}/programs/machine.ts';
+      it('keeps a machine busy', async (t) => {
+        const machine = await Machine.make();
+        t.after(() => machine.stop());
+        await machine.start("perl -e '1 while (times)[0] < 4; open F, q(>), q(done); sleep'", 'busy.log');
+        while (!fs.existsSync(machine.folder + '/done')) await new Promise((resolve) => setTimeout(resolve, 100));
+      });`;
+    const { stdout } = await new Fixture(t, { 'a.integration.test.ts': test }).run([...INTEGRATION, '--times']);
+    assert.ok(Number(/^ +([\d.]+) +[\d.]+ {2}total$/m.exec(stdout)?.[1]) >= 4, stdout);
+  });
+
   it('replays the journal of a server in such a file', async (t) => {
     const test = `import { open } from '${join(import.meta.dirname, '../../src/library/open.ts')}';
       it('loses its journal', async () => {
@@ -87,7 +101,7 @@ describe('the test runner', () => {
     const files = { 'a.integration.test.ts': 'it(;', 'b.integration.test.ts': PASSES };
     const { stdout } = await new Fixture(t, files).run(INTEGRATION);
     assert.deepEqual(endsIn(stdout).sort(), ['a FAILED', 'b passed']);
-    assert.match(stdout, /a\.integration\.test\.ts:3:\d+: ERROR: Unexpected/);
+    assert.match(stdout, /a\.integration\.test\.ts:3(:\d+: ERROR: Unexpected|\n[^]*Expression expected)/);
   });
 
   const failures = {
@@ -157,43 +171,6 @@ describe('the test runner', () => {
     assert.deepEqual([status, endsIn(stdout)], [0, []]);
     assert.equal(endsIn((await fixture.run(['--resume', '--size', 'full'])).stdout).length, 3);
   });
-
-  it('prints the files that do not fit into the budget, and resumes with them', async (t) => {
-    const optional = Array.from({ length: ESSENTIAL_BY_LOT + 1 }, (_, index) => [
-      `b${index}.integration.test.ts`,
-      PASSES,
-    ]);
-    const fixture = new Fixture(t, { 'a.test.ts': PASSES, ...Object.fromEntries(optional) });
-    const tiers = ['--tier', 'default', ...INTEGRATION];
-    await fixture.run(tiers);
-    const { status, stdout } = await fixture.run([...tiers, '--budget', '0', '--essential']);
-    assert.deepEqual([status, endsIn(stdout).length], [0, 1 + ESSENTIAL_BY_LOT]);
-    const [, left] = /^Not reached \(1\).*\n.*\/(b\d)\.integration\.test\.ts$/m.exec(stdout) ?? assert.fail(stdout);
-    assert.deepEqual(endsIn((await fixture.run([...tiers, '--resume'])).stdout), [`${left} passed`]);
-  });
-
-  const crash = (
-    signal: string,
-  ) => `import { reportIfCrashed } from '${join(import.meta.dirname, '../support/programs/crash.ts')}';
-    reportIfCrashed('QEMU', '${signal}');`;
-  const FAILS_ONCE = `it('fails once', () => {
-    if (fs.existsSync(path('tried'))) return;
-    fs.writeFileSync(path('tried'), '');
-    throw new Error();
-  });`;
-  const retries = {
-    'retries a file after an outside program crashed': [crash('SIGSEGV') + FAILS_ONCE, ['a RETRY', 'a passed'], 0],
-    'retries only once': [crash('SIGABRT') + FAILS, ['a RETRY', 'a FAILED'], 1],
-    'does not retry after a program was killed': [crash('SIGKILL') + FAILS_ONCE, ['a FAILED'], 1],
-    'does not retry after a crash of the test itself': [`process.kill(process.pid, 'SIGBUS');`, ['a FAILED'], 1],
-  } as const;
-  for (const [name, [test, ends, code]] of Object.entries(retries)) {
-    it(name, async (t) => {
-      const { status, stdout } = await new Fixture(t, { 'a.integration.test.ts': test }).run(INTEGRATION);
-      assert.deepEqual([endsIn(stdout), status], [ends, code]);
-      assert.equal(/^Retried once.*\n.*test\.ts: QEMU crashed with SIG/m.test(stdout), ends.length === 2);
-    });
-  }
 
   for (const args of [
     ['--tier', 'slow'],

@@ -1,17 +1,20 @@
 // Runs tiers of tests, or the files named on the command line. CONTRIBUTING.md describes the tiers and the options.
-import { spawnSync } from 'node:child_process';
 import { setMaxListeners } from 'node:events';
-import { availableParallelism, constants } from 'node:os';
+import { rmSync } from 'node:fs';
+import { availableParallelism, constants, tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { SEED } from '../faults/random.ts';
+import { currentCommit } from './changes.ts';
 import { saveCosts } from './costs.ts';
-import { ESSENTIAL_BY_LOT } from './essential.ts';
+import { forgetEvidence } from './evidence.ts';
 import { type Options, parseOptions, USAGE } from './options.ts';
-import { type Batch, plan, type Task } from './plan.ts';
+import { type Batch, isSecondAttempt, plan } from './plan.ts';
 import { Results } from './results.ts';
+import { Retries } from './retries.ts';
 import { capacityOf, schedule } from './schedule.ts';
-import { failuresOf, formatFile, formatList, formatTimes, formatTotals, statusOf } from './summary.ts';
-import { type Attempt, supervise } from './supervise.ts';
+import { makeFolder } from './scratch.ts';
+import { failuresOf, formatFile, formatList, formatRetries, formatTimes, formatTotals, statusOf } from './summary.ts';
+import { type Attempt, MAX_TIMER_MS, supervise } from './supervise.ts';
 import { tasksOf } from './tasks.ts';
 
 process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
@@ -31,16 +34,21 @@ const chosen = tasksOf(options);
 const passedEarlier = options.resumes ? results.passed() : {};
 const tasks = chosen.filter(({ file }) => !(file in passedEarlier));
 results.forget(tasks.map(({ file }) => file));
+for (const { file } of tasks) forgetEvidence(file);
 print(`IPPOOL_SEED=${SEED}\n`);
 if (options.resumes) print(`${chosen.length - tasks.length} of ${chosen.length} files have passed already.\n`);
 
-/** The last attempt of each file that has ended. */
-const attempts: Attempt[] = [];
+/** The last attempt of each file that has ended, by file. */
+const ended = new Map<string, Attempt>();
+const retries = new Retries();
 const capacity = capacityOf(availableParallelism());
-const batches = plan(tasks, capacity.processes, commit, options.runsEssentialFirst ? ESSENTIAL_BY_LOT : 0);
-await schedule(batches, capacity, runBatch, signal);
+const deadline = deadlineOf(options);
+const batches = plan(tasks, capacity.minProcesses, options.budgetSeconds === undefined ? '' : currentCommit());
+const shared = makeFolder(tmpdir());
+await schedule(batches, capacity, { run: runBatch, isCanceled: (batch) => signalFor(batch).aborted });
+rmSync(shared, { recursive: true });
 if (options.savesCosts) saveCosts(options.size, results.passed());
-process.exitCode = conclude();
+process.exitCode = conclude([...ended.values()]);
 
 function optionsOrExit(): Options {
   try {
@@ -52,45 +60,59 @@ function optionsOrExit(): Options {
   }
 }
 
-/** Empty outside a Git checkout. */
-function commit(): string {
-  return spawnSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' }).stdout ?? '';
+/** Aborts when the run is interrupted, or when its budget is spent. The budget counts from the start of this process. */
+function deadlineOf({ budgetSeconds = Infinity }: Options): AbortSignal {
+  const controller = new AbortController();
+  const abort = () => controller.abort();
+  const leftMs = budgetSeconds * 1000 - performance.now();
+  if (leftMs <= 0) abort();
+  else setTimeout(abort, Math.min(leftMs, MAX_TIMER_MS)).unref();
+  signal.addEventListener('abort', abort);
+  setMaxListeners(0, controller.signal);
+  return controller.signal;
 }
 
-/** @returns the files that must still run */
-async function runBatch(batch: Batch): Promise<Batch> {
-  const retries: Task[] = [];
+/** The budget stops neither an essential file nor a second attempt, which decides whether a failure stands. */
+function signalFor([task]: Batch): AbortSignal {
+  return task!.priority === 'essential' || isSecondAttempt(task!) ? signal : deadline;
+}
+
+/** @returns the batches that must still run */
+async function runBatch(batch: Batch): Promise<Batch[]> {
+  const again: Batch[] = [];
   const onEnd = (attempt: Attempt) => {
-    const { task, crash, elapsed } = attempt;
+    const { task, cpu, elapsed } = attempt;
     const status = statusOf(attempt);
-    const isRetried = status === 'failed' && crash !== undefined && task.retriedAfter === undefined;
-    if (isRetried) retries.push({ ...task, retriedAfter: crash, latestStart: undefined });
-    else {
-      attempts.push(attempt);
-      results.add({ file: task.file, status, elapsed });
-    }
-    const label = isRetried ? 'RETRY' : status === 'failed' ? 'FAILED' : status;
-    const progress = `${attempts.length}/${tasks.length}`.padStart(7);
+    // A failure stands until a second attempt has passed.
+    ended.set(task.file, attempt);
+    results.add({ file: task.file, status, cpu, elapsed });
+    const retry = status === 'failed' && !signal.aborted ? retries.after(attempt) : undefined;
+    if (retry) again.push([retry]);
+    const label = retry ? 'RETRY' : status === 'failed' ? 'FAILED' : status;
+    const progress = `${ended.size}/${tasks.length}`.padStart(7);
     print(formatFile(attempt, label, progress, options.isVerbose));
   };
+  const supervision = { shared, signal: signalFor(batch), onEnd };
   // An error of the runner itself stops the run in the usual way, so that the other processes do not stay behind.
-  const rest = await supervise(batch, onEnd, signal).catch((error: unknown) => (interruption.abort(error), []));
-  return [...retries, ...rest];
+  const rest = await supervise(batch, supervision).catch((error: unknown) => (interruption.abort(error), []));
+  return rest.length > 0 ? [...again, rest] : again;
 }
 
 /** Prints the summary. @returns the exit code */
-function conclude(): number {
+function conclude(attempts: readonly Attempt[]): number {
   if (options.printsTimes) print(formatTimes(attempts));
-  const ended = new Set(attempts.map(({ task }) => task.file));
   const left = tasks.map(({ file }) => file).filter((file) => !ended.has(file));
   if (signal.aborted) process.stderr.write(`\nInterrupted by ${signal.reason}\n`);
   print(formatList(`Not reached (${left.length}); add --resume to run them:`, left));
-  const retried = attempts.flatMap(({ task }) => (task.retriedAfter ? [`${task.file}: ${task.retriedAfter}`] : []));
-  print(formatList('Retried once, because an outside program crashed:', retried));
+  print(formatRetries(attempts));
 
   const failures = attempts.flatMap((attempt) => failuresOf(attempt).map((text) => `${attempt.task.file}: ${text}`));
   process.stderr.write(formatList(`Tests failed. Set IPPOOL_SEED=${SEED} to repeat this run.`, failures));
-  const isEmpty = tasks.length === chosen.length && failures.length === 0 && attempts.every(({ passed }) => !passed);
+  const isEmpty =
+    tasks.length === chosen.length &&
+    left.length === 0 &&
+    failures.length === 0 &&
+    attempts.every(({ passed }) => !passed);
   if (isEmpty) process.stderr.write('No test ran.\n');
   print(formatTotals(attempts));
   if (typeof signal.reason === 'string') return 128 + constants.signals[signal.reason as NodeJS.Signals];

@@ -7,12 +7,12 @@ export const USAGE = `Usage: node test/run.mjs [OPTION]... [FILE|FOLDER]...
   --size ${SIZES.join('|')}    the default is full for the fault tier, and otherwise quick
   --shard I/N          run the Ith of N parts of equal cost
   --resume             run only the files that failed or have not run yet
-  --budget MINUTES     start no file that would end after this time
-  --essential          run the files of test/runner/essential.ts first, whatever the budget
+  --budget MINUTES     stop the unfinished files after this time, and list them as not reached
+  --essential          run the essential files first and whatever the budget, then recently changed folders
   --timeout MINUTES    the time limit for each file, instead of one derived from its cost
   --verbose            print the output of files that pass too, as in a run of one file
   --times              print the CPU time and the elapsed time of each file
-  --save-costs         write the times of the files that passed to test/runner/costs.json`;
+  --save-costs         write both times of the files that passed to test/runner/costs.json`;
 
 export interface Options {
   /** Relative to the root of the repository. */

@@ -1,19 +1,30 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { changedFolders } from './changes.ts';
 import { parseOptions } from './options.ts';
-import { type Batch, deal, isInTime, plan, type Task } from './plan.ts';
+import { type Batch, deal, plan, type Task } from './plan.ts';
 import { capacityOf, schedule } from './schedule.ts';
 import { tasksOf } from './tasks.ts';
 
-const task = (file: string, more: Partial<Task> = {}): Task => ({ file, cost: 1, limit: 1, isHeavy: false, ...more });
+const busy = (seconds: number) => ({ cost: { cpu: seconds, elapsed: seconds } });
+const task = (file: string, more: Partial<Task> = {}): Task => ({
+  file,
+  ...busy(1),
+  limit: 1,
+  kind: undefined,
+  priority: 'other',
+  ...more,
+});
 const filesIn = (batches: readonly Batch[]) => batches.map((batch) => batch.map(({ file }) => file));
 
 describe('shards', () => {
-  it('have equal costs, also of their heavy files', () => {
-    const light = Object.entries({ a: 1, b: 9, c: 4, d: 4 }).map(([file, cost]) => task(file, { cost }));
-    const heavy = ['x', 'y'].map((file) => task(file, { cost: 2, isHeavy: true }));
-    assert.deepEqual(filesIn(deal([...light, ...heavy], 2)), [
+  it('have equal CPU times, also of their heavy files', () => {
+    const light = Object.entries({ a: 1, b: 9, c: 4, d: 4 }).map(([file, cpu]) =>
+      task(file, { cost: { cpu, elapsed: 10 } }),
+    );
+    const heavy = ['x', 'y'].map((file) => task(file, { ...busy(2), kind: 'guest' }));
+    assert.deepEqual(filesIn(deal([...light, ...heavy], 2, 'cpu')), [
       ['b', 'x'],
       ['a', 'c', 'd', 'y'],
     ]);
@@ -29,9 +40,15 @@ describe('shards', () => {
 describe('the plan of a run', () => {
   it('shares processes only among files that need only Node, and starts the longest first', () => {
     const simulation = 'test/store/replicated/simulation/s.test.ts';
-    const costs = { 'a.test.ts': 2, 'b.test.ts': 5, 'c.faults.test.ts': 9, 'd.test.ts': 2, 'e.integration.test.ts': 3 };
-    const tasks = [...Object.entries(costs).map(([file, cost]) => task(file, { cost })), task(simulation)];
-    assert.deepEqual(filesIn(plan(tasks, 2, assert.fail)), [
+    const minutes = {
+      'a.test.ts': 2,
+      'b.test.ts': 5,
+      'c.faults.test.ts': 9,
+      'd.test.ts': 2,
+      'e.integration.test.ts': 3,
+    };
+    const tasks = [...Object.entries(minutes).map(([file, cost]) => task(file, busy(60 * cost))), task(simulation)];
+    assert.deepEqual(filesIn(plan(tasks, 2)), [
       ['c.faults.test.ts'],
       ['b.test.ts'],
       ['a.test.ts', 'd.test.ts'],
@@ -45,7 +62,6 @@ describe('the plan of a run', () => {
     const batches = plan(
       files.map((file) => task(file)),
       1,
-      assert.fail,
     );
     assert.deepEqual(
       filesIn(batches).sort(),
@@ -53,35 +69,45 @@ describe('the plan of a run', () => {
     );
   });
 
-  it('lets the commit order the files that a budget may leave out, after the others', () => {
-    const optional = [...'abcdefgh'].map((name) => task(`${name}.faults.test.ts`, { latestStart: 0 }));
-    const order = (commit: string) => filesIn(plan([...optional, task('z.faults.test.ts')], 2, () => commit)).flat();
-    assert.equal(order('1')[0], 'z.faults.test.ts');
+  it('begins with the essential files, and goes on with the folders that recent commits have changed', () => {
+    const files = [
+      'test/faults/lock.integration.test.ts',
+      'test/cli/tls.integration.test.ts',
+      'test/web/tour.integration.test.ts',
+    ];
+    const order = (changed: string) =>
+      filesIn(
+        plan(
+          tasksOf(parseOptions(['--essential', ...files.toReversed()]), () => [changed]),
+          2,
+        ),
+      ).flat();
+    assert.deepEqual(order('src/cli/cli.ts'), files);
+    assert.deepEqual(order('test/web/site.ts'), [files[0], files[2], files[1]]);
+  });
+
+  it('takes a change of the agent for a change of the hypervisors too', () => {
+    assert.deepEqual(changedFolders(['src/agent/agent.ts', 'test/agent/site.ts', 'package.json']), [
+      'test/agent/',
+      'test/dnsmasq/',
+      'test/libvirt/',
+      'test/proxmox/',
+      'test/real-host/',
+    ]);
+  });
+
+  it('lets the commit order files of about the same length, so that a budget does not always leave out the same', () => {
+    const tasks = [...'abcdefgh'].map((name, index) => task(`${name}.faults.test.ts`, busy(1 + index)));
+    const order = (commit: string) => filesIn(plan(tasks, 2, commit)).flat();
     assert.deepEqual(order('1'), order('1'));
     assert.notDeepEqual(order('1'), order('2'));
     assert.deepEqual(order('1').sort(), order('2').sort());
   });
-
-  it('gives every file a turn at some commit, even if the budget is spent', () => {
-    const late = [...'abcdefgh'].map((name) => task(`${name}.faults.test.ts`, { latestStart: 0 }));
-    const started = (commit: number) =>
-      filesIn(plan(late, 2, () => String(commit), 2).filter(([first]) => isInTime(first!))).flat();
-    const runs = Array.from({ length: 30 }, (_, commit) => started(commit));
-    assert.ok(runs.every((files) => files.length === 2));
-    assert.equal(new Set(runs.flat()).size, late.length);
-  });
-
-  it('starts a file only if its cost fits into the budget, unless the file is essential', () => {
-    const files = ['test/faults/kill.faults.test.ts', 'test/cli/tls.integration.test.ts'];
-    const [essential, other] = tasksOf(parseOptions(['--budget', '1', '--essential', ...files]));
-    assert.equal(essential!.latestStart, undefined);
-    assert.equal(Math.round(other!.latestStart! + other!.cost * 1000 - performance.timeOrigin), 60_000);
-  });
 });
 
 describe('the schedule', () => {
-  /** @returns the files that were running whenever one started */
-  async function run(tasks: readonly Task[], cores: number): Promise<string[]> {
+  /** On two cores. The files end in the order in which they have started. @returns the files that ran whenever one started */
+  async function run(tasks: readonly Task[], { isIdle = false, canceled = '' } = {}): Promise<string[]> {
     const [running, seen] = [new Set<string>(), [] as string[]];
     const start = async ([first]: Batch) => {
       seen.push([...running.add(first!.file)].join(''));
@@ -89,21 +115,50 @@ describe('the schedule', () => {
       running.delete(first!.file);
       return [];
     };
+    const staysIdle = () => new Promise<boolean>((resolve) => isIdle && resolve(true));
     const batches = tasks.map((each) => [each]);
-    await schedule(batches, capacityOf(cores), start, new AbortController().signal);
+    await schedule(
+      batches,
+      { ...capacityOf(2), staysIdle },
+      { run: start, isCanceled: ([first]) => first!.file === canceled },
+    );
     return seen;
   }
-  const tasks = [...'abcXYZ'].map((file) => task(file, { isHeavy: file < 'a' }));
+  const tasksFor = (files: string, more?: Partial<Task>) => [...files].map((file) => task(file, more));
 
-  it('runs one heavy file at a time on two cores, and light files beside it', async () => {
-    assert.deepEqual(await run(tasks, 2), ['X', 'Xa', 'Xab', 'abY', 'bYc', 'cZ']);
+  it('runs three busy files at a time', async () => {
+    assert.deepEqual(await run(tasksFor('abcd')), ['a', 'ab', 'abc', 'bcd']);
   });
 
-  it('runs two heavy files at a time on four cores', async () => {
-    assert.deepEqual(await run(tasks, 4), ['X', 'XY', 'XYa', 'XYab', 'XYabc', 'YabcZ']);
+  it('runs as many files as fill the cores', async () => {
+    assert.deepEqual(await run(tasksFor('abcde', { cost: { cpu: 1, elapsed: 2 } })), [
+      'a',
+      'ab',
+      'abc',
+      'abcd',
+      'bcde',
+    ]);
+  });
+
+  it('adds files while the processors are idle, up to three for each core', async () => {
+    assert.deepEqual((await run(tasksFor('abcdefg'), { isIdle: true })).slice(-2), ['abcdef', 'bcdefg']);
+  });
+
+  it('runs one file with guests or a cluster for each core, and lets the others pass', async () => {
+    const tasks = [...tasksFor('XY', { kind: 'guest' }), task('Z', { kind: 'cluster' }), task('a')];
+    assert.deepEqual(await run(tasks), ['X', 'XY', 'XYa', 'YaZ']);
+  });
+
+  it('gives files with a browser no slot of their own', async () => {
+    assert.deepEqual(await run(tasksFor('abc', { kind: 'browser' })), ['a', 'ab', 'abc']);
+  });
+
+  it('repeats files last, and alone', async () => {
+    const tasks = [...tasksFor('RS', { repeatedAfter: ['a failure'] }), ...tasksFor('ab')];
+    assert.deepEqual(await run(tasks, { isIdle: true }), ['a', 'ab', 'R', 'S']);
   });
 
   it('leaves out a file whose time has passed, and goes on with the others', async () => {
-    assert.deepEqual(await run([task('a', { latestStart: 0 }), task('b', { latestStart: Infinity })], 2), ['b']);
+    assert.deepEqual(await run(tasksFor('ab'), { canceled: 'a' }), ['b']);
   });
 });

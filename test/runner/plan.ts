@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { type Cost, totalOf } from './costs.ts';
+import type { Kind } from './kinds.ts';
 import { needsOnlyNode } from './tiers.ts';
 
 /**
@@ -7,60 +9,68 @@ import { needsOnlyNode } from './tiers.ts';
  */
 const ISOLATED = ['test/store/replicated/simulation/', 'test/http/large-ranges.'] as const;
 
+/** Batches whose elapsed seconds fall into the same step of this size count as equally long. */
+const LENGTH_STEP = 30;
+
+/** The groups of files, in the order in which they start. A budget stops all but the essential ones. */
+const PRIORITIES = ['essential', 'changed', 'other'] as const;
+export type Priority = (typeof PRIORITIES)[number];
+
 /** A test file, with all that determines when it runs. */
 export interface Task {
   readonly file: string;
-  /** Expected seconds. */
-  readonly cost: number;
+  readonly cost: Cost;
   /** Seconds after which it is killed. */
   readonly limit: number;
-  /** Whether it starts guests, a browser, or a cluster. */
-  readonly isHeavy: boolean;
-  /** The file does not start after this time, in milliseconds since 1970. It always starts if there is none. */
-  readonly latestStart?: number | undefined;
-  /** Set on the second attempt: the crash that ended the first. */
+  readonly kind: Kind | undefined;
+  readonly priority: Priority;
+  /** Set on the second attempt after a crash: the crash that ended the first. */
   readonly retriedAfter?: string;
+  /** Set on the second attempt of a file that may be flaky: the failures of the first. It runs last, and alone. */
+  readonly repeatedAfter?: readonly string[];
 }
 
-/** The files that one process runs, one after another. */
+/** The files that one process runs, one after another. They have the same kind and priority. */
 export type Batch = readonly Task[];
 
-export function isInTime({ latestStart = Infinity }: Task): boolean {
-  return Date.now() <= latestStart;
+/** Whether a file has deadlines of its own, which it misses when it gets much less than a core. */
+export function isHeavy({ kind }: Task): boolean {
+  return kind === 'guest' || kind === 'cluster';
+}
+
+export function isSecondAttempt({ retriedAfter, repeatedAfter }: Task): boolean {
+  return retriedAfter !== undefined || repeatedAfter !== undefined;
+}
+
+export function costOfBatch(batch: Batch): Cost {
+  return totalOf(batch.map(({ cost }) => cost));
 }
 
 /** Divides tasks into parts of nearly equal cost. The heavy ones are dealt first, so that their cost is spread evenly too. */
-export function deal(tasks: readonly Task[], count: number): Task[][] {
+export function deal(tasks: readonly Task[], count: number, measure: keyof Cost): Task[][] {
   const parts = Array.from({ length: count }, () => ({ cost: 0, tasks: new Set<Task>() }));
-  for (const task of tasks.toSorted((a, b) => Number(b.isHeavy) - Number(a.isHeavy) || b.cost - a.cost)) {
+  const order = (a: Task, b: Task) => Number(isHeavy(b)) - Number(isHeavy(a)) || b.cost[measure] - a.cost[measure];
+  for (const task of tasks.toSorted(order)) {
     const cheapest = parts.reduce((best, part) => (part.cost < best.cost ? part : best));
-    cheapest.cost += task.cost;
+    cheapest.cost += task.cost[measure];
     cheapest.tasks.add(task);
   }
   return parts.map((part) => tasks.filter((task) => part.tasks.has(task)));
 }
 
 /**
- * The batches in the order in which they should start. Files that always run come first, the longest first, so that the run does
- * not end with one long file. The commit shuffles the files that the budget may leave out, so that none is left out for good.
+ * The batches in the order in which they should start: by priority, and then the longest first, so that the run does not end with
+ * one long file.
  *
- * @param promoted how many of the shuffled files run whatever the budget. A long file, or any file on a slow machine, might
- *   otherwise never have its turn.
+ * @param salt shuffles batches of about the same length, so that a budget does not always leave out the same files
  */
-export function plan(tasks: readonly Task[], processes: number, commit: () => string, promoted = 0): Batch[] {
-  const optional = tasks.filter((task) => task.latestStart !== undefined);
-  const salt = optional.length > 0 ? commit() : '';
-  const rank = ({ file }: Task) => createHash('sha256').update(`${salt} ${file}`).digest().readUInt32BE();
-  const cost = (batch: Batch) => batch.reduce((sum, task) => sum + task.cost, 0);
-  const shuffled = optional.toSorted((a, b) => rank(a) - rank(b));
-  const certain = [
-    ...tasks.filter((task) => task.latestStart === undefined),
-    ...shuffled.splice(0, promoted).map((task) => ({ ...task, latestStart: undefined })),
-  ];
-  return [
-    ...batchesOf(certain, processes).sort((a, b) => cost(b) - cost(a)),
-    ...batchesOf(shuffled, processes).sort((a, b) => rank(a[0]!) - rank(b[0]!)),
-  ];
+export function plan(tasks: readonly Task[], processes: number, salt = ''): Batch[] {
+  const lot = (batch: Batch) => createHash('sha256').update(`${salt} ${batch[0]!.file}`).digest().readUInt32BE();
+  const length = (batch: Batch) => Math.floor(costOfBatch(batch).elapsed / LENGTH_STEP);
+  return PRIORITIES.flatMap((priority) => {
+    const group = tasks.filter((task) => task.priority === priority);
+    return batchesOf(group, processes).sort((a, b) => length(b) - length(a) || lot(a) - lot(b));
+  });
 }
 
 /** Loading src/ takes seconds, so the files that need only Node share a few processes. Every other file gets its own. */
@@ -69,5 +79,5 @@ function batchesOf(tasks: readonly Task[], processes: number): Batch[] {
   const isolated = ISOLATED.map((start) => sharing.filter(({ file }) => file.startsWith(start)));
   const shared = sharing.filter((task) => !isolated.flat().includes(task));
   const alone = tasks.filter(({ file }) => !needsOnlyNode(file)).map((task) => [task]);
-  return [...alone, ...deal(shared, processes), ...isolated].filter((batch) => batch.length > 0);
+  return [...alone, ...deal(shared, processes, 'elapsed'), ...isolated].filter((batch) => batch.length > 0);
 }

@@ -3,7 +3,9 @@ import { EventEmitter, once } from 'node:events';
 import { writeSync } from 'node:fs';
 import type { TestEvent } from 'node:test/reporters';
 import { inspect } from 'node:util';
+import { note } from '../support/notes.ts';
 import { errorExcerptOf } from './excerpt.ts';
+import { concernsAddress } from './findings.ts';
 
 export interface Tally {
   passed: number;
@@ -37,7 +39,10 @@ export default async function report(events: AsyncIterable<TestEvent>): Promise<
       const { failureType, cause = data.details.error } = data.details.error as Error & { failureType?: string };
       if (failureType !== 'subtestsFailed') {
         const error = typeof cause === 'string' ? cause : inspect(cause, { depth: 5 });
-        tally.failed.push([name, ...errorExcerptOf(error)].join('\n    '));
+        const failure = [name, ...errorExcerptOf(error)].join('\n    ');
+        tally.failed.push(failure);
+        note('failure', failure);
+        if (concernsAddress(name, cause)) note('address', name);
         print(`✖ ${name}\n${error.replace(/^/gm, '  ')}`);
       }
     } else if (data.skip !== undefined) {

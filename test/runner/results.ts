@@ -1,13 +1,14 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { Cost, Costs } from './costs.ts';
 import type { Size } from './tiers.ts';
 
-export interface Result {
+export const RESULTS_FOLDER = process.env.IPPOOL_TEST_RESULTS ?? '.test-results';
+
+export interface Result extends Cost {
   readonly file: string;
   /** `skipped` means that no test failed, but some did not run. */
   readonly status: 'passed' | 'failed' | 'skipped';
-  /** Seconds. */
-  readonly elapsed: number;
 }
 
 /** The latest result of each file at one size. Each is written when its file ends, so that a killed run can be resumed. */
@@ -16,13 +17,13 @@ export class Results {
   #isWritable = true;
 
   constructor(size: Size) {
-    this.#path = join(process.env.IPPOOL_TEST_RESULTS ?? '.test-results', `${size}.jsonl`);
+    this.#path = join(RESULTS_FOLDER, `${size}.jsonl`);
   }
 
-  /** The elapsed time of each file that passed. */
-  passed(): Record<string, number> {
+  /** The cost of each file that passed. */
+  passed(): Costs {
     const passed = this.#read().filter(({ status }) => status === 'passed');
-    return Object.fromEntries(passed.map(({ file, elapsed }) => [file, elapsed]));
+    return Object.fromEntries(passed.map(({ file, cpu, elapsed }) => [file, { cpu, elapsed }]));
   }
 
   /** Marks files as not run yet. */

@@ -1,43 +1,76 @@
-import { type Batch, isInTime } from './plan.ts';
+import { cpus } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Batch, costOfBatch, isHeavy } from './plan.ts';
+
+/** How long the processors are watched, and the part of a core that must stay idle meanwhile to make room for another batch. */
+const WATCH_MS = 1000;
+const MIN_IDLE_CORES = 0.3;
 
 export interface Capacity {
-  readonly processes: number;
+  readonly cores: number;
+  /** So many processes run whatever they use. It is one more than there are cores, because every test waits at times. */
+  readonly minProcesses: number;
+  /** A limit for the moment when all files that were waiting become busy at once. */
+  readonly maxProcesses: number;
   /** How many of the processes may be heavy. */
-  readonly heavy: number;
+  readonly maxHeavy: number;
+  /** Watches the processors for a moment, and resolves with whether they had time to spare. */
+  readonly staysIdle: () => Promise<boolean>;
 }
 
-/** One process more than there are cores, because many tests wait for processes, timers, and disks. */
+export interface Work {
+  /** Resolves with the files that must still run. */
+  readonly run: (batch: Batch) => Promise<Batch[]>;
+  /** Whether a batch may no longer start. */
+  readonly isCanceled: (batch: Batch) => boolean;
+}
+
 export function capacityOf(cores: number): Capacity {
-  return { processes: cores + 1, heavy: Math.max(1, Math.floor(cores / 2)) };
+  return { cores, minProcesses: cores + 1, maxProcesses: 3 * cores, maxHeavy: cores, staysIdle };
 }
 
 /**
- * Runs the batches in their order, and leaves out the files whose time has passed. A heavy batch goes ahead whenever there is room
- * for one, because the heavy batches would otherwise remain at the end and run one at a time.
- *
- * @param run resolves with the files of its batch that must still run
+ * Runs the batches in their order. The next one starts when the cores that it uses, by its costs, fit beside those of the running
+ * batches, or when the processors turn out to be idle. A heavy batch that has no room lets the others pass.
  */
-export async function schedule(
-  batches: readonly Batch[],
-  capacity: Capacity,
-  run: (batch: Batch) => Promise<Batch>,
-  signal: AbortSignal,
-): Promise<void> {
-  const isHeavy = (batch: Batch) => batch.some((task) => task.isHeavy);
-  const running = new Map<Batch, Promise<void>>();
+export async function schedule(batches: readonly Batch[], capacity: Capacity, work: Work): Promise<void> {
+  const running = new Map<Batch, Promise<false>>();
   let waiting = batches;
+  let isIdle = false;
   for (;;) {
-    waiting = signal.aborted ? [] : waiting.map((batch) => batch.filter(isInTime)).filter((batch) => batch.length > 0);
-    const hasHeavyRoom = [...running.keys()].filter(isHeavy).length < capacity.heavy;
-    const next = (hasHeavyRoom ? waiting.find(isHeavy) : undefined) ?? waiting.find((batch) => !isHeavy(batch));
-    if (next !== undefined && running.size < capacity.processes) {
+    waiting = waiting.filter((batch) => !work.isCanceled(batch));
+    const others = [...running.keys()];
+    const next = nextOf(waiting, others, capacity);
+    if (next !== undefined && (isIdle || fits(next, others, capacity))) {
       waiting = waiting.filter((batch) => batch !== next);
-      const ended = run(next).then((rest) => {
+      const ended = work.run(next).then((rest) => {
         running.delete(next);
-        waiting = [rest, ...waiting];
+        waiting = [...rest, ...waiting];
+        return false as const;
       });
       running.set(next, ended);
-    } else if (running.size > 0) await Promise.race(running.values());
-    else return;
+      isIdle = false;
+    } else if (running.size === 0) return;
+    else isIdle = await Promise.race([...running.values(), ...(next === undefined ? [] : [capacity.staysIdle()])]);
   }
+}
+
+function nextOf(waiting: readonly Batch[], running: readonly Batch[], capacity: Capacity): Batch | undefined {
+  const runsAlone = (batch: Batch) => batch.some(({ repeatedAfter }) => repeatedAfter !== undefined);
+  if (running.length >= capacity.maxProcesses) return undefined;
+  const hasHeavyRoom = running.filter((batch) => batch.some(isHeavy)).length < capacity.maxHeavy;
+  const next = waiting.find((batch) => !runsAlone(batch) && (hasHeavyRoom || !batch.some(isHeavy)));
+  return next ?? (running.length === 0 ? waiting[0] : undefined);
+}
+
+function fits(next: Batch, running: readonly Batch[], { cores, minProcesses }: Capacity): boolean {
+  const used = [next, ...running].map(costOfBatch).reduce((sum, { cpu, elapsed }) => sum + cpu / elapsed, 0);
+  return running.length < minProcesses || used <= cores;
+}
+
+async function staysIdle(): Promise<boolean> {
+  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0);
+  const [before, started] = [idleMs(), performance.now()];
+  await sleep(WATCH_MS, undefined, { ref: false });
+  return (idleMs() - before) / (performance.now() - started) >= MIN_IDLE_CORES;
 }

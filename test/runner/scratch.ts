@@ -1,8 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdtempSync, readFileSync, realpathSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { type Evidence, evidenceIn } from '../support/evidence.ts';
+import type { Note } from '../support/notes.ts';
 import { ramdir } from '../support/ramdir.ts';
 import { shareTsxCache } from '../support/tsx-cache.ts';
 
@@ -12,10 +14,14 @@ export class Scratch {
   readonly #ram = makeFolder(ramdir());
   /** What the process prints. */
   readonly output = join(this.folder, 'output.log');
-  /** See test/support/programs/crash.ts. */
-  readonly crashes = join(this.folder, 'crashes.log');
+  readonly #notes = join(this.folder, 'notes.jsonl');
+  readonly #evidence = join(this.folder, 'evidence');
+  readonly #shared: string;
 
-  constructor() {
+  /** @param shared the folder that all processes of the run share */
+  constructor(shared: string) {
+    this.#shared = shared;
+    mkdirSync(this.#evidence);
     shareTsxCache(this.folder);
   }
 
@@ -25,10 +31,23 @@ export class Scratch {
       // A command that inherits the environment must not find the developer's own login.
       XDG_CONFIG_HOME: join(this.folder, 'config'),
       IPPOOL_TEST_RAMDIR: this.#ram,
-      IPPOOL_TEST_CRASHES: this.crashes,
+      IPPOOL_TEST_SHARED: this.#shared,
+      IPPOOL_TEST_NOTES: this.#notes,
+      IPPOOL_TEST_EVIDENCE: this.#evidence,
       // A test that starts the runner must not change the results of this run.
       IPPOOL_TEST_RESULTS: join(this.folder, 'results'),
     };
+  }
+
+  notes(): Note[] {
+    if (!existsSync(this.#notes)) return [];
+    // A kill may have left the last line incomplete.
+    const lines = readFileSync(this.#notes, 'utf8').split('\n').slice(0, -1);
+    return lines.map((line) => JSON.parse(line) as Note);
+  }
+
+  evidence(): Evidence[] {
+    return evidenceIn(this.#evidence);
   }
 
   /** Call it when all processes have ended. Their namespaces, with the mounts in them, have then ended too. */
@@ -42,7 +61,7 @@ export class Scratch {
 }
 
 /** The name is short, because the path of a socket has at most 107 bytes. As in /tmp, every user may create files. */
-function makeFolder(parent: string): string {
+export function makeFolder(parent: string): string {
   const folder = realpathSync(mkdtempSync(join(parent, 'ipt-')));
   chmodSync(folder, 0o1777);
   return folder;

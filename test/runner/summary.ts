@@ -16,10 +16,10 @@ export function statusOf(attempt: Attempt): Result['status'] {
 
 /** The line for a file that has ended. Its output follows unless the file passed. */
 export function formatFile(attempt: Attempt, label: string, progress: string, isVerbose: boolean): string {
-  const { task, elapsed, output, problem } = attempt;
+  const { task, elapsed, output, problem, logs } = attempt;
   const line = `${progress} ${label.padEnd(7)} ${elapsed.toFixed(1).padStart(6)} s  ${task.file}\n`;
   if (label === 'passed' && !isVerbose) return line;
-  const details = [output.trimEnd(), problem].filter(Boolean).join('\n');
+  const details = [output.trimEnd(), problem, logs].filter(Boolean).join('\n');
   return details === '' ? line : `${line}${details.replace(/^(?=.)/gm, '    ')}\n`;
 }
 
@@ -30,6 +30,20 @@ export function formatTimes(attempts: readonly Attempt[]): string {
   const rows = attempts.toSorted((a, b) => b.cpu - a.cpu).map(({ cpu, elapsed, task }) => row(cpu, elapsed, task.file));
   const total = row(sum(attempts.map(({ cpu }) => cpu)), sum(attempts.map(({ elapsed }) => elapsed)), 'total');
   return `\n  CPU s  elapsed s  file\n${rows.join('')}${total}`;
+}
+
+/** The files that had a second attempt, with the reason. */
+export function formatRetries(attempts: readonly Attempt[]): string {
+  const retried = attempts.flatMap(({ task }) => (task.retriedAfter ? [`${task.file}: ${task.retriedAfter}`] : []));
+  const firstFailures = (hasFailedAgain: boolean) =>
+    attempts
+      .filter((attempt) => (statusOf(attempt) === 'failed') === hasFailedAgain)
+      .flatMap(({ task }) => (task.repeatedAfter ?? []).map((text) => `${task.file}: ${text}`));
+  return [
+    formatList('Retried once, because an outside program crashed:', retried),
+    formatList('Flaky: passed alone, after this failure:', firstFailures(false)),
+    formatList('Failed again alone, after this failure:', firstFailures(true)),
+  ].join('');
 }
 
 /** A heading with its lines; nothing if there are no lines. */

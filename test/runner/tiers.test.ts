@@ -3,10 +3,10 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
-import { essentialPaths, isEssential } from './essential.ts';
+import { ESSENTIAL, isEssential } from './essential.ts';
 import { EXTENDED } from './extended.ts';
 import { kindOf, MODULES } from './kinds.ts';
-import { filesOf, type Size, type Tier } from './tiers.ts';
+import { filesOf, needsOnlyNode, type Size, type Tier } from './tiers.ts';
 
 describe('the tiers', () => {
   it('select the files of a folder by suffix, and a named file in any case', (t) => {
@@ -28,7 +28,7 @@ describe('the tiers', () => {
 
   it('leave each extended test out of npm test, and always run it in CI', () => {
     const quick = filesOf('default', 'quick', ['test']);
-    const always = filesOf('integration', 'quick', ['test']).filter((file) => isEssential(file, []));
+    const always = filesOf('integration', 'quick', ['test']).filter(isEssential);
     for (const start of EXTENDED) {
       const isListed = (file: string) => file.startsWith(start);
       assert.deepEqual([quick.some(isListed), always.some(isListed)], [false, true], start);
@@ -37,16 +37,17 @@ describe('the tiers', () => {
 });
 
 describe('the essential tests', () => {
-  it('include those that the guarantees cite, and the compatibility tests', () => {
-    const paths = essentialPaths();
-    assert.ok(isEssential('test/faults/kill.faults.test.ts', paths));
-    assert.ok(isEssential('test/compatibility/hook.integration.test.ts', paths));
-    assert.ok(!isEssential('test/faults-elsewhere/a.faults.test.ts', paths));
+  it('include the fault tests and the compatibility tests', () => {
+    assert.ok(isEssential('test/faults/kill.faults.test.ts'));
+    assert.ok(isEssential('test/compatibility/hook.integration.test.ts'));
+    assert.ok(!isEssential('test/faults-elsewhere/a.faults.test.ts'));
   });
 
   it('exist', () => {
+    const files = (['integration', 'faults'] as const).flatMap((tier) => filesOf(tier, 'quick', ['test']));
+    const long = files.filter((file) => !needsOnlyNode(file));
     assert.deepEqual(
-      essentialPaths().filter((path) => !existsSync(path)),
+      ESSENTIAL.filter((start) => !long.some((file) => file.startsWith(start))),
       [],
     );
   });

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build, type Plugin, transform } from 'esbuild';
 import { withObservedJournal } from './replay/hooks.mjs';
+import { TEXT_EXTENSIONS } from './text-files.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const COMPILATION = { target: 'node20.19', keepNames: true, sourcesContent: false } as const;
@@ -37,7 +38,7 @@ export async function bundle(
     format: 'esm',
     platform: 'node',
     packages: 'external',
-    loader: { '.service': 'text', '.timer': 'text', '.sh': 'text' },
+    loader: Object.fromEntries(TEXT_EXTENSIONS.map((extension) => [extension, 'text'])),
     sourcemap: 'linked',
     plugins: [inPlace(observesJournals)],
     logLevel: 'silent',

@@ -13,7 +13,7 @@ describe('a machine', { skip: missingMachine() || missingProgram(() => cached('c
     const machine = await Machine.make();
     t.after(() => machine.stop());
     const log = join(machine.folder, 'crashes');
-    t.after(setEnvironment({ IPPOOL_TEST_CRASHES: log }));
+    t.after(setEnvironment({ IPPOOL_TEST_NOTES: log }));
     const root = cached('chroot-libvirt');
     const program = quoted(join(root, 'usr/bin/qemu-system-x86_64'));
     const qemu = `${withLibrariesOf(root)} ${program} -machine none -display none -daemonize -pidfile pid`;
@@ -28,6 +28,6 @@ describe('a machine', { skip: missingMachine() || missingProgram(() => cached('c
       await machine.until('! kill -0 $(cat pid)');
     }
     await machine.until('test -s crashes');
-    assert.equal(readFileSync(log, 'utf8'), 'QEMU crashed with SIGABRT\n');
+    assert.deepEqual(JSON.parse(readFileSync(log, 'utf8')), { kind: 'crash', text: 'QEMU crashed with SIGABRT' });
   });
 });

@@ -1,4 +1,4 @@
-import { appendFileSync } from 'node:fs';
+import { note } from '../notes.ts';
 
 /** The signals by which a program dies of its own fault. No test sends them. */
 const CRASH_SIGNALS: readonly string[] = ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL'];
@@ -10,7 +10,5 @@ const CRASH_SIGNALS: readonly string[] = ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGIL
  * @param signal what ended the program
  */
 export function reportIfCrashed(program: string, signal: string | null): void {
-  const log = process.env.IPPOOL_TEST_CRASHES;
-  if (log !== undefined && signal !== null && CRASH_SIGNALS.includes(signal))
-    appendFileSync(log, `${program} crashed with ${signal}\n`);
+  if (signal !== null && CRASH_SIGNALS.includes(signal)) note('crash', `${program} crashed with ${signal}`);
 }

@@ -6,9 +6,9 @@ import module from 'node:module';
 const SOURCE = new URL('../../../src/compose/stores.ts', import.meta.url).href;
 const DIST = new URL('../../../dist/', import.meta.url).href;
 /** In earlier versions, synchronous hooks are missing or do not work together with tsx. */
-const HAS_SYNC_HOOKS = process.versions.node.localeCompare('24.12', 'en', { numeric: true }) >= 0;
+export const HAS_SYNC_HOOKS = process.versions.node.localeCompare('24.12', 'en', { numeric: true }) >= 0;
 
-/** Installs the hook in a process that loads src/ through tsx. */
+/** Installs the hook in a process that loads src/, by itself or through tsx. */
 export function hookSources() {
   if (HAS_SYNC_HOOKS) module.registerHooks({ load: loadSync });
   else module.register(import.meta.url);

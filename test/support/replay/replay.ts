@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { closeSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { discard, evidenceFolder } from '../evidence.ts';
+import { note } from '../notes.ts';
 import { linesOf } from './observe.mjs';
 
 /** The files that a start reads. */
@@ -38,7 +39,8 @@ export class ServedFolder {
    * @throws AssertionError if the replay fails or leads to another state
    */
   async assertReplays(live?: LiveState): Promise<void> {
-    const copy = mkdtempSync(join(tmpdir(), 'ippool-replay-'));
+    // Most tests delete the folder itself, so the copy is also what a failed test keeps of it.
+    const copy = evidenceFolder('ippool-journal-');
     const current = openFiles(this.#dir);
     try {
       for (const [name, fd] of new Map([...this.#kept, ...current])) writeFileSync(join(copy, name), readFileSync(fd));
@@ -50,9 +52,12 @@ export class ServedFolder {
       const lost = `The journal in ${this.#name} lacks records that the server has applied.${advice}`;
       assert.ok(replayed.position >= live.position, lost);
       assertSameLines(replayed.lines, live.lines, this.#name);
+    } catch (error) {
+      note('replay', this.#name);
+      throw error;
     } finally {
       for (const fd of [...this.#kept.values(), ...current.values()]) closeSync(fd);
-      rmSync(copy, { recursive: true, force: true });
+      discard(copy);
     }
   }
 }

@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { endsIn, FAILS, Fixture, INTEGRATION, PASSES } from './fixture.ts';
+
+const TIERS = ['--tier', 'default', ...INTEGRATION];
+
+/** Waits until it is killed. */
+const hangs = (name: string) => `it('hangs', async () => {
+  await new Promise((resolve) => setTimeout(resolve, 100));
+  fs.writeFileSync(path('${name}'), '');
+  await new Promise(() => setInterval(() => {}, 1000));
+});`;
+
+/** On a busy machine, a budget may be spent before the files have got far enough. */
+async function runUntil(fixture: Fixture, marks: readonly string[]) {
+  for (let minutes = 0.1; ; minutes *= 2) {
+    const result = await fixture.run([...TIERS, '--essential', '--budget', minutes.toFixed(1)]);
+    if (marks.every((name) => existsSync(join(fixture.folder, name)))) return result;
+  }
+}
+
+describe('a run with a budget', () => {
+  it('runs only the essential files if it is spent, and resumes with the others', async (t) => {
+    const fixture = new Fixture(t, { 'a.test.ts': PASSES, 'b.integration.test.ts': PASSES });
+    const { status, stdout } = await fixture.run([...TIERS, '--budget', '0', '--essential']);
+    assert.deepEqual([status, endsIn(stdout)], [0, ['a passed']]);
+    assert.match(stdout, /^Not reached \(1\).*\n.*\/b\.integration\.test\.ts$/m);
+    assert.deepEqual(endsIn((await fixture.run([...TIERS, '--resume'])).stdout), ['b passed']);
+  });
+
+  it('stops an unfinished file, which is no failure, and lets an essential one finish', async (t) => {
+    const outlastsB = `it('ends after b', async () => {
+      const isRunning = () => fs.existsSync('/proc/' + fs.readFileSync(path('pid'), 'utf8'));
+      while (fs.existsSync(path('pid')) ? isRunning() : process.uptime() < 10) await new Promise((resolve) => setTimeout(resolve, 50));
+    });`;
+    const b = `fs.writeFileSync(path('pid'), String(process.pid)); ${hangs('b')}`;
+    const fixture = new Fixture(t, { 'a.test.ts': outlastsB, 'b.integration.test.ts': b });
+    const { status, stdout } = await runUntil(fixture, ['b']);
+    assert.deepEqual([status, endsIn(stdout)], [0, ['a passed']]);
+    assert.match(stdout, /^Not reached \(1\).*\n.*\/b\.integration\.test\.ts$/m);
+    assert.deepEqual(fixture.leftovers(), []);
+  });
+
+  it('fails if a test of the stopped file has failed already', async (t) => {
+    const { status, stderr } = await runUntil(new Fixture(t, { 'a.integration.test.ts': FAILS + hangs('a') }), ['a']);
+    assert.match(stderr, /a\.integration\.test\.ts: a suite > fails$/m);
+    assert.equal(status, 1);
+  });
+});

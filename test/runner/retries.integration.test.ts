@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { endsIn, FAILS, Fixture, INTEGRATION, PASSES, SUPPORT } from './fixture.ts';
+
+const GUEST = `import '${SUPPORT}/programs/guest.ts';`;
+const BROWSER = `import '${SUPPORT}/programs/chromium.ts';`;
+const crash = (signal: string) =>
+  `import { reportIfCrashed } from '${SUPPORT}/programs/crash.ts'; reportIfCrashed('QEMU', '${signal}');`;
+
+const failsOnce = (
+  code = `throw new Error('the first time')`,
+  title = 'fails once',
+) => `import assert from 'node:assert';
+  it('${title}', async () => {
+    const tried = path('tried ' + import.meta.url.split('/').at(-1));
+    if (fs.existsSync(tried)) return;
+    fs.writeFileSync(tried, '');
+    ${code};
+  });`;
+
+const LOSES_JOURNAL = `const { open } = await import('${join(SUPPORT, '../../src/library/open.ts')}');
+  const pool = await open({ data: path('data') });
+  await pool.ip.allocate({ vm_id: 'vm-1' });
+  for (const name of fs.readdirSync(path('data'))) if (/^journal/.test(name)) fs.truncateSync(path('data/' + name));
+  await pool.close()`;
+
+describe('after the crash of an outside program, the runner', () => {
+  const cases = {
+    'retries a file': [crash('SIGSEGV') + failsOnce(), ['a RETRY', 'a passed'], 0],
+    'retries only once': [GUEST + crash('SIGABRT') + FAILS, ['a RETRY', 'a FAILED'], 1],
+    'does not retry if the program was killed': [crash('SIGKILL') + failsOnce(), ['a FAILED'], 1],
+    'does not retry if the test itself crashed': [`process.kill(process.pid, 'SIGBUS');`, ['a FAILED'], 1],
+  } as const;
+  for (const [name, [test, ends, code]] of Object.entries(cases)) {
+    it(name, async (t) => {
+      const { status, stdout } = await new Fixture(t, { 'a.integration.test.ts': test }).run(INTEGRATION);
+      assert.deepEqual([endsIn(stdout), status], [ends, code]);
+      assert.equal(/^Retried once.*\n.*test\.ts: QEMU crashed with SIG/m.test(stdout), ends.length === 2);
+    });
+  }
+});
+
+describe('a failed file with guests or a browser', () => {
+  it('runs once more at the end, and is listed as flaky with its first failure if it passes', async (t) => {
+    const files = { 'a.integration.test.ts': BROWSER + failsOnce(), 'b.integration.test.ts': PASSES };
+    const { status, stdout } = await new Fixture(t, files).run(INTEGRATION);
+    assert.deepEqual(
+      [endsIn(stdout).sort(), endsIn(stdout).at(-1), status],
+      [['a RETRY', 'a passed', 'b passed'], 'a passed', 0],
+    );
+    assert.match(stdout, /^Flaky.*\n.*a\.integration\.test\.ts: fails once\n +Error: the first time$/m);
+  });
+
+  it('fails the run if it fails again', async (t) => {
+    const { status, stdout } = await new Fixture(t, { 'a.integration.test.ts': GUEST + FAILS }).run(INTEGRATION);
+    assert.deepEqual([endsIn(stdout), status], [['a RETRY', 'a FAILED'], 1]);
+    assert.doesNotMatch(stdout, /^Flaky/m);
+  });
+
+  it('is not repeated if two others are', async (t) => {
+    const files = Object.fromEntries([...'abc'].map((name) => [`${name}.integration.test.ts`, GUEST + failsOnce()]));
+    const { status, stdout } = await new Fixture(t, files).run(INTEGRATION);
+    assert.deepEqual(
+      [endsIn(stdout).map((end) => end.slice(2)), status],
+      [['RETRY', 'RETRY', 'FAILED', 'passed', 'passed'], 1],
+    );
+  });
+
+  const findings = {
+    'it belongs to the fault tier': ['faults', failsOnce()],
+    'it is a property test': [
+      'integration',
+      `import { Random } from '${SUPPORT}/../faults/random.ts'; new Random(1); ${failsOnce()}`,
+    ],
+    'a journal does not replay, even after a crash': ['integration', crash('SIGSEGV') + failsOnce(LOSES_JOURNAL)],
+    'it has compared addresses': [
+      'integration',
+      failsOnce(`assert.notDeepEqual({ ip: '10.1.0.2' }, { ip: '10.1.0.2' })`),
+    ],
+    'its title is about an address': ['integration', failsOnce(undefined, 'keeps its address')],
+  } as const;
+  for (const [name, [tier, test]] of Object.entries(findings)) {
+    it(`is not repeated if ${name}`, async (t) => {
+      const { status, stdout } = await new Fixture(t, { [`a.${tier}.test.ts`]: GUEST + test }).run(['--tier', tier]);
+      assert.deepEqual([endsIn(stdout), status], [['a FAILED'], 1]);
+    });
+  }
+});
