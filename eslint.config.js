@@ -16,6 +16,7 @@ export default defineConfig(
     ignores: [
       'dist/',
       'coverage/',
+      '.test-results/',
       'site/{dist,.vitepress/.temp}/',
       // Scripts that are not linted.
       'src/bin.cjs',

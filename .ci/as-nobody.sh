@@ -6,9 +6,11 @@ home=$1
 shift
 [ "$(id -u)" -eq 0 ] || exec "$@"
 
-mkdir "$home"
-cp -a . "$home/ippool"
+mkdir -p "$home/ippool"
+# Other tests write to these two folders meanwhile. The command builds dist/ itself, as in a new clone.
+find . -mindepth 1 -maxdepth 1 ! -name dist ! -name .test-results -exec cp -a -t "$home/ippool" {} +
 chown -R nobody:nogroup "$home"
 chmod 711 "$(dirname "$home")"
-exec setpriv --reuid=nobody --regid=nogroup --clear-groups env --ignore-environment --chdir="$home/ippool" \
+trap '[ ! -d "$home/ippool/.test-results" ] || { mkdir -p .test-results && cp -rT "$home/ippool/.test-results" .test-results/nobody; }' EXIT
+setpriv --reuid=nobody --regid=nogroup --clear-groups env --ignore-environment --chdir="$home/ippool" \
   HOME="$home" PATH="$(dirname "$(command -v node)"):/usr/bin:/bin" CI="${CI:-}" IPPOOL_SEED="${IPPOOL_SEED:-1}" "$@"

@@ -4,11 +4,12 @@
 : "${hard_limit:?}"
 
 scratch=$(mktemp -d)
-touch "$scratch/times" "$scratch/failures"
+touch "$scratch/times" "$scratch/warnings" "$scratch/failures"
 
 # stage NAME MINUTES COMMAND...
-# Ends the command after MINUTES, or at the hard limit. A stage can run in the background.
+# Ends the command after MINUTES, or at the hard limit. Stages can run in the background.
 stage() {
+  [ ! -e "$scratch/finished" ] || return 0
   local started=$SECONDS limit=$(($2 * 60)) log status=0 result=''
   [ "$limit" -le $((hard_limit - started)) ] || limit=$((hard_limit - started))
   log=$(mktemp -p "$scratch")
@@ -25,19 +26,27 @@ stage() {
   else
     status=124
   fi
+  # The test runner ends with several lists.
+  list_in "$log" 'Not reached \|Retried once\|Flaky:' >>"$scratch/warnings"
   if [ "$status" -ne 0 ]; then
     result=' FAILED'
     [ $((SECONDS - started)) -lt "$limit" ] || result=' FAILED (out of time)'
-    # The test runner ends with a list of the tests that failed.
-    { echo "$1$result" && sed -n '/^Tests failed\./,/^$/{/./s/^/  /p}' "$log"; } >>"$scratch/failures"
+    { echo "$1$result" && list_in "$log" 'Tests failed\.'; } >>"$scratch/failures"
   fi
   printf '%5d s  %s%s\n' $((SECONDS - started)) "$1" "$result" | tee -a "$scratch/times"
+}
+
+# list_in LOG HEADING
+# Prints each paragraph whose first line begins with the regular expression HEADING.
+list_in() {
+  sed -n "/^\($2\)/,/^\$/{/./s/^/  /p}" "$1"
 }
 
 finish() {
   local status=$? file
   trap '' INT TERM
-  # After an interruption, the stages that still run must clean up first.
+  # After an interruption, the stages that still run must clean up first, and no other may begin.
+  touch "$scratch/finished"
   for file in "$scratch"/*.pid; do
     [ ! -e "$file" ] || kill "$(cat "$file")" || true
   done
@@ -45,6 +54,10 @@ finish() {
   printf '\n== Times\n'
   cat "$scratch/times"
   printf '%5d s  total\n' "$SECONDS"
+  if [ -s "$scratch/warnings" ]; then
+    printf '\n== Warnings\n'
+    cat "$scratch/warnings"
+  fi
   if [ -s "$scratch/failures" ]; then
     printf '\n== Failures\n'
     cat "$scratch/failures"

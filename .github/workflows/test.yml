@@ -55,6 +55,22 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: bash .ci/run ${{ matrix.part }}
+      # A flaky test leaves its logs and folders too, although the job passes. An artifact cannot hold every file name, so they are packed.
+      - &pack
+        id: pack
+        if: ${{ always() }}
+        run: |
+          if [ -n "$(find .test-results -path '*/failures/*' -type f -print -quit)" ]; then
+            tar -czf test-results.tar.gz .test-results
+            echo 'packed=true' >> "$GITHUB_OUTPUT"
+          fi
+      - &upload
+        if: ${{ always() && steps.pack.outputs.packed }}
+        uses: actions/upload-artifact@v7
+        with:
+          name: test-results-${{ github.job }}-${{ strategy.job-index }}-${{ github.run_attempt }}
+          path: test-results.tar.gz
+          retention-days: 14
 
   # Every test at its full size, with seeds that no earlier run has used.
   full:
@@ -79,3 +95,5 @@ jobs:
         run: |
           export IPPOOL_SEED=$((GITHUB_RUN_NUMBER * 10000))
           npm run test:faults -- --tier default --tier integration --shard ${{ matrix.shard }} --times
+      - *pack
+      - *upload

@@ -34,6 +34,13 @@ describe('the stages of CI', { skip: missingTools({ bash: 'bash', timeout: 'core
     assert.deepEqual([status, failures], [1, 'beside FAILED\ntests FAILED\n  Tests failed.\n    a.test.ts: a\n']);
   });
 
+  it('repeat at the end which files were flaky or not reached, and pass', async () => {
+    const lists = String.raw`Not reached (1):\n  a.test.ts\n\nFlaky: passed alone:\n  b.test.ts: b\n\ntotals\n`;
+    const { status, stdout } = await run(`stage tests 1 printf '${lists}'`);
+    const warnings = '  Not reached (1):\n    a.test.ts\n  Flaky: passed alone:\n    b.test.ts: b\n';
+    assert.deepEqual([status, stdout.split('== Warnings\n')[1]], [0, warnings]);
+  });
+
   it('end at the hard limit', async () => {
     const { status, stdout, failures } = await run('hard_limit=1; stage slow 10 sleep 600; stage late 1 echo reached');
     assert.doesNotMatch(stdout, /reached/);
@@ -42,7 +49,10 @@ describe('the stages of CI', { skip: missingTools({ bash: 'bash', timeout: 'core
 
   it('let a stage clean up when they are interrupted', async () => {
     const waits = `sh -c 'trap "echo cleaned; exit" TERM; echo begun; while :; do sleep 1; done'`;
-    const { status, stdout } = await run(`stage waits 10 ${waits}; stage late 1 echo reached`, 'begun');
+    const { status, stdout } = await run(
+      `{ stage waits 10 ${waits}; stage late 1 echo reached; } & wait; stage later 1 echo reached`,
+      'begun',
+    );
     assert.equal(status, 143);
     assert.match(stdout, /^cleaned$/m);
     assert.doesNotMatch(stdout, /reached/);

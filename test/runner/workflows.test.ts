@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 interface Job {
   readonly uses?: string;
   readonly needs?: string;
-  readonly steps?: readonly { uses?: string }[];
+  readonly steps?: readonly { uses?: string; if?: string }[];
   readonly container?: string | { image: string };
   readonly strategy?: { matrix: { node?: number[] } };
 }
@@ -29,6 +29,13 @@ describe('the workflows', () => {
     const shipped = Number(/BASE=\S*node:(\d+)/.exec(read('Dockerfile'))?.[1]);
     assert.deepEqual(test.quick?.strategy?.matrix.node, [shipped]);
     for (const job of [test.full, release.package]) assert.equal(imageOf(job), `node:${shipped}-bookworm`);
+  });
+
+  it('upload what failed and flaky tests have left', () => {
+    for (const [name, { steps = [] }] of Object.entries(test)) {
+      const upload = steps.find(({ uses }) => uses?.startsWith('actions/upload-artifact@'));
+      assert.match(upload?.if ?? '', /always\(\)/, name);
+    }
   });
 
   it('use no action that needs Node.js 20', () => {
