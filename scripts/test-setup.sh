@@ -82,6 +82,7 @@ install_all() {
     cached real-host-ssh unpack_from_release trixie openssh-client openssh-server libwrap0 libwtmpdb0 libsqlite3-0
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
+  cached release-82748a21 build_release 82748a21
   cached release-8ca1b2e1 build_release 8ca1b2e1
   cached release-568267cc build_release 568267cc
   cached npm-568267cc install_release release-568267cc
