@@ -1,13 +1,45 @@
-import { existsSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { bundle } from '../../support/bundle.ts';
 import { type Server, startServer } from '../../support/server.ts';
 
-/** Imports a module of a checkout by its path below `src/`. @param earlier its path in earlier releases */
-export function importSource<Module>(root: string, path: string, earlier = path): Promise<Module> {
-  const file = join(root, 'src', hasSource(root, path) ? path : earlier);
-  return import(pathToFileURL(file).href) as Promise<Module>;
+/** The modules that the surface comes from, each with its paths below `src/`: first the current one, then that of earlier releases. */
+const SOURCES = {
+  cli: ['cli/cli.ts'],
+  command: ['cli/command.ts'],
+  commands: ['cli/commands.ts'],
+  exit: ['cli/exit.ts'],
+  serveFlags: ['cli/serve-flags.ts'],
+  clientErrors: ['client/errors.ts'],
+  load: ['config/load.ts', 'config.ts'],
+  settings: ['config/settings.ts', 'settings.ts'],
+  httpErrors: ['http/errors.ts'],
+};
+
+const bundles = new Map<string, Promise<string>>();
+
+/** Imports a module of a checkout. The first call bundles them all, which is several times cheaper than loading them with tsx. */
+export async function importSource<Module>(root: string, name: keyof typeof SOURCES): Promise<Module> {
+  const folder = bundles.get(root) ?? bundleSources(root);
+  bundles.set(root, folder);
+  return import(pathToFileURL(join(await folder, `${name}.mjs`)).href) as Promise<Module>;
+}
+
+async function bundleSources(root: string): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), 'ippool-sources-'));
+  process.on('exit', () => rmSync(folder, { recursive: true }));
+  const entries = Object.entries(SOURCES).map(([name, paths]) => {
+    const path = paths.find((each) => hasSource(root, each)) ?? paths.join(' or ');
+    return [name, join(root, 'src', path)] as const;
+  });
+  await bundle(Object.fromEntries(entries), folder);
+  // A release runs with its own packages.
+  rmSync(join(folder, 'node_modules'), { force: true });
+  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+  return folder;
 }
 
 /** Imports an entry of a built checkout's `exports`, as a program that depends on it would. */

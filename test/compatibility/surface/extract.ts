@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { compiled } from '../../support/bundle.ts';
 
 export const PARTS = [
   'api',
@@ -22,10 +23,14 @@ export interface Extracted {
   readonly warnings: string;
 }
 
-/** Extracts the public surface of a built checkout. @param serverRoot the checkout whose server its commands talk to */
+/**
+ * Extracts the public surface of a built checkout.
+ *
+ * @param serverRoot another checkout whose server its commands talk to. The result then has only `output` and `types`
+ */
 export async function extract(root: string, serverRoot = root): Promise<Extracted> {
   const main = fileURLToPath(new URL('main.ts', import.meta.url));
-  const args = ['--import', import.meta.resolve('tsx'), main, root, serverRoot];
+  const args = [...(await compiled(main)), root, serverRoot];
   const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { maxBuffer: Infinity });
   return { surface: JSON.parse(stdout) as Extracted['surface'], warnings: stderr };
 }

@@ -1,12 +1,10 @@
-// Prints the public surface of a built checkout as JSON: node --import tsx main.ts CHECKOUT [SERVER]
-// With SERVER, another built checkout, its commands talk to the server of that one.
+// Prints the public surface of a built checkout as JSON. Its arguments are CHECKOUT [SERVER]; see extract.ts.
 // It is a process of its own because it replaces the environment, the working directory, and standard output.
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { apiOf, type OpenApi } from './api.ts';
 import { hasSource, withServer } from './checkout.ts';
-import { clientOf, libraryOf } from './client.ts';
 import { hookOf } from './hook.ts';
 import { outputOf } from './output.ts';
 import { routesOf } from './routes.ts';
@@ -29,7 +27,10 @@ try {
       const run = await cliOf(root);
       const variables = watchEnvironment(root, { IPPOOL_SERVER: url, USER: 'anna' });
       const { output, types } = await outputOf(run, url, readablePaths(document));
+      if (serverRoot !== root) return { output, types };
       await readServerVariables(root);
+      // It loads the TypeScript compiler.
+      const { clientOf, libraryOf } = await import('./client.ts');
       return {
         api: apiOf(document),
         routes,

@@ -9,8 +9,8 @@ import { importSource } from './checkout.ts';
 
 /** Every command by its words. An alias has an entry of its own, so that it may become the main name. */
 export async function commandsOf(root: string) {
-  const { COMMANDS } = await importSource<typeof CommandsModule>(root, 'cli/commands.ts');
-  const { flagsOf = ({ flags }) => flags } = await importSource<Partial<typeof CommandModule>>(root, 'cli/command.ts');
+  const { COMMANDS } = await importSource<typeof CommandsModule>(root, 'commands');
+  const { flagsOf = ({ flags }) => flags } = await importSource<Partial<typeof CommandModule>>(root, 'command');
   const entries = COMMANDS.flatMap((command) => {
     const { words, aliases = [], operand = '', operandChoices } = command;
     const entry = { operands: countsOf(operand), choices: operandChoices, flags: flagsOf(command).flatMap(formsOf) };
@@ -43,7 +43,7 @@ function formsOf(flag: CommandModule.Command['flags'][number]): string[] {
 
 /** The keys of a settings file. */
 export async function settingsOf(root: string) {
-  const { SETTINGS } = await importSource<typeof SettingsModule>(root, 'config/settings.ts', 'settings.ts');
+  const { SETTINGS } = await importSource<typeof SettingsModule>(root, 'settings');
   const entries = SETTINGS.map(({ name, kind, variable, fallback }) => {
     return [name, { kind, variable, default: isValue(fallback) ? fallback : undefined }] as const;
   });
@@ -57,9 +57,9 @@ function isValue(fallback: string | undefined): fallback is string {
 
 /** The HTTP status and the exit code of every error code. */
 export async function errorsOf(root: string) {
-  const { STATUS } = await importSource<typeof HttpErrorsModule>(root, 'http/errors.ts');
-  const { exitCodeOf } = await importSource<typeof ExitModule>(root, 'cli/exit.ts');
-  const { ApiError } = await importSource<typeof ClientErrorsModule>(root, 'client/errors.ts');
+  const { STATUS } = await importSource<typeof HttpErrorsModule>(root, 'httpErrors');
+  const { exitCodeOf } = await importSource<typeof ExitModule>(root, 'exit');
+  const { ApiError } = await importSource<typeof ClientErrorsModule>(root, 'clientErrors');
   const entries = Object.entries(STATUS).map(([code, status]) => {
     const exit = exitCodeOf(new ApiError({ error: '', code, status, details: {}, request_id: '' }));
     return [code, { status, exit }] as const;

@@ -14,7 +14,7 @@ const STREAMS = ['stdout', 'stderr'] as const;
 
 /** Returns a function that runs a command line of a checkout in this process. Words are separated by single spaces. */
 export async function cliOf(root: string): Promise<Run> {
-  const { run } = await importSource<typeof CliModule>(root, 'cli/cli.ts');
+  const { run } = await importSource<typeof CliModule>(root, 'cli');
   process.stdout.setMaxListeners(0); // every command adds a listener
   return async (line) => {
     const output = { stdout: '', stderr: '' };

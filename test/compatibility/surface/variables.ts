@@ -7,8 +7,8 @@ const FLAGS = [{}, { postgres: 'postgres://localhost/ippool' }, { 'postgres-sche
 
 /** Loads the settings of `serve` in several ways, without starting it, so that it reads all of its variables. */
 export async function readServerVariables(root: string): Promise<void> {
-  const { loadConfig } = await importSource<typeof LoadModule>(root, 'config/load.ts', 'config.ts');
-  const { serveFlags } = await importSource<typeof ServeFlagsModule>(root, 'cli/serve-flags.ts');
+  const { loadConfig } = await importSource<typeof LoadModule>(root, 'load');
+  const { serveFlags } = await importSource<typeof ServeFlagsModule>(root, 'serveFlags');
   for (const flags of FLAGS) loadConfig(flags, undefined, process.env, 'ippool');
   serveFlags({ cluster: true }, process.env);
 }
