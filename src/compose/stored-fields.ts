@@ -1,5 +1,6 @@
 // Every stored event type and field, with the format that all nodes of a cluster must know before it is written. A type or field
-// without an entry does not compile. Enter a new one under the unreleased format of store/formats.ts, never in a released list:
+// without an entry does not compile. Enter a new one under an unreleased format of store/formats.ts; test/compatibility fails if a
+// released format gains a field:
 //
 //     host_removed: event('hosts', 'name', { reason: 'FORMAT' }),
 import type { AccessEvent } from '../access/events.ts';

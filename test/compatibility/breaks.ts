@@ -1,7 +1,9 @@
 import { apiBreaks } from './compare-api.ts';
+import { formatBreaks } from './compare-formats.ts';
 import { missingFrom, newTypes } from './compare.ts';
 import { readFixture, unlisted } from './fixtures.ts';
 import type { Api } from './surface/api.ts';
+import type { Formats } from './surface/formats.ts';
 import type { Types } from './surface/types.ts';
 
 /** How a part of the surface differs from the fixture of a release, apart from the differences that are intended. */
@@ -11,6 +13,7 @@ export function breaksOf(release: string, part: string, current: unknown): strin
 
 function compare(part: string, recorded: unknown, current: unknown): string[] {
   if (part === 'api') return apiBreaks(recorded as Api, current as Api);
+  if (part === 'formats') return formatBreaks(recorded as Partial<Formats>, current as Formats);
   if (part === 'types') return newTypes(recorded as Record<string, Types>, current as Record<string, Types>);
   return missingFrom(recorded, current, [part]);
 }

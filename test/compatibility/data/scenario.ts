@@ -94,6 +94,29 @@ export async function fill(url: string): Promise<void> {
   await must('PUT', '/vms/entered', { nics: [{ name: 'eth0', ...nic }] });
   await must('PUT', `/hosts/hv2/vms/${UUID.replace('0b2f', '1c3a')}`, { reason: 'start', nics: [nic] });
   await must('PATCH', '/networks/grown', { cidr: '10.11.0.0/23' });
+
+  if ((await call(url, 'GET', '/fenced-groups')).status === 404) return;
+  await must('PATCH', '/networks/back', { gateway: '10.10.0.254' });
+  await must('PUT', '/fenced-groups/ha', { hosts: ['hv1', 'hv2'], vms: ['served'] });
+  await must('PUT', '/filter-exemptions/served');
+  const addresses = [{ vrf: 'default', ip: '10.9.0.1' }];
+  await must('POST', '/hosts/hv2/forced-starts', { vm_id: 'forced', macs: [], addresses, age: 0 });
+  const place = { vrf: 'default', mac: '52:54:00:00:0b:02' };
+  await must('PUT', '/hosts/pve1', {
+    bindings: [{ networks: ['grown'] }],
+    peers: ['pve1', 'pve2'],
+    inventory: [
+      {
+        vm_id: 'static',
+        vmid: '100',
+        kind: 'VM',
+        name: 'static',
+        host: 'pve1',
+        addresses: [{ ...place, ip: '10.11.0.50' }],
+      },
+    ],
+    filter: [{ vm_id: 'static', kind: 'address', ...place, ip: '10.11.0.51', blocked: true }],
+  });
 }
 
 /** The answers of a server, by path. */
@@ -108,6 +131,7 @@ export async function questionsFor(url: string): Promise<string[]> {
       .filter(({ kind }) => kind !== 'container')
       .flatMap(({ id }) => [`/networks/${id}/stats`, `/networks/${id}/reservations`]),
     ...(networks.some(({ name }) => name === 'grown') ? ['/vms/declared', '/vms/entered'] : []),
+    ...((await call(url, 'GET', '/fenced-groups')).status === 404 ? [] : ['/fenced-groups', '/filter-exemptions']),
     ...ips.map((ip) => `/history?ip=${ip}`),
     ...['vm-1', 'vm-2', 'leased', 'returning'].map((vm) => `/history?vm_id=${vm}`),
   ];

@@ -1,13 +1,9 @@
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type TypeScript from 'typescript';
 import type * as ClientModule from '../../../src/client/client.ts';
 import type * as LibraryModule from '../../../src/library/open.ts';
 import { hasSource, importExport } from './checkout.ts';
-
-// `require` loads the compiler several times faster than `import`, which scans it for exports.
-const ts = createRequire(import.meta.url)('typescript') as typeof TypeScript;
+import { statementsOf, ts } from './syntax.ts';
 
 /** The exports of `ippool/client`: values and their members from the build, and the names of types from the source. */
 export async function clientOf(root: string) {
@@ -51,10 +47,6 @@ function membersOf(object: object): string[] {
     .filter(([name]) => name !== 'constructor')
     .map(([name, { value }]) => (typeof value === 'function' ? `${name}()` : name));
   return [...own, ...membersOf(Object.getPrototypeOf(object) as object)].sort();
-}
-
-function statementsOf(file: string): readonly TypeScript.Statement[] {
-  return ts.createSourceFile(file, readFileSync(file, 'utf8'), ts.ScriptTarget.Latest).statements;
 }
 
 function exportedNames(file: string): string[] {

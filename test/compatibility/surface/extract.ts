@@ -15,6 +15,7 @@ export const PARTS = [
   'client',
   'library',
   'hook',
+  'formats',
 ] as const;
 
 export interface Extracted {

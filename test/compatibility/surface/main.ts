@@ -29,8 +29,11 @@ try {
       const { output, types } = await outputOf(run, url, readablePaths(document));
       if (serverRoot !== root) return { output, types };
       await readServerVariables(root);
-      // It loads the TypeScript compiler.
-      const { clientOf, libraryOf } = await import('./client.ts');
+      // These load the TypeScript compiler.
+      const [{ clientOf, libraryOf }, { formatsOf }] = await Promise.all([
+        import('./client.ts'),
+        import('./formats.ts'),
+      ]);
       return {
         api: apiOf(document),
         routes,
@@ -43,6 +46,7 @@ try {
         client: await clientOf(root),
         library: await libraryOf(root),
         hook: hookOf(root),
+        formats: await formatsOf(root),
       };
     },
   );

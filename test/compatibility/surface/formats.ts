@@ -1,0 +1,77 @@
+// What a checkout stores: the numbers of its formats, and the fields of its events and files.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { build } from 'esbuild';
+import type TypeScript from 'typescript';
+import { hasSource } from './checkout.ts';
+import { statementsOf, ts } from './syntax.ts';
+
+/** The name of a format, or an entry for each field of an object. */
+export type Entry = string | { readonly [name: string]: Entry };
+
+export interface Formats {
+  readonly rows: Readonly<Record<string, { readonly journal: number; readonly log: number }>>;
+  readonly events: Entry;
+  readonly files: Readonly<Record<string, { readonly version: number; readonly fields: readonly string[] }>>;
+}
+
+/** For each kind of file: the module whose `VERSION…` constants number it, and the interfaces of its content, by their modules. */
+const FILES = {
+  'agent state': {
+    versions: 'agent/state-files.ts',
+    content: { 'agent/record.ts': ['VmRecord'], 'agent/state-folder.ts': ['SavedNetworks', 'Owner'] },
+  },
+  'setup.json': { versions: 'cli/setup/record.ts', content: { 'cli/setup/record.ts': ['SetupRecord'] } },
+  'login.json': { versions: 'cli/connect/login.ts', content: { 'cli/connect/login.ts': ['Login'] } },
+};
+
+/** Empty for a release without the table of formats. */
+export async function formatsOf(root: string): Promise<Partial<Formats>> {
+  if (!hasSource(root, 'store/formats.ts')) return {};
+  const files = Object.entries(FILES).map(([name, { versions, content }]) => {
+    const fields = Object.entries(content).flatMap(([path, names]) => fieldsOf(join(root, 'src', path), names));
+    return [name, { version: versionOf(join(root, 'src', versions)), fields }] as const;
+  });
+  return { ...(await tablesOf(root)), files: Object.fromEntries(files) };
+}
+
+/** The module does not export its table, so this compiles a copy that does. */
+async function tablesOf(root: string): Promise<Pick<Formats, 'rows' | 'events'>> {
+  const resolveDir = join(root, 'src/compose');
+  const source = readFileSync(join(resolveDir, 'stored-fields.ts'), 'utf8');
+  const contents = `${source}\nexport default { rows: FORMATS, events: EVENTS };`;
+  const stdin = { contents, resolveDir, loader: 'ts' } as const;
+  const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', write: false });
+  const url = `data:text/javascript,${encodeURIComponent(outputFiles.map(({ text }) => text).join(''))}`;
+  return ((await import(url)) as { default: Formats }).default;
+}
+
+function versionOf(file: string): number {
+  const constants = readFileSync(file, 'utf8').matchAll(/\bconst VERSION\w* = (\d+);/g);
+  return Math.max(0, ...Array.from(constants, ([, number]) => Number(number)));
+}
+
+/** The paths of all fields of some interfaces. It follows only the interfaces of the same module: the others belong to the API. */
+function fieldsOf(file: string, names: readonly string[]): string[] {
+  const interfaces = statementsOf(file).filter(ts.isInterfaceDeclaration);
+  const named = (text: string) => interfaces.find(({ name }) => name.text === text);
+  const fields = new Set<string>();
+  const visit = (node: TypeScript.Node, path: string): void => {
+    if (ts.isPropertySignature(node) && node.type) {
+      const field = `${path}.${(node.name as TypeScript.Identifier).text}`;
+      fields.add(field);
+      visit(node.type, field);
+    } else {
+      const declaration = ts.isIdentifier(node) ? named(node.text) : node;
+      declaration?.forEachChild((child) => {
+        if (!ts.isInterfaceDeclaration(declaration) || child !== declaration.name) visit(child, path);
+      });
+    }
+  };
+  for (const name of names) {
+    const declaration = named(name);
+    if (!declaration) throw new Error(`${file} has no interface ${name}. Update FILES in ${import.meta.url}`);
+    visit(declaration, name);
+  }
+  return [...fields];
+}
