@@ -15,7 +15,11 @@ import { importExport, withServer } from './surface/checkout.ts';
 import { extract } from './surface/extract.ts';
 import { hookCallsOf } from './surface/hook.ts';
 
-const FIXTURES = { '568267cc': 'fixture-v0.1.0-568267cc', '8ca1b2e1': 'fixture-v0.2.0-8ca1b2e1' };
+const FIXTURES = {
+  '568267cc': 'fixture-v0.1.0-568267cc',
+  '8ca1b2e1': 'fixture-v0.2.0-8ca1b2e1',
+  '82748a21': 'fixture-v0.3.0-82748a21',
+};
 const CURRENT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** A user's program, written for an earlier release. It must work unchanged with a client and with the library. */

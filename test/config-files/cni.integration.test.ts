@@ -225,7 +225,7 @@ describe('config/cni/ippool', { skip: missingTools({ curl: 'curl', awk: 'mawk' }
   });
 });
 
-for (const commit of ['568267cc', '8ca1b2e1']) {
+for (const commit of ['568267cc', '8ca1b2e1', '82748a21']) {
   const earlier = (path = '') => join(cached(`release-${commit}`), path);
 
   describe(

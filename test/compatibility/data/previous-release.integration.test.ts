@@ -8,6 +8,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Client } from '../../../src/client/client.ts';
 import { machineOf, macOf, nicOf } from '../../service/hosts/site.ts';
+import { runCli } from '../../support/cli.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { cached } from '../../support/programs/cache.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
@@ -17,7 +18,7 @@ import { Postgres } from '../../support/programs/postgres.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { MAIN, type Server, startServer } from '../../support/server.ts';
 import { asRecorded } from './answers.ts';
-import { answersOf, call } from './scenario.ts';
+import { answersOf, call, fill as fillScenario, questionsFor } from './scenario.ts';
 
 const mainOf = (commit: string) => join(cached(`release-${commit}`), 'dist/main.js');
 const fixture = (name: string) => fileURLToPath(new URL(`../../store/${name}`, import.meta.url));
@@ -28,10 +29,10 @@ function folder(t: TestContext): string {
   return dir;
 }
 
-function assertRefuses(commit: string, ...args: string[]): void {
+function assertExits(code: number, commit: string, ...args: string[]): void {
   const options = { encoding: 'utf8', timeout: LIMIT_MS } as const;
   const { status, stdout, stderr } = spawnSync(process.execPath, [mainOf(commit), ...args], options);
-  assert.equal(status, 78, stdout + stderr);
+  assert.equal(status, code, stdout + stderr);
 }
 
 /** Stores through a current node what an earlier release may not know. */
@@ -59,9 +60,14 @@ async function fill(url: string, commit: string): Promise<void> {
   // These would store a reservation's kind and a retired address, if all nodes knew them.
   await networks.reserve('lan', { range: '10.9.0.99', reason: 'In use by the host itself: hv9' });
   await networks.update('lan', { gateway: '10.9.0.254' });
+  const setGroup = () => fencedGroups.set('ha', { hosts: ['hv1', 'hv2'], vms: ['web'] });
+  if (commit === '82748a21') {
+    await setGroup();
+    return;
+  }
   // The older node could not apply these.
   const tooEarly = { code: 'store_unavailable' };
-  await assert.rejects(fencedGroups.set('ha', { hosts: ['hv1', 'hv2'], vms: ['web'] }), tooEarly);
+  await assert.rejects(setGroup(), tooEarly);
   if (commit === '8ca1b2e1') return;
   await assert.rejects(networks.update('lan', { gateway: '192.0.2.1', gateway_on_link: true }), tooEarly);
   await assert.rejects(vms.set('db', { nics: [{ name: 'eth0', networks: ['lan'] }], aliases: ['sql'] }), tooEarly);
@@ -78,7 +84,12 @@ async function assertWorksBeside(commit: string, store: readonly string[]): Prom
     servers.push(server);
     return server;
   };
-  const stateOf = ({ url }: Server) => answersOf(url, ['/allocations', '/networks/lan/reservations']);
+  const stateOf = ({ url }: Server) =>
+    answersOf(url, [
+      '/allocations',
+      '/networks/lan/reservations',
+      ...(commit === '82748a21' ? ['/fenced-groups'] : []),
+    ]);
   try {
     const [follower, current] = [await serve(mainOf(commit), 'old'), await serve(MAIN, 'new')];
     await fill(current.url, commit);
@@ -114,7 +125,7 @@ for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9 }))
     it(`refuses a folder of format ${format}, and changes none of its files`, (t) => {
       const [source, dir] = [fixture(`journal/fixture-v${format}`), folder(t)];
       cpSync(source, dir, { recursive: true });
-      assertRefuses(commit, 'serve', '--port', '0', '--data', dir);
+      assertExits(78, commit, 'serve', '--port', '0', '--data', dir);
       const filesIn = (path: string) =>
         readdirSync(path)
           .filter((name) => name !== 'LOCK')
@@ -123,9 +134,31 @@ for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9 }))
     });
 
     it(`refuses a backup of format ${format}`, (t) => {
-      assertRefuses(commit, 'restore', fixture(`backup/fixture-v${format}.gz`), '--db', join(folder(t), 'data'));
+      assertExits(78, commit, 'restore', fixture(`backup/fixture-v${format}.gz`), '--db', join(folder(t), 'data'));
     });
+  });
+}
 
+describe('release 82748a21, which has the current formats', { skip: missingProgram(() => mainOf('82748a21')) }, () => {
+  it('gives the same answers on a folder of the current server, and on a backup of it', async (t) => {
+    const dir = folder(t);
+    const [data, backup, restored] = [join(dir, 'data'), join(dir, 'backup.gz'), join(dir, 'restored')];
+    const current = await startServer({ args: ['--data', data] });
+    const answers = await fillScenario(current.url)
+      .then(async () => answersOf(current.url, await questionsFor(current.url)))
+      .finally(() => current.stop());
+    assert.equal((await runCli(['backup', backup, '--db', data])).code, 0);
+    assertExits(0, '82748a21', 'restore', backup, '--db', restored);
+    for (const path of [data, restored]) {
+      const old = await startServer({ command: [process.execPath, mainOf('82748a21')], args: ['--data', path] });
+      const known = await answersOf(old.url, Object.keys(answers)).finally(() => old.stop());
+      assert.deepEqual(asRecorded(answers, known), known);
+    }
+  });
+});
+
+for (const commit of ['568267cc', '8ca1b2e1', '82748a21']) {
+  describe(`a node of release ${commit}`, { skip: missingProgram(() => mainOf(commit)) }, () => {
     it('applies and honors what a current node writes to their etcd', { skip: missingEtcd() }, async (t) => {
       const etcd = await startEtcd();
       t.after(() => etcd.stop());
