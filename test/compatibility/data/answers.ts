@@ -1,28 +1,37 @@
 import assert from 'node:assert/strict';
+import type { Raw } from '../../../src/config/load.ts';
+import { startService } from '../../cli/in-process.ts';
 import { MAIN, startServer } from '../../support/server.ts';
-import { clockAt, KEEP_HISTORY, type Recorded } from './fixtures.ts';
-import { answersOf, call } from './scenario.ts';
+import { clockAt, KEEP_HISTORY, type Recorded, RETENTION_DAYS, withClockAt } from './fixtures.ts';
+import { type Answers, answersOf, call } from './scenario.ts';
 
 /** Starts the current server on the data of a release. It must answer as that release did, and continue where it stopped. */
 export async function assertSameAnswers({ at, answers }: Recorded, args: readonly string[]): Promise<void> {
   const command = [process.execPath, MAIN, 'serve'] as const;
-  const { url, ...server } = await startServer({ command, args: [...args, ...KEEP_HISTORY], env: clockAt(at) });
-  try {
-    const current = await answersOf(url, Object.keys(answers));
-    for (const [path, answer] of Object.entries(answers)) {
-      const [expected, actual] = [answer, current[path]].map(withoutClusterEvents);
-      assert.deepEqual({ [path]: asRecorded(actual, expected) }, { [path]: expected });
-    }
-    const allocate = async (body: object) =>
-      (await call(url, 'POST', '/allocations', { network: 'web', ...body })).body;
-    assert.equal((await allocate({ vm_id: 'other', ip: '10.1.0.2' })).code, 'address_taken');
-    assert.equal((await allocate({ vm_id: 'other', ip: '10.1.0.100' })).code, 'address_taken');
-    assert.equal((await allocate({ vm_id: 'returning' })).ip, '10.1.0.100');
-    assert.equal((await allocate({ vm_id: 'mail' })).ip, '10.1.0.30');
-    if ((answers['/networks'] as { name: unknown }[]).some(({ name }) => name === 'lan')) await assertHeld(url);
-  } finally {
-    await server.stop();
+  const server = await startServer({ command, args: [...args, ...KEEP_HISTORY], env: clockAt(at) });
+  await assertContinues(server.url, answers).finally(() => server.stop());
+}
+
+/** The same with a service in this process, which starts much faster. @param settings by the names of the flags of `serve` */
+export async function assertSameAnswersInProcess({ at, answers }: Recorded, settings: Raw): Promise<void> {
+  await withClockAt(at, async () => {
+    const service = await startService({ ...settings, 'audit-retention': RETENTION_DAYS });
+    await assertContinues(service.url, answers).finally(() => service.stop());
+  });
+}
+
+async function assertContinues(url: string, answers: Answers): Promise<void> {
+  const current = await answersOf(url, Object.keys(answers));
+  for (const [path, answer] of Object.entries(answers)) {
+    const [expected, actual] = [answer, current[path]].map(withoutClusterEvents);
+    assert.deepEqual({ [path]: asRecorded(actual, expected) }, { [path]: expected });
   }
+  const allocate = async (body: object) => (await call(url, 'POST', '/allocations', { network: 'web', ...body })).body;
+  assert.equal((await allocate({ vm_id: 'other', ip: '10.1.0.2' })).code, 'address_taken');
+  assert.equal((await allocate({ vm_id: 'other', ip: '10.1.0.100' })).code, 'address_taken');
+  assert.equal((await allocate({ vm_id: 'returning' })).ip, '10.1.0.100');
+  assert.equal((await allocate({ vm_id: 'mail' })).ip, '10.1.0.30');
+  if ((answers['/networks'] as { name: unknown }[]).some(({ name }) => name === 'lan')) await assertHeld(url);
 }
 
 /** Release 568267cc marks a hold only by the reason of its reservation. Only the agent can end that hold. */

@@ -10,7 +10,8 @@ import type { Answers } from './scenario.ts';
 export const FOLDER = fileURLToPath(new URL('.', import.meta.url));
 
 /** The fixtures are older than any usual retention. */
-export const KEEP_HISTORY = ['--audit-retention', '36500'];
+export const RETENTION_DAYS = '36500';
+export const KEEP_HISTORY = ['--audit-retention', RETENTION_DAYS];
 
 /** The release that keeps a key for each address in etcd. */
 export const LEGACY = 'fixture-v0.1.0-8af07f08';
@@ -63,4 +64,15 @@ export function placeNode(dir: string, port: number): string[] {
 export function clockAt(at: number): Record<string, string> {
   const script = `const { now } = Date, shift = ${at - Date.now()}; Date.now = () => now() + shift;`;
   return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(script)}` };
+}
+
+/** Like {@link clockAt}, for this process until `work` has ended. */
+export async function withClockAt(at: number, work: () => Promise<void>): Promise<void> {
+  const [{ now }, shift] = [Date, at - Date.now()];
+  Date.now = () => now() + shift;
+  try {
+    await work();
+  } finally {
+    Date.now = now;
+  }
 }

@@ -1,25 +1,25 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
+import { ippool } from '../../cli/in-process.ts';
 import { Site } from '../../store/etcd/site.ts';
-import { runCli } from '../../support/cli.ts';
 import { etcdBinary, missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { freePorts } from '../../support/programs/etcd.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
-import { assertSameAnswers } from './answers.ts';
+import { ramdir } from '../../support/ramdir.ts';
+import { assertSameAnswers, assertSameAnswersInProcess } from './answers.ts';
 import { etcdKeysOf, FOLDER, LEGACY, placeNode, putKeys, recordedOf, releases, unpack, unzipped } from './fixtures.ts';
 
 function folder(t: TestContext): string {
-  const dir = mkdtempSync(join(tmpdir(), 'ippool-release-'));
+  const dir = mkdtempSync(join(ramdir(), 'ippool-release-'));
   t.after(() => rmSync(dir, { recursive: true, force: true }));
   return dir;
 }
 
-async function ippool(...args: string[]): Promise<void> {
-  const { code, stderr } = await runCli(args);
+async function succeeds(...args: string[]): Promise<void> {
+  const { code, stderr } = await ippool(args, { env: { PATH: process.env.PATH ?? '' } });
   assert.equal(code, 0, stderr);
 }
 
@@ -56,17 +56,17 @@ describe('the data of an earlier release opens with the same answers', { skip: m
     it(`${release}: the folder of a node with its own etcd member, and a backup of that folder`, async (t) => {
       const [dir, other, [port = 0]] = [folder(t), folder(t), await freePorts(1)];
       unpack(release, 'node.tar.gz', dir);
-      await ippool('backup', join(other, 'backup.gz'), '--node-data', dir, '--etcd-binary', etcdBinary());
+      await succeeds('backup', join(other, 'backup.gz'), '--node-data', dir, '--etcd-binary', etcdBinary());
       await assertSameAnswers(recordedOf(release, 'node'), placeNode(dir, port));
-      await ippool('restore', join(other, 'backup.gz'), '--db', join(other, 'data'));
-      await assertSameAnswers(recordedOf(release, 'node'), ['--data', join(other, 'data')]);
+      await succeeds('restore', join(other, 'backup.gz'), '--db', join(other, 'data'));
+      await assertSameAnswersInProcess(recordedOf(release, 'node'), { data: join(other, 'data') });
     });
 
     if (has('backup.gz')) {
       it(`${release}: a backup`, async (t) => {
         const dir = join(folder(t), 'data');
-        await ippool('restore', join(FOLDER, release, 'backup.gz'), '--db', dir);
-        await assertSameAnswers(recordedOf(release, 'folder'), ['--data', dir]);
+        await succeeds('restore', join(FOLDER, release, 'backup.gz'), '--db', dir);
+        await assertSameAnswersInProcess(recordedOf(release, 'folder'), { data: dir });
       });
     }
 
@@ -78,7 +78,7 @@ describe('the data of an earlier release opens with the same answers', { skip: m
         await postgres.sql(
           unzipped(release, 'postgres.sql.gz').replaceAll(/^\\.*|,\s+multirange_type_name = [\w.]+/gm, ''),
         );
-        await assertSameAnswers(recordedOf(release, 'postgres'), ['--postgres', postgres.url]);
+        await assertSameAnswersInProcess(recordedOf(release, 'postgres'), { postgres: postgres.url });
       });
     }
   }
@@ -87,21 +87,21 @@ describe('the data of an earlier release opens with the same answers', { skip: m
     async function migrate(...target: string[]): Promise<void> {
       const { url, prefix } = await filledEtcd(LEGACY);
       const { entries } = await site.gateway.range(prefix);
-      await ippool('migrate', '--from-etcd', url, '--etcd-prefix', prefix, ...target);
+      await succeeds('migrate', '--from-etcd', url, '--etcd-prefix', prefix, ...target);
       assert.deepEqual((await site.gateway.range(prefix)).entries, entries);
     }
 
     it('to a folder', async (t) => {
       const dir = join(folder(t), 'data');
       await migrate('--to', dir);
-      await assertSameAnswers(recordedOf(LEGACY, 'etcd'), ['--data', dir]);
+      await assertSameAnswersInProcess(recordedOf(LEGACY, 'etcd'), { data: dir });
     });
 
     it('to PostgreSQL', { skip: missingPostgres() }, async (t) => {
       const postgres = await Postgres.start();
       t.after(() => postgres.stop());
       await migrate('--to-postgres', postgres.url);
-      await assertSameAnswers(recordedOf(LEGACY, 'etcd'), ['--postgres', postgres.url]);
+      await assertSameAnswersInProcess(recordedOf(LEGACY, 'etcd'), { postgres: postgres.url });
     });
   });
 });
