@@ -20,6 +20,8 @@ export interface Fixture {
   readonly at: number;
   /** What the release listed before it stopped. */
   readonly allocations: readonly Listed[];
+  /** Its files without IDs, times, and checksums. Two releases, or two sequences, may have stored the same records. */
+  readonly records: string;
   copyTo(dir: string): void;
 }
 
@@ -30,7 +32,14 @@ export function fixtures(): Fixture[] {
       const path = join(FOLDER, release, name);
       const { at, allocations } = JSON.parse(readFileSync(join(path, 'answers.json'), 'utf8')) as Fixture;
       const copyTo = (dir: string) => cpSync(join(path, 'data'), dir, { recursive: true });
-      return { release, name, at, allocations, copyTo };
+      return { release, name, at, allocations, records: recordsIn(join(path, 'data')), copyTo };
     }),
   );
+}
+
+function recordsIn(dir: string): string {
+  const text = readdirSync(dir)
+    .map((name) => readFileSync(join(dir, name), 'utf8'))
+    .join('');
+  return text.replaceAll(/"(?:created|prev|crc|request_id)":"[^"]*"|\bnet-\w{8}\b|\b\d{13}\b/g, '');
 }

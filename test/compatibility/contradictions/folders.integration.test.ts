@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ippool, startService } from '../../cli/in-process.ts';
+import { ramdir } from '../../support/ramdir.ts';
 import { startServer } from '../../support/server.ts';
+import { sized } from '../../support/size.ts';
 import { call } from '../data/scenario.ts';
 import { type Fixture, fixtures, type Listed } from './fixtures.ts';
 import { UUID } from './sequences.ts';
@@ -24,7 +25,7 @@ function expectedOf({ name, allocations }: Fixture): string[] {
 const isDisputed = ({ name }: Fixture) => name.startsWith('takeover-given-away');
 
 function copyOf(t: TestContext, fixture: Fixture) {
-  const root = mkdtempSync(join(tmpdir(), 'ippool-contradictions-'));
+  const root = mkdtempSync(join(ramdir(), 'ippool-contradictions-'));
   t.after(() => rmSync(root, { recursive: true }));
   const data = join(root, 'data');
   fixture.copyTo(data);
@@ -89,7 +90,10 @@ async function compact(data: string, count: number): Promise<void> {
   await serving(data, work, { 'compact-bytes': '1024' });
 }
 
-for (const fixture of fixtures()) {
+const ALL = fixtures();
+const DISTINCT = ALL.filter((fixture) => ALL.find(({ records }) => records === fixture.records) === fixture);
+
+for (const fixture of sized(DISTINCT, ALL)) {
   describe(`the folder that ${fixture.release} wrote for ${fixture.name}`, () => {
     it('starts with what clients were told, and keeps that through restarts and snapshots', async (t) => {
       const { data } = copyOf(t, fixture);
@@ -137,7 +141,7 @@ for (const fixture of fixtures()) {
   });
 }
 
-const named = (name: string) => fixtures().find((each) => each.name === name)!;
+const named = (name: string) => ALL.find((each) => each.name === name)!;
 
 describe('a folder with a contradiction of an earlier release', () => {
   it('makes the server log a warning with the record and its correction', async (t) => {
