@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { cached } from '../support/programs/cache.ts';
-import { missingHypervisor } from '../support/programs/hypervisor.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { brokenLinks } from './checks.ts';
 import { domainOf, macOf, refusal, Site, uuidOf } from './site.ts';
+import { EARLIER, missingUpgrade, switchTo } from './upgrade.ts';
 
 const IP = '10.50.0.100';
-const skip = missingHypervisor() || missingProgram(() => ['resource-agents', 'release-8ca1b2e1'].map(cached));
+const skip = missingUpgrade() || missingProgram(() => cached('resource-agents'));
 
 function virtualDomain(action: 'start' | 'stop' | 'monitor'): string {
   const root = `${cached('resource-agents')}/usr/lib/ocf`;
@@ -25,6 +25,8 @@ describe('a VM of a fenced group', { skip }, () => {
     await site.serve();
     await site.setUp(`${IP}-10.50.0.199`);
     for (const host of site.hosts) {
+      // The resource agent needs these programs.
+      await host.run('for name in egrep tty which; do ln -s "$(command -v busybox)" bin/$name; done');
       await host.define(domainOf(1));
       await host.run('virsh dumpxml vm1 > vm1.xml');
     }
@@ -39,11 +41,11 @@ describe('a VM of a fenced group', { skip }, () => {
     await site.hv2.run('virsh autostart --disable vm1');
   });
 
-  it('does not start a second time, even if the agent of its host is of an earlier release', async () => {
-    await site.hv1.install(cached('release-8ca1b2e1'));
-    await site.hv1.run('systemctl restart ippool-agent');
-    assert.match(await refusal(site.hv2, virtualDomain('start')), /host hv1, where it is still running/);
-  });
+  for (const release of ['latest', 'previous'] as const)
+    it(`does not start a second time, even if the agent of its host is of release ${EARLIER[release]}`, async () => {
+      await switchTo(site.hv1, { agent: release, hook: 'new' });
+      assert.match(await refusal(site.hv2, virtualDomain('start')), /host hv1, where it is still running/);
+    });
 
   it('keeps its address while the cluster manager has stopped it, and starts on the other host', async () => {
     await site.hv1.run(virtualDomain('stop'));

@@ -46,6 +46,7 @@ describe('an upgrade in place', { skip: missingUpgrade() }, () => {
     );
     await hv1.run('ippool setup libvirt');
     assert.deepEqual(await brokenLinks(hv1), []);
+    assert.equal(await hv1.run('jq .bindings[].filter /etc/ippool/agent.json'), 'null\n', 'the port filter stays off');
     assert.match(await hv1.run('cat /var/lib/ippool-dnsmasq/*/ippool.conf'), /^servers-file=.*\nconf-file=.*tags/m);
     assert.deepEqual(await versions(), [(await hv1.run('ippool --version')).match(/\d\S+/)?.[0], null]);
     assert.equal(await hv1.lease('br0', macOf(RUNNING)), ips[RUNNING]);

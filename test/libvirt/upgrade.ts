@@ -4,28 +4,41 @@ import { type Hypervisor, missingHypervisor, PACKAGE } from '../support/programs
 import { missingProgram } from '../support/programs/tools.ts';
 import { compared, domainOf, macOf, refusal, type Site, uuidOf } from './site.ts';
 
-const EARLIER = { old: 'release-568267cc', previous: 'release-8ca1b2e1' };
+/** The releases 0.1.0, 0.2.0, and 0.3.0. */
+export const EARLIER = { old: '568267cc', previous: '8ca1b2e1', latest: '82748a21' };
 
-export type Release = keyof typeof EARLIER | 'new';
+export type Earlier = keyof typeof EARLIER;
+export type Release = Earlier | 'new';
 
 /** For `skip`: why the tests of an upgrade cannot run, or false. */
 export function missingUpgrade(): string | false {
-  return missingHypervisor() || missingProgram(() => Object.values(EARLIER).map((name) => cached(name)));
+  return missingHypervisor() || missingProgram(() => (Object.keys(EARLIER) as Earlier[]).map(folderOf));
 }
 
 /** The built checkout of a release, as a host sees it. */
 export function folderOf(release: Release): string {
-  return release === 'new' ? PACKAGE : cached(EARLIER[release]);
+  return release === 'new' ? PACKAGE : cached(`release-${EARLIER[release]}`);
 }
 
-/** Gives a host that has no VMs another agent and hook. */
+/** Gives a host another agent and hook. It goes back as docs/operate/upgrade.md says; an agent that has a port filter uses it. */
 export async function switchTo(host: Hypervisor, { agent, hook }: { agent: Release; hook: Release }): Promise<void> {
-  await host.install(folderOf(agent));
-  // Going back requires this step of docs/operate/upgrade.md.
-  const edit = agent === 'old' ? 'del(.bindings[].observe)' : '.bindings[].observe = true';
-  await host.run(`jq '${edit}' /etc/ippool/agent.json > edited.json; cat edited.json > /etc/ippool/agent.json`);
-  await host.run(`systemctl stop ippool-agent; rm -r /var/lib/ippool-agent; systemctl start ippool-agent
-    for driver in qemu network; do install ${folderOf(hook)}/config/libvirt/hook.sh /etc/libvirt/hooks/$driver.d/ippool; done`);
+  await host.install();
+  await host.run(`ippool setup libvirt --filter ${agent === 'old' || agent === 'previous' ? 'off' : 'report'}`);
+  if (agent === 'old')
+    await host.run(
+      `jq 'del(.bindings[].observe)' /etc/ippool/agent.json > edited.json; cat edited.json > /etc/ippool/agent.json`,
+    );
+  if (agent !== 'new') {
+    await host.install(folderOf(agent));
+    await host.run('systemctl restart ippool-agent');
+  }
+  await installHooks(host, hook);
+}
+
+/** Gives a host the hooks of a release. */
+export async function installHooks(host: Hypervisor, release: Release): Promise<void> {
+  const hook = `${folderOf(release)}/config/libvirt/hook.sh`;
+  await host.run(`for driver in qemu network; do install ${hook} /etc/libvirt/hooks/$driver.d/ippool; done`);
 }
 
 /** Whether the service refuses to give an address to another VM. */
@@ -53,12 +66,13 @@ export async function assertLifeCycle(site: Site, number: number): Promise<void>
   assert.equal(await hv1.lease('br0', macOf(number)), ip);
   await hv1.run(`virsh managedsave ${name}; virsh start --paused ${name}`);
 
-  await hv2.define(domainOf(number));
-  assert.match(await refusal(hv2, `virsh start ${name}`), /ippool: The addresses of this VM belong to host hv1/);
-  for (const [source, target, to] of [
-    [hv1, hv2, 'hv2'],
-    [hv2, hv1, 'hv1'],
+  for (const [source, target, from, to] of [
+    [hv1, hv2, 'hv1', 'hv2'],
+    [hv2, hv1, 'hv2', 'hv1'],
   ] as const) {
+    await target.define(domainOf(number));
+    const refused = await refusal(target, `virsh start ${name}`);
+    assert.ok(refused.includes(`ippool: The addresses of this VM belong to host ${from}`), refused);
     await source.run(`virsh migrate --live --persistent --undefinesource ${name} qemu+tcp://${to}/system`);
     await site.settledOn(number, to);
     await source.machine.until(`! grep -r ${macOf(number)} /var/lib/ippool-dnsmasq/bridge-br0/dhcp`);
