@@ -25,9 +25,9 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
   });
   after(() => site.stop());
 
-  async function addressesInGuest(): Promise<string[]> {
-    await hv1.ping(FIRST);
-    return (await hv1.inGuest(FIRST, 'ip -4 address')).match(/(?<=inet )10\.[\d.]+/g) ?? [];
+  async function addressesInGuest(ip = FIRST): Promise<string[]> {
+    await hv1.ping(ip);
+    return (await hv1.inGuest(ip, 'ip -4 address')).match(/(?<=inet )10\.[\d.]+/g) ?? [];
   }
 
   async function assertNothingIsFree(): Promise<void> {
@@ -101,6 +101,8 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
   });
 
   describe('in a snapshot', () => {
+    // The addresses of the two NICs. FIRST is given out last if an agent has seen the forced guest use it, so their order varies.
+    let [kept, unplugged] = ['', ''];
     const detach = async () => {
       await hv1.run(`virsh detach-interface vm1 bridge --mac ${macOf(11)} --persistent`);
       await hv1.machine.until(`! virsh dumpxml vm1 | grep ${macOf(11)}`);
@@ -115,43 +117,44 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       await site.ippool('network update 10.50.0.0/24 --strategy lowest');
       await hv1.defineGuest({ ...domainOf(1), nics: nicOf(1) + nicOf(11), image: '/var/lib/vm1.qcow2' });
       await hv1.run('virsh start vm1');
-      const [first = ''] = await site.addressesOf(1);
-      await hv1.ping(first);
-      await hv1.inGuest(first, 'ip link set eth1 up; udhcpc -q -i eth1 -s /configure');
+      [kept = '', unplugged = ''] = await site.addressesOf(1);
+      assert.deepEqual([kept, unplugged].sort(), [FIRST, SECOND]);
+      await hv1.ping(kept);
+      await hv1.inGuest(kept, 'ip link set eth1 up; udhcpc -q -i eth1 -s /configure');
     });
 
     it('keeps the address of a NIC that was removed, and has it again after a revert', async () => {
       await hv1.run(`virsh snapshot-create-as vm1 'two NICs'`);
       await detach();
-      assert.deepEqual(await addressesInGuest(), [FIRST]);
+      assert.deepEqual(await addressesInGuest(kept), [kept]);
       await assertNothingIsFree();
 
       await hv1.run(`virsh snapshot-revert vm1 'two NICs'`);
-      assert.deepEqual(await addressesInGuest(), [FIRST, SECOND]);
-      assert.deepEqual(await site.addressesOf(1), [FIRST, SECOND]);
+      assert.deepEqual(await addressesInGuest(kept), [kept, unplugged]);
+      assert.deepEqual(await site.addressesOf(1), [kept, unplugged]);
     });
 
     it('keeps an address that was released', async () => {
       await detach();
       await hv1.run('virsh destroy vm1');
-      await site.ippool(`release ${SECOND}`);
+      await site.ippool(`release ${unplugged}`);
       await keptBy('snapshot');
-      assert.match(await site.ippool('host show hv1'), new RegExp(`${SECOND} .*the snapshot two NICs`));
+      assert.match(await site.ippool('host show hv1'), new RegExp(`${unplugged} .*the snapshot two NICs`));
       await assertNothingIsFree();
     });
 
     it('is refused once its address has gone to another VM, until it is deleted', async () => {
       await loseHolds();
-      assert.deepEqual(await site.addressesOf(2), [SECOND]);
+      assert.deepEqual(await site.addressesOf(2), [unplugged]);
       await widenRangeTo(FOURTH);
 
       const message = await refusal(hv1, `virsh snapshot-revert vm1 'two NICs'`);
-      assert.match(message, new RegExp(`ippool: The memory in the snapshot "two NICs" has ${SECOND}`));
+      assert.match(message, new RegExp(`ippool: The memory in the snapshot "two NICs" has ${unplugged}`));
       await hv1.run(`virsh snapshot-delete vm1 'two NICs'`);
       await compared(hv1, 'vm1');
       // Even a revert that is refused brings back the snapshot's definition, with its second NIC.
       await hv1.run(`virsh start --paused vm1; virsh domiflist vm1 | grep ${macOf(11)}`);
-      assert.deepEqual(await site.addressesOf(1), [FIRST, THIRD]);
+      assert.deepEqual(await site.addressesOf(1), [kept, THIRD]);
     });
 
     it('does not replace a saved guest, which outlives a revert and keeps its NICs', async () => {
@@ -160,7 +163,7 @@ describe('the memory of a guest', { skip: missingHypervisor() }, () => {
       await site.until(VM, '.nics | length == 3');
       await hv1.run(`virsh managedsave vm1; virsh snapshot-revert vm1 earlier --force`);
       await compared(hv1, 'vm1');
-      assert.deepEqual(await site.addressesOf(1), [FIRST, THIRD, FOURTH]);
+      assert.deepEqual(await site.addressesOf(1), [kept, THIRD, FOURTH]);
     });
   });
 });
