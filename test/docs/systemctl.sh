@@ -40,11 +40,19 @@ as_root() {
   privileges=(--bounding-set "-all$capabilities")
 }
 
-start() {
-  ! is_active || return 0
+# Verifies each text of a unit once.
+verify() {
+  text=$(cat "$file" "$file".d/*.conf)
+  [ ! -e "$home/$unit.verified" ] || [ "$text" != "$(<"$home/$unit.verified")" ] || return 0
   # For an unknown key, systemd-analyze only prints a warning.
   problems=$(systemd-analyze verify --man=no "$unit" 2>&1 | grep -F ippool || true)
   [ -z "$problems" ] || { echo "$problems" >&2 && exit 1; }
+  echo "$text" >"$home/$unit.verified"
+}
+
+start() {
+  ! is_active || return 0
+  verify
   [[ $unit == *.service ]] || { touch "$pidfile.exited" && return; }
 
   if [ "$(values DynamicUser)" = yes ]; then as_dynamic_user; else as_root; fi
@@ -72,7 +80,7 @@ start() {
   echo $! >"$pidfile"
   until [ "$(values Type)" != notify ] || grep -qs READY=1 "$notify/states"; do
     kill -0 $! || { cat "$home/$unit.log" >&2 && exit 1; }
-    sleep 0.2
+    sleep 0.05
   done
 }
 
