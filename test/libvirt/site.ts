@@ -5,6 +5,8 @@ import { quoted } from '../support/programs/machine.ts';
 export const HOOK = '/etc/libvirt/hooks/qemu.d/ippool';
 export const SERVER = 'http://10.50.0.11:8080';
 const STATUS = 'curl --silent --fail --unix-socket /run/ippool-agent/agent.sock http://agent/status';
+/** Prints the number of the agent's passes. It is polled, and jq starts slowly. */
+const PASSES = String.raw`${STATUS} | grep -oP '"passes":\K\d+'`;
 
 export const uuidOf = (number: number) => `00000000-0000-4000-8000-${String(number).padStart(12, '0')}`;
 export const macOf = (number: number) => `52:54:00:00:00:${String(number).padStart(2, '0')}`;
@@ -103,7 +105,7 @@ export async function refusal(host: Hypervisor, command: string): Promise<string
  * instead of waiting for the comparison of all domains.
  */
 export async function compared(host: Hypervisor, name: string): Promise<void> {
-  const passes = Number(await host.run(`${STATUS} | jq .libvirt.passes`));
+  const passes = Number(await host.run(PASSES));
   await host.run(`virsh dumpxml --inactive ${name} > again.xml`);
-  await host.machine.until(`virsh define again.xml; ${STATUS} | jq -e '.libvirt.passes >= ${passes + 3}'`);
+  await host.machine.until(`virsh define again.xml; [ $(${PASSES}) -ge ${passes + 3} ]`);
 }

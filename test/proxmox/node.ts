@@ -3,6 +3,8 @@ import { Hypervisor } from '../support/programs/hypervisor.ts';
 
 export const HOOK = '/var/lib/vz/snippets/ippool';
 const STATUS = 'curl --silent --fail --unix-socket /run/ippool-agent/agent.sock http://agent/status';
+/** Prints the number of the agent's passes. It is polled, and jq starts slowly. */
+const PASSES = String.raw`${STATUS} | grep -oP '"passes":\K\d+'`;
 
 export const macOf = (vmid: number, nic = 0) => `BC:24:11:0${String(vmid)[0]}:${String(vmid).slice(1)}:0${nic}`;
 
@@ -33,7 +35,7 @@ export function create(vmid: number, device = 'bridge=vmbr0'): string {
 /** Resolves, with the agent's complaint, after a pass of reconciliation that has begun after this call. */
 export async function reconciled(node: Hypervisor): Promise<string | null> {
   const status = async () => JSON.parse(await node.run(STATUS)).proxmox;
-  await node.machine.until(`${STATUS} | jq -e '.proxmox.passes >= ${(await status()).passes + 2}'`);
+  await node.machine.until(`[ $(${PASSES}) -ge ${(await status()).passes + 2} ]`);
   return (await status()).error;
 }
 
