@@ -15,10 +15,9 @@ function blocksFrom(page: string, heading: string): string[] {
 }
 
 async function makeHost(t: TestContext): Promise<Hypervisor> {
-  const host = await Hypervisor.makeBare('hv1', async (bare) => {
-    await bare.run('echo 127.0.0.1 ippool.example.com >> /etc/hosts');
-  });
+  const host = await Hypervisor.makeBare('hv1', () => Promise.resolve(), ['groupadd']);
   t.after(() => host.stop());
+  await host.run('echo 127.0.0.1 ippool.example.com >> /etc/hosts');
   return host;
 }
 
