@@ -60,6 +60,7 @@ describe(
     });
 
     it('keeps its address after a downgrade to an agent that knows no containers', async () => {
+      await node.run('ippool setup proxmox --filter off');
       await node.install(earlier());
       await node.run(`jq 'del(.all_guests, .bindings[].observe)' /etc/ippool/agent.json > agent.json
       cat agent.json > /etc/ippool/agent.json; systemctl restart ippool-agent`);
