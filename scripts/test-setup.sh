@@ -40,6 +40,7 @@ install_all() {
   cached qemu-utils unpack qemu-utils
   cached resource-agents unpack resource-agents
   cached guest-kernel unpack_kernel
+  cached guest-vmlinux extract_vmlinux "$cache"/guest-kernel/boot/vmlinuz-*
   cached chroot-virtinst make_chroot virtinst
   cached bind unpack bind9 bind9-libs bind9-dnsutils libedit2 libfstrm0 libicu72 libjemalloc2 libjson-c5 liblmdb0 libmaxminddb0 \
     libnghttp2-14 libprotobuf-c1 libuv1 libxml2
@@ -184,6 +185,17 @@ debian_mirror() {
 unpack_kernel() {
   update_package_lists
   unpack "$1" "$(apt-cache depends linux-image-cloud-amd64 | sed -n 's/^ *Depends: //p')"
+}
+
+# Decompresses a kernel, which QEMU then boots by PVH. The image's header gives the offset and length of its LZ4 payload.
+extract_vmlinux() {
+  local sectors offset length
+  unpack "$1" lz4
+  sectors=$(od -An -tu1 -j497 -N1 "$2")
+  read -r offset length < <(od -An -tu4 -j584 -N8 "$2")
+  # The last four bytes are the size of the result.
+  dd if="$2" bs=1M iflag=skip_bytes,count_bytes skip=$(((sectors + 1) * 512 + offset)) count=$((length - 4)) status=none |
+    "$1/usr/bin/lz4" -dc >"$1/vmlinux"
 }
 
 # Unpacks Python packages, and the collection netbox.netbox alone out of the hundred in Debian's package ansible.

@@ -3,9 +3,17 @@ import { join } from 'node:path';
 import { cached } from './cache.ts';
 import { quoted } from './machine.ts';
 
+/** Parts of the kernel that no guest uses, and whose start is slow under emulation: BTF, tracing, and the keys of module signatures. */
+const SKIPPED_INITCALLS = [
+  'cubictcp_register,btf_module_init,bpf_tcp_ca_kfunc_init,bpf_prog_test_run_init,kfunc_init,bpf_rstat_kfunc_init,bpf_key_sig_kfuncs_init',
+  'trace_eval_init,tracer_init_tracefs,init_blk_tracer,slab_sysfs_init,load_system_certificate_list',
+].join();
+
 // nr_cpus: QEMU 7.2 can crash when two emulated CPUs run at the same time, and virt-install gives a guest two.
-export const KERNEL_FLAGS =
-  'console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests tsc=reliable no_timer_check nr_cpus=1';
+export const KERNEL_FLAGS = `console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests tsc=reliable no_timer_check nr_cpus=1 initcall_blacklist=${SKIPPED_INITCALLS}`;
+
+/** The path of the guest's kernel without compression. It boots faster than `vmlinuz`. */
+export const vmlinux = () => join(cached('guest-vmlinux'), 'vmlinux');
 
 const MODULES =
   'virtio_ring virtio virtio_pci_modern_dev virtio_pci_legacy_dev virtio_pci failover net_failover virtio_net';
@@ -41,10 +49,13 @@ const COMMAND = '#!/bin/sh\nread -r line\neval "$line"\n';
  */
 export function guestScript(folder: string): string {
   const kernel = quoted(cached('guest-kernel'));
+  const names = MODULES.split(' ')
+    .map((name) => `-name ${name}.ko`)
+    .join(' -o ');
   for (const name of ['bin', 'dev', 'proc']) mkdirSync(join(folder, 'initrd', name), { recursive: true });
   for (const [name, text] of Object.entries({ init: INIT, configure: CONFIGURE, command: COMMAND }))
     writeFileSync(join(folder, 'initrd', name), text, { mode: 0o755 });
   return `cd ${quoted(folder)}; cp ${kernel}/boot/vmlinuz-* vmlinuz; cd initrd; cp "$(command -v busybox)" bin
-    for module in ${MODULES}; do find ${kernel} -name $module.ko -exec cp {} . ';'; done
+    find ${kernel}/lib/modules '(' ${names} ')' -exec cp -t . {} +
     find . | busybox cpio -o -H newc > ../initrd.cpio`;
 }

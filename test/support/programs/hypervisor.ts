@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cached } from './cache.ts';
-import { guestScript, KERNEL_FLAGS } from './guest.ts';
+import { guestScript, KERNEL_FLAGS, vmlinux } from './guest.ts';
 import { Machine, missingMachine, quoted } from './machine.ts';
 import { missingProgram } from './tools.ts';
 
@@ -27,7 +27,7 @@ const LIBVIRT_PROGRAMS = ['libvirtd', 'qemu-img', 'virsh'];
 export function missingHypervisor(): string | false {
   return (
     missingMachine({ busybox: 'busybox-static', jq: 'jq', 'systemd-analyze': 'systemd' }) ||
-    missingProgram(() => [...PACKAGES, 'guest-kernel'].map(cached))
+    missingProgram(() => [...PACKAGES, 'guest-kernel', 'guest-vmlinux'].map(cached))
   );
 }
 
@@ -219,8 +219,10 @@ function installation(hostname: string): string {
 
 /** Lines of shell that configure libvirt and QEMU. */
 function libvirtInstallation(): string {
+  // virt-install gives a guest more memory and PCIe ports than it needs.
+  const flags = `${KERNEL_FLAGS} mem=128M pcie_ports=compat`;
   const qemu = `#!/bin/sh
-case "$*" in *-blockdev*) set -- "$@" -kernel ${GUEST}/vmlinuz -initrd ${GUEST}/initrd.cpio -append '${KERNEL_FLAGS}' ;; esac
+case "$*" in *-blockdev*) set -- "$@" -kernel ${quoted(vmlinux())} -initrd ${GUEST}/initrd.cpio -append '${flags}' ;; esac
 exec /usr/libexec/qemu-system-x86_64 "$@"`;
   return String.raw`
     mkdir -p /etc/libvirt /var/lib/libvirt/images /usr/libexec
