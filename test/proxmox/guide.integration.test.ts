@@ -13,7 +13,7 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
   const blocks = [...pageText('docs/guides/proxmox.md').matchAll(/^```shell\n([^]*?)\n```$/gm)];
   let node: Hypervisor;
   before(async () => {
-    node = await makeNode('pve1');
+    node = await makeNode('pve1', undefined, ['virsh']);
     await node.run(`ip link add vmbr0 up address 02:00:00:00:01:00 type bridge; ip address add 10.1.0.11/24 dev vmbr0
       ip link add vmbr0v20 up address 02:00:00:00:01:20 type bridge; ip address add 10.20.0.11/24 dev vmbr0v20
       ip route add default via 10.1.0.1

@@ -14,8 +14,8 @@ export function members(nodename: string, nodes: string[]): string {
 }
 
 /** A host with stand-ins for qm, pct, pvesm, and /etc/pve. @param peer a node whose cluster it joins */
-export function makeNode(name: string, peer?: Hypervisor): Promise<Hypervisor> {
-  return Hypervisor.makeBare(name, async (node) => {
+export function makeNode(name: string, peer?: Hypervisor, programs: readonly string[] = []): Promise<Hypervisor> {
+  const prepare = async (node: Hypervisor) => {
     const shared = `${(peer ?? node).machine.folder}/cluster`;
     node.write('bin/pvesm', '#!/bin/sh\n[ "$1" = path ] && echo "/var/lib/vz/${2#local:}"\n');
     await node.run(`chmod +x bin/pvesm; ln -s /usr/local/lib/node_modules/ippool/test/proxmox/qm.sh bin/qm
@@ -24,7 +24,8 @@ export function makeNode(name: string, peer?: Hypervisor): Promise<Hypervisor> {
     ln -s ${shared}/nodes ${shared}/.vmlist nodes/${name}/{qemu-server,lxc} pve/
     echo '${members(name, ['pve1', 'pve2'])}' > pve/.members
     echo '{"starttime": 1}' > pve/.version; mount --bind pve /etc/pve; qm list`);
-  });
+  };
+  return Hypervisor.makeBare(name, prepare, programs);
 }
 
 /** The command that creates a VM with the hookscript. */
