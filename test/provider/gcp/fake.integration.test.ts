@@ -12,6 +12,7 @@ import {
   toNetwork,
   toSubnet,
 } from '../../../src/provider/gcp/resources.ts';
+import { compiled } from '../../support/bundle.ts';
 import { missingTools, pathOf } from '../../support/programs/tools.ts';
 import { pagesOf, resourcesOf } from '../reading.ts';
 import { FakeGoogle, TOKEN } from './fake.ts';
@@ -32,9 +33,7 @@ async function readWith(client: string): Promise<Found> {
   const { stdout } = await promisify(execFile)('unshare', [
     ...isolated,
     process.execPath,
-    '--import',
-    'tsx',
-    script,
+    ...(await compiled(script)),
     client,
   ]);
   return JSON.parse(stdout) as Found;

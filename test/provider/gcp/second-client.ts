@@ -40,15 +40,20 @@ async function change(subnetworks: InstanceType<Client>, operations: InstanceTyp
 }
 
 async function withLibrary(url: string) {
-  const compute = clientsOf('google')('@google-cloud/compute') as Record<string, Client>;
   const options = { apiEndpoint: '127.0.0.1', port: Number(new URL(url).port), protocol: 'http', projectId: 'shop' };
-  const list = async (client: string, request: object) => (await new compute[client]!(options).list(request))[0];
+  const open = (name: string) => {
+    // The index of the package would load hundreds of clients, and 30 MB of generated code that none of them uses.
+    const exported = clientsOf('google')(`@google-cloud/compute/build/src/v1/${name}_client.js`) as object;
+    const [Client] = Object.values(exported) as [Client];
+    return new Client(options);
+  };
+  const list = async (client: string, request: object) => (await open(client).list(request))[0];
   return {
-    networks: await list('NetworksClient', { project: 'host-net' }),
-    subnetworks: await list('SubnetworksClient', { project: 'host-net', region: 'europe-west1' }),
-    addresses: await list('AddressesClient', { project: 'shop', region: 'europe-west1' }),
-    instances: await list('InstancesClient', { project: 'shop', zone: 'europe-west1-c' }),
-    changes: await change(new compute.SubnetworksClient!(options), new compute.RegionOperationsClient!(options)),
+    networks: await list('networks', { project: 'host-net' }),
+    subnetworks: await list('subnetworks', { project: 'host-net', region: 'europe-west1' }),
+    addresses: await list('addresses', { project: 'shop', region: 'europe-west1' }),
+    instances: await list('instances', { project: 'shop', zone: 'europe-west1-c' }),
+    changes: await change(open('subnetworks'), open('region_operations')),
   };
 }
 
