@@ -27,9 +27,10 @@ describe('converting the legacy layout of etcd', { skip: missingEtcd() }, () => 
   });
   after(() => site.stop());
 
+  /** One transaction suffices: revisions only order the keys below mem/, and the fixture has one of them. */
   async function legacyPrefix(keys = KEYS): Promise<string> {
     const prefix = site.prefix();
-    await putKeys(site.gateway, prefix, keys);
+    await site.gateway.change(keys.map(([key, value]) => ({ put: [prefix + key, value] })));
     return prefix;
   }
 
