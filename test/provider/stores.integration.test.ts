@@ -41,7 +41,8 @@ async function assertSynced(client: Client): Promise<readonly DiscoveredResource
   return rows;
 }
 
-describe('a sync in a real server', { timeout: 600_000 }, () => {
+// Side by side, because a killed node stays registered for 15 seconds.
+describe('a sync in a real server', { concurrency: true, timeout: 600_000 }, () => {
   it('continues after kill -9, and its result survives snapshots, a backup, and a restore', async (t) => {
     const { folder, start } = tools(t);
     const [data = '', backup = '', copy = ''] = ['data', 'backup.gz', 'copy'].map((name) => join(folder, name));
