@@ -18,6 +18,11 @@ export interface KillOptions {
   readonly begin?: () => unknown;
   /** Besides creations and deletions. Default: all that the writer has. */
   readonly kinds?: readonly ('tag_subnet' | 'add_range')[];
+  /**
+   * False: kill only after each commit and call. A kill before one leaves the same commits and the same site as a kill after the
+   * previous one, so it tests the executor again, but not the provider.
+   */
+  readonly killsBefore?: boolean;
 }
 
 /**
@@ -32,7 +37,7 @@ export async function runKillPoints(site: WritableSite, options: KillOptions = {
   const { world = new World(), stepMs = 240_000, isThrottled = (attempt) => attempt === 1 } = options;
   const direct = site.type.create(site.settings, testContext(site));
   const writer = direct.writer ?? assert.fail('the provider has no writer');
-  const { kinds = writer.actions } = options;
+  const { kinds = writer.actions, killsBefore = true } = options;
   let sent = { attempts: 0, succeeded: [] as string[] };
   const provider = tapped(direct, async ({ operation }, send) => {
     if (isThrottled(++sent.attempts)) throw new ProviderError('throttled', 'Rate exceeded');
@@ -48,7 +53,11 @@ export async function runKillPoints(site: WritableSite, options: KillOptions = {
     const id = await node.propose(action);
     const { life } = node;
     let count = 0;
-    life.at = (point) => (life.isKilled = count++ === killAt) && points.push(`${action.kind}: ${point}`);
+    life.at = (point) => {
+      if (point.startsWith('before ') && !killsBefore) return;
+      life.isKilled = count++ === killAt;
+      if (life.isKilled) points.push(`${action.kind}: ${point}`);
+    };
     sent = { attempts: 0, succeeded: [] };
     let end = await node.finish(id, stepMs);
     life.at = undefined;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { sized } from '../../support/size.ts';
 import { setEnvironment } from '../environment.ts';
 import { type Reply, serve } from '../fake-server.ts';
 import { runKillPoints } from '../kill-points.ts';
@@ -56,6 +57,7 @@ describe('AWS, with a node that is killed at every point', () => {
     t.after(() => close().then(site.close));
     const { cidrs } = await runKillPoints(site, {
       isThrottled: () => false,
+      killsBefore: sized(false, true),
       begin: () => (site.fake.subnets.hiddenFor = 1),
     });
     assertOnce(log.slice(1), cidrs);
@@ -72,7 +74,11 @@ describe('AWS, with a node that is killed at every point', () => {
     const site = await writableMoto();
     const { log, close } = await tap((change) => change % 2 === 1);
     t.after(() => close().then(site.close));
-    const { cidrs } = await runKillPoints(site, { isThrottled: () => false, kinds: [] });
+    const { cidrs } = await runKillPoints(site, {
+      isThrottled: () => false,
+      killsBefore: sized(false, true),
+      kinds: [],
+    });
     assertOnce(log.slice(1), cidrs);
     const before = log.length;
     const realized = await runRealizations(site, 4);

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import type { ProviderAction } from '../../../src/drift/action.ts';
+import { sized } from '../../support/size.ts';
 import { runKillPoints } from '../kill-points.ts';
 import { never, readSite } from '../reading.ts';
 import { runRealizations } from '../realization-run.ts';
@@ -142,7 +143,7 @@ describe('the writer of Azure', () => {
         return undefined;
       };
     };
-    const { cidrs } = await runKillPoints(site, { isThrottled: () => false, begin });
+    const { cidrs } = await runKillPoints(site, { isThrottled: () => false, begin, killsBefore: sized(false, true) });
     assert.ok(cidrs.length > 4);
     const names = cidrs.map((cidr) => `w${cidr.split('.')[2]!}`);
     assert.deepEqual(

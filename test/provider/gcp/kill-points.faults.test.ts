@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { sized } from '../../support/size.ts';
 import { runKillPoints } from '../kill-points.ts';
 import { runRealizations } from '../realization-run.ts';
 import { isChange, writableGoogle } from './writable.ts';
@@ -18,7 +19,7 @@ describe('Google Cloud, with a node that is killed at every point', () => {
         return undefined;
       };
     };
-    const { cidrs } = await runKillPoints(site, { isThrottled: () => false, begin });
+    const { cidrs } = await runKillPoints(site, { isThrottled: () => false, begin, killsBefore: sized(false, true) });
     assert.ok(cidrs.length > 4);
     const names = cidrs.map((cidr) => `w${cidr.split('.')[2]!}`);
     assert.deepEqual(

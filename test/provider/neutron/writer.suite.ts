@@ -4,6 +4,7 @@ import { afterEach, before, describe, it } from 'node:test';
 import type { ProviderAction } from '../../../src/drift/action.ts';
 import { Keystone } from '../../../src/provider/neutron/keystone.ts';
 import { NEUTRON } from '../../../src/provider/neutron/type.ts';
+import { sized } from '../../support/size.ts';
 import { testContext } from '../context.ts';
 import { runKillPoints } from '../kill-points.ts';
 import { never, readSite } from '../reading.ts';
@@ -146,7 +147,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       const killed = await writableNeutron(openStack, proxy, 'killed');
       const methods: string[] = [];
       const begin = () => (proxy.refuse = (_, method) => void methods.push(method));
-      const { cidrs, points } = await runKillPoints(killed, { begin, kinds: [] });
+      const { cidrs, points } = await runKillPoints(killed, { begin, kinds: [], killsBefore: sized(false, true) });
       assert.deepEqual(
         methods.filter((method) => method !== 'GET'),
         cidrs.flatMap(() => ['POST', 'PUT', 'DELETE']),
@@ -158,7 +159,7 @@ export function describeNeutronWriter(started: () => { readonly openStack: OpenS
       const realized = await writableNeutron(openStack, proxy, 'realized');
       const methods: string[] = [];
       proxy.refuse = (_, method) => void methods.push(method);
-      const cidrs = await runRealizations(realized, 2);
+      const cidrs = await runRealizations({ ...realized, settings: { projects: 'realized' } }, 2);
       assert.deepEqual(
         methods.filter((method) => method !== 'GET'),
         cidrs.flatMap(() => ['POST', 'PUT', 'DELETE']),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { setUp, startNode, World } from '../../service/cloud/execution/nodes.ts';
+import { sized } from '../../support/size.ts';
 import { testContext } from '../context.ts';
 import { runKillPoints } from '../kill-points.ts';
 import { runRealizations } from '../realization-run.ts';
@@ -28,7 +29,11 @@ describe('the executor, with a fake of Proxmox VE', () => {
   }
 
   it('sends each request once, at whichever point it is killed', async () => {
-    const { cidrs } = await runKillPoints(site, { begin: () => fake.changes.splice(0), kinds: [] });
+    const { cidrs } = await runKillPoints(site, {
+      begin: () => fake.changes.splice(0),
+      kinds: [],
+      killsBefore: sized(false, true),
+    });
     assert.deepEqual(
       fake.changes.map((change) => change.split(' ')[0]),
       cidrs.flatMap(() => ['POST', 'POST', 'PUT', 'DELETE', 'DELETE', 'PUT']),
