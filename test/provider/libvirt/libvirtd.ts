@@ -21,7 +21,9 @@ export class Libvirtd {
       for name in libvirt-qemu nobody; do echo $name:x:65534:65534::/:/bin/false >> /etc/passwd; echo $name:x:65534: >> /etc/group; done
       mkdir -p /etc/libvirt /var/lib/misc
       printf 'auth_unix_ro = "none"\nauth_unix_rw = "none"\n' > /etc/libvirt/libvirtd.conf
-      printf 'user = "root"\ngroup = "root"\nstdio_handler = "file"\nnamespaces = []\ncgroup_controllers = []\n' > /etc/libvirt/qemu.conf`);
+      printf 'user = "root"\ngroup = "root"\nstdio_handler = "file"\nnamespaces = []\ncgroup_controllers = []\n' > /etc/libvirt/qemu.conf
+      # With this capability, libvirt asks QEMU for each of some 300 CPU features whenever a domain starts.
+      echo 'capability_filters = ["cpu-unavailable-features"]' >> /etc/libvirt/qemu.conf`);
     await libvirtd.chroot.spawn('libvirtd', 'libvirtd');
     await libvirtd.chroot.until('virsh --connect qemu:///system net-list');
     return libvirtd;
