@@ -1,10 +1,12 @@
-import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cached } from './cache.ts';
 import { quoted } from './machine.ts';
 import { missingProgram } from './tools.ts';
 
 const PACKAGES = 'usr/lib/python3/dist-packages';
+/** By default, Ansible polls its workers every millisecond, and starts several shells to copy each module to a temporary folder. */
+const ANSIBLE_CFG = '[defaults]\ninternal_poll_interval = 0.02\n[connection]\npipelining = true\n';
 
 /** For `skip`: why OpenTofu, Ansible, or pynetbox cannot run, or false. */
 export function missingAutomation(): string | false {
@@ -27,6 +29,7 @@ export function automationVariables(home: string): Record<string, string> {
   // The packages are for Debian's Python, which may not be the first on the PATH.
   mkdirSync(join(home, 'python'));
   symlinkSync('/usr/bin/python3', join(home, 'python/python3'));
+  writeFileSync(join(home, '.ansible.cfg'), ANSIBLE_CFG);
   return {
     PATH: `${tofu}/bin:${ansible}/usr/bin:${home}/python`,
     HOME: home,
@@ -47,6 +50,7 @@ export function currentNetboxVariables(home: string): Record<string, string> {
   mkdirSync(modules);
   symlinkSync(join(process.env.IPPOOL_PYNETBOX ?? debian, 'pynetbox'), join(modules, 'pynetbox'));
   symlinkSync(join(debian, 'six.py'), join(modules, 'six.py'));
+  writeFileSync(join(home, '.ansible.cfg'), ANSIBLE_CFG);
   return { PATH: `${cached('ansible-current')}/bin`, HOME: home, LC_ALL: 'C.UTF-8', PYTHONPATH: modules };
 }
 
