@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { brokenReferences } from '../docs/references.ts';
 import { type Checkout, cloneCheckout, SOURCE } from './checkout.ts';
@@ -16,6 +16,9 @@ describe('the tarball of `npm pack`, installed globally', () => {
     prefix = join(checkout.beside, 'prefix');
     // Saves an installation. npm does not bundle the right files through a symbolic link.
     await checkout.succeed('cp', ['--archive', join(SOURCE, 'node_modules'), checkout.dir]);
+    // Saves a build if it is current. git-url.integration.test.ts lets npm pack a clone without dist/.
+    const filter = (path: string) => basename(path) !== '.cache';
+    cpSync(join(SOURCE, 'dist'), join(checkout.dir, 'dist'), { recursive: true, filter });
     await checkout.succeed('npm', ['pack', '--pack-destination', checkout.beside]);
     rmSync(checkout.dir, { recursive: true });
     const [tarball = ''] = readdirSync(checkout.beside);
