@@ -25,10 +25,14 @@ import { spawnRun } from '../setup/run.ts';
 import { allocate, assertConsoleLoads, stop } from '../setup/serving.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingTools } from '../support/programs/tools.ts';
+import { sized } from '../support/size.ts';
 import { BUILD } from './build.ts';
 
 const output = (program: string, ...args: string[]) =>
   execFileSync(program, args, { cwd: SOURCE, encoding: 'utf8', maxBuffer: 2 ** 24 });
+
+/** At their default levels, xz and gzip take minutes for the binary of Node.js. */
+const COMPRESSION = sized('DPKG_DEB_COMPRESSOR_LEVEL=0 GZIP=-1', '');
 
 const skip = missingTools({ 'dpkg-deb': 'dpkg', lintian: 'lintian' });
 
@@ -47,7 +51,15 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     writeFileSync(join(folder, 'LICENSE'), 'The license of Node.js\n');
     const node = join(cached('nodejs-org-24'), 'package/bin/node');
     const flags = ['--node', node, '--node-license', join(folder, 'LICENSE'), '--out', folder];
-    const printed = output('sh', '-c', 'umask 077 && exec "$@"', 'sh', process.execPath, ...BUILD, ...flags);
+    const printed = output(
+      'sh',
+      '-c',
+      `umask 077 && ${COMPRESSION} exec "$@"`,
+      'sh',
+      process.execPath,
+      ...BUILD,
+      ...flags,
+    );
     [deb = '', tarball = ''] = printed.split('\n');
 
     const parent = join(folder, 'other programs');
@@ -146,7 +158,9 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
   });
 
   it('get no error from lintian, and explain each override', () => {
-    const { status, stdout, stderr } = spawnSync('lintian', ['--fail-on', 'error', deb], { encoding: 'utf8' });
+    // The spelling check of binaries never reports an error, and is slow on Node.js.
+    const args = ['--fail-on', 'error', '--dont-check-part', 'binaries/spelling', deb];
+    const { status, stdout, stderr } = spawnSync('lintian', args, { encoding: 'utf8' });
     assert.equal(status, 0, stdout + stderr);
     for (const group of read('share/lintian/overrides/ippool').split('\n\n')) assert.match(group, /^# /);
   });
