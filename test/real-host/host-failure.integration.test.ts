@@ -1,16 +1,17 @@
 // The host of the service fails, and the other host follows "When a host fails". Both have real systemd and the package.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { sharedPackage } from '../package/shared.ts';
 import { pageText } from '../support/page.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { joinBridges } from './lan.ts';
-import { commandsIn, define, failure, lease, newPackage } from './libvirt.ts';
+import { commandsIn, define, failure, lease } from './libvirt.ts';
 
 describe('the hypervisor that survives the host of the service', { skip: missingRealHost() }, () => {
   let hv1: RealHost;
   let hv2: RealHost;
   before(async () => {
-    const shared = { 'ippool.deb': await newPackage() };
+    const shared = { 'ippool.deb': await sharedPackage() };
     hv1 = await RealHost.make(shared, 'hv1');
     hv2 = await RealHost.make(shared, 'hv2');
     await joinBridges(hv1, hv2);

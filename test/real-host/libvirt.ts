@@ -1,20 +1,11 @@
 // What the tests do on a real host. Most domains run no system, and a DHCP client with the same MAC stands in for the guest.
 import assert from 'node:assert/strict';
-import { mkdtempSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { mac } from '../libvirt/checks.ts';
-import { buildPackage } from '../package/build.ts';
 import { nicXml } from '../support/programs/hypervisor.ts';
 import type { RealHost } from './host.ts';
 
 /** These depend on the machine that runs the tests. */
 const UNCONTROLLED = /^(?:Clock|Kernel|Free space|Sync time)/;
-
-/** Builds the package in the folder that the runner removes. */
-export function newPackage(): Promise<string> {
-  return buildPackage(mkdtempSync(join(tmpdir(), 'package-')));
-}
 
 /** The commands in a page's blocks of a kind, each with the lines of its output that the page shows. */
 export function commandsIn(text: string, kind: 'sh' | 'shell'): string[][] {

@@ -6,16 +6,17 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { mac } from '../libvirt/checks.ts';
+import { sharedPackage } from '../package/shared.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { pageText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { guestScript, KERNEL_FLAGS } from '../support/programs/guest.ts';
 import { nicXml } from '../support/programs/hypervisor.ts';
 import { missingRealHost, RealHost } from './host.ts';
-import { commandsIn, complaints, define, failure, lease, newPackage, unitsInUse } from './libvirt.ts';
+import { commandsIn, complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
 
 const skip = missingRealHost();
-const deb = skip === false ? await newPackage() : '';
+const deb = skip === false ? await sharedPackage() : '';
 
 /** br0 gets its address by DHCP from a router in a namespace, whose link comes up five seconds after the agent. */
 const LATE_BRIDGE = String.raw`cd /etc/systemd

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { sharedPackage } from '../package/shared.ts';
 import { pageText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { buildLan, GUEST_IP, inGuest, lanFiles } from './lan.ts';
-import { commandsIn, complaints, define, failure, lease, newPackage, unitsInUse } from './libvirt.ts';
+import { commandsIn, complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
 
 const INSTALL = 'dpkg --no-triggers --install /srv/ippool.deb 2>&1';
 const AS_NOBODY = 'setpriv --reuid 65534 --regid 65534 --clear-groups env --chdir / HOME=/tmp/nobody';
@@ -25,7 +26,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
   let hv1: RealHost;
   let hv2: RealHost;
   before(async () => {
-    const deb = await newPackage();
+    const deb = await sharedPackage();
     const shared = { 'ippool.deb': deb, faketime: cached('libfaketime'), old: cached('npm-568267cc'), ...lanFiles() };
     hv1 = await RealHost.make(shared, 'hv1');
     hv2 = await RealHost.make(shared, 'hv2');
