@@ -41,9 +41,11 @@ describe('a running guest', { skip: missingHypervisor() }, () => {
     // The signal makes udhcpc renew its lease now, instead of after half the lease time.
     await hv1.inGuest(
       OLD,
-      'setsid sh -c "while sleep 5; do killall -USR1 udhcpc; done" < /dev/null > /dev/null 2>&1 &',
+      'setsid sh -c "while sleep 5; [ ! -e /enough ]; do killall -USR1 udhcpc; done" < /dev/null > /dev/null 2>&1 &',
     );
     await nothingHeld();
+    // A renewal would be refused while the next test has deleted the VM.
+    await hv1.inGuest(NEW, 'touch /enough');
     assert.deepEqual(await addressesInGuest(NEW), [NEW]);
     await hv2.run('virsh start --paused vm2');
     assert.deepEqual(await site.addressesOf(2), [OLD]);
