@@ -53,6 +53,9 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
     await stopService();
     await serve(PACKAGE);
     await offeredBy('pve1');
+    // If pve2 has reconnected first, it takes pve1 for inactive, and its next pass removes the offer. pve1 then writes it again.
+    await reconciled(pve2);
+    await offeredBy('pve1');
     assert.ok(Number(await pve1.run('cat /etc/pve/nodes/pve1/ippool/* | wc -c')) < 1200);
   });
 
@@ -73,6 +76,7 @@ describe('failover in a Proxmox cluster', { skip: missingHypervisor() || missing
   });
 
   it('passes the VM to and from an earlier agent, and leaves no outdated offer', async () => {
+    await pve1.run(`${IPPOOL} setup proxmox --filter off`);
     await pve1.install(earlier());
     await pve1.run('systemctl restart ippool-agent');
     await pve2.run('qm stop 100; qm migrate 100 pve1');
