@@ -12,7 +12,7 @@ const create = (vmid: number) => `qm create ${vmid} --name web${vmid} --net0 vir
 describe('a Proxmox node with existing VMs', { skip: missingHypervisor() }, () => {
   let node: Hypervisor;
   before(async () => {
-    node = await makeNode('pve1');
+    node = await makeNode('pve1', undefined, ['script']);
     const addresses = [{ 'ip-address': '10.1.0.21', 'ip-address-type': 'ipv4', prefix: 24 }];
     node.write(
       'interfaces',
