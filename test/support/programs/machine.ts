@@ -1,10 +1,10 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Finished } from '../cli.ts';
+import { discard, evidenceFolder } from '../evidence.ts';
 import { cached } from './cache.ts';
 import { reportIfCrashed } from './crash.ts';
 import { etcdBinary } from './etcd-binary.ts';
@@ -53,7 +53,7 @@ export function missingMachine(more: Readonly<Record<string, string>> = {}): str
  */
 export class Machine {
   /** The working directory of the commands. */
-  readonly folder = mkdtempSync(join(tmpdir(), 'ippool-machine-'));
+  readonly folder = evidenceFolder('ippool-machine-');
   readonly #init: ChildProcess;
   readonly #env: Readonly<Record<string, string>>;
   /** Resolves with whether the machine has started. */
@@ -103,7 +103,7 @@ export class Machine {
     const layers = ['/usr', ...packages.map((name) => join(cached(name), 'usr'))];
     const machine = new Machine([...BASE_PROGRAMS, ...programs], layers);
     if (await machine.#started) return machine;
-    rmSync(machine.folder, { recursive: true });
+    discard(machine.folder);
     throw new Error('The machine did not start; its error output is above');
   }
 
@@ -142,7 +142,7 @@ export class Machine {
     try {
       await assertAllReplay(this.folder);
     } finally {
-      rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 });
+      discard(this.folder);
     }
   }
 

@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { missingMachine } from '../support/programs/machine.ts';
+import { Fixture, INTEGRATION, PASSES, SUPPORT } from './fixture.ts';
+
+/** `host(t, TEXT)` starts a machine whose log has 100 numbered lines with that text. */
+const HOSTS = `import { Machine } from '${SUPPORT}/programs/machine.ts';
+  async function host(t, text) {
+    const machine = await Machine.make();
+    t.after(() => machine.stop());
+    await machine.run('seq -f "' + text + ' %g" 100 > unit.log; mkdir state; echo ' + text + ' > state/file');
+    return machine;
+  }`;
+
+/** The contents of the saved files whose path matches. */
+function saved(fixture: Fixture, pattern: RegExp): string[] {
+  const folder = join(fixture.folder, 'results/failures');
+  const paths = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : [];
+  return paths
+    .filter((path) => pattern.test(path))
+    .map((path) => readFileSync(join(folder, path), 'utf8'))
+    .sort();
+}
+
+describe('a failed test', { skip: missingMachine() }, () => {
+  it('shows the logs of its hosts and keeps their folders, but not those of tests that pass', async (t) => {
+    const fixture = new Fixture(t, {
+      'a.integration.test.ts': `${HOSTS}
+        it('passes', async (t) => { await host(t, 'earlier'); });
+        it('fails', async (t) => { await host(t, 'hv1'); await host(t, 'hv2'); throw new Error('a reason'); });
+        it('passes too', async (t) => { await host(t, 'later'); });`,
+    });
+    const { stdout } = await fixture.run(INTEGRATION);
+    for (const name of ['hv1', 'hv2'])
+      assert.match(stdout, new RegExp(`/unit\\.log <==\\n +${name} 81\\n[^=]* ${name} 100\\n`));
+    assert.doesNotMatch(stdout, /earlier|later/);
+    assert.match(stdout, /are in .*\/results\/failures\/.*a\.integration\.test\.ts\/attempt-1\.$/m);
+    assert.deepEqual(saved(fixture, /state\/file$/), ['hv1\n', 'hv2\n']);
+    assert.match(saved(fixture, /attempt-1\/output\.log$/).join(), /a reason/);
+    assert.deepEqual(fixture.leftovers(), []);
+
+    fixture.write('a.integration.test.ts', PASSES);
+    await fixture.run(INTEGRATION);
+    assert.deepEqual(saved(fixture, /file$|\.log$/), []);
+  });
+
+  it('shows them too if only the removal of its host fails', async (t) => {
+    const test = `${HOSTS} it('leaves a corrupt journal', async (t) => {
+      const machine = await host(t, 'hv1');
+      await machine.run('echo nonsense > state/snapshot-1.json');
+    });`;
+    assert.match((await new Fixture(t, { 'a.integration.test.ts': test }).run(INTEGRATION)).stdout, /^ +hv1 100$/m);
+  });
+
+  it('does so too if its process is killed', async (t) => {
+    const test = `${HOSTS} it('dies', async (t) => { await host(t, 'hv1'); process.kill(process.pid, 'SIGKILL'); });`;
+    const fixture = new Fixture(t, { 'a.integration.test.ts': test });
+    assert.match((await fixture.run(INTEGRATION)).stdout, /^ +hv1 100$/m);
+    assert.deepEqual([saved(fixture, /state\/file$/), fixture.leftovers()], [['hv1\n'], []]);
+  });
+
+  it('shows the logs of ippool and its databases, and keeps a journal that the test has deleted', async (t) => {
+    const test = `import { startServer } from '${SUPPORT}/server.ts';
+      import { startEtcd } from '${SUPPORT}/programs/etcd.ts';
+      import { Postgres } from '${SUPPORT}/programs/postgres.ts';
+      import { RedisServer } from '${SUPPORT}/programs/redis.ts';
+      it('fails', async (t) => {
+        const ippool = startServer({ args: ['--data', path('data'), '--network', '10.7.0.0/24'] });
+        for (const server of await Promise.all([ippool, startEtcd(), Postgres.start(), RedisServer.start()])) await server.stop();
+        fs.rmSync(path('data'), { recursive: true });
+        throw new Error();
+      });`;
+    const fixture = new Fixture(t, { 'a.integration.test.ts': test });
+    const { stdout } = await fixture.run(INTEGRATION);
+    assert.match(stdout, /\/ippool\.log <==\n[^]*"ready on /);
+    for (const name of ['m1', 'postgres', 'redis']) assert.ok(stdout.includes(`/${name}.log <==\n`), stdout);
+    assert.match(saved(fixture, /journal-\d+\.jsonl$/).join(), /10\.7\.0\.0\/24/);
+  });
+});
