@@ -19,8 +19,8 @@ fi
 libpq=(libpq5 libldap-2.5-0 libsasl2-2 libgssapi-krb5-2 libkrb5-3 libk5crypto3 libkrb5support0 libkeyutils1)
 
 install_all() {
-  install_packages bsdutils buildah busybox-static chromium curl docker-compose e2fsprogs fdisk fish fonts-dejavu-core gcc golang-go \
-    iproute2 iptables jq libc6-dev lintian make man-db mandoc mount openssl perl-base procps python3 redis-tools shellcheck \
+  install_packages bsdutils buildah busybox-static chromium-headless-shell curl docker-compose e2fsprogs fdisk fish fonts-dejavu-core \
+    gcc golang-go iproute2 iptables jq libc6-dev lintian make man-db mandoc mount openssl perl-base procps python3 redis-tools shellcheck \
     slowhttptest strace systemd util-linux valgrind zsh
   has etcd || cached etcd unpack etcd-server
   has redis-server || cached redis unpack redis-server redis-tools

@@ -5,10 +5,10 @@ import { LIMIT_MS } from '../limit.ts';
 import { RUN_SETUP } from './cache.ts';
 import { pathOf } from './tools.ts';
 
-/** Debian's Chromium, which scripts/test-setup.sh installs. */
+/** Debian's Chromium without its own user interface, which halves the CPU time of a page. scripts/test-setup.sh installs it. */
 export async function startChromium(): Promise<Browser> {
-  const executablePath = pathOf('chromium');
-  if (executablePath === undefined) throw new Error(`chromium was not found. ${RUN_SETUP}`);
+  const executablePath = pathOf('chromium-headless-shell');
+  if (executablePath === undefined) throw new Error(`chromium-headless-shell was not found. ${RUN_SETUP}`);
   return chromium.launch({ executablePath, args: ['--no-sandbox'] });
 }
 
