@@ -26,7 +26,13 @@ export interface Work {
 }
 
 export function capacityOf(cores: number): Capacity {
-  return { cores, minProcesses: cores + 1, maxProcesses: 3 * cores, maxHeavy: cores, staysIdle };
+  return {
+    cores,
+    minProcesses: cores + 1,
+    maxProcesses: 3 * cores,
+    maxHeavy: cores,
+    staysIdle: () => staysIdle(cores),
+  };
 }
 
 /**
@@ -68,9 +74,10 @@ function fits(next: Batch, running: readonly Batch[], { cores, minProcesses }: C
   return running.length < minProcesses || used <= cores;
 }
 
-async function staysIdle(): Promise<boolean> {
-  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0);
-  const [before, started] = [idleMs(), performance.now()];
+/** This counts busy time rather than idle time, because a container sees all processors of its host, and may use only some. */
+async function staysIdle(cores: number): Promise<boolean> {
+  const busyMs = () => cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
+  const [before, started] = [busyMs(), performance.now()];
   await sleep(WATCH_MS, undefined, { ref: false });
-  return (idleMs() - before) / (performance.now() - started) >= MIN_IDLE_CORES;
+  return cores - (busyMs() - before) / (performance.now() - started) >= MIN_IDLE_CORES;
 }
