@@ -15,7 +15,7 @@ describe('a failure that concerns an address', () => {
     it(`is ${expected ? '' : 'not '}${name}`, () => assert.equal(concernsAddress('a guest > boots', error), expected));
 
   it('is any failure of a test about an address, a lease, or a refusal', () => {
-    for (const title of ['keeps its address', 'renews the lease', 'refuses a second guest'])
+    for (const title of ['keeps its address', 'renews the lease', 'refuses a clone', 'starts no second guest'])
       assert.ok(concernsAddress(title, new Error('timed out')), title);
   });
 });

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 
-/** A start that should have been refused may give two guests one address. */
-const TITLE = /\baddress|\blease|\brefus|\btwice\b/i;
+/** Words in the titles of tests about keeping an address, and about a start that would give two guests one address. */
+const TITLE = /\b(address|lease|hold|keep|refus|second (guest|time)|twice)/i;
 const ADDRESS = /\b\d{1,3}(\.\d{1,3}){3}\b|\b[\da-f]{1,4}(:[\da-f]{1,4})*::/i;
 
 /**

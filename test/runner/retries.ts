@@ -5,7 +5,7 @@ import { failuresOf } from './summary.ts';
 import type { Attempt } from './supervise.ts';
 import { tierOf } from './tiers.ts';
 
-/** More failures than this in one run are no accident. */
+/** If more files fail in one run, timing is probably not the cause. */
 const MAX_REPEATED_FILES = 2;
 
 /** Decides which failed files of a run get a second attempt. No file gets a third. */
