@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { availableParallelism, constants, tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { SEED } from '../faults/random.ts';
+import { Budget } from './budget.ts';
 import { currentCommit } from './changes.ts';
 import { saveCosts } from './costs.ts';
 import { forgetEvidence } from './evidence.ts';
@@ -14,7 +15,7 @@ import { Retries } from './retries.ts';
 import { capacityOf, schedule } from './schedule.ts';
 import { makeFolder } from './scratch.ts';
 import { failuresOf, formatFile, formatList, formatRetries, formatTimes, formatTotals, statusOf } from './summary.ts';
-import { type Attempt, MAX_TIMER_MS, supervise } from './supervise.ts';
+import { type Attempt, supervise } from './supervise.ts';
 import { tasksOf } from './tasks.ts';
 
 process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
@@ -42,13 +43,13 @@ if (options.resumes) print(`${chosen.length - tasks.length} of ${chosen.length} 
 const ended = new Map<string, Attempt>();
 const retries = new Retries();
 const capacity = capacityOf(availableParallelism());
-const deadline = deadlineOf(options);
+const budget = new Budget(options.budgetSeconds ?? Infinity, signal);
 const batches = plan(tasks, capacity.minProcesses, options.budgetSeconds === undefined ? '' : currentCommit());
 const shared = makeFolder(tmpdir());
 await schedule(batches, capacity, { run: runBatch, isCanceled: (batch) => signalFor(batch).aborted });
-rmSync(shared, { recursive: true });
 if (options.savesCosts) saveCosts(options.size, results.passed());
 process.exitCode = conclude([...ended.values()]);
+rmSync(shared, { recursive: true, force: true });
 
 function optionsOrExit(): Options {
   try {
@@ -60,21 +61,9 @@ function optionsOrExit(): Options {
   }
 }
 
-/** Aborts when the run is interrupted, or when its budget is spent. The budget counts from the start of this process. */
-function deadlineOf({ budgetSeconds = Infinity }: Options): AbortSignal {
-  const controller = new AbortController();
-  const abort = () => controller.abort();
-  const leftMs = budgetSeconds * 1000 - performance.now();
-  if (leftMs <= 0) abort();
-  else setTimeout(abort, Math.min(leftMs, MAX_TIMER_MS)).unref();
-  signal.addEventListener('abort', abort);
-  setMaxListeners(0, controller.signal);
-  return controller.signal;
-}
-
 /** The budget stops neither an essential file nor a second attempt, which decides whether a failure stands. */
 function signalFor([task]: Batch): AbortSignal {
-  return task!.priority === 'essential' || isSecondAttempt(task!) ? signal : deadline;
+  return task!.priority === 'essential' || isSecondAttempt(task!) ? signal : budget.signal;
 }
 
 /** @returns the batches that must still run */
@@ -88,6 +77,7 @@ async function runBatch(batch: Batch): Promise<Batch[]> {
     results.add({ file: task.file, status, cpu, elapsed });
     const retry = status === 'failed' && !signal.aborted ? retries.after(attempt) : undefined;
     if (retry) again.push([retry]);
+    if (retry?.repeatedAfter) budget.setAside(retry.cost.elapsed);
     const label = retry ? 'RETRY' : status === 'failed' ? 'FAILED' : status;
     const progress = `${ended.size}/${tasks.length}`.padStart(7);
     print(formatFile(attempt, label, progress, options.isVerbose));
