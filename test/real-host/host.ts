@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { machine } from 'node:os';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cgroup } from '../support/cgroup.ts';
 import type { Finished } from '../support/cli.ts';
-import { discard, evidenceFolder } from '../support/evidence.ts';
+import { discard, evidenceFolder, keepOutput } from '../support/evidence.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { cached } from '../support/programs/cache.ts';
 import { missingMachine, quoted } from '../support/programs/machine.ts';
@@ -75,7 +75,7 @@ export class RealHost {
       lines,
     ];
     return new Promise((resolve) => {
-      execFile('nsenter', args, { timeout: 3 * LIMIT_MS, maxBuffer: Infinity }, (error, stdout, stderr) => {
+      execFile('nsenter', args, { timeout: 3 * LIMIT_MS }, (error, stdout, stderr) => {
         resolve({ code: error === null ? 0 : Number(error.code ?? 1), stdout, stderr });
       }).stdin?.end();
     });
@@ -120,7 +120,7 @@ export class RealHost {
     const pid = this.#init();
     if (pid === undefined) this.#nspawn.kill();
     else {
-      await this.#keepEvidence(pid);
+      this.#keepFiles(pid);
       process.kill(Number(pid), 'SIGKILL');
     }
     await this.#exited;
@@ -129,10 +129,8 @@ export class RealHost {
     discard(this.#folder);
   }
 
-  /** Copies the journal and ippool's files out of the host, whose file system ends with it. */
-  async #keepEvidence(pid: string): Promise<void> {
-    const { stdout } = await this.attempt('journalctl --lines 4000 --output short-precise');
-    writeFileSync(join(this.#folder, 'journal.log'), stdout);
+  /** Copies the files of ippool and libvirt's logs out of the host, whose file system ends with it. */
+  #keepFiles(pid: string): void {
     const paths = 'etc/ippool var/lib/ippool* var/lib/private var/log/libvirt';
     // A host may lack any of them, so the exit code does not matter.
     spawnSync('sh', ['-c', `cd /proc/${pid}/root && cp --recursive --parents ${paths} ${quoted(this.#folder)}`]);
@@ -160,6 +158,11 @@ export class RealHost {
     });
     this.#exited = once(this.#nspawn, 'exit');
     await this.until(`systemctl is-system-running | grep -E 'running|degraded'`, 2 * LIMIT_MS);
+    const journal = ['journalctl', '--boot', '--follow', '--no-tail', '--output', 'short-precise'];
+    const follower = spawn('nsenter', ['--target', this.#init()!, '--mount', '--pid', '--root', ...journal], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    keepOutput(follower, 'journal', this.#folder);
   }
 
   /** The host's process 1, as seen from outside. Until it runs systemd, it may still see the files of this machine. */

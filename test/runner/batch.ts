@@ -5,7 +5,7 @@ import { beforeEach, describe, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { SEED } from '../faults/random.ts';
-import { dropEvidenceSince, now } from '../support/evidence.ts';
+import { dropEvidenceSince, keepEvidenceOf } from '../support/evidence.ts';
 import { hookSources } from '../support/replay/hooks.mjs';
 import { replayOnClose } from '../support/replay/in-process.ts';
 import { observeJournals } from '../support/replay/observe.mjs';
@@ -41,15 +41,7 @@ keepRealTimersClearable();
 let acceptsTests = true;
 process.on('beforeExit', () => (acceptsTests = false));
 
-// The signal of a test aborts when it has ended, after its own hooks. Tests may overlap, so nothing from before a failure is dropped.
-let lastFailure = 0;
-beforeEach((context) => {
-  const began = now();
-  context.signal.addEventListener('abort', () => {
-    if ((context as TestContext).passed) dropEvidenceSince(Math.max(began, lastFailure));
-    else lastFailure = now();
-  });
-});
+beforeEach((context) => keepEvidenceOf(context as TestContext));
 
 let cpuBefore = 0;
 for (const [index, { file }] of batch.entries()) {

@@ -54,7 +54,40 @@ describe('a failed test', { skip: missingMachine() }, () => {
     assert.match((await new Fixture(t, { 'a.integration.test.ts': test }).run(INTEGRATION)).stdout, /^ +hv1 100$/m);
   });
 
-  it('does so too if its process is killed', async (t) => {
+  it('shows a host that it has stopped before another test passed beside it', async (t) => {
+    const test = `${HOSTS} describe('at once', { concurrency: true }, () => {
+      let onStopped, onPassed;
+      const [stopped, passed] = [new Promise((resolve) => (onStopped = resolve)), new Promise((resolve) => (onPassed = resolve))];
+      it('passes', (t) => (t.signal.addEventListener('abort', onPassed), stopped));
+      it('fails', async () => {
+        await (await host({ after() {} }, 'hv1')).stop();
+        onStopped();
+        await passed;
+        throw new Error();
+      });
+    });`;
+    assert.match((await new Fixture(t, { 'a.integration.test.ts': test }).run(INTEGRATION)).stdout, /^ +hv1 100$/m);
+  });
+
+  it('keeps only the last servers of many rounds', async (t) => {
+    const test = `import { discard, evidenceFolder } from '${SUPPORT}/evidence.ts';
+      it('fails', () => {
+        for (let round = 100; round < 200; round++) {
+          const folder = evidenceFolder('server-');
+          fs.writeFileSync(folder + '/server.log', 'round ' + round);
+          discard(folder);
+        }
+        throw new Error();
+      });`;
+    const fixture = new Fixture(t, { 'a.integration.test.ts': test });
+    assert.match((await fixture.run(INTEGRATION)).stdout, /round 199/);
+    assert.deepEqual(
+      saved(fixture, /server\.log$/),
+      Array.from({ length: 40 }, (_, index) => `round ${160 + index}`),
+    );
+  });
+
+  it('shows them if its process is killed', async (t) => {
     const test = `${HOSTS} it('dies', async (t) => { await host(t, 'hv1'); process.kill(process.pid, 'SIGKILL'); });`;
     const fixture = new Fixture(t, { 'a.integration.test.ts': test });
     assert.match((await fixture.run(INTEGRATION)).stdout, /^ +hv1 100$/m);

@@ -20,8 +20,7 @@ import { RESULTS_FOLDER } from './results.ts';
 
 const TAIL_LINES = 20;
 const TAIL_BYTES = 64 * 1024;
-/** When every test of a file fails, the logs of the first ones tell the story. */
-const MAX_PRINTED_LOGS = 40;
+const MAX_PRINTED_LOGS = 60;
 /** Larger files are disk images, programs, and space that a database has set aside. Logs are saved at any size. */
 const MAX_SAVED_BYTES = 16 * 1024 * 1024;
 
@@ -34,16 +33,20 @@ export function forgetEvidence(file: string): void {
   }
 }
 
-/** Saves the output of a failed attempt and its folders. @returns the end of each log, and where everything is */
-export function saveEvidence(task: Task, output: string, evidence: readonly Evidence[]): string {
+/**
+ * Saves the output of a failed attempt and its folders. An error here must not hide the failure, so it becomes part of the result.
+ *
+ * @param failedAt the time of the first failure
+ * @returns the end of each log, and where everything is
+ */
+export function saveEvidence(task: Task, output: string, evidence: readonly Evidence[], failedAt = Infinity): string {
   const target = join(folderFor(task.file), isSecondAttempt(task) ? 'attempt-2' : 'attempt-1');
-  const files = evidence.flatMap(({ name, folder }) =>
-    filesBelow(folder).map((path) => ({ name: join(name, path), path: join(folder, path) })),
-  );
-  const logs = files.filter(({ path }) => isLog(path) && statSync(path).size > 0);
-  const tails = logs.slice(0, MAX_PRINTED_LOGS).map(({ name, path }) => `==> ${name} <==\n${tailOf(path)}\n`);
-  if (logs.length > tails.length) tails.push(`${logs.length - tails.length} more logs are not shown.\n`);
+  let tails = '';
   try {
+    const files = evidence.flatMap(({ name, folder, created }) =>
+      filesBelow(folder).map((path) => ({ name: join(name, path), path: join(folder, path), created })),
+    );
+    tails = tailsOf(files, failedAt);
     mkdirSync(target, { recursive: true });
     writeFileSync(join(target, 'output.log'), output);
     for (const { name, path } of files) {
@@ -51,10 +54,21 @@ export function saveEvidence(task: Task, output: string, evidence: readonly Evid
       mkdirSync(dirname(join(target, name)), { recursive: true });
       copyFileSync(path, join(target, name));
     }
-    return files.length === 0 ? '' : `${tails.join('')}The folders of the hosts and servers are in ${target}.`;
+    return files.length === 0 ? '' : `${tails}The folders of the hosts and servers are in ${target}.`;
   } catch (error) {
-    return `${tails.join('')}The folders of the hosts and servers could not be saved: ${String(error)}`;
+    return `${tails}The folders of the hosts and servers could not be saved: ${String(error)}`;
   }
+}
+
+/** If there are too many logs, it prefers those that were begun last before the first failure. */
+function tailsOf(files: readonly { name: string; path: string; created: number }[], failedAt: number): string {
+  const logs = files.filter(({ path }) => isLog(path) && statSync(path).size > 0);
+  const first = Math.max(0, logs.filter(({ created }) => created <= failedAt).length - MAX_PRINTED_LOGS);
+  const tails = logs
+    .slice(first, first + MAX_PRINTED_LOGS)
+    .map(({ name, path }) => `==> ${name} <==\n${tailOf(path)}\n`);
+  if (logs.length > tails.length) tails.push(`${logs.length - tails.length} more logs are not shown.\n`);
+  return tails.join('');
 }
 
 function folderFor(file: string): string {

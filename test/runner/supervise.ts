@@ -67,7 +67,9 @@ export async function supervise(batch: Batch, { shared, signal, onEnd }: Supervi
     const cpu = cgroup ? cgroup.cpuSeconds() - cpuBefore : (end.cpu ?? 0);
     const output = readFileSync(scratch.output).subarray(printed, end.printed).toString();
     const [task, elapsed] = [batch[index]!, (performance.now() - started) / 1000];
-    const logs = failed.length > 0 || problem !== undefined ? saveEvidence(task, output, scratch.evidence()) : '';
+    const hasFailed = failed.length > 0 || problem !== undefined;
+    const failedAt = notes.find(({ kind }) => kind === 'failure')?.at;
+    const logs = hasFailed ? saveEvidence(task, output, scratch.evidence(), failedAt) : '';
     onEnd({ task, passed, failed, skipped, elapsed, cpu, output, problem, notes, logs });
     [index, started, printed, cpuBefore] = [index + 1, performance.now(), end.printed ?? 0, cpuBefore + cpu];
   };
@@ -84,6 +86,8 @@ export async function supervise(batch: Batch, { shared, signal, onEnd }: Supervi
   });
 
   await Promise.race([exited, mustStop]);
+  // A signal that arrives during the cleanup must not hide the result.
+  const isStopped = signal.aborted && !isOverdue;
   await killAll(child.pid!, scratch.folder);
   await closed;
   clearTimeout(timer);
@@ -103,7 +107,7 @@ export async function supervise(batch: Batch, { shared, signal, onEnd }: Supervi
   // A process that has not ended by itself has sent no tally.
   const failed = notes.flatMap(({ kind, text }) => (kind === 'failure' ? [text] : []));
   const end = { failed, ...last, printed: undefined };
-  if (!signal.aborted) finish(end, problem(), notes);
+  if (!isStopped) finish(end, problem(), notes);
   else if (end.failed.length > 0) finish(end, undefined, notes);
   cgroup?.remove();
   await scratch.remove();

@@ -17,9 +17,17 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import type { TestContext } from 'node:test';
 
 const LINKS = process.env.IPPOOL_TEST_EVIDENCE;
 const DISCARDED = '.discarded';
+/** A test with thousands of rounds would otherwise fill the disk. */
+const MAX_DISCARDED = 40;
+
+/** What this process has discarded since its last failure, the oldest first. */
+const discarded: string[] = [];
+/** The tests that are running, and the time since which their evidence may be dropped. */
+const tests = { running: 0, since: 0 };
 
 export interface Evidence {
   readonly name: string;
@@ -45,10 +53,11 @@ export function evidenceFolder(prefix: string): string {
   return folder;
 }
 
-/** Takes a folder from {@link evidenceFolder} away. It is deleted once its test has passed. */
+/** Renames a folder from {@link evidenceFolder}, and deletes it once its test has passed. */
 export function discard(folder: string): void {
-  if (LINKS === undefined) remove(folder);
-  else if (existsSync(folder)) renameSync(folder, folder + DISCARDED);
+  if (LINKS === undefined || !existsSync(folder)) return remove(folder);
+  renameSync(folder, folder + DISCARDED);
+  if (discarded.push(folder + DISCARDED) > MAX_DISCARDED) remove(discarded.shift()!);
 }
 
 /** Copies the piped output of a server to NAME.log, in a folder from {@link evidenceFolder} or else in a new one. */
@@ -62,6 +71,19 @@ export function keepOutput(child: ChildProcess, name: string, folder?: string): 
   child.once('close', () => {
     closeSync(log);
     if (folder === undefined) discard(parent);
+  });
+}
+
+/**
+ * Call it when a test begins. What the test discards is deleted when it has passed, together with all tests that overlap it. Nothing
+ * from before a failure is deleted.
+ */
+export function keepEvidenceOf(test: TestContext): void {
+  if (tests.running++ === 0) tests.since = now();
+  // The signal aborts when the test has ended, after its own hooks.
+  test.signal.addEventListener('abort', () => {
+    if (!test.passed) [tests.since, discarded.length] = [now(), 0];
+    if (--tests.running === 0) dropEvidenceSince(tests.since);
   });
 }
 

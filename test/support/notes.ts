@@ -1,4 +1,5 @@
 import { appendFileSync } from 'node:fs';
+import { now } from './evidence.ts';
 
 /** Something that the runner must know about the current test file, even if its process is killed afterwards. */
 export interface Note {
@@ -10,10 +11,12 @@ export interface Note {
    */
   readonly kind: 'crash' | 'failure' | 'replay' | 'address';
   readonly text: string;
+  /** By {@link now}. */
+  readonly at: number;
 }
 
 /** Sends a note to the runner, from any process of a test. Without the runner, it does nothing. */
 export function note(kind: Note['kind'], text: string): void {
   const path = process.env.IPPOOL_TEST_NOTES;
-  if (path !== undefined) appendFileSync(path, `${JSON.stringify({ kind, text } satisfies Note)}\n`);
+  if (path !== undefined) appendFileSync(path, `${JSON.stringify({ kind, text, at: now() } satisfies Note)}\n`);
 }

@@ -28,6 +28,7 @@ describe('a machine', { skip: missingMachine() || missingProgram(() => cached('c
       await machine.until('! kill -0 $(cat pid)');
     }
     await machine.until('test -s crashes');
-    assert.deepEqual(JSON.parse(readFileSync(log, 'utf8')), { kind: 'crash', text: 'QEMU crashed with SIGABRT' });
+    const { kind, text } = JSON.parse(readFileSync(log, 'utf8'));
+    assert.deepEqual([kind, text], ['crash', 'QEMU crashed with SIGABRT']);
   });
 });
