@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { keepOutput } from '../../support/evidence.ts';
 import { cached } from '../../support/programs/cache.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import type { FakeServer } from '../fake-server.ts';
@@ -17,6 +18,7 @@ export async function startMoto(): Promise<FakeServer> {
   // Without its images, it starts an account in a region in a fraction of the time.
   const env = { ...process.env, MOTO_EC2_LOAD_DEFAULT_AMIS: 'false' };
   const moto = spawn('setpriv', words, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  keepOutput(moto, 'moto');
   const exited = once(moto, 'exit');
   const url = await new Promise<string>((resolve, reject) => {
     let last = '';
