@@ -5,7 +5,7 @@ import { isGuarded, type VmRecord } from './record.ts';
 
 /**
  * Version 2 has added the memory of guests, the epoch, and the machine. An agent discards the files of a version that it does not know,
- * so a new field that older agents can safely ignore is optional and keeps the version.
+ * and a released version gains no field (test/compatibility checks that).
  */
 const VERSION = 2;
 /**
