@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { note } from '../support/notes.ts';
 import { Hypervisor, nicXml, PACKAGE } from '../support/programs/hypervisor.ts';
 import { quoted } from '../support/programs/machine.ts';
 
@@ -96,6 +97,8 @@ export class Site {
 /** Runs a command that must fail. @returns its error output */
 export async function refusal(host: Hypervisor, command: string): Promise<string> {
   const { code, stderr } = await host.machine.run(command);
+  // A start that is not refused may give two guests one address, so the runner must not repeat the file.
+  if (code === 0) note('address', command);
   assert.equal(code, 1, `${command}\n${stderr}`);
   return stderr;
 }
