@@ -1,5 +1,4 @@
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,6 +9,7 @@ import type { ImageName } from '../../src/agent/record.ts';
 import type { DhcpServer } from '../../src/agent/segment.ts';
 import { type AgentSettings, type Binding, withDefaults } from '../../src/agent/settings.ts';
 import { Dnsmasq } from '../../src/dnsmasq/dnsmasq.ts';
+import { discard, evidenceFolder } from '../support/evidence.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 
 export const macOf = (number: number) => `52:54:00:00:00:${number.toString(16).padStart(2, '0')}`;
@@ -50,14 +50,14 @@ export class Hypervisor {
     server: string | string[],
     { token, networks = ['lan'], ...options }: Access = {},
   ) {
-    const dir = mkdtempSync(join(tmpdir(), 'ippool-agent-'));
+    const dir = evidenceFolder('ippool-agent-');
     const bindings = [{ bridge: 'br0', networks, dnsmasq: join(dir, 'dnsmasq') }];
     this.settings = withDefaults({ host, server, state_dir: join(dir, 'state'), bindings });
     this.#token = token;
     this.#options = options;
     t.after(async () => {
       await this.stop();
-      rmSync(dir, { recursive: true });
+      discard(dir);
     });
   }
 

@@ -1,11 +1,11 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { cached } from './cache.ts';
+import { discard, evidenceFolder } from '../evidence.ts';
 import { LIMIT_MS } from '../limit.ts';
 import { quoted } from './machine.ts';
 import { missingProgram, missingTools } from './tools.ts';
@@ -48,7 +48,7 @@ export class Chroot {
 
   static async start({ name, network }: ChrootOptions): Promise<Chroot> {
     const root = cached(`chroot-${name}`);
-    const folder = mkdtempSync(join(tmpdir(), 'ippool-chroot-'));
+    const folder = evidenceFolder('ippool-chroot-');
     const script = [
       `cd ${quoted(root)}`,
       // What is written to these folders ends with the chroot, so that the cache stays as it was unpacked.
@@ -119,6 +119,6 @@ export class Chroot {
     const closed = once(this.#init, 'close');
     this.#init.stdin?.end();
     await closed;
-    rmSync(this.folder, { recursive: true, force: true });
+    discard(this.folder);
   }
 }

@@ -175,8 +175,11 @@ export class Hypervisor {
     return this.run(`exec 3<>/dev/tcp/${ip}/23; echo ${quoted(line)} >&3; cat <&3`);
   }
 
-  stop(): Promise<void> {
-    return this.machine.stop();
+  async stop(): Promise<void> {
+    // These folders end with the host, so a failed test gets a copy. It is an archive, because `Machine` would replay a journal in it.
+    const folders = 'etc/ippool etc/libvirt etc/pve var/lib/ippool* var/lib/private';
+    await this.machine.run(`cd / && tar -cf "$HOME/state.tar" ${folders}`).catch(() => undefined);
+    await this.machine.stop();
   }
 }
 
