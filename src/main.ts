@@ -2,6 +2,10 @@
 import { fileURLToPath } from 'node:url';
 import { useCompileCache } from './cli/compile-cache.ts';
 
+// Node.js keeps quiet about deprecated calls in node_modules, but it cannot recognize the packages that are bundled in dist/. Koa makes
+// such a call for a request to an absolute URL.
+if (!process.traceDeprecation) process.noDeprecation ??= true;
+
 useCompileCache(fileURLToPath(new URL('.cache', import.meta.url)));
 
 // Static imports would be compiled before the cache is in use.
