@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
-import { buildPackage } from './build.ts';
+import { sharedPackage } from './shared.ts';
 
 // The tests follow one installation from beginning to end, in an overlay of this system that has no Node.js and no running systemd.
 
@@ -29,7 +29,7 @@ describe('the Debian package', { skip }, () => {
 
   before(async () => {
     machine = await Machine.make();
-    const deb = await buildPackage(machine.folder);
+    const deb = await sharedPackage();
     const { code, stderr } = await machine.run(`set -e
       mkdir layers root
       mount -t tmpfs tmpfs layers

@@ -20,8 +20,7 @@ export async function sharedPackage(): Promise<string> {
   const parent = process.env.IPPOOL_TEST_SHARED ?? mkdtempSync(join(tmpdir(), 'shared-'));
   const folder = join(parent, `package-${digestOfInputs()}`);
   mkdirSync(folder, { recursive: true });
-  // The cache has only the binary, so another license stands in.
-  const node = ['--node', join(cached('nodejs-org-24'), 'package/bin/node'), '--node-license', 'LICENSE'];
+  const node = ['--node', join(cached('nodejs-org-24'), 'package/bin/node')];
   const build = [process.execPath, ...BUILD, '--quick', '--out', folder, ...node];
   const args = [folder, 'sh', '-ec', BUILD_ONCE, folder, ...build];
   const { stdout } = await promisify(execFile)('flock', args, { cwd: SOURCE });
