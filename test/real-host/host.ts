@@ -158,7 +158,8 @@ export class RealHost {
     });
     this.#exited = once(this.#nspawn, 'exit');
     await this.until(`systemctl is-system-running | grep -E 'running|degraded'`, 2 * LIMIT_MS);
-    const journal = ['journalctl', '--boot', '--follow', '--no-tail', '--output', 'short-precise'];
+    // Without setsid, nsenter would stop itself when the shutdown stops journalctl, and the host could never end.
+    const journal = ['setsid', '--fork', 'journalctl', '--boot', '--follow', '--no-tail', '--output', 'short-precise'];
     const follower = spawn('nsenter', ['--target', this.#init()!, '--mount', '--pid', '--root', ...journal], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
