@@ -72,7 +72,8 @@ export class Machine {
     }
     const temporary = join(this.folder, 'tmp');
     mkdirSync(temporary);
-    const PATH = [bin, ...PROGRAM_FOLDERS.map((folder) => `/usr/${folder}`)].join(':');
+    // The last two are links into /usr here, but not in a chroot of unpacked packages.
+    const PATH = [bin, ...PROGRAM_FOLDERS.map((folder) => `/usr/${folder}`), '/sbin', '/bin'].join(':');
     this.#env = { PATH, TMPDIR: temporary, HOME: this.folder };
 
     // Killing process 1 of a PID namespace kills all others.
