@@ -22,7 +22,7 @@ describe('ippool setup server after setup libvirt', { skip }, () => {
   const state = () =>
     host.run('cksum /etc/default/ippool /etc/ippool/* /etc/systemd/system/ippool* *.pid; ls /var/lib/ippool/');
   before(async () => {
-    host = await Hypervisor.make();
+    host = await Hypervisor.make('hv1', ['journalctl']);
     await host.run('echo IPPOOL_STICKY=1h > /etc/default/ippool; ippool setup libvirt');
     await startNewVm(host, 1);
   });
