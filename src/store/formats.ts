@@ -32,12 +32,14 @@ export const FORMATS = {
   /** Kinds of reservations, retired addresses, forced starts, fenced groups, and more details of hosts and holds. */
   kinds: { journal: 9, log: 10 },
   // All rows above are released. A new stored field needs a row with a higher `journal` and a higher `log`.
+  /** A subnet for each VM, addresses outside a network's ranges, the cleanup of scripts, and the settings of hosts. */
+  subnets: { journal: 10, log: 11 },
 } as const;
 
 export type Format = keyof typeof FORMATS;
 
 /** The format that this program writes. */
-export const NEWEST = FORMATS.kinds;
+export const NEWEST = FORMATS.subnets;
 
 /** Whether a store accepts the fields of a format. A cluster accepts them once all of its nodes know the format. */
 export function supports({ sharedFormat = NEWEST.log }: Pick<Store, 'sharedFormat'>, format: Format): boolean {

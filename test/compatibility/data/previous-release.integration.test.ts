@@ -8,7 +8,6 @@ import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Client } from '../../../src/client/client.ts';
 import { machineOf, macOf, nicOf } from '../../service/hosts/site.ts';
-import { runCli } from '../../support/cli.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { cached } from '../../support/programs/cache.ts';
 import { missingEtcd } from '../../support/programs/etcd-binary.ts';
@@ -18,7 +17,7 @@ import { Postgres } from '../../support/programs/postgres.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { MAIN, type Server, startServer } from '../../support/server.ts';
 import { asRecorded } from './answers.ts';
-import { answersOf, call, fill as fillScenario, questionsFor } from './scenario.ts';
+import { answersOf, call } from './scenario.ts';
 
 const mainOf = (commit: string) => join(cached(`release-${commit}`), 'dist/main.js');
 const fixture = (name: string) => fileURLToPath(new URL(`../../store/${name}`, import.meta.url));
@@ -120,7 +119,7 @@ async function assertWorksBeside(commit: string, store: readonly string[]): Prom
   }
 }
 
-for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9 })) {
+for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9, '82748a21': 10 })) {
   describe(`release ${commit}`, { skip: missingProgram(() => mainOf(commit)) }, () => {
     it(`refuses a folder of format ${format}, and changes none of its files`, (t) => {
       const [source, dir] = [fixture(`journal/fixture-v${format}`), folder(t)];
@@ -138,24 +137,6 @@ for (const [commit, format] of Object.entries({ '568267cc': 6, '8ca1b2e1': 9 }))
     });
   });
 }
-
-describe('release 82748a21, which has the current formats', { skip: missingProgram(() => mainOf('82748a21')) }, () => {
-  it('gives the same answers on a folder of the current server, and on a backup of it', async (t) => {
-    const dir = folder(t);
-    const [data, backup, restored] = [join(dir, 'data'), join(dir, 'backup.gz'), join(dir, 'restored')];
-    const current = await startServer({ args: ['--data', data] });
-    const answers = await fillScenario(current.url)
-      .then(async () => answersOf(current.url, await questionsFor(current.url)))
-      .finally(() => current.stop());
-    assert.equal((await runCli(['backup', backup, '--db', data])).code, 0);
-    assertExits(0, '82748a21', 'restore', backup, '--db', restored);
-    for (const path of [data, restored]) {
-      const old = await startServer({ command: [process.execPath, mainOf('82748a21')], args: ['--data', path] });
-      const known = await answersOf(old.url, Object.keys(answers)).finally(() => old.stop());
-      assert.deepEqual(asRecorded(answers, known), known);
-    }
-  });
-});
 
 for (const commit of ['568267cc', '8ca1b2e1', '82748a21']) {
   describe(`a node of release ${commit}`, { skip: missingProgram(() => mainOf(commit)) }, () => {

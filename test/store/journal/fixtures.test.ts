@@ -92,6 +92,13 @@ const EXPECTED: Readonly<Record<string, Readonly<Record<keyof typeof TYPES | 'hi
     cooling: 'd8fedd5ddb2c26d54b012c21abb3db26d49cb390f82c6b210ee6cdae113bc284',
     history: '26180e10d951b3ea4db87d00088cb4fee9ae009aa5ffa447bc6e7dc6f2d0805b',
   },
+  'fixture-v10': {
+    allocations: '9efddbac451aecc731437c3527aabf2a5689dacb6f912a38071288e813604b2e',
+    cooling: NOTHING,
+    history: '103b80a2b936c680e4aa222506fc420eda8264958e3f7e037ee47112b2935fd6',
+    networks: '9cba4a3924a5b26095985157551648141097978497293badd59fe38d68cb77b3',
+    reservations: NOTHING,
+  },
 };
 
 /** Whether a start converts this fixture. */
