@@ -38,11 +38,12 @@ const FULLEST = 'ippool stats --sort utilization_percent --reverse';
 export async function showStatus({ input, out, env, client }: Context): Promise<number> {
   const service = await client();
   const { db } = targetOf(input.flags, env);
-  const health = await healthOf(service);
+  // The summary waits while the server loads, so the health is read after it.
   const found = await service.summary({ include: 'cluster' }).catch((error: unknown) => {
     if (error instanceof ApiError) return error;
     throw error;
   });
+  const health = await healthOf(service);
   const [summary, refusal] = found instanceof ApiError ? [undefined, found] : [found, undefined];
   const ready = health.status === 'healthy';
   const hosts = summary && db === undefined ? await hostsOf(service) : [];

@@ -12,6 +12,7 @@ import { packageVersion } from '../host/version.ts';
 import { anonymous, byToken } from '../http/access.ts';
 import { type AppOptions, createHandler } from '../http/app.ts';
 import { LOAD_BOUNDS } from '../http/limits/load.ts';
+import { WaitingRoom } from '../http/limits/waiting-room.ts';
 import { IgnoredNames } from '../http/ignored-names.ts';
 import { joinFacts } from '../http/join-directions.ts';
 import { serverOf } from '../http/mount.ts';
@@ -19,7 +20,7 @@ import { Requests } from '../http/metrics/requests.ts';
 import { listen, listenOnSocket } from '../http/server/server.ts';
 import { Templates } from '../http/requests/templates.ts';
 import { CNI_BODY_LIMIT, cniApi } from '../integration/cni/api.ts';
-import { ovnApi } from '../integration/ovn/api.ts';
+import { OVN_STATUS_PATH, ovnApi } from '../integration/ovn/api.ts';
 import type { Origin } from '../pool/events.ts';
 import { AddressSpace } from '../pool/address-space.ts';
 import { Applier, type Receivers } from '../service/core/applier.ts';
@@ -80,7 +81,10 @@ export async function start(
     new HeapGauge(environment().NODE_OPTIONS),
     now,
   );
-  const handle = createHandler({ ...http, apis });
+  const handler = createHandler({ ...http, apis });
+  // In a cluster, a quick refusal lets the client or its proxy try another node.
+  const room = http.health.isCluster ? undefined : new WaitingRoom(handler, ['/metrics', OVN_STATUS_PATH]);
+  const handle = room?.handle ?? handler;
   defaultNetwork.check(origin);
   const server = await (config.socket === undefined
     ? listen(handle, config.host, config.port, { tls: config.tls && { certificate: config.tls, log } })
@@ -92,6 +96,7 @@ export async function start(
   try {
     await open();
   } catch (error) {
+    await room?.open();
     await server.close();
     await scrapes?.close();
     await close();
@@ -99,6 +104,7 @@ export async function start(
   }
   await run(server.url);
   logReady(config, log, server.url, pool, defaultNetwork);
+  void room?.open();
   return {
     url: server.url,
     stop: async () => {

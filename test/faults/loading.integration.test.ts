@@ -5,6 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import request from 'supertest';
 import type { PoolEvent } from '../../src/pool/events.ts';
 import { encodeHeader, encodeRecord } from '../../src/store/journal/codec/format.ts';
 import { MAIN } from '../support/server.ts';
@@ -34,6 +35,19 @@ describe('a server that reads its data folder', () => {
       assert.equal(output, '', 'it was not ready yet, and logged no error');
       assert.ok(readFileSync(file).equals(journal));
     }
+  });
+
+  it('serves an allocation that follows the first response of the health check', async (t) => {
+    const data = scratch(t);
+    const socketPath = join(data, 'socket');
+    const child = spawn(process.execPath, [MAIN, '--data', data, '--socket', socketPath], { timeout: LIMIT_MS });
+    const closed = once(child, 'close');
+    const api = request(`http+unix://${encodeURIComponent(socketPath)}`);
+    while (child.exitCode === null && !(await api.get('/api/v1/health').catch(() => undefined))) await sleep(2);
+    const { status } = await api.post('/api/v1/ip/allocate').send({ vm_id: 'first' });
+    child.kill();
+    await closed;
+    assert.equal(status, 201);
   });
 });
 

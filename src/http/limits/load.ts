@@ -23,7 +23,7 @@ export const LOAD_BOUNDS: LoadBounds = { active: 1024, queued: 4096, waitMs: 4_0
 export const ENDLESS = 'endless';
 
 /** A request counts once for each of these bytes of its body. With 8 MiB, 8 of them fit into 1,024. */
-const BODY_UNIT = 64 * 1024;
+export const BODY_UNIT = 64 * 1024;
 const MAX_UNITS = 128;
 
 /** The ranks of requests: a higher one is served first, and shed last. */
@@ -139,7 +139,8 @@ function rankOf({ method = '', url = '' }: IncomingMessage): Rank {
   return path === '/api/v1/ip/allocate' || path.startsWith('/api/v1/allocations') ? ALLOCATE : OTHER;
 }
 
-function weightOf({ headers }: IncomingMessage): number {
+/** The number of requests that a request counts as. */
+export function weightOf({ headers }: IncomingMessage): number {
   if (headers['content-encoding'] !== undefined) return MAX_UNITS; // 8 KiB may inflate to 8 MiB
   const length = headers['content-length'];
   if (length === undefined) return headers['transfer-encoding'] === undefined ? 1 : MAX_UNITS;

@@ -17,6 +17,8 @@ import {
 import { allocationView, pageView, statusView } from './responses.ts';
 
 const PREFIX = '/ovn/v1';
+/** A probe: it responds with 200 even while the server loads. */
+export const OVN_STATUS_PATH = `${PREFIX}/status`;
 const MEMBERSHIP = `${PREFIX}/networks/:network/clusters/:cluster`;
 
 /** Where its statuses differ from ours: its client gives up after a 4xx, and tries again after a 503. */
@@ -69,7 +71,7 @@ export function ovnApi({ registrations, workloads }: OvnUseCases, server: Server
     await workloads.release(scope, { ...membership, workload: ctx.params.workload ?? '' });
     ctx.status = 204;
   });
-  router.get(`${PREFIX}/status`, async (ctx) => {
+  router.get(OVN_STATUS_PATH, async (ctx) => {
     const scope = await server.admit(ctx, 'GET /api/v1/summary');
     setJson(ctx, statusView(server.health.ready, registrations.list(scope)));
   });
@@ -86,7 +88,7 @@ function problems(server: Server): Middleware {
       await next();
     } catch (thrown) {
       const { error, status: own } = server.fail(ctx, thrown);
-      if (error.code === 'loading' && ctx.path === `${PREFIX}/status`) {
+      if (error.code === 'loading' && ctx.path === OVN_STATUS_PATH) {
         setJson(ctx, statusView(false, new Map()));
         return;
       }
