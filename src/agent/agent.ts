@@ -104,6 +104,7 @@ export class Agent {
     };
     const reporter = new Reporter({
       ...shared,
+      settings,
       ownAddresses: () => this.#status.ownAddresses(),
       checkedAfter: () => this.#follower.checkedAfter,
       disputed: () => this.reconciler.disputed,

@@ -11,6 +11,7 @@ import type { HostsClient } from '../client/hosts.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Ownership } from './ownership.ts';
 import type { Peers } from './peers.ts';
+import { type AgentSettings, hypervisorOf, isHooked } from './settings.ts';
 
 /** The limits of a report. */
 const [MAX_CONFIRMED, MAX_PROBLEMS, MAX_PROBLEM_LENGTH] = [100, 20, 1000] as const;
@@ -27,6 +28,7 @@ export type HostState = Required<
 interface ReporterOptions {
   readonly hosts: HostsClient;
   readonly host: string;
+  readonly settings: AgentSettings;
   readonly book: AddressBook;
   readonly ownership: Ownership;
   readonly state: () => HostState;
@@ -42,6 +44,15 @@ interface ReporterOptions {
 
 function withinLimits(problems: readonly string[]): string[] {
   return problems.slice(0, MAX_PROBLEMS).map((text) => text.slice(0, MAX_PROBLEM_LENGTH));
+}
+
+/** What a host that joins takes from this one. A binding without a hypervisor has none of these settings. */
+function reportedSettings(settings: AgentSettings): NonNullable<HostReport['settings']> {
+  const guests = hypervisorOf(settings) === 'proxmox' && { all_guests: settings.all_guests ?? false };
+  return settings.bindings.flatMap((each, binding) => {
+    const { filter = 'off' } = each;
+    return isHooked(each) ? { binding, filter, keep_dhcp: false, ...guests } : [];
+  });
 }
 
 /** Registers this host with the service, and reports its state. */
@@ -139,8 +150,15 @@ export class Reporter {
     };
     const inventory = this.#inventory;
     const withPeers = { ...newest, ...(disputed && { disputed }), ...(peers && { peers }) };
+    const withInventory = {
+      ...withPeers,
+      problems: withinLimits(problems),
+      ...(inventory && { inventory }),
+      ...(filter && { filter }),
+    };
     const versions = [
-      { ...withPeers, problems: withinLimits(problems), ...(inventory && { inventory }), ...(filter && { filter }) },
+      { ...withInventory, settings: reportedSettings(this.#options.settings) },
+      withInventory,
       withPeers,
       newest,
       { ...report, ...details, addresses },

@@ -6,6 +6,7 @@ const BEFORE_CLAIM: readonly OperationId[] = [
   'GET /api/v1/networks/{network}',
   'GET /api/v1/networks/{network}/reservations',
   'GET /api/v1/allocations',
+  'GET /api/v1/hosts/{host}/join',
   'POST /api/v1/hosts/{host}/join',
 ];
 

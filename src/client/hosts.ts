@@ -9,7 +9,7 @@ import type {
   HostVmRequest,
   RegisteredHost,
 } from '../api/schemas/hosts.ts';
-import type { JoinRequest, JoinSecretRequest, NewJoinSecret } from '../api/schemas/joining.ts';
+import type { JoinRequest, JoinSecretRequest, NewJoinSecret, OtherHosts } from '../api/schemas/joining.ts';
 import type { SightingChecks, SightingReport } from '../api/schemas/sightings.ts';
 import { ApiError } from './errors.ts';
 import type { Transport } from './transport.ts';
@@ -69,6 +69,11 @@ export class HostsClient {
 
   async revokeJoinSecret(host: string): Promise<void> {
     await this.#transport.json('DELETE /api/v1/hosts/{host}/join-secret', { params: { host } });
+  }
+
+  /** For setup: the settings of the other hosts in the networks of the join secret. */
+  othersOf(host: string): Promise<OtherHosts> {
+    return this.#transport.json('GET /api/v1/hosts/{host}/join', { params: { host } });
   }
 
   /** For setup: claims the join secret for this machine, and creates the host's token. */

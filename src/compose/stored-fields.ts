@@ -115,6 +115,7 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced |
   host_reported: event('hosts', 'name networks named_by_cidr addresses problems restored_at version machine seen_at', {
     reports_guests: 'hosts',
     peers: 'kinds',
+    settings: fields('subnets', 'network filter keep_dhcp all_guests'),
     filter: fields('kinds', 'vm_id kind vrf mac ip blocked'),
     inventory: fields('kinds', 'vm_id vmid kind name host left_out problem', {
       addresses: fields('kinds', 'vrf ip mac dormant'),

@@ -63,6 +63,7 @@ export const HOST_CALLS: readonly Call[] = [
   [`post ${HOST}/join-secret`, 201, 'hv-12', invited],
   [`post ${HOST}/join-secret`, 404, 'hv-12', { ...invited, networks: ['nowhere'] }],
   [`post ${HOST}/join-secret`, 409, 'anna', invited],
+  [`get ${HOST}/join`, 200, 'hv-12'],
   [`post ${HOST}/join`, 409, 'hv-12', { ...claim, host_secret: claim.setup_secret }],
   [`post ${HOST}/join`, 204, 'hv-12', claim],
   [`post ${HOST}/join`, 404, 'nobody', claim],

@@ -1,5 +1,5 @@
 import { invalid } from '../fields.ts';
-import { JoinRequest, JoinSecretRequest, NewJoinSecret } from '../schemas/joining.ts';
+import { JoinRequest, JoinSecretRequest, NewJoinSecret, OtherHosts } from '../schemas/joining.ts';
 import { TOKEN_NAME } from '../schemas/tokens.ts';
 import { AGENT } from './hosts.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
@@ -38,6 +38,14 @@ export const JOIN_OPERATIONS = {
     },
   },
   '/api/v1/hosts/{host}/join': {
+    get: {
+      summary: "For setup: list the settings of the other hosts in the join secret's networks",
+      permission: 'admin',
+      rateClass: 'read',
+      parameters: [host],
+      responses: { 200: OtherHosts },
+      errors: [400, 503],
+    },
     post: {
       summary: "For setup: claim the join secret for this machine, and create or replace the host's token",
       permission: 'admin',

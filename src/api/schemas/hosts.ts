@@ -75,6 +75,16 @@ const Hold = Type.Object({
 });
 export type Hold = Static<typeof Hold>;
 
+export const HostSettings = Type.Object({
+  filter: Type.Enum(['off', 'report', 'enforce'], { description: "the port filter's mode: off, report, or enforce" }),
+  keep_dhcp: Type.Boolean({ description: 'true or false; true if the host works beside another DHCP server' }),
+  all_guests: Type.Optional(
+    Type.Boolean({ description: 'true or false; only on Proxmox, where true serves guests without the hookscript' }),
+  ),
+});
+/** How a host serves a network. The hosts of one network should agree, because VMs move between them. */
+export type HostSettings = Static<typeof HostSettings>;
+
 export const Host = Type.Object({
   name: Type.String(),
   status: Type.Union([Type.Literal('online'), Type.Literal('offline'), Type.Literal('dead')]),
@@ -82,7 +92,13 @@ export const Host = Type.Object({
   in_step: Type.Boolean({ description: 'whether the agent is online, and its DHCP and DNS match the pool' }),
   problems: Type.Array(Type.String(), { description: 'each with its remedy' }),
   networks: Type.Array(
-    Type.Object({ id: Type.String(), cidr: Type.String(), vrf: Type.String(), name: Type.Optional(Type.String()) }),
+    Type.Object({
+      id: Type.String(),
+      cidr: Type.String(),
+      vrf: Type.String(),
+      name: Type.Optional(Type.String()),
+      settings: Type.Optional(HostSettings),
+    }),
   ),
   held_addresses: Type.Integer({
     description: 'addresses that no other VM can get until the agent confirms their removal',
@@ -191,6 +207,15 @@ export const HostReport = Type.Object(
       }),
     ),
     filter: Type.Optional(FilterReport),
+    settings: Type.Optional(
+      Type.Array(
+        Type.Object(
+          { binding: UnservedNic.properties.binding, ...HostSettings.properties },
+          { description: 'a JSON object with binding, filter, and keep_dhcp' },
+        ),
+        { maxItems: 256, description: 'a list with the settings of each binding that has guests, at most 256' },
+      ),
+    ),
     reports_guests: Type.Optional(
       Type.Boolean({ description: 'true or false; true if the reports about its guests are up to date' }),
     ),

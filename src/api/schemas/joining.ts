@@ -1,6 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { MAX_JOIN_CA_LENGTH } from '../join-secret.ts';
+import { HostSettings } from './hosts.ts';
 import { Time } from './networks.ts';
 import { Secret } from './tokens.ts';
 
@@ -44,6 +45,14 @@ export const NewJoinSecret = Type.Object({
   }),
 });
 export type NewJoinSecret = Static<typeof NewJoinSecret>;
+
+export const OtherHosts = Type.Array(
+  Type.Object({ host: Type.String(), network_id: Type.String(), settings: HostSettings }),
+  {
+    description: 'one entry for each host and network; dead hosts and agents that report no settings are left out',
+  },
+);
+export type OtherHosts = Static<typeof OtherHosts>;
 
 export const JoinRequest = Type.Object(
   {

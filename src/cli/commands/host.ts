@@ -1,5 +1,6 @@
 import { describeHold } from '../../api/hold-words.ts';
 import { sortedNetworksOf } from '../../api/host-networks.ts';
+import { describeSettings } from '../../api/host-settings.ts';
 import type { Host } from '../../client/client.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { Command, Context } from '../command.ts';
@@ -35,6 +36,12 @@ const HOSTS: Listed<Host> = {
   ],
 };
 
+/** Only for `-o wide`, because scripts read the other formats. */
+const WIDE_HOSTS: Listed<Host> = {
+  ...HOSTS,
+  columns: [...HOSTS.columns, { name: 'settings', head: 'Settings', rank: 8, cell: describeSettings }],
+};
+
 function show({ out }: Context, host: Host, title: string): Promise<void> {
   const { problems, holds = [], missing_vms = [] } = host;
   return out.value(host, title, [
@@ -44,6 +51,7 @@ function show({ out }: Context, host: Host, title: string): Promise<void> {
     ['Networks', out.stdout.isTTY ? namedNetworksOf(host) : networksOf(host)],
     ['Held addresses', String(host.held_addresses)],
     ['Agent version', versionOf(host)],
+    ['Settings', out.stdout.isTTY ? describeSettings(host) : undefined],
     ...problems.map((problem) => ['Problem', problem] as const),
     ...holds.map((hold) => ['Hold', `${hold.ip} ${describeHold(hold)}`] as const),
     ...missing_vms.map(({ vm_id, remedy }) => ['Missing VM', `${vm_id}: ${remedy}`] as const),
@@ -57,8 +65,8 @@ const list: Command = {
   help: 'List the hypervisors that run an agent',
   flags: viewFlags(HOSTS.columns),
   missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).hosts.list(), HOSTS);
+  run: async ({ input, out, client }) => {
+    await out.list(await (await client()).hosts.list(), input.text('output') === 'wide' ? WIDE_HOSTS : HOSTS);
     return 0;
   },
 };

@@ -40,6 +40,7 @@ export function hostHandlers(
         bindings: body.bindings,
         subnets: body.subnets,
         peers: body.peers,
+        settings: body.settings,
         filter: body.filter?.map(({ vm_id, kind, vrf, mac, ip, blocked }, index) => ({
           vm_id,
           kind,

@@ -1,6 +1,6 @@
 import { formatJoinSecret } from '../../api/join-secret.ts';
 import type { JOIN_OPERATIONS } from '../../api/operations/joining.ts';
-import type { NewJoinSecret } from '../../api/schemas/joining.ts';
+import type { NewJoinSecret, OtherHosts } from '../../api/schemas/joining.ts';
 import type { Joins } from '../../service/hosts/joins.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -32,6 +32,12 @@ export function joinHandlers(joins: Joins, directions: Directions): Handlers<typ
     'DELETE /api/v1/hosts/{host}/join-secret': async (ctx, { params }) => {
       await joins.revoke(scopeOf(ctx), params.host);
       respondEmpty(ctx);
+    },
+
+    'GET /api/v1/hosts/{host}/join': async (ctx, { params }) => {
+      const others = await joins.otherHosts(scopeOf(ctx), params.host);
+      const rows = others.map(({ host, network, ...settings }) => ({ host, network_id: network, settings }));
+      respondJson(ctx, 200, rows satisfies OtherHosts);
     },
 
     'POST /api/v1/hosts/{host}/join': async (ctx, { params, query, body }) => {

@@ -17,12 +17,10 @@ export function viewHost(host: HostStatus): Host {
     ...(host.guestProblems.length > 0 && { guest_problems: [...host.guestProblems] }),
     in_step: isInStep,
     problems: [...problems],
-    networks: networks.map(({ id, cidrText, vrf, settings }) => ({
-      id,
-      cidr: cidrText,
-      vrf,
-      name: settings.name ?? '',
-    })),
+    networks: networks.map(({ id, cidrText, vrf, settings: { name = '' } }) => {
+      const settings = host.settings.get(id);
+      return { id, cidr: cidrText, vrf, name, ...(settings && { settings }) };
+    }),
     held_addresses: host.holdCount,
     restored_at: timeOf(restoredAt),
     agent_version: version ?? null,

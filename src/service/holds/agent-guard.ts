@@ -62,6 +62,11 @@ export class AgentGuard {
     return supports(this.#store, 'kinds');
   }
 
+  /** Whether all nodes can store the settings of hosts. */
+  get storesSettings(): boolean {
+    return supports(this.#store, 'subnets');
+  }
+
   /** Whether a cluster has a node of an earlier release. */
   get hasEarlierNode(): boolean {
     return !supports(this.#store, 'epochs');

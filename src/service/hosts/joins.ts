@@ -12,6 +12,7 @@ import type { Token, TokenTable } from '../../access/token-table.ts';
 import { isSameMachine } from '../../api/machine.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network.ts';
+import type { HostSettings } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import { newId } from '../core/id.ts';
 import { peopleOf, type Scope } from '../core/scope.ts';
@@ -40,6 +41,12 @@ interface Candidate extends Agent, Claim {
   readonly isSetUp: boolean;
 }
 
+interface OtherHost extends HostSettings {
+  readonly host: string;
+  /** Its ID. */
+  readonly network: string;
+}
+
 /** The use cases of joining; see {@link ../../access/decide-join.ts}. */
 export class Joins {
   readonly #options: JoinsOptions;
@@ -62,6 +69,17 @@ export class Joins {
     const spec = { ...request, networks: networks.map(({ id }) => id), people: peopleOf(scope) };
     await changes.run(scope, (origin) => decideAddJoinToken(tokens, newId('token', random), host, spec, origin));
     return { token: resolveToken(tokens, joinTokenName(host)), networks };
+  }
+
+  /** How the other living hosts serve the networks that the scope sees. @throws PoolError `forbidden` */
+  async otherHosts(scope: Scope, host: string): Promise<OtherHost[]> {
+    const { hosts, transactions, visibility } = this.#options;
+    await transactions.latest();
+    this.#requireAccess(scope, host);
+    return [...hosts.all.values()]
+      .filter(({ report, death }) => report.name !== host && !death)
+      .flatMap(({ report: { name, settings = [] } }) => settings.map((each) => ({ host: name, ...each })))
+      .filter(({ network }) => visibility.find(scope, network) !== undefined);
   }
 
   /** A refused machine is recorded, so that `host replace` can accept it. @throws PoolError `host_conflict`, and as {@link decideClaim} */

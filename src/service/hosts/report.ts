@@ -5,6 +5,7 @@ import type { Network } from '../../pool/network.ts';
 import type {
   DisputedAddress,
   HostReported,
+  HostSettings,
   KeptHold,
   MissingVm,
   ReportedSubnet,
@@ -53,6 +54,8 @@ export interface AgentReport {
   readonly inventory?: HostReported['inventory'] | undefined;
   /** Undefined: the port filter is off. */
   readonly filter?: HostReported['filter'] | undefined;
+  /** Each with the index of its binding. Older agents do not report them. */
+  readonly settings?: readonly (HostSettings & { readonly binding: number })[] | undefined;
   /** See {@link refuseLateReport}. */
   readonly epoch?: number | undefined;
 }
@@ -110,6 +113,12 @@ export function decideReport(
     report.unserved?.map(({ vm_id, mac, binding }) => ({ vm_id, mac, networks: idsOf(binding) })) ??
     before?.unserved ??
     [];
+  const settings = networks.flatMap((network) => {
+    const found = report.settings?.find(({ binding }) => idsOf(binding).includes(network));
+    if (!found) return [];
+    const { filter, keep_dhcp, all_guests } = found;
+    return { network, filter, keep_dhcp, ...(all_guests !== undefined && { all_guests }) };
+  });
   const peers = report.peers?.length === 0 ? known?.report.peers : report.peers;
   const inventory =
     JSON.stringify(report.inventory) === JSON.stringify(before?.inventory) ? undefined : report.inventory;
@@ -132,6 +141,7 @@ export function decideReport(
     ...(peers && { peers }),
     ...(inventory && { inventory }),
     ...(report.filter && options.agents.guardsUnserved && { filter: report.filter }),
+    ...(settings.length > 0 && options.agents.storesSettings && { settings }),
     ...(reportsGuests && { reports_guests: true }),
     ...origin,
   };
@@ -198,5 +208,6 @@ function contentOf(report: HostReported): string {
     report.reports_guests,
     report.peers,
     report.filter,
+    report.settings,
   ]);
 }

@@ -1,5 +1,5 @@
 import type { Network } from '../../pool/network.ts';
-import type { KeptHold, MissingVm } from '../../system/hosts/events.ts';
+import type { HostSettings, KeptHold, MissingVm } from '../../system/hosts/events.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import { growthProblems } from '../holds/dhcp-servers.ts';
 import { type HeldAddress, heldFor } from '../holds/held-addresses.ts';
@@ -26,6 +26,8 @@ export interface HostStatus {
   /** Undefined if the agent does not send its version. */
   readonly version: string | undefined;
   readonly networks: readonly Network[];
+  /** By the ID of a network. */
+  readonly settings: ReadonlyMap<string, HostSettings>;
   readonly problems: readonly string[];
   /** Those of them that concern single guests. They name other VMs, so the token of a host gets none. */
   readonly guestProblems: readonly string[];
@@ -89,6 +91,7 @@ export function statusOf(
     lastSeen,
     version,
     networks,
+    settings: new Map(report.settings?.map(({ network, ...settings }) => [network, settings])),
     problems,
     guestProblems,
     isInStep: !death && isOnline && problems.length === 0 && restored_at === undefined,

@@ -42,6 +42,15 @@ export interface ReportedSubnet {
   readonly needs: readonly SubnetNeed[];
 }
 
+/** How a host serves a network. */
+export interface HostSettings {
+  readonly filter: 'off' | 'report' | 'enforce';
+  /** Whether the host works beside another DHCP server. */
+  readonly keep_dhcp: boolean;
+  /** Only on Proxmox: whether guests without the hookscript are served. */
+  readonly all_guests?: boolean;
+}
+
 /** A machine that has used the name of a host which belongs to another machine. */
 export interface RefusedMachine {
   readonly machine: readonly string[];
@@ -85,6 +94,8 @@ export interface HostReported extends Origin {
   readonly inventory?: readonly ConfiguredGuest[];
   /** What its port filter has found recently. Absent: the filter is off. */
   readonly filter?: readonly FilterFinding[];
+  /** At most one entry for each network, by its ID. Absent: the agent does not report them. */
+  readonly settings?: readonly (HostSettings & { readonly network: string })[];
   /** Whether the agent keeps the state of its guests up to date; see {@link ./guests.ts}. */
   readonly reports_guests?: true;
 }

@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { sortedNetworksOf } from '../../api/host-networks.ts';
+import { describeSettings } from '../../api/host-settings.ts';
 import type { Client, Host } from '../../client/client.ts';
 import { Age } from '../age.tsx';
 import { useLoaded } from '../live.ts';
@@ -85,15 +86,19 @@ const COLUMNS: readonly Column<Row>[] = [
     title: 'Networks',
     look: 'wide',
     value: ({ networks }) => networks.map(({ cidr }) => cidr).join(' '),
-    cell: (host) =>
-      sortedNetworksOf(host).map(({ id, cidr, vrf, name }) => (
-        <span key={id} class="served">
-          <a class="address" href={linkTo('networks', id)}>
-            {cidr}
-          </a>{' '}
-          <small>{name}</small> {vrf !== 'default' && <small class="tag">VRF {vrf}</small>}
-        </span>
-      )),
+    cell: (host) => (
+      <>
+        {sortedNetworksOf(host).map(({ id, cidr, vrf, name }) => (
+          <span key={id} class="served">
+            <a class="address" href={linkTo('networks', id)}>
+              {cidr}
+            </a>{' '}
+            <small>{name}</small> {vrf !== 'default' && <small class="tag">VRF {vrf}</small>}
+          </span>
+        ))}
+        {describeSettings(host) && <small class="below">{describeSettings(host)}</small>}
+      </>
+    ),
   },
 ];
 

@@ -139,6 +139,7 @@ export function readsOf(part: Part): Samples {
     'GET /api/v1/filter-exemptions': [registered],
     'GET /api/v1/hosts': [registered],
     'GET /api/v1/hosts/{host}': [registered],
+    'GET /api/v1/hosts/{host}/join': [registered],
     'GET /api/v1/hosts/{host}/feed': [{ ...registered, until: '"complete":true' }],
     'POST /api/v1/hosts/{host}/feed': [
       {

@@ -69,6 +69,7 @@ describe('a join secret', () => {
       'GET /networks/{network}',
       'GET /networks/{network}/reservations',
       'GET /allocations',
+      'GET /hosts/{host}/join',
     ];
     const changes = [
       ...[

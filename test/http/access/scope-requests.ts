@@ -411,6 +411,7 @@ export const SCOPED_REQUESTS: Table = {
       at: '/hosts/hv/join-secret',
       body: { networks: [network], urls: ['https://ippool.test'] },
     })),
+  'GET /api/v1/hosts/{host}/join': one('/hosts/hv/join'),
   'POST /api/v1/hosts/{host}/join': one('/hosts/hv/join', {
     host_secret: 'h'.repeat(32),
     setup_secret: 's'.repeat(32),
