@@ -1,3 +1,4 @@
+import { describeDifference, differencesOf } from '../api/host-settings.ts';
 import { NEARLY_FULL, roundPercent } from '../api/percent.ts';
 import {
   ApiError,
@@ -61,13 +62,16 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
       ]
     : [];
   const place = db === undefined ? { server: service.server } : { folder: db };
-  const report = { ...place, ready, ...health, summary: summary ?? null, attention };
+  // Hosts may differ on purpose, so a difference is a fact, and needs no attention.
+  const host_differences = differencesOf(hosts);
+  const report = { ...place, ready, ...health, summary: summary ?? null, attention, host_differences };
   const state = ready ? 'ready' : `not ready (${health.reason ?? health.status})`;
   await out.value(report, db === undefined ? `ippool is ${state}` : `Data folder ${db}`, [
     ...(db === undefined ? serviceFacts(service.server, health, summary?.cluster) : []),
     ...(summary
       ? networkFacts(summary, isForPeople ? readableCount : shortCount)
       : [['Networks', `not shown (${whyHidden(refusal)})`] as const]),
+    ...host_differences.map((each): Fact => ['Hosts differ', describeDifference(each)]),
   ]);
   if (summary && !out.isJson && (ready || attention.length > 0)) {
     await out.line(attention.length === 0 ? '\nNothing needs attention.' : '\nNeeds attention:');

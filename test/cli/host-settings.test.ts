@@ -60,6 +60,28 @@ describe('the settings of hosts', () => {
     for (const words of ['host list', 'host list -o csv']) assert.doesNotMatch((await run(words)).stdout, /filter/);
   });
 
+  it('are a fact in status if they differ within a network, and need no attention', async (t) => {
+    const { admin, run, report } = await start(t);
+    await report('hv1', { lan: PLAIN, dmz: STRICT });
+    await report('pve1', { lan: { ...PLAIN, all_guests: true } });
+    await report('old', { lan: undefined });
+    await report('gone', { lan: STRICT });
+    await admin.hosts.declareDead('gone', { force: true });
+    assert.doesNotMatch((await run('status')).stdout, /differ/);
+
+    await report('pve2', { lan: { ...PLAIN, filter: 'off', all_guests: false } });
+    const { stdout, code } = await run('status');
+    assert.match(stdout, /Hosts differ: 10\.9\.0\.0\/29: --filter report on hv1, pve1; --filter off on pve2\n/);
+    assert.match(stdout, /Hosts differ: 10\.9\.0\.0\/29: --all-guests on pve1; --no-all-guests on pve2\n/);
+    assert.match(stdout, /Nothing needs attention/);
+    assert.equal(code, 0);
+    const { host_differences } = JSON.parse((await run('status --json')).stdout);
+    assert.deepEqual(
+      host_differences.map(({ setting }) => setting),
+      ['filter', 'all_guests'],
+    );
+  });
+
   it('are shown to a join secret only for its networks, and only for other living hosts', async (t) => {
     const { admin, clientWith, report } = await start(t);
     for (const host of ['hv1', 'hv2', 'gone']) await report(host, { lan: STRICT, dmz: PLAIN });
