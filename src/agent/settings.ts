@@ -40,6 +40,8 @@ const Binding = Type.Object(
     observe: Type.Optional(Type.Boolean({ description: 'true or false' })),
     /** What happens when a guest uses an address that is not its own; see filter/. Absent: `off`. */
     filter: Type.Optional(Type.Enum(FILTER_MODES, { description: 'off, report, or enforce' })),
+    /** Whether another DHCP server shares the segment, and owns the addresses outside the ranges; see shared-dhcp/. Absent: false. */
+    keep_dhcp: Type.Optional(Type.Boolean({ description: 'true or false' })),
   },
   { description: 'a JSON object such as {"bridge":"br0","networks":["lan"],"dnsmasq":"/var/lib/ippool-dnsmasq/br0"}' },
 );
@@ -53,6 +55,10 @@ export function isHooked({ libvirt_network, bridge }: Binding): boolean {
 
 export function isFiltered({ filter = 'off' }: Binding): boolean {
   return filter !== 'off';
+}
+
+export function usesNftables(binding: Binding): boolean {
+  return isFiltered(binding) || binding.keep_dhcp === true;
 }
 
 const SettingsFile = Type.Object(
@@ -167,6 +173,8 @@ export function checkSettings(value: unknown): SettingsFile {
     if (repeated) throw new Error(`bindings[${index}].${repeated} is the same in another binding: merge the two`);
     if (isFiltered(binding) && !isHooked(binding))
       throw new Error(`bindings[${index}].filter needs to know the guests: add libvirt_network or bridge`);
+    if (binding.keep_dhcp && binding.bridge === undefined)
+      throw new Error(`bindings[${index}].keep_dhcp needs to know the guests: add bridge`);
     if (!binding.networks && isHooked(binding))
       throw new Error(`bindings[${index}].networks is missing: list the networks in which its NICs get addresses`);
   }

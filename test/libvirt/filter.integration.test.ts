@@ -3,7 +3,9 @@ import { it } from 'node:test';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { assertRefused, brokenLinks, CAP_KILL, capabilitiesOf, mac } from './checks.ts';
 
-it('sets up, checks, and removes the port filter', { skip: missingHypervisor() }, async (t) => {
+const SHARED = '--bridge br0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1 --keep-dhcp';
+
+it('sets up, checks, and removes the port filter and --keep-dhcp', { skip: missingHypervisor() }, async (t) => {
   const host = await Hypervisor.make();
   t.after(() => host.stop());
   await host.run('nft add table bridge other');
@@ -17,6 +19,19 @@ it('sets up, checks, and removes the port filter', { skip: missingHypervisor() }
   await host.run('ippool setup libvirt --filter enforce');
   assert.match(await doctor(), /blocks/);
   assert.match(await traces(), /table bridge ippool/);
+
+  await assertRefused(host, '--keep-dhcp', 2, /--keep-dhcp needs --bridge/);
+  await assertRefused(host, '--keep-dhcp --adopt default', 2, /cannot be combined with --adopt/);
+  await host.run(`ip link add br0 up type bridge; ip link add eth0 up master br0 type veth peer name far0; ip link set far0 up
+    ip address add 10.1.0.11/24 dev br0; ippool setup libvirt ${SHARED} --filter off`);
+  const settings = () =>
+    host.run('jq -c "[.bindings[].keep_dhcp]" /etc/ippool/agent.json; jq .version /etc/ippool/setup.json');
+  await host.run('ippool setup libvirt --filter off');
+  assert.equal(await settings(), '[null,true]\n3\n');
+  await host.run('ippool setup libvirt --no-keep-dhcp');
+  assert.equal(await settings(), '[null,null]\n1\n');
+  assert.equal(await traces(), 'table bridge other\n');
+  await host.run('ippool setup libvirt --keep-dhcp --filter report');
   await host.run('ippool setup libvirt --undo');
   assert.equal(await traces(), 'table bridge other\n');
 

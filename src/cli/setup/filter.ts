@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { FILTER_MODES } from '../../agent/filter/modes.ts';
 import { Nftables } from '../../agent/filter/nftables.ts';
 import { TABLE } from '../../agent/filter/ruleset.ts';
-import { type AgentSettings, type Binding, isFiltered } from '../../agent/settings.ts';
+import { type AgentSettings, type Binding, usesNftables } from '../../agent/settings.ts';
 import { STATE_FILES } from '../../agent/state-folder.ts';
 import type { Input } from '../parse/input.ts';
 import { readAgentStatus } from './agent-status.ts';
@@ -57,7 +57,7 @@ export async function filterOf(
 /** Grants the agent the right to change nftables, or takes it away. The agent must be restarted after these steps. */
 export function filterSteps(settings: AgentSettings, agent: Unit, programs: Programs): Step[] {
   if (!hasSystemd()) return [];
-  if (!settings.bindings.some(isFiltered)) {
+  if (!settings.bindings.some(usesNftables)) {
     const removal = filterRemovalSteps(settings, programs);
     // A running agent would put its table back.
     return removal.length > 0 ? [agent.pauseStep(), ...removal] : [];
@@ -88,8 +88,8 @@ export function filterRemovalSteps({ state_dir }: AgentSettings, programs: Progr
   ];
 }
 
-/** Why the filter cannot work, with the remedy. */
-async function obstacleOn({ bridge }: Segment, programs: Programs): Promise<string | undefined> {
+/** Why the agent's rules cannot work, with the remedy. */
+export async function obstacleOn({ bridge }: Segment, programs: Programs): Promise<string | undefined> {
   if (programs.find('nft') === undefined) return 'nft is not installed. Install the package nftables';
   if ((await readLinks(programs)).some(({ name, isOpenVswitch }) => name === bridge && isOpenVswitch))
     return 'Open vSwitch bypasses nftables. Use a Linux bridge';

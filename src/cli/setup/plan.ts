@@ -13,6 +13,7 @@ import { dnsmasqSteps } from './dnsmasq.ts';
 import { writeSteps } from './files.ts';
 import { filterOf, filterSteps } from './filter.ts';
 import type { Hypervisor } from './hypervisor.ts';
+import { keepDhcpNotes, withKeepDhcp } from './keep-dhcp.ts';
 import { isOurService, planServiceStart, planServiceUpkeep } from './local-service.ts';
 import { networkSteps, type NewSegment, placeSegment, withCurrentCidrs } from './networks.ts';
 import type { Programs } from './programs.ts';
@@ -60,7 +61,12 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
     segments.push(placeSegment(await newSegment(setup, site.networks), site));
   }
   for (const segment of segments) join?.requireNetworks(segment, networks ?? []);
-  const plan = await planSegments(setup, { ...record, segments }, service.settings, networks);
+  const plan = await planSegments(
+    setup,
+    { ...record, segments: withKeepDhcp(segments, setup) },
+    service.settings,
+    networks,
+  );
   return { first, segments, ...joined(plan, planOf(join?.lastSteps() ?? [])) };
 }
 
@@ -104,7 +110,7 @@ export async function planSegments(
     adoptions.push(...adopted.steps);
     connections.push(...plan.steps);
     if (segment.libvirt_network === undefined) connections.push(...(await dnsmasqSteps(segment, programs)));
-    notes.push(...plan.notes, ...adopted.notes);
+    notes.push(...plan.notes, ...adopted.notes, ...(await keepDhcpNotes(segment, programs)));
   }
 
   if (service.join?.isFinished)

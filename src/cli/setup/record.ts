@@ -8,8 +8,8 @@ import { jsonText, removeSteps, SETTINGS_FOLDER, textOf, writeFile } from './fil
 import { refusal, type Step } from './steps.ts';
 
 export const RECORD_PATH = join(SETTINGS_FOLDER, 'setup.json');
-/** A file without a version lacks `has_service`. Version 2 adds `server`. */
-const VERSION = 2;
+/** A file without a version lacks `has_service`. Version 2 adds `server`, and version 3 `keep_dhcp`. */
+const VERSION = 3;
 export const DNSMASQ_FOLDER = '/var/lib/ippool-dnsmasq';
 
 /** A bridge of this host whose VMs get their addresses from ippool. */
@@ -26,6 +26,8 @@ export interface Segment {
   readonly created: readonly string[];
   /** For an adopted libvirt network: the `<dhcp>` elements that setup took out, by the address of their `<ip>`. */
   readonly former_dhcp?: Readonly<Record<string, string>>;
+  /** For a plain bridge: whether another DHCP server, such as the router's, stays on. */
+  readonly keep_dhcp?: true;
 }
 
 /** What `ippool setup server` has set up. */
@@ -57,7 +59,7 @@ export function readRecord(path = RECORD_PATH): SetupRecord {
       'data_mismatch',
       `${path} has version ${version}, which is from a newer ippool. Install that one`,
     );
-  const isKnown = (version === 1 || version === VERSION) && (server === undefined || isServer(server));
+  const isKnown = (version === 1 || version === 2 || version === VERSION) && (server === undefined || isServer(server));
   if (!isKnown || !Array.isArray(segments) || !segments.every(isSegment))
     throw refusal(`${path} is damaged. Restore it from a backup of /etc`);
   return { segments, has_token: has_token === true, has_service: has_service === true, ...(server && { server }) };
@@ -81,9 +83,14 @@ function isServer(value: unknown): value is ServerRecord {
   return typeof url === 'string' && URL.canParse(url) && Array.isArray(names) && typeof has_timer === 'boolean';
 }
 
-/** Uses the oldest version that can hold the record, so that an earlier release can still read it. */
 export function recordText(record: SetupRecord): string {
-  return jsonText({ version: record.server ? VERSION : 1, ...record });
+  return jsonText({ version: versionOf(record), ...record });
+}
+
+/** The oldest version that can hold the record, so that an earlier release can still read it. */
+function versionOf({ segments, server }: SetupRecord): number {
+  if (segments.some(({ keep_dhcp }) => keep_dhcp)) return VERSION;
+  return server ? 2 : 1;
 }
 
 export function recordSteps(record: SetupRecord, subject = 'this setup'): Step[] {
@@ -104,10 +111,11 @@ export function labelOf({ libvirt_network, bridge = '' }: Pick<Binding, 'libvirt
   return libvirt_network === undefined ? `the bridge ${bridge}` : `the libvirt network ${libvirt_network}`;
 }
 
-export function bindingOf({ libvirt_network: name, bridge, networks, vrf }: Segment): Binding {
+export function bindingOf({ libvirt_network: name, bridge, networks, vrf, keep_dhcp }: Segment): Binding {
   const served = { networks: networks.map(({ cidr }) => cidr), vrf };
   // config/ippool-dnsmasq@.service expects this folder.
-  if (name === undefined) return { bridge, ...served, dnsmasq: join(DNSMASQ_FOLDER, `bridge-${bridge}`) };
+  if (name === undefined)
+    return { bridge, ...served, dnsmasq: join(DNSMASQ_FOLDER, `bridge-${bridge}`), ...(keep_dhcp && { keep_dhcp }) };
   return {
     libvirt_network: name,
     bridge,

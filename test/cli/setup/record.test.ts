@@ -23,6 +23,14 @@ describe('setup.json', () => {
     assert.deepEqual(JSON.parse(recordText(readRecord(path))), JSON.parse(readFileSync(path, 'utf8')));
   });
 
+  it('keeps all of fixture-v3/setup.json, which has keep_dhcp, and needs that version only for it', () => {
+    const path = fileURLToPath(new URL('fixture-v3/setup.json', import.meta.url));
+    const record = readRecord(path);
+    assert.deepEqual(JSON.parse(recordText(record)), JSON.parse(readFileSync(path, 'utf8')));
+    const segments = record.segments.map(({ keep_dhcp: _, ...segment }) => segment);
+    assert.equal(JSON.parse(recordText({ ...record, segments })).version, 1);
+  });
+
   it('is refused if it is damaged or newer', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-record-'));
     t.after(() => rmSync(folder, { recursive: true }));
@@ -39,6 +47,6 @@ describe('setup.json', () => {
       '{"version":"1","segments":[]}',
     ])
       assert.throws(read(text), { code: 'precondition_failed' });
-    assert.throws(read('{"version":3}'), { code: 'data_mismatch' });
+    assert.throws(read('{"version":4}'), { code: 'data_mismatch' });
   });
 });

@@ -11,6 +11,7 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   gateway: ['name', 'adopt', 'undo'],
   observe: ['undo'],
   filter: ['undo'],
+  'keep-dhcp': ['name', 'cidr', 'adopt', 'undo'],
   'all-guests': ['undo'],
   domain: ['undo'],
   'dns-servers': ['undo'],
@@ -23,6 +24,12 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
   join: ['join-file', 'token', 'token-file', 'port', 'undo'],
   'join-file': ['token', 'token-file', 'port', 'undo'],
 };
+
+const KEEP_DHCP_FLAG = {
+  name: 'keep-dhcp',
+  kind: 'switch',
+  help: "Work beside the router's DHCP server on the bridge; --no-keep-dhcp ends that",
+} as const;
 
 const ADOPTION_FLAGS = [
   {
@@ -73,6 +80,7 @@ export const setupLibvirt: Command = {
     { name: 'adopt', kind: 'text', help: 'Take over this libvirt network instead; its VMs keep their addresses' },
     { name: 'bridge', kind: 'text', help: 'Serve the VMs on this plain bridge instead; they keep their addresses' },
     { name: 'range', kind: 'list', help: 'With --bridge: addresses a-b that no other DHCP server or host uses' },
+    KEEP_DHCP_FLAG,
     { name: 'gateway', kind: 'list', help: "With --bridge: the router (default: that of the bridge's default route)" },
     { name: 'domain', kind: 'text', help: 'DNS domain of the VMs (default for a new NAT network: vm.internal)' },
     { name: 'dns-servers', kind: 'list', help: "DNS servers of the VMs (default: this host's dnsmasq)" },
@@ -85,6 +93,7 @@ export const setupLibvirt: Command = {
   ],
   examples: [
     'setup libvirt',
+    'setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --keep-dhcp',
     'setup libvirt --bridge br0 --join SECRET',
     'setup libvirt --adopt default --dry-run',
     'setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --server https://ippool.example.com:8080',
@@ -110,6 +119,7 @@ export const setupProxmox: Command = {
     { name: 'bridge', kind: 'text', help: 'Bridge of the VMs, such as vmbr0; for a VLAN, vmbr0.20 or vmbr0v20' },
     { name: 'all-guests', kind: 'switch', help: 'Serve every VM and container, without a hookscript' },
     { name: 'range', kind: 'list', help: 'Addresses a-b that no other DHCP server or host uses' },
+    KEEP_DHCP_FLAG,
     { name: 'gateway', kind: 'list', help: "The router (default: that of the bridge's default route)" },
     { name: 'domain', kind: 'text', help: 'DNS domain of the VMs' },
     { name: 'dns-servers', kind: 'list', help: "DNS servers of the VMs (default: this node's dnsmasq)" },
@@ -121,7 +131,7 @@ export const setupProxmox: Command = {
     ...SERVICE_FLAGS,
   ],
   examples: [
-    'setup proxmox --all-guests --bridge vmbr0 --range 10.1.0.100-10.1.0.199',
+    'setup proxmox --all-guests --bridge vmbr0 --range 10.1.0.100-10.1.0.199 --keep-dhcp',
     'setup proxmox --bridge vmbr0.20 --range 10.20.0.100-10.20.0.199 --gateway 10.20.0.1 --dry-run',
     'setup proxmox --bridge vmbr0 --join SECRET',
     'setup proxmox --undo',

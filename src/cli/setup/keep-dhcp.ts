@@ -1,0 +1,34 @@
+// `--keep-dhcp`: ippool works beside another DHCP server. The agent's part is in agent/shared-dhcp/.
+import type { Binding } from '../../agent/settings.ts';
+import { flagError, type Input } from '../parse/input.ts';
+import { obstacleOn } from './filter.ts';
+import type { Programs } from './programs.ts';
+import { labelOf, type Segment } from './record.ts';
+
+interface KeepDhcpSetup {
+  readonly input: Input;
+  /** Undefined: the flag applies to all plain bridges. */
+  readonly selected: Pick<Binding, 'libvirt_network' | 'bridge'> | undefined;
+}
+
+/** Applies the flag. Without it, each segment keeps its setting. @throws PoolError `usage` */
+export function withKeepDhcp(segments: readonly Segment[], { input, selected }: KeepDhcpSetup): readonly Segment[] {
+  const isWanted = input.switch('keep-dhcp');
+  if (isWanted === undefined) return segments;
+  const isMeant = (segment: Segment) =>
+    segment.libvirt_network === undefined && labelOf(selected ?? segment) === labelOf(segment);
+  if (isWanted && !segments.some(isMeant)) throw flagError('keep-dhcp', 'needs --bridge');
+  return segments.map((segment) => {
+    const { keep_dhcp: _, ...rest } = segment;
+    return isMeant(segment) ? { ...rest, ...(isWanted && { keep_dhcp: true as const }) } : segment;
+  });
+}
+
+/** Says what is left to do if the agent cannot drop the other server's replies. */
+export async function keepDhcpNotes(segment: Segment, programs: Programs): Promise<string[]> {
+  const obstacle = segment.keep_dhcp && (await obstacleOn(segment, programs));
+  if (obstacle === undefined) return [];
+  return [
+    `The other DHCP server can still answer new VMs on ${labelOf(segment)}: ${obstacle}, or switch that server off.`,
+  ];
+}
