@@ -88,7 +88,9 @@ describe('the settings of hosts', () => {
     await admin.hosts.declareDead('gone', { force: true });
     const { secret, networks } = await admin.hosts.add('hv2', { networks: ['lan'], urls: ['https://ippool.test'] });
     const { hosts } = clientWith(parseJoinSecret(secret).token);
-    assert.deepEqual(await hosts.othersOf('hv2'), [{ host: 'hv1', network_id: networks[0].id, settings: STRICT }]);
+    assert.deepEqual((await hosts.othersOf('hv2')).hosts, [
+      { host: 'hv1', network_id: networks[0].id, settings: STRICT },
+    ]);
     await assert.rejects(hosts.othersOf('hv1'), { code: 'forbidden' });
   });
 });

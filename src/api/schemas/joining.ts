@@ -46,12 +46,11 @@ export const NewJoinSecret = Type.Object({
 });
 export type NewJoinSecret = Static<typeof NewJoinSecret>;
 
-export const OtherHosts = Type.Array(
-  Type.Object({ host: Type.String(), network_id: Type.String(), settings: HostSettings }),
-  {
+export const OtherHosts = Type.Object({
+  hosts: Type.Array(Type.Object({ host: Type.String(), network_id: Type.String(), settings: HostSettings }), {
     description: 'one entry for each host and network; dead hosts and agents that report no settings are left out',
-  },
-);
+  }),
+});
 export type OtherHosts = Static<typeof OtherHosts>;
 
 export const JoinRequest = Type.Object(

@@ -36,8 +36,8 @@ export function joinHandlers(joins: Joins, directions: Directions): Handlers<typ
 
     'GET /api/v1/hosts/{host}/join': async (ctx, { params }) => {
       const others = await joins.otherHosts(scopeOf(ctx), params.host);
-      const rows = others.map(({ host, network, ...settings }) => ({ host, network_id: network, settings }));
-      respondJson(ctx, 200, rows satisfies OtherHosts);
+      const hosts = others.map(({ host, network, ...settings }) => ({ host, network_id: network, settings }));
+      respondJson(ctx, 200, { hosts } satisfies OtherHosts);
     },
 
     'POST /api/v1/hosts/{host}/join': async (ctx, { params, query, body }) => {
