@@ -106,12 +106,29 @@ const Ip = Type.String({ description: 'an IPv4 or IPv6 address', examples: ['172
 const Gateway = Type.Union([Ip, Type.Null()], { description: 'null if the network has none' });
 const Count = Type.Union([Type.Integer(), Type.String()], { description: 'a string of digits if larger than 2^53' });
 
+/** Where an allocation is in its network. */
+export const POSITION = {
+  subnet: Type.Optional(
+    Type.String({
+      description: "the VM's own subnet; only in a network with subnet_length",
+      examples: ['10.200.0.4/30'],
+    }),
+  ),
+  index: Type.Optional(
+    Type.Integer({
+      description:
+        'only for IPv4: the position of the address, or of the subnet, in the network, from 0; a resize, split, or merge can change it',
+    }),
+  ),
+} as const;
+
 export const Allocation = Type.Object({
   ip: Ip,
   vm_id: Type.String(),
   gateway: Gateway,
   network: Type.String({ description: 'the network in CIDR notation', examples: ['172.16.0.0/24'] }),
   prefix_length: Type.Integer({ minimum: 0, maximum: 128 }),
+  ...POSITION,
   hostname: Type.Optional(Type.String()),
   ...GUEST_METADATA,
   allocated_at: Type.String({ format: 'date-time', description: 'RFC 3339, UTC' }),

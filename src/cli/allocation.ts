@@ -27,6 +27,7 @@ export function factsOf(allocation: NetworkAllocation): [string, string | undefi
     ['VRF', vrf === 'default' ? '' : vrf],
     ['Prefix', prefix],
     end_ip === undefined ? ['IP', ip] : ['IP Range', prefix === undefined ? `${ip} - ${end_ip}` : ''],
+    ['Subnet', allocation.subnet],
     ['Gateway', allocation.gateway ?? undefined],
     ...metadataFacts(allocation),
     ['Status', status === 'allocated' ? '' : status],

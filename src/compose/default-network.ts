@@ -47,7 +47,7 @@ export class DefaultNetwork {
    * @throws PoolError `data_mismatch`
    */
   accept(origin: Origin, isEmpty: boolean): void {
-    const { network: setting, gateway } = this.#config;
+    const { network: setting, gateway, subnetLength } = this.#config;
     const known = this.network;
     if (!known) {
       if (isEmpty || setting) this.#create(origin);
@@ -63,6 +63,11 @@ export class DefaultNetwork {
       const ip = formatAddress(gateway.family, gateway.value);
       throw this.#mismatch(known, `--gateway ${ip}`, `ippool network update ${known.id} --gateway ${ip}`);
     }
+    if (subnetLength && subnetLength !== known.settings.subnet_length && !start.isUnchanged('subnet-length')) {
+      const flag = `--subnet-length ${subnetLength}`;
+      const command = `ippool network update ${known.id} ${flag} --gateway none`;
+      throw this.#mismatch(known, flag, known.count === 0 ? command : undefined);
+    }
   }
 
   /** @param command changes the stored network to match the flag, if that is possible */
@@ -71,7 +76,7 @@ export class DefaultNetwork {
       place: resolve(this.#config.data),
       setting: '--data folder',
     };
-    const stored = `${known.cidrText} with gateway ${known.gatewayText ?? 'none'}`;
+    const stored = describeNetwork(known);
     const remedy =
       command === undefined
         ? `omit the flag to keep the stored network, or use another ${setting}`
@@ -128,12 +133,13 @@ export class DefaultNetwork {
       exclude = [],
       strategy = DEFAULT_STRATEGY,
     } = this.#config;
-    const { sticky = DEFAULT_STICKY, cooldown } = this.#config;
+    const { sticky = DEFAULT_STICKY, cooldown, subnetLength } = this.#config;
     if (!cidr) return [];
     const spec = {
       cidr,
       special,
-      gateway: gateway ?? { family: cidr.family, value: firstHost(cidr) },
+      gateway: gateway ?? (subnetLength ? undefined : { family: cidr.family, value: firstHost(cidr) }),
+      subnet_length: subnetLength,
       excluded: exclude,
       strategy,
       sticky_seconds: sticky,
@@ -150,6 +156,11 @@ export class DefaultNetwork {
   }
 }
 
+/** The CIDR and the gateway of a network, for messages. */
+export function describeNetwork({ cidrText, gatewayText = 'none', subnets }: Network): string {
+  return `${cidrText} with ${subnets ? `a /${subnets.length} for each VM` : `gateway ${gatewayText}`}`;
+}
+
 /** Whether `--network` names the stored network, at its present size or at the size that it had before a resize through the API. */
 function isSameNetwork(flag: Cidr, known: Network, start: StartSettings): boolean {
   if (formatCidr(flag) === known.cidrText) return true;
@@ -161,6 +172,7 @@ function isSameNetwork(flag: Cidr, known: Network, start: StartSettings): boolea
 const FLAGS: ReadonlyMap<unknown, string> = new Map([
   ['cidr', '--network'],
   ['gateway', '--gateway'],
+  ['subnet_length', '--subnet-length'],
   ['excluded', '--exclude'],
 ]);
 

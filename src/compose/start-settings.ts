@@ -5,7 +5,7 @@ import { formatCidr } from '../net/cidr.ts';
 import { formatRange, normalizeRanges } from '../net/range.ts';
 import type { Network } from '../pool/network.ts';
 
-type Name = 'network' | 'gateway' | 'exclude' | 'strategy' | 'sticky' | 'cooldown';
+type Name = 'network' | 'gateway' | 'subnet-length' | 'exclude' | 'strategy' | 'sticky' | 'cooldown';
 type Texts = Readonly<Partial<Record<Name, string>>>;
 
 /**
@@ -22,11 +22,12 @@ export class StartSettings {
   readonly #isClusterRestart: boolean;
 
   constructor(config: Config, network?: Network) {
-    const { network: cidr, gateway, exclude, strategy, sticky, cooldown } = config;
+    const { network: cidr, gateway, subnetLength, exclude, strategy, sticky, cooldown } = config;
     this.#isClusterRestart = network !== undefined && clusterBackend(config) !== undefined;
     this.#current = {
       ...(cidr && { network: formatCidr(cidr) }),
       ...(gateway && { gateway: formatAddress(gateway.family, gateway.value) }),
+      ...(subnetLength !== undefined && { 'subnet-length': String(subnetLength) }),
       ...(exclude && { exclude: listOf(normalizeRanges(exclude).map(formatRange)) }),
       ...(strategy && { strategy }),
       ...(sticky !== undefined && { sticky: String(sticky) }),
@@ -37,6 +38,7 @@ export class StartSettings {
       ? {
           network: network.cidrText,
           gateway: network.gatewayText ?? 'none',
+          'subnet-length': String(network.settings.subnet_length ?? 'none'),
           exclude: listOf(network.settings.excluded),
           strategy: network.settings.strategy,
           sticky: String(network.settings.sticky_seconds ?? 0),

@@ -8,7 +8,7 @@ import { packageVersion } from '../host/version.ts';
 import { countOf } from '../net/count.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
 import { type Clock, FIRST_SET } from '../service/core/clock.ts';
-import type { DefaultNetwork } from './default-network.ts';
+import { type DefaultNetwork, describeNetwork } from './default-network.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
 /** Not the group: Kubernetes shares a volume with its pod that way. */
@@ -61,7 +61,7 @@ export function logReady(
   };
   const count = [...pool.networks].length;
   const what = network
-    ? `${network.cidrText} with gateway ${network.gatewayText ?? 'none'}, ${network.allocated} of ${network.allocated + network.available} addresses allocated${count > 1 ? `, and ${count - 1} more ${count === 2 ? 'network' : 'networks'}` : ''}`
+    ? `${describeNetwork(network)}, ${network.allocated} of ${network.allocated + network.available} ${network.subnets ? 'subnets' : 'addresses'} allocated${count > 1 ? `, and ${count - 1} more ${count === 2 ? 'network' : 'networks'}` : ''}`
     : `no default network, ${count === 1 ? '1 other' : `${count} others`}`;
   const shared = clusterBackend(config);
   const data = config.memory || shared ? null : resolve(config.data);

@@ -68,6 +68,7 @@ const NETWORK_SETTINGS = {
   ...BLOCK_SETTINGS,
   ...fields('addresses', 'cidr gateway excluded strategy ranges cooldown_seconds sticky_seconds cooldown_policy'),
   ...fields('metadata', 'expires_at unique_mac max_addresses max_prefixes flags'),
+  subnet_length: 'subnets',
   retired: fields('kinds', 'ip at'),
   pools: fields('metadata', 'name range purpose strategy ttl min_ttl max_ttl cooldown_seconds max_addresses'),
 } as const;

@@ -23,6 +23,8 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   /** Undefined: an empty data folder stays without a network, as with go-ipam. */
   readonly initialNetwork: Cidr | undefined;
   readonly gateway: Address | undefined;
+  /** See `subnet_length` of a network. */
+  readonly subnetLength: number | undefined;
   /** Of networks that are added without a gateway. */
   readonly defaultGateway: DefaultGateway;
   readonly exclude: readonly Range[] | undefined;
@@ -101,6 +103,7 @@ export const OFFLINE: Config = {
   network: undefined,
   initialNetwork: DEFAULT_NETWORK,
   gateway: undefined,
+  subnetLength: undefined,
   defaultGateway: 'none',
   exclude: undefined,
   strategy: undefined,

@@ -6,6 +6,7 @@ import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../net/cidr.
 import { parseRange, type Range } from '../net/range.ts';
 import { PREFIX_LENGTHS } from '../pool/decide/network-validation.ts';
 import { STRATEGY_NAMES, type StrategyName } from '../pool/space/strategy.ts';
+import { SUBNET_LENGTHS } from '../pool/space/subnets.ts';
 
 // Parsers of settings. Each returns undefined (or NaN, for a number) for a text that it refuses.
 
@@ -35,6 +36,11 @@ export type DefaultGateway = 'first' | 'last' | 'none';
 
 export function parseDefaultGateway(text: string): DefaultGateway | undefined {
   return text === 'first' || text === 'last' || text === 'none' ? text : undefined;
+}
+
+export function parseSubnetLength(text: string): number | undefined {
+  const length = wholeNumber(text, SUBNET_LENGTHS.longest);
+  return length >= SUBNET_LENGTHS.shortest ? length : undefined;
 }
 
 export function parseStrategy(text: string): StrategyName | undefined {

@@ -88,6 +88,11 @@ export const SETTINGS: readonly Setting[] = [
   },
   { name: 'memory', kind: 'switch', help: 'Store nothing: all allocations are lost at exit' },
   {
+    name: 'subnet-length',
+    kind: 'text',
+    help: 'Give each VM its own subnet of this prefix length, from 24 to 31, such as 30',
+  },
+  {
     name: 'exclude',
     kind: 'list',
     help: 'Addresses, ranges a-b, or CIDRs to never allocate, separated by commas; none clears the list',

@@ -11,6 +11,7 @@ const FLAGS: Readonly<Record<keyof Settings, string>> = {
   requireExisting: 'require-existing',
   network: 'network',
   gateway: 'gateway',
+  subnetLength: 'subnet-length',
   defaultGateway: 'default-gateway',
   exclude: 'exclude',
   strategy: 'strategy',

@@ -18,6 +18,8 @@ export interface Settings {
   /** The CIDR of the network `default`. Default: the stored one, or `172.16.0.0/24`. */
   readonly network?: string | undefined;
   readonly gateway?: string | undefined;
+  /** Gives each VM its own subnet of this prefix length, from 24 to 31. */
+  readonly subnetLength?: number | undefined;
   readonly defaultGateway?: 'first' | 'last' | 'none' | undefined;
   /** Addresses, ranges (`a-b`), or CIDRs. */
   readonly exclude?: readonly string[] | undefined;

@@ -20,6 +20,8 @@ export interface NetworkSettings extends Lifecycle {
   readonly strategy: StrategyName;
   /** Addresses are allocated only from these ranges; absent: from the whole network. */
   readonly ranges?: readonly string[];
+  /** Each VM gets a subnet with this prefix length; see space/subnets.ts. Absent: VMs share the network. */
+  readonly subnet_length?: number;
   readonly name?: string;
   readonly description?: string;
   readonly tags?: readonly string[];
@@ -51,6 +53,7 @@ export type ContainerSettings = Pick<NetworkSettings, 'name' | 'description' | '
 
 const SETTINGS = [
   'ranges',
+  'subnet_length',
   'name',
   'description',
   'tags',

@@ -24,7 +24,7 @@ export function innerGateway({ cidr, gateway }: Pick<NetworkShape, 'cidr' | 'gat
 
 /** The prefix length with which guests configure their addresses. */
 export function guestPrefixLength({ cidr, settings }: Pick<NetworkShape, 'cidr' | 'settings'>): number {
-  return settings.meta?.point_to_point ? BITS[cidr.family] : cidr.prefixLength;
+  return settings.meta?.point_to_point ? BITS[cidr.family] : (settings.subnet_length ?? cidr.prefixLength);
 }
 
 /** The offset of an address, or undefined if the text is not an address of the network. */
@@ -44,6 +44,7 @@ export function hasSameAssignable(a: NetworkShape, b: NetworkShape): boolean {
   const { ranges = [], excluded, meta } = a.settings;
   return (
     a.gateway === b.gateway &&
+    a.settings.subnet_length === b.settings.subnet_length &&
     JSON.stringify(a.settings.retired) === JSON.stringify(b.settings.retired) &&
     isSameList(ranges, b.settings.ranges ?? []) &&
     isSameList(excluded, b.settings.excluded) &&

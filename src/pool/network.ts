@@ -23,6 +23,7 @@ import type { Steps } from '../collections/steps.ts';
 import { FreeSpace } from './space/free-space.ts';
 import { type NetworkPools, poolsOf } from './space/network-pools.ts';
 import { RetiredAddresses } from './space/retired.ts';
+import type { Subnets } from './space/subnets.ts';
 
 /** The cost of discarding an allocation; see {@link Steps}. */
 const DISCARD = 10;
@@ -101,6 +102,11 @@ export class Network {
     return this.freeSpace.assignable;
   }
 
+  /** Undefined unless each VM gets a subnet. */
+  get subnets(): Subnets | undefined {
+    return this.freeSpace.assignable.subnets;
+  }
+
   get reservations(): ReadonlyMap<string, Reservation> {
     return this.#reservations ?? NO_RESERVATIONS;
   }
@@ -165,6 +171,26 @@ export class Network {
   /** The address at an offset, as text. */
   ipAt(offset: bigint): string {
     return formatAddress(this.cidr.family, this.origin + offset);
+  }
+
+  /** The gateway of a VM at an offset, as text. */
+  gatewayAt(offset: bigint): string | undefined {
+    const { subnets } = this;
+    return subnets ? this.ipAt(subnets.gatewayAt(offset)) : this.gatewayText;
+  }
+
+  /** The subnet of a VM at an offset, as a CIDR; undefined in an ordinary network. */
+  subnetAt(offset: bigint): string | undefined {
+    const { subnets } = this;
+    return subnets && `${this.ipAt(subnets.startAt(offset))}/${subnets.length}`;
+  }
+
+  /** The position of an address in an IPv4 network, or that of its subnet, from 0. */
+  indexAt(offset: bigint): number | undefined {
+    if (this.cidr.family === 6) return undefined;
+    const { space, subnets } = this.assignable;
+    const position = Number(offset - space.first);
+    return subnets ? position >>> (32 - subnets.length) : position;
   }
 
   /** The allocation that includes an offset. */
@@ -305,6 +331,8 @@ export class Network {
     this.#shape = shape;
     this.updated_at = updated_at;
     this.gatewayText = formatGateway(shape);
+    // An address that was released is no longer the same subnet, so it cannot return to its owner.
+    if (shape.settings.subnet_length !== before.settings.subnet_length) this.released = undefined;
     this.#trackRetired();
     const cidrText = formatCidr(shape.cidr);
     if (cidrText !== this.cidrText) this.#resize(cidrText);
@@ -342,8 +370,9 @@ export class Network {
 
   /** Updates the assignable and free offsets after a reservation was added or removed. */
   #follow(reservation: Reservation): void {
-    const isUpdated = this.assignable.update(reservation, (span) => this.reservationIndex.overlapping(span));
-    this.freeSpace.setAssignable(isUpdated ? this.assignable : this.#makeAssignable(), [reservation]);
+    const changed = this.assignable.around(reservation);
+    const isUpdated = this.assignable.update(changed, (span) => this.reservationIndex.overlapping(span));
+    this.freeSpace.setAssignable(isUpdated ? this.assignable : this.#makeAssignable(), [changed]);
   }
 
   #trackRetired(): void {

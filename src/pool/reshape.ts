@@ -30,7 +30,13 @@ export interface Part {
  */
 export function misplacedIn(network: Network, parts: readonly Part[], limit: number): Allocation[] {
   const spaces = parts.map(({ cidr, gateway }) => {
-    return new Assignable(cidr, gateway, { excluded: [] }, [], network.origin);
+    return new Assignable(
+      cidr,
+      gateway,
+      { excluded: [], subnet_length: network.settings.subnet_length },
+      [],
+      network.origin,
+    );
   });
   const misplaced: Allocation[] = [];
   let at = 0;

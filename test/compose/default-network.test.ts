@@ -171,3 +171,32 @@ describe('the network of serve', () => {
     });
   }
 });
+
+describe('--subnet-length', () => {
+  it('creates a network without a gateway, which later starts keep', () => {
+    const site = restarts();
+    for (const flags of [{ subnetLength: 30 }, { subnetLength: 30 }, {}]) {
+      const { gateway, log } = site.start(flags);
+      assert.deepEqual([gateway, log], [undefined, []]);
+    }
+    const message = /with a \/30 for each VM, which conflicts with --subnet-length 29/;
+    assert.throws(() => site.start({ subnetLength: 29 }), { code: 'data_mismatch', message });
+  });
+
+  it('does not change an existing network, and names the command that does', () => {
+    const site = restarts();
+    site.start({});
+    const message = /ippool network update default --subnet-length 30 --gateway none$/;
+    assert.throws(() => site.start({ subnetLength: 30 }), { code: 'data_mismatch', message });
+    site.change({ subnet_length: 30, gateway: null });
+    assert.deepEqual(site.start({ subnetLength: 30 }).log, []);
+  });
+
+  it('is refused with a gateway, and for IPv6', () => {
+    for (const [flags, message] of [
+      [{ gateway: address('172.16.0.1') }, /^--gateway: /],
+      [{ network: cidr('fd00::/64') }, /^--subnet-length: /],
+    ] as const)
+      assert.throws(() => restarts().start({ subnetLength: 30, ...flags }), { code: 'usage', message });
+  });
+});

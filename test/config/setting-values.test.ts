@@ -43,6 +43,14 @@ const ROWS: readonly Row[] = [
     read: ({ defaultGateway }) => defaultGateway,
     expected: ['first', 'last', 'first', 'none'],
   },
+  {
+    name: 'subnet-length',
+    flag: '30',
+    env: '31',
+    file: 24,
+    read: ({ subnetLength }) => subnetLength,
+    expected: [30, 31, 24, undefined],
+  },
   { name: 'port', flag: '1', env: '2', file: 3, read: ({ port }) => port, expected: [1, 2, 3, 8080] },
   {
     name: 'host',

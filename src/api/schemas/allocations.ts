@@ -11,6 +11,7 @@ import {
   HOSTNAME_RULE,
   nullable,
   PoolOfRequest,
+  POSITION,
   VM_ID_RULE,
   VmId,
   WaitOfRequest,
@@ -195,6 +196,7 @@ export const NetworkAllocation = Type.Object({
   prefix_length: Type.Integer({
     description: 'the length of the delegated prefix, or else the one that the guest configures',
   }),
+  ...POSITION,
   gateway: Type.Union([Type.String(), Type.Null()]),
   ...GUEST_METADATA,
   vm_id: Type.Union([Type.String(), Type.Null()]),

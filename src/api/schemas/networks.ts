@@ -63,6 +63,12 @@ export const PREFIXES_RULE = 'unlimited, or 0 if the number of addresses is limi
 
 export const SETTINGS = {
   gateway: Type.Optional(nullable(GatewayText)),
+  subnet_length: Type.Optional(
+    nullable(
+      Type.Integer({ minimum: 24, maximum: 31 }),
+      'a prefix length from 24 to 31, which gives each VM an IPv4 subnet with its own gateway, or null for a shared network',
+    ),
+  ),
   name: Type.Optional(nullable(Type.Union([Name, Type.Literal('')]), `${NAME_RULE}, or "" for none`)),
   network_name: Type.Optional(
     nullable(
@@ -192,6 +198,9 @@ const NETWORK = {
   cidr: Type.String(),
   family: Type.Union([Type.Literal(4), Type.Literal(6)]),
   gateway: Type.Union([Type.String(), Type.Null()]),
+  subnet_length: Type.Optional(
+    Type.Integer({ description: "the prefix length of each VM's own subnet; absent if VMs share the network" }),
+  ),
   name: Type.String(),
   description: Type.String(),
   tags: Type.Array(Type.String()),

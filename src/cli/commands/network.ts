@@ -21,6 +21,7 @@ const SETTINGS_FLAGS: readonly Flag[] = [
   { name: 'tags', short: 't', kind: 'list', allowsEmpty: true, help: 'Tags, separated by commas; none clears them' },
   { name: 'name', kind: 'text', help: 'Name by which other commands can refer to the network' },
   { name: 'gateway', short: 'g', kind: 'text', help: 'Gateway, never allocated: an address, first, last, or none' },
+  { name: 'subnet-length', kind: 'text', help: 'Give each VM its own subnet of this prefix length, from 24 to 31' },
   { name: 'strategy', kind: 'text', choices: STRATEGIES, help: `How an address is chosen: ${STRATEGIES.join(', ')}` },
   { name: 'range', kind: 'list', help: 'Allocate only these: addresses, ranges a-b, CIDRs; none: the whole network' },
   { name: 'exclude', kind: 'list', help: 'Never allocate these; none clears them' },
@@ -184,6 +185,7 @@ function settingsOf(input: Input): Omit<NetworkChange, 'cidr'> {
     tags: input.clearableList('tags'),
     name: input.clearable('name'),
     gateway: input.clearable('gateway'),
+    subnet_length: input.clearable('subnet-length') === null ? null : input.whole('subnet-length', 24, 31),
     strategy: input.oneOf('strategy', STRATEGIES),
     ranges: input.clearableList('range'),
     excluded: input.clearableList('exclude'),
@@ -200,7 +202,8 @@ function settingsOf(input: Input): Omit<NetworkChange, 'cidr'> {
 }
 
 /** The first host address, if VMs can get it although it is usually that of a router. */
-function unprotectedRouter({ cidr: text, gateway, ranges, excluded }: Network): string | undefined {
+function unprotectedRouter({ cidr: text, gateway, subnet_length, ranges, excluded }: Network): string | undefined {
+  if (subnet_length !== undefined) return undefined;
   const cidr = parseCidr(text);
   if (!cidr || gateway !== null || ranges.length > 0 || excluded.length > 0 || sizeOf(cidr) <= 2n) return undefined;
   return formatAddress(cidr.family, firstHost(cidr));
@@ -224,7 +227,9 @@ function factsOf(network: Network): [string, string | undefined][] {
   if (network.kind === 'container') return facts;
   return [
     ...facts,
-    ['Gateway', network.gateway ?? 'none'],
+    network.subnet_length === undefined
+      ? ['Gateway', network.gateway ?? 'none']
+      : ['Subnets', `a /${network.subnet_length} for each VM, with its own gateway`],
     ['Strategy', network.strategy],
     ['Ranges', network.ranges.join(', ')],
     ['Excluded', network.excluded.join(', ')],

@@ -3,7 +3,7 @@ import type { ContainerSpec } from '../../service/networks/containers.ts';
 
 /** The settings of a network that concern its addresses. The strategy and the cool-down policy are never empty, and mean nothing. */
 const OF_ADDRESSES: readonly string[] = [
-  ...['gateway', 'ranges', 'excluded', 'unique_mac', 'expires_at'],
+  ...['gateway', 'subnet_length', 'ranges', 'excluded', 'unique_mac', 'expires_at'],
   ...['reserve_first', 'reserve_last', 'cooldown_seconds', 'sticky_seconds', 'max_addresses', 'max_prefixes', 'pools'],
 ];
 

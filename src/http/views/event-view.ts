@@ -24,6 +24,7 @@ const ALLOCATION = [...ADDRESS, 'floating', 'prefix_length', 'allocated_at', 'ex
 const SETTINGS = [
   ...['cidr', 'gateway', 'name', 'description', 'tags', 'ranges', 'excluded', 'strategy', 'drain', 'unique_mac'],
   ...['cooldown_seconds', 'cooldown_policy', 'sticky_seconds', 'pools', 'max_addresses', 'max_prefixes'],
+  'subnet_length',
 ] as const;
 const QUOTA = ['addresses', 'prefixes', 'requests'] as const;
 const CONTAINER = ['cidr', 'name', 'description', 'tags', 'drain'] as const;

@@ -72,9 +72,11 @@ export class Views {
     const view = {
       ip: network.ipAt(offset),
       vm_id,
-      gateway: network.gatewayText ?? null,
+      gateway: network.gatewayAt(offset) ?? null,
       network: network.cidrText,
       prefix_length: guestPrefixLength(network),
+      subnet: network.subnetAt(offset),
+      index: network.indexAt(offset),
       hostname: attributes.hostname,
       allocated_at: this.#times.format(allocated_at),
     };
@@ -110,7 +112,9 @@ export class Views {
       count: countOf(size),
       prefix: prefix_length === undefined ? undefined : `${ip}/${prefix_length}`,
       prefix_length: prefix_length ?? guestPrefixLength(network),
-      gateway: network.gatewayText ?? null,
+      subnet: network.subnetAt(offset),
+      index: network.indexAt(offset),
+      gateway: network.gatewayAt(offset) ?? null,
       ...(network.settings.meta && guestMetadataOf(network.settings.meta)),
       vm_id: vm_id === '' ? null : vm_id,
       nic,
@@ -136,6 +140,7 @@ export class Views {
     const { ip, end_ip, vm_id, nic, hostname = '', mac = null, description = '', tags = [] } = event;
     const { vrf = DEFAULT_VRF, at, allocated_at = at, expires_at, prefix_length } = event;
     const [first, last] = [parseAddress(ip), parseAddress(end_ip ?? ip)];
+    const offset = network?.offsetOf(ip);
     return {
       id: this.#ids.ofEvent(event),
       network_id: event.network,
@@ -146,8 +151,10 @@ export class Views {
       end_ip,
       count: countOf((last?.value ?? 0n) - (first?.value ?? 0n) + 1n),
       prefix: prefix_length === undefined ? undefined : `${ip}/${prefix_length}`,
-      prefix_length: prefix_length ?? network?.cidr.prefixLength ?? 0,
-      gateway: network?.gatewayText ?? null,
+      prefix_length: prefix_length ?? network?.settings.subnet_length ?? network?.cidr.prefixLength ?? 0,
+      subnet: offset === undefined ? undefined : network?.subnetAt(offset),
+      index: offset === undefined ? undefined : network?.indexAt(offset),
+      gateway: (offset === undefined ? network?.gatewayText : network?.gatewayAt(offset)) ?? null,
       vm_id: vm_id === '' ? null : vm_id,
       nic,
       hostname,
@@ -176,6 +183,7 @@ export class Views {
       cidr: network.cidrText,
       family: network.cidr.family,
       gateway: network.gatewayText ?? null,
+      ...(settings.subnet_length !== undefined && { subnet_length: settings.subnet_length }),
       name: settings.name ?? '',
       description: settings.description ?? '',
       tags: [...(settings.tags ?? [])],

@@ -44,7 +44,7 @@ export class VmViews {
     return {
       ip: network.ipAt(offset),
       prefix_length: attributes.prefix_length ?? guestPrefixLength(network),
-      gateway: network.gatewayText ?? null,
+      gateway: network.gatewayAt(offset) ?? null,
       network: network.cidrText,
       network_id: network.id,
       vrf: network.vrf,

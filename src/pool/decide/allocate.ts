@@ -16,6 +16,7 @@ import { hostChange, type HostReport, standsForHost } from './host.ts';
 import { refuseSameMac } from './mac.ts';
 import { findPlace, type Placement } from './place.ts';
 import { leaseWithin } from './lease.ts';
+import { refuseOtherThanSubnet } from './subnet-length.ts';
 import { type AttributesSpec, decideUpdate, merge } from './update.ts';
 
 const NONE: Attributes = {};
@@ -61,6 +62,7 @@ export function decideAllocate(
   origin: Origin,
 ): PoolEvent[] {
   const spec = withoutOwnLength(network, requested);
+  if (network.subnets) refuseOtherThanSubnet(network, network.subnets, spec);
   const size = sizeOf(network, spec);
   const from = spec.pool === undefined ? undefined : resolvePool(network, spec.pool);
   const current = network.byOwner(spec.owner);
@@ -153,6 +155,7 @@ function claimantOf(network: Network, { owner, ip, attributes: { linked_uuid } }
 export function withoutOwnLength<Spec extends AllocationSpec>(network: Network, spec: Spec): Spec {
   const { ip, count, prefixLength } = spec;
   if (prefixLength === undefined) return spec;
+  if (prefixLength === network.settings.subnet_length) return { ...spec, prefixLength: undefined };
   if (prefixLength !== network.cidr.prefixLength && prefixLength !== guestPrefixLength(network)) return spec;
   const isInside = ip !== undefined && network.offsetOf(ip) !== network.assignable.space.first;
   return count !== undefined || isInside ? { ...spec, prefixLength: undefined } : spec;

@@ -22,6 +22,7 @@ import { type PoolSpec, poolsFor } from './pools.ts';
 import { decideRelease } from './release.ts';
 import { decideUnreserve } from './reservation.ts';
 import { changedSettings } from './changed-settings.ts';
+import { refuseOtherSubnetLength, refuseSubnetConflict } from './subnet-length.ts';
 
 /** An address, or the first or last host address of the network. */
 export type Gateway = Address | 'first' | 'last';
@@ -39,6 +40,7 @@ export interface NetworkSpec extends LifecycleSpec, TagsChange {
   readonly reserve_first?: number | null | undefined;
   readonly reserve_last?: number | null | undefined;
   readonly ranges?: readonly Range[] | undefined;
+  readonly subnet_length?: number | null | undefined;
   readonly strategy?: NetworkSettings['strategy'] | undefined;
   readonly name?: string | null | undefined;
   readonly description?: string | null | undefined;
@@ -79,6 +81,7 @@ export function decideAddNetwork(
   const excluded = [...(spec.excluded ?? []), ...endsOf(spec.cidr, spec)];
   const gateway = gatewayIn(spec.cidr, spec.gateway ?? undefined, spec.meta);
   const settings = settingsOf({ ...spec, excluded }, spec.cidr, gateway, { excluded: [], strategy: 'round-robin' });
+  refuseSubnetConflict({ cidr: spec.cidr, gateway, settings });
   refuseInvalidEnd(spec, settings, origin);
   if (!spec.special) refuseUnreachable(spec.cidr, settings);
   assertValidNetwork(pool, undefined, vrf, spec.cidr, settings);
@@ -115,6 +118,8 @@ export function decideUpdateNetwork(
     throw invalid('cidr', `cidr ${formatCidr(cidr)} is not in the same address family as ${network.cidrText}`);
   }
   const settings = settingsOf({ ...spec, vrf: network.vrf }, cidr, gateway, network.settings);
+  refuseOtherSubnetLength(network, settings.subnet_length, origin.at);
+  refuseSubnetConflict({ cidr, gateway, settings });
   refuseInvalidEnd(spec, settings, origin, network.settings.expires_at);
   const before = { cidr: network.cidrText, gateway: network.gatewayText ?? null, ...network.settings };
   const after = {
@@ -214,6 +219,7 @@ function settingsOf(
   const either = <T>(now: T | null | undefined, then: T | undefined) => (now === undefined ? then : (now ?? undefined));
   const stored = before.ranges?.flatMap((range) => parseRange(range) ?? []);
   const ranges = rangeTexts(cidr, spec.ranges ?? stored ?? [], 'ranges');
+  const subnet_length = either(spec.subnet_length, before.subnet_length);
   const name = either(spec.name, before.name);
   const description = either(spec.description, before.description);
   const tags = changeTags(spec.vrf ?? DEFAULT_VRF, before, spec);
@@ -241,6 +247,7 @@ function settingsOf(
     excluded,
     strategy: spec.strategy ?? before.strategy,
     ...(ranges.length > 0 ? { ranges } : {}),
+    ...(subnet_length === undefined ? {} : { subnet_length }),
     ...(name === undefined ? {} : { name }),
     ...(description === undefined ? {} : { description }),
     ...(tags && tags.length > 0 ? { tags } : {}),

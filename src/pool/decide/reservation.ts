@@ -34,8 +34,10 @@ export function decideReserve(network: Network, id: string, spec: ReservationSpe
   if (range.family !== cidr.family || range.first < cidr.base || range.last > lastAddress(cidr)) {
     throw new PoolError('invalid_address', `range ${text} is not inside ${network.cidrText}`, { field: 'range' });
   }
-  const first = range.first - network.origin;
-  const last = range.last - network.origin;
+  const { first, last } = network.assignable.around({
+    first: range.first - network.origin,
+    last: range.last - network.origin,
+  });
   for (const other of network.reservationIndex.overlapping({ first, last })) {
     if (other.kind === 'host') continue;
     if (other.kind === 'hold' && other.owner && owner && isSameVm(other.owner.vm_id, owner.vm_id)) continue;

@@ -23,6 +23,7 @@ export class NetworkOverlay implements NetworkView {
   cidr: Cidr;
   gatewayText: string | undefined;
   count: number;
+  #subnetLength: number | undefined;
   #assignable: NetworkView['assignable'] | undefined;
   // An import may add 100,000 empty networks, so the collections are created at their first use.
   /** By ID; undefined for a removed one. */
@@ -51,7 +52,7 @@ export class NetworkOverlay implements NetworkView {
     return (this.#assignable ??= new Assignable(
       this.cidr,
       gatewayOf(this.gatewayText),
-      { excluded: [] },
+      { excluded: [], subnet_length: this.#subnetLength },
       [],
       this.origin,
     ));
@@ -142,8 +143,9 @@ export class NetworkOverlay implements NetworkView {
     if (key !== undefined) this.#addedByOwner?.delete(key);
   }
 
-  reshape(cidr: Cidr, gateway: bigint | undefined): void {
+  reshape(cidr: Cidr, gateway: bigint | undefined, subnetLength: number | undefined): void {
     this.cidr = cidr;
+    this.#subnetLength = subnetLength;
     this.gatewayText = formatGateway({ cidr, gateway });
     this.#assignable = undefined;
   }

@@ -129,20 +129,20 @@ export class PoolOverlay implements PoolView {
     if (allocation.storedId !== undefined) this.#storedIds.set(allocation.storedId, { network, allocation });
   }
 
-  #addNetwork({ network: id, vrf = DEFAULT_VRF, cidr: text, gateway }: NetworkAdded): void {
+  #addNetwork({ network: id, vrf = DEFAULT_VRF, cidr: text, gateway, subnet_length }: NetworkAdded): void {
     const cidr = parseCidr(text);
     if (!cidr) return;
     const network = new NetworkOverlay({ id, vrf, cidr, origin: cidr.base, gatewayText: undefined });
-    network.reshape(cidr, gatewayOf(gateway));
+    network.reshape(cidr, gatewayOf(gateway), subnet_length);
     this.#place(network);
   }
 
   #updateNetwork(
     network: NetworkOverlay,
-    { cidr = network.cidrText, gateway = network.gatewayText }: NetworkUpdated,
+    { cidr = network.cidrText, gateway = network.gatewayText, subnet_length }: NetworkUpdated,
   ): void {
     this.#rowOf(network).delete(network);
-    network.reshape(parseCidr(cidr) ?? network.cidr, gatewayOf(gateway));
+    network.reshape(parseCidr(cidr) ?? network.cidr, gatewayOf(gateway), subnet_length);
     this.#place(network);
   }
 

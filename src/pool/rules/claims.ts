@@ -239,6 +239,8 @@ class Draft {
     // Another network may rely on this one to withhold its on-link gateway.
     const losesExclusion = settings.excluded.some((range) => !event.excluded.includes(range));
     if (isReshaped || losesExclusion || event.name !== settings.name) this.#change(networksOf(vrf));
+    if (event.subnet_length !== settings.subnet_length)
+      this.#freeze(id, { first: network.cidr.base, last: lastAddress(network.cidr) });
     if (isReshaped) {
       const value = gateway === undefined ? undefined : parseAddress(gateway)?.value;
       this.#freezeOutside(

@@ -1,4 +1,4 @@
-import { clipSpans } from '../../collections/span.ts';
+import { spanAt } from '../../collections/span.ts';
 import { type Allocation, ownerKey } from '../allocation.ts';
 import type { Network } from '../network.ts';
 
@@ -28,10 +28,10 @@ export function* checkConsistency(network: Network): Generator<Inconsistency | u
   for (const allocation of network.allocations()) yield checkIndexes(network, allocation);
   for (let at = network.assignable.space.first; ;) {
     // The spans may be others than at the last step.
-    const { spans, space } = network.assignable;
-    const [span] = clipSpans(spans, at, space.last);
-    if (!span) return;
-    const found = checkSpan(network, span.first, span.last);
+    const first = network.assignable.nextAssignable(at);
+    const span = first === undefined ? undefined : spanAt(network.assignable.spans, first);
+    if (first === undefined || !span) return;
+    const found = checkSpan(network, first, span.last);
     at = found.last + 1n;
     yield 'kind' in found ? found : undefined;
   }
@@ -40,7 +40,7 @@ export function* checkConsistency(network: Network): Generator<Inconsistency | u
 /** Whether nothing is allocated or cooling, and all assignable addresses are free. */
 function isUntouched({ count, released, available, assignable }: Network): boolean {
   if (count > 0 || released) return false;
-  return available === assignable.spans.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
+  return available === assignable.size;
 }
 
 /** Whether the indexes lead to an allocation, and nobody else can get its addresses. */

@@ -50,6 +50,8 @@ export function violationIn(pool: PoolView, event: Exclude<PoolEvent, NetworksRe
   switch (event.type) {
     case 'network_updated': {
       const { cidr = network.cidrText, gateway = network.gatewayText } = event;
+      if (network.count > 0 && event.subnet_length !== network.assignable.subnets?.length)
+        return `the subnet_length of network ${event.network} changes while it has allocations`;
       return badShape(pool, event.network, vrf, cidr, gateway, event) ?? orphan(network, cidr, gateway);
     }
     case 'network_removed':
@@ -131,7 +133,8 @@ function orphan(network: NetworkView, cidrText: string, gatewayText: string | nu
   if (!cidr || (cidrText === network.cidrText && gatewayText === network.gatewayText)) return undefined;
   if (cidr.family !== network.cidr.family) return `network ${network.id} cannot become ${cidrText}`;
   const gateway = innerGateway({ cidr, gateway: parseAddress(gatewayText ?? '')?.value });
-  const assignable = new Assignable(cidr, gateway, { excluded: [] }, [], network.origin);
+  const settings = { excluded: [], subnet_length: network.assignable.subnets?.length };
+  const assignable = new Assignable(cidr, gateway, settings, [], network.origin);
   const { first, last } = assignable.space;
   for (const reservation of network.reservations.values()) {
     if (reservation.first >= first && reservation.last <= last) continue;

@@ -25,7 +25,7 @@ export interface NetworkView extends Pick<
   | 'allocations'
 > {
   readonly reservations: { has(id: string): boolean; values(): Iterable<Reservation> };
-  readonly assignable: Pick<Assignable, 'space' | 'isForHosts'>;
+  readonly assignable: Pick<Assignable, 'space' | 'subnets' | 'isForHosts'>;
 }
 
 export interface PoolView extends IdLookup<NetworkView> {

@@ -1,6 +1,8 @@
 import { parseAddress } from '../../net/address.ts';
 import { contains, lastAddress, parseCidr } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
+import { findSubnetConflict } from '../decide/subnet-length.ts';
+import { gatewayOf } from '../event-records.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import type { PoolView } from './pool-view.ts';
 import { findPoolConflict } from '../pool-settings.ts';
@@ -26,6 +28,8 @@ export function badShape(
     const isValid = gateway?.family === cidr.family && (contains(cidr, gateway) || settings.meta?.gateway_on_link);
     if (!isValid) return `network ${id} has an invalid gateway ${gatewayText}`;
   }
+  const conflict = findSubnetConflict({ cidr, gateway: gatewayOf(gatewayText), settings });
+  if (conflict) return `network ${id} has a subnet_length that conflicts with its CIDR or settings (${conflict[0]})`;
   if (!STRATEGY_NAMES.includes(settings.strategy)) return `unknown strategy ${settings.strategy}`;
   const bad = settings.excluded.find((text) => !parseRange(text));
   if (bad !== undefined) return `invalid exclusion ${bad}`;

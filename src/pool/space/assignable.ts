@@ -7,12 +7,14 @@ import type { NetworkSettings } from '../network-settings.ts';
 import { type Reservation, type ReservedSpan, reservedSpansOf } from '../reservation.ts';
 import { SetMap } from '../../collections/set-map.ts';
 import { clipSpans, joinSpans, replaceSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
+import { type Subnets, subnetsOf } from './subnets.ts';
 
 /** Why an address is not assignable to every owner, whether or not it is allocated. */
 export type Unassignable =
   | 'network address'
   | 'broadcast address'
   | 'gateway'
+  | 'part of a subnet'
   | 'outside the ranges'
   | 'excluded'
   | 'announced'
@@ -24,7 +26,7 @@ export function isOnRequest(reason: Unassignable | undefined): boolean {
   return reason === 'announced' || reason === 'retired';
 }
 
-type Settings = Pick<NetworkSettings, 'ranges' | 'excluded' | 'meta'>;
+type Settings = Pick<NetworkSettings, 'ranges' | 'excluded' | 'meta'> & { readonly subnet_length?: number | undefined };
 
 const NONE: readonly never[] = [];
 /** The most spans that an update replaces in place. They become the arguments of one call, which must fit on the stack. */
@@ -39,12 +41,16 @@ export type AssignableTo = Pick<Assignable, 'space' | 'firstUnassignable' | 'nex
 /**
  * Which addresses of a network may be allocated at all: its ranges without exclusions and reservations. Stored as spans, so the
  * size of the network does not matter. A changed setting needs a new object.
+ *
+ * With {@link Subnets}, all spans consist of whole subnets, of which only the VM's address is assignable. A subnet must lie entirely inside
+ * the ranges, and is excluded or reserved as soon as one of its addresses is.
  */
 export class Assignable {
   /** All offsets of the network. */
   readonly space: Span;
   /** See {@link ./retired.ts}. Like announced addresses, they are allocated only on request. */
   readonly retired: readonly Span[];
+  readonly subnets: Subnets | undefined;
   readonly #spans: Span[];
   readonly #hosts: Span;
   readonly #gateway: bigint | undefined;
@@ -71,21 +77,26 @@ export class Assignable {
     retired: readonly string[] = NONE,
   ) {
     const { ranges, excluded, meta } = settings;
-    const spansOf = (texts: readonly string[]) => {
+    const subnets = subnetsOf(settings.subnet_length, origin);
+    const spansOf = (texts: readonly string[], areRanges = false) => {
       const spans = texts.flatMap((text) => {
         const range = parseRange(text); // checked when the event was decided
         return range?.family === cidr.family ? [{ first: range.first - origin, last: range.last - origin }] : [];
       });
-      return trimmed([...clipSpans(joinSpans(spans), this.space.first, this.space.last)]);
+      const whole = subnets
+        ? joinSpans(spans).flatMap((span) => (areRanges ? subnets.inside(span) : subnets.around(span)))
+        : spans;
+      return trimmed([...clipSpans(joinSpans(whole), this.space.first, this.space.last)]);
     };
+    this.subnets = subnets;
     this.space = { first: cidr.base - origin, last: lastAddress(cidr) - origin };
-    this.#hosts = { first: firstHost(cidr) - origin, last: lastHost(cidr) - origin };
+    this.#hosts = subnets ? this.space : { first: firstHost(cidr) - origin, last: lastHost(cidr) - origin };
     this.#gateway = gateway === undefined ? undefined : gateway - origin;
-    this.#ranges = ranges && ranges.length > 0 ? spansOf(ranges) : [this.space];
+    this.#ranges = ranges && ranges.length > 0 ? spansOf(ranges, true) : [this.space];
     this.#excluded = spansOf(excluded);
     this.#announced = meta ? spansOf(announcedBy(meta)) : NONE;
     this.retired = retired.length > 0 ? spansOf(retired) : NONE;
-    this.#reservations = reservedSpansOf(reservations);
+    this.#reservations = this.#reservedSpansOf(reservations);
     this.#isDisjoint = areDisjoint(this.#reservations);
     this.#cidr = cidr;
     this.#settings = settings;
@@ -98,9 +109,30 @@ export class Assignable {
     return this.#spans;
   }
 
+  /** The number of addresses in a span that VMs could have, whatever the settings and reservations. */
+  sizeOf(span: Span): bigint {
+    return this.subnets?.countIn(span) ?? span.last - span.first + 1n;
+  }
+
+  /** The number of addresses that are assignable to every owner. */
+  get size(): bigint {
+    return this.#spans.reduce((sum, span) => sum + this.sizeOf(span), 0n);
+  }
+
+  /** A span, extended to whole subnets if the network has them. */
+  around<S extends Span>(span: S): S {
+    return this.subnets?.around(span) ?? span;
+  }
+
+  #reservedSpansOf(reservations: Iterable<Reservation>): ReservedSpan[] {
+    const spans = reservedSpansOf(reservations);
+    return this.subnets ? spans.map((span) => this.around(span)) : spans;
+  }
+
   /**
    * Follows the addition or removal of one reservation, and reads only its neighbors.
    *
+   * @param span that of the reservation; see {@link around}
    * @param overlapping finds the reservations as they are after the change
    * @returns false if it has changed nothing, because this change needs a new object
    */
@@ -111,7 +143,7 @@ export class Assignable {
       first: this.reservedAt(first - 1n)?.first ?? first,
       last: this.reservedAt(last + 1n)?.last ?? last,
     };
-    const unclipped = reservedSpansOf(overlapping(window));
+    const unclipped = this.#reservedSpansOf(overlapping(window));
     const reserved = unclipped.flatMap((span) =>
       Array.from(clipSpans([span], window.first, window.last), (part) => ({ ...span, ...part })),
     );
@@ -199,6 +231,7 @@ export class Assignable {
     return {
       space: this.space,
       firstUnassignable: (span, isPrefix) => {
+        if (this.subnets?.isVm(span) === false) return span.first;
         for (let from = this.firstUnassignable(span, isPrefix); from !== undefined && from <= span.last;) {
           const span = at(from);
           if (!span) return from;
@@ -208,16 +241,17 @@ export class Assignable {
       },
       nextAssignable: (from) => {
         const next = this.nextAssignable(from);
-        for (const span of clipSpans(opened, from, this.space.last))
-          return next === undefined || span.first < next ? span.first : next;
-        return next;
+        const own = this.#nextIn(opened, from);
+        return own !== undefined && (next === undefined || own < next) ? own : next;
       },
-      unassignableAt: (offset) => (spanAt(opened, offset) ? undefined : this.unassignableAt(offset)),
+      unassignableAt: (offset) =>
+        spanAt(opened, offset) && !this.#isPart(offset) ? undefined : this.unassignableAt(offset),
     };
   }
 
   /** The first offset of a span that is not assignable; undefined when all are. A prefix may begin with the network address. */
   firstUnassignable({ first, last }: Span, isPrefix: boolean): bigint | undefined {
+    if (this.subnets?.isVm({ first, last }) === false) return first;
     const isSpare = isPrefix && first < last && first === this.space.first && this.isSpareNetworkAddress;
     const at = isSpare ? first + 1n : first;
     const span = spanAt(this.spans, at);
@@ -227,12 +261,23 @@ export class Assignable {
 
   /** The first assignable offset from `from` on. */
   nextAssignable(from: bigint): bigint | undefined {
-    for (const { first } of clipSpans(this.spans, from, this.space.last)) return first;
+    return this.#nextIn(this.spans, from);
+  }
+
+  #nextIn(spans: readonly Span[], from: bigint): bigint | undefined {
+    for (const { first } of clipSpans(spans, this.subnets?.nextVm(from) ?? from, this.space.last))
+      return this.subnets?.nextVm(first) ?? first;
     return undefined;
+  }
+
+  /** Whether an offset belongs to a subnet without being its VM's. */
+  #isPart(offset: bigint): boolean {
+    return this.subnets !== undefined && offset !== this.subnets.vmAt(offset);
   }
 
   /** Why an offset is not assignable; undefined when it is. */
   unassignableAt(offset: bigint): Unassignable | undefined {
+    if (this.#isPart(offset)) return 'part of a subnet';
     if (spanAt(this.spans, offset)) return undefined;
     if (offset === this.#gateway) return 'gateway';
     if (offset < this.#hosts.first) return 'network address';
@@ -242,7 +287,7 @@ export class Assignable {
     return this.reservedAt(offset)?.reservation ?? (spanAt(this.retired, offset) ? 'retired' : 'announced');
   }
 
-  /** The last offset up to which {@link unassignableAt} is sure to give the same answer as for this one. */
+  /** The last offset up to which {@link unassignableAt} is sure to give the same answer as for this one, or for the VMs of further subnets. */
   lastAlike(offset: bigint): bigint {
     const gateway = this.#gateway === undefined ? NONE : [{ first: this.#gateway, last: this.#gateway }];
     let { last } = this.space;
@@ -261,13 +306,14 @@ export class Assignable {
     return last > offset ? last : offset;
   }
 
-  /** Whether a span excludes the broadcast address, the gateway and, unless it is a prefix, the network address. */
+  /** Whether a span excludes the broadcast address, the gateway and, unless it is a prefix, the network address. In a subnet, it must be the VM's address. */
   isForHosts({ first, last }: Span, isPrefix: boolean): boolean {
+    if (this.subnets?.isVm({ first, last }) === false) return false;
     if (first < (isPrefix ? this.space.first : this.#hosts.first) || last > this.#hosts.last) return false;
     return this.#gateway === undefined || this.#gateway < first || this.#gateway > last;
   }
 
-  /** The offsets with which {@link isForHosts} is true for any allocation; joined. */
+  /** The offsets with which {@link isForHosts} is true for any allocation that the network can have; joined. */
   get hostSpans(): Span[] {
     return subtractSpans(
       [this.#hosts],

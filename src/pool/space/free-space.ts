@@ -4,6 +4,7 @@ import type { Offsets } from '../../collections/offsets.ts';
 import type { AllocationTable } from '../table/allocation-table.ts';
 import type { Cooldown } from './cooldown.ts';
 import { EarmarkTable } from './earmark-table.ts';
+import { SubnetOffsets } from './subnet-offsets.ts';
 import { clipSpans, joinSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 
 /** Offsets that are not free. */
@@ -43,13 +44,13 @@ export class FreeSpace {
 
   /** The lowest free offset. */
   get lowest(): bigint | undefined {
-    const { space, spans } = this.#assignable;
-    return this.#free ? this.#free.next(space.first) : spans[0]?.first;
+    const { first } = this.#assignable.space;
+    return this.#free ? this.#free.next(first) : this.#assignable.nextAssignable(first);
   }
 
   /** How many offsets are free, including those of pending decisions. */
   get available(): bigint {
-    if (!this.#free) return this.#assignable.spans.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
+    if (!this.#free) return this.#assignable.size;
     let available = this.#free.count;
     if (!this.#earmarks) return available;
     for (const { offset, last } of this.#earmarks.sorted().values()) {
@@ -113,10 +114,20 @@ export class FreeSpace {
   /** Replaces the assignable offsets, and perhaps the space. @param spans those that may have changed; default: those that have */
   setAssignable(assignable: Assignable, spans = differenceOf(this.#assignable.spans, assignable.spans)): void {
     const { first, last } = assignable.space;
-    const before = this.#assignable.space;
+    const before = this.#assignable;
+    const isResized = first !== before.space.first || last !== before.space.last;
     this.#assignable = assignable;
-    if (first !== before.first || last !== before.last) {
-      this.#free &&= resizeOffsets(this.#free, first, last - first + 1n);
+    if (assignable.subnets?.length !== before.subnets?.length) {
+      // The network has no allocations and nothing cools, but a decision that has lost to this change may still have an earmark.
+      this.#free = undefined;
+      for (const earmark of this.#earmarks?.sorted().values() ?? []) this.take(earmark);
+      return;
+    }
+    if (isResized) {
+      this.#free &&=
+        this.#free instanceof SubnetOffsets
+          ? this.#free.resized(assignable.space)
+          : resizeOffsets(this.#free, first, last - first + 1n);
       this.#released()?.sticky.reset();
     }
     for (const span of spans) {
@@ -139,8 +150,8 @@ export class FreeSpace {
   }
 
   #makeFree(): Offsets {
-    const { space, spans } = this.#assignable;
-    const free = makeOffsets(space.first, space.last - space.first + 1n);
+    const { space, spans, subnets } = this.#assignable;
+    const free = subnets ? new SubnetOffsets(subnets, space) : makeOffsets(space.first, space.last - space.first + 1n);
     for (const { first, last } of spans) free.add(first, last);
     return free;
   }

@@ -30,7 +30,7 @@ export function statsOutsidePools(network: Network): PoolStats | undefined {
   const sum = (count: (span: Span) => bigint) => pools.remainder.spans.reduce((all, span) => all + count(span), 0n);
   return {
     name: OUTSIDE,
-    total: sum(({ first, last }) => last - first + 1n),
+    total: sum((span) => network.assignable.sizeOf(span)),
     allocated: pools.all.reduce((rest, { allocated }) => rest - allocated, network.allocated),
     available: sum((span) => freeIn(network, span)),
     cooling: sum((span) => coolingIn(network, span)),
@@ -42,7 +42,7 @@ export function statsOutsidePools(network: Network): PoolStats | undefined {
 export function statsOfPool(network: Network, pool: NetworkPool): PoolStats {
   return {
     name: pool.settings.name,
-    total: pool.last - pool.first + 1n,
+    total: network.assignable.sizeOf(pool),
     allocated: pool.allocated,
     available: freeIn(network, pool),
     cooling: coolingIn(network, pool),
@@ -50,11 +50,11 @@ export function statsOfPool(network: Network, pool: NetworkPool): PoolStats {
   };
 }
 
-function freeIn({ freeSpace: { free } }: Network, { first, last }: Span): bigint {
+function freeIn({ free, assignable }: Network, { first, last }: Span): bigint {
   let count = 0n;
   for (let at = free.next(first); at !== undefined && at <= last;) {
     const end = free.gap(at, last + 1n);
-    count += end - at;
+    count += assignable.sizeOf({ first: at, last: end - 1n });
     at = free.next(end);
   }
   return count;

@@ -123,7 +123,7 @@ export class Carving {
     const prefixLength = prefixLengthOf(request, container, overhead);
     if (request.hosts !== undefined) refuseTooSmall({ ...container.cidr, prefixLength }, request.hosts, overhead);
     const size = sizeOf({ ...container.cidr, prefixLength });
-    const gateway = gatewayOf(request.settings.gateway, size, defaultGateway);
+    const gateway = gatewayOf(request.settings, size, defaultGateway);
     const spec = { ...request, prefixLength, settings: { ...request.settings, gateway } };
     const children = childrenOf(request, random);
     const known = yield* mapStepwise(children, FIND, (child) => this.#existing(scope, container, spec, child));

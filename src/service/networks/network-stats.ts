@@ -4,7 +4,7 @@ import { type PoolStats, poolStatsOf } from '../../pool/space/pool-stats.ts';
 /** How full a network is. */
 export interface NetworkStats {
   readonly network: Network;
-  /** All addresses of the CIDR. The four others add up to it. */
+  /** All addresses of the CIDR, or all of its subnets if each VM gets one. The four others add up to it. */
   readonly total: bigint;
   readonly allocated: bigint;
   readonly available: bigint;
@@ -21,8 +21,7 @@ export interface NetworkStats {
 /** Counts the addresses of a network as it is now, with leases that have expired and are not released yet. */
 export function statsOf(network: Network): NetworkStats {
   const { allocated, available, assignable, cursor } = network;
-  const { first, last } = assignable.space;
-  const total = last - first + 1n;
+  const total = assignable.sizeOf(assignable.space);
   const cooling = network.released?.cooling ?? 0n;
   const { lowest } = network.freeSpace;
   return {

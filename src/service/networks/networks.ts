@@ -104,7 +104,7 @@ export class Networks {
 
   /** The decision of {@link add}, for a commit that does more. */
   addition(scope: Scope, spec: NetworkSpec & { readonly cidr: Cidr }, id = newId('net', this.#random)) {
-    const gateway = gatewayOf(spec.gateway, sizeOf(spec.cidr), this.#defaultGateway);
+    const gateway = gatewayOf(spec, sizeOf(spec.cidr), this.#defaultGateway);
     return (origin: Origin): Decision<Network> => {
       this.#visibility.requireVrf(scope, spec.vrf);
       const events = decideAddNetwork(this.#pool, id, { ...spec, gateway }, origin);
@@ -261,11 +261,11 @@ export class Networks {
 
 /** The gateway of a new network. One or two addresses are a host or a link between routers, and have no default one. */
 export function gatewayOf(
-  requested: NetworkSpec['gateway'],
+  { gateway, subnet_length }: NetworkSpec,
   size: bigint,
   byDefault: 'first' | 'last' | undefined,
 ): NetworkSpec['gateway'] {
-  return requested === undefined && size > 2n ? byDefault : requested;
+  return gateway === undefined && size > 2n && !subnet_length ? byDefault : gateway;
 }
 
 function rangesOf({ origin, cidr: { family } }: Network, spans: Iterable<Span>, limit: number): Range[] {

@@ -66,12 +66,11 @@ export class AddressCounts {
 }
 
 function statesOf({ allocated, available, released, assignable }: Network): Record<(typeof STATES)[number], number> {
-  const { first, last } = assignable.space;
   const cooling = released?.cooling ?? 0n;
   return {
     allocated: Number(allocated),
     free: Number(available),
     cooling: Number(cooling),
-    reserved: Number(last - first + 1n - allocated - available - cooling),
+    reserved: Number(assignable.sizeOf(assignable.space) - allocated - available - cooling),
   };
 }

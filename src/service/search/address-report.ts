@@ -71,6 +71,7 @@ const REASONS = {
   'network address': 'it is the network address',
   'broadcast address': 'it is the broadcast address',
   gateway: 'it is the gateway',
+  'part of a subnet': "it belongs to a VM's subnet",
   'outside the ranges': 'it is outside the ranges of the network',
   excluded: 'the network excludes it',
   announced: 'it is a router or DNS server of the network, and is allocated only if requested explicitly',

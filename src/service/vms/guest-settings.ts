@@ -19,6 +19,7 @@ function guestAddressOf({ network, allocation }: LocatedAllocation): NicAddress 
   return {
     ...guestNetworkOf(network),
     ip: network.ipAt(allocation.offset),
+    gateway: network.gatewayAt(allocation.offset),
     prefix_length: guestPrefixLength(network),
     vrf: network.vrf,
     primary: allocation.attributes.meta?.primary,

@@ -41,8 +41,8 @@ describe('GET /api/v1/ip/allocations', () => {
     const shared = { gateway: '172.16.0.1', network: '172.16.0.0/24', prefix_length: 24 };
     const allocated_at = new Date(NOW).toISOString();
     assert.deepEqual(answer.body, [
-      { ip: '172.16.0.2', vm_id: 'even-0', ...shared, allocated_at },
-      { ip: '172.16.0.3', vm_id: 'odd-1', ...shared, allocated_at },
+      { ip: '172.16.0.2', vm_id: 'even-0', ...shared, index: 2, allocated_at },
+      { ip: '172.16.0.3', vm_id: 'odd-1', ...shared, index: 3, allocated_at },
     ]);
   });
 

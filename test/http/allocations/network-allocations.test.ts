@@ -30,6 +30,7 @@ describe('POST /api/v1/allocations', () => {
         vrf: 'default',
         network: '10.1.0.0/24',
         ip: '10.1.0.2',
+        index: 2,
         count: 1,
       },
       ...{ prefix_length: 24, gateway: '10.1.0.1', vm_id: 'vm-1', nic: 'eth1', hostname: 'web-1.example.net' },

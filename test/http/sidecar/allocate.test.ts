@@ -14,6 +14,7 @@ const HELD = {
   gateway: '172.16.0.1',
   network: '172.16.0.0/24',
   prefix_length: 24,
+  index: 2,
   allocated_at: '2026-01-02T03:04:05.678Z',
 };
 

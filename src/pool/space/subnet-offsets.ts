@@ -1,0 +1,82 @@
+import { makeOffsets, resizeOffsets } from '../../collections/make-offsets.ts';
+import type { Offsets } from '../../collections/offsets.ts';
+import type { Span } from '../../collections/span.ts';
+import type { Subnets } from './subnets.ts';
+
+/** A set whose only possible members are the offsets of VMs, with one entry for each subnet. Its runs consist of whole subnets. */
+export class SubnetOffsets implements Offsets {
+  readonly #subnets: Subnets;
+  readonly #space: Span;
+  /** The offset of the VM with index 0. */
+  readonly #firstVm: bigint;
+  /** The members, by the position of their subnet. Like an offset, it counts from the origin, and survives a resize. */
+  readonly #indexes: Offsets;
+
+  constructor(subnets: Subnets, space: Span, indexes?: Offsets) {
+    this.#subnets = subnets;
+    this.#space = space;
+    this.#firstVm = subnets.vmAt(0n);
+    this.#indexes = indexes ?? makeOffsets(this.#indexAt(space.first), subnets.countIn(space));
+  }
+
+  get count(): bigint {
+    return this.#indexes.count;
+  }
+
+  copy(): SubnetOffsets {
+    return new SubnetOffsets(this.#subnets, this.#space, this.#indexes.copy());
+  }
+
+  /** A set for another space, with the members that are within it. */
+  resized(space: Span): SubnetOffsets {
+    const indexes = resizeOffsets(this.#indexes, this.#indexAt(space.first), this.#subnets.countIn(space));
+    return new SubnetOffsets(this.#subnets, space, indexes);
+  }
+
+  has(offset: bigint): boolean {
+    return offset === this.#subnets.vmAt(offset) && this.#indexes.has(this.#indexFrom(offset));
+  }
+
+  /** The share of members among the subnets that the offsets touch. */
+  share(first: bigint, last: bigint): number {
+    return this.#indexes.share(this.#indexAt(first), this.#indexAt(last));
+  }
+
+  add(first: bigint, last: bigint): void {
+    const [from, end] = [this.#indexFrom(first), this.#indexFrom(last + 1n)];
+    if (from < end) this.#indexes.add(from, end - 1n);
+  }
+
+  delete(first: bigint, last: bigint): void {
+    const [from, end] = [this.#indexFrom(first), this.#indexFrom(last + 1n)];
+    if (from < end) this.#indexes.delete(from, end - 1n);
+  }
+
+  next(from: bigint): bigint | undefined {
+    const index = this.#indexes.next(this.#indexFrom(from));
+    return index === undefined ? undefined : this.#firstVm + index * this.#subnets.size;
+  }
+
+  /** The addresses of two VMs are never adjacent. */
+  nextRun(from: bigint, count: bigint): bigint | undefined {
+    return count === 1n ? this.next(from) : undefined;
+  }
+
+  /** The first offset from `from` on whose subnet has no member. */
+  gap(from: bigint, until = this.#space.last + 1n): bigint {
+    const index = this.#indexes.gap(this.#indexAt(from), this.#indexAt(until - 1n) + 1n);
+    const start = this.#subnets.startAt(this.#firstVm + index * this.#subnets.size);
+    if (start <= from) return from;
+    return start < until ? start : until;
+  }
+
+  /** The index of the subnet that includes an offset. */
+  #indexAt(offset: bigint): bigint {
+    return (this.#subnets.vmAt(offset) - this.#firstVm) / this.#subnets.size;
+  }
+
+  /** The index of the first VM from an offset on. */
+  #indexFrom(offset: bigint): bigint {
+    return (this.#subnets.nextVm(offset) - this.#firstVm) / this.#subnets.size;
+  }
+}
