@@ -52,6 +52,7 @@ export type ErrorCode =
   | 'allocation_not_found'
   | 'address_mismatch'
   | 'host_mismatch'
+  | 'lifetime_mismatch'
   | 'host_not_found'
   | 'host_alive'
   | 'host_conflict'

@@ -46,6 +46,7 @@ const API_ERRORS: Readonly<Record<Exclude<ErrorCode, keyof typeof LOCAL_ERRORS>,
   address_mismatch: 'The owner has a different address than the request names.',
   host_mismatch:
     'The VM runs on another host, or a declaration would release an address during a live migration. Nothing was changed.',
+  lifetime_mismatch: 'The allocation does not have the lifetime that `if_lifetime` names. Nothing was released.',
   host_not_found: 'No agent has registered with this name, or its host was declared dead.',
   fenced_group_not_found: 'There is no such fenced group.',
   host_alive: 'The host has reported recently, or has not been declared dead.',

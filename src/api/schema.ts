@@ -78,6 +78,11 @@ export const WaitOfRequest = Type.Optional(
   ),
 );
 
+export const Lifetime = Type.Union([Type.Literal('run'), Type.Literal('kept')], {
+  description:
+    'run if the script that created the allocation releases it when the VM ends, or kept if the VM will resume',
+});
+
 export const AllocateRequest = Type.Object(
   {
     vm_id: VmId,
@@ -89,6 +94,22 @@ export const AllocateRequest = Type.Object(
         'the id, name, or CIDR of a network; default: the network parameter of the query',
       ),
     ),
+    ip: Type.Optional(
+      nullable(
+        Type.String({ maxLength: 64 }),
+        'the preferred address; a new allocation gets it if it is free and could be chosen automatically',
+      ),
+    ),
+    mac: Type.Optional(
+      nullable(
+        Type.String({ maxLength: 24 }),
+        'a unicast MAC address such as 52:54:00:12:34:56, or auto; it is stored if the allocation has none',
+      ),
+    ),
+    take_over: Type.Optional(
+      nullable(Type.Boolean(), 'true or false; false refuses a VM whose allocation names another host; default true'),
+    ),
+    lifetime: Type.Optional(nullable(Lifetime)),
     pool: PoolOfRequest,
     wait: WaitOfRequest,
     networks: Type.Optional(
@@ -130,10 +151,14 @@ export const Allocation = Type.Object({
   prefix_length: Type.Integer({ minimum: 0, maximum: 128 }),
   ...POSITION,
   hostname: Type.Optional(Type.String()),
+  mac: Type.Optional(Type.String({ description: 'absent if the allocation has none' })),
+  lifetime: Type.Optional(Lifetime),
   ...GUEST_METADATA,
   allocated_at: Type.String({ format: 'date-time', description: 'RFC 3339, UTC' }),
   warnings: Type.Optional(
-    Type.Array(Type.String(), { description: 'only when allocating: the fields of the request that were ignored' }),
+    Type.Array(Type.String(), {
+      description: 'only when allocating: the fields of the request that were ignored, and why',
+    }),
   ),
 });
 export type Allocation = Static<typeof Allocation>;

@@ -6,6 +6,16 @@ export interface InNetwork {
   readonly network?: string | undefined;
 }
 
+/** A release takes place only if all of these hold. */
+interface ReleaseConditions {
+  /** This is still the address of the VM. */
+  readonly ip?: string | undefined;
+  /** The VM runs on no other host. */
+  readonly host?: string | undefined;
+  /** The allocation has this lifetime. */
+  readonly if_lifetime?: Allocation['lifetime'] | undefined;
+}
+
 /** One address per VM, for lifecycle hooks. */
 export class Addresses {
   readonly #transport: Transport;
@@ -23,11 +33,10 @@ export class Addresses {
     return this.#transport.json('GET /api/v1/ip/{vm_id}', { params: { vm_id: vmId }, query: { network } });
   }
 
-  /** @param options.ip release only if this is still the address of the VM */
-  release(vmId: string, { network, ip }: InNetwork & { readonly ip?: string | undefined } = {}): Promise<Released> {
+  release(vmId: string, { network, ip, host, if_lifetime }: InNetwork & ReleaseConditions = {}): Promise<Released> {
     return this.#transport.json('DELETE /api/v1/ip/release/{vm_id}', {
       params: { vm_id: vmId },
-      query: { network, ip },
+      query: { network, ip, host, if_lifetime },
     });
   }
 

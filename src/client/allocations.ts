@@ -26,6 +26,9 @@ export interface AllocationFilter {
   /** Only what lies in this CIDR or range with all of its addresses. */
   readonly within?: string | undefined;
   readonly hostname?: string | undefined;
+  /** Only VMs that run on this host, or are migrating to it. */
+  readonly host?: string | undefined;
+  readonly lifetime?: NetworkAllocation['lifetime'] | undefined;
   readonly mac?: string | undefined;
   readonly tag?: string | undefined;
   /** A key, or a key and a value such as `team=web`. */

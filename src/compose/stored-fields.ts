@@ -77,6 +77,7 @@ const ATTRIBUTES = fields('addresses', 'hostname mac description tags expires_at
   ...fields('metadata', 'allocated_by floating'),
   epoch: 'epochs',
   linked_uuid: 'links',
+  lifetime: 'subnets',
   meta: fields('metadata', 'role purpose environment labels', fields('guests', 'primary aliases ptr')),
 });
 const OWNER = fields('addresses', 'vm_id nic key');

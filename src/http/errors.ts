@@ -22,6 +22,7 @@ export const STATUS = {
   method_not_allowed: 405,
   address_mismatch: 409,
   host_mismatch: 409,
+  lifetime_mismatch: 409,
   host_alive: 409,
   host_conflict: 409,
   stale_request: 409,

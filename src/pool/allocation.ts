@@ -16,6 +16,7 @@ const NAMES = [
   'linked_uuid',
   'allocated_by',
   'floating',
+  'lifetime',
   'meta',
 ] as const satisfies readonly (keyof Attributes)[];
 
@@ -71,7 +72,7 @@ export function attributesOf(source: Attributes): Attributes {
   const { hostname, mac, description, tags, expires_at, ttl, prefix_length, missing_since, host } = source;
   const rare = missing_since ?? host ?? source.epoch ?? source.allocated_by ?? source.floating ?? source.meta;
   const others = mac ?? description ?? tags ?? expires_at ?? ttl ?? prefix_length ?? rare ?? source.linked_uuid;
-  if (others === undefined) return hostname === undefined ? NONE : { hostname }; // the common case
+  if ((others ?? source.lifetime) === undefined) return hostname === undefined ? NONE : { hostname }; // the common case
   const picked: Record<string, unknown> = {};
   for (const name of NAMES) if (source[name] !== undefined) picked[name] = source[name];
   return picked;

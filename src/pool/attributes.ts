@@ -1,5 +1,8 @@
 import type { AllocationMetadata } from './metadata.ts';
 
+/** `run`: the script that has created the allocation releases it when the VM's process ends; `kept`: it does not, because the VM will resume. */
+export type Lifetime = 'run' | 'kept';
+
 /** The attributes of an allocation; all can be changed. Absent: not set. */
 export interface Attributes {
   readonly hostname?: string;
@@ -27,5 +30,7 @@ export interface Attributes {
   readonly allocated_by?: string;
   /** Other VMs may take it over for the same NIC. */
   readonly floating?: true;
+  /** See {@link ./lifetime.ts}. */
+  readonly lifetime?: Lifetime;
   readonly meta?: AllocationMetadata;
 }

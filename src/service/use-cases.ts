@@ -262,7 +262,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   });
   const allocating = { pool, transactions, visibility, forwarding: new Forwarding(renumberings, visibility), random };
   const renumbering = { ...allocating, renumberings, tenants: tokens.tenants, tokens, hosts, quotas };
-  const allocations = new Allocations(allocating);
+  const allocations = new Allocations({ ...allocating, store });
   const events = new Events({ feed, history: store.history, transactions, visibility });
   const changes = new SerialChanges(gate, transactions, heapShare);
   const listing = new Listing(allocating);
@@ -330,7 +330,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   const serving = hostUseCases({ ...hosting, warn, history: store.history, lastHostOf: seeing.sightings.lastHostOf });
   return {
     allocations,
-    dryAllocations: new Allocations({ ...allocating, transactions: withoutCommit(transactions) }),
+    dryAllocations: new Allocations({ ...allocating, store, transactions: withoutCommit(transactions) }),
     listing,
     guestWarnings,
     addressList: new AddressList({ transactions, strangersIn: (network) => seeing.sightings.strangersIn(network) }),

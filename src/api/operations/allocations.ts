@@ -12,6 +12,7 @@ import {
 import {
   ACTOR,
   CHANGE,
+  HOST_FILTER,
   HOST_QUERY,
   METADATA_QUERY,
   NAMES_QUERY,
@@ -64,6 +65,8 @@ export const ALLOCATION_OPERATIONS = {
         query('ip', 'only the allocation that contains this address', TEXT),
         query('cidr', 'only addresses in this CIDR', CIDR),
         query('hostname', 'only allocations with this host name', NAME),
+        HOST_FILTER,
+        query('lifetime', 'only allocations with this lifetime', oneOf('run', 'kept')),
         query('mac', 'only allocations with this MAC address', MAC),
         query('tag', 'only allocations with this tag', NAME),
         query(

@@ -7,8 +7,18 @@ import {
   ROUTE_WORDS,
   Stats,
 } from '../schema.ts';
-import { ACTOR, CHANGE, HOST_QUERY, NETWORK_QUERY, type Operations, PAGE, PLACEMENT, VRF_QUERY } from './operation.ts';
-import { NAME, path, query, TEXT, VM_ID } from './parameter.ts';
+import {
+  ACTOR,
+  CHANGE,
+  HOST_FILTER,
+  HOST_QUERY,
+  NETWORK_QUERY,
+  type Operations,
+  PAGE,
+  PLACEMENT,
+  VRF_QUERY,
+} from './operation.ts';
+import { NAME, oneOf, path, query, TEXT, VM_ID } from './parameter.ts';
 
 const vmId = path('vm_id', 'the VM', VM_ID);
 
@@ -38,6 +48,11 @@ export const IP_OPERATIONS = {
         vmId,
         query('ip', 'release only if this is still the address of the VM', TEXT),
         HOST_QUERY,
+        query(
+          'if_lifetime',
+          'respond with 409 and release nothing unless the allocation has this lifetime',
+          oneOf('run', 'kept'),
+        ),
         query(
           'network',
           'the id, name, or CIDR of a network, or * for all addresses of the VM; default: the network named default',
@@ -80,6 +95,7 @@ export const IP_OPERATIONS = {
         // Clients of this API may send an empty one: every id has it.
         query('vm_id_prefix', 'only VMs whose id has this prefix', { ...TEXT, hasPlus: true }),
         query('ip', 'only this address', TEXT),
+        HOST_FILTER,
         NETWORK_QUERY,
         VRF_QUERY,
       ],

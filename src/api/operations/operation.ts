@@ -79,6 +79,7 @@ export const NETWORK_QUERY = query(
   'the id, name, or CIDR of a network; default: the network named default',
   NAME,
 );
+export const HOST_FILTER = query('host', 'only VMs that run on this host, or are migrating to it', ID_TEXT);
 export const HOST_QUERY = query(
   'host',
   'respond with 409 and release nothing if the VM runs on a different host',

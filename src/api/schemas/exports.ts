@@ -1,5 +1,6 @@
 import type { Static, TProperties } from 'typebox';
 import * as Type from 'typebox';
+import { Lifetime } from '../schema.ts';
 import { ALLOCATION_METADATA, METADATA } from './metadata.ts';
 import { AccountRecord } from './accounts.ts';
 import { CooldownPolicy, Name, NetworkStatus, Strategy } from './networks.ts';
@@ -119,6 +120,7 @@ export const AllocationRecord = record(
       Type.String({ pattern: '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$', description: 'a UUID in lower case' }),
     ),
     floating: Type.Optional(Type.Literal(true, { description: 'true, or absent' })),
+    lifetime: Type.Optional(Lifetime),
   },
   'an allocation in the export format',
 );

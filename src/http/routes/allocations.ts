@@ -230,10 +230,10 @@ type ListQuery = InputOf<typeof ALLOCATION_OPERATIONS, 'GET /api/v1/allocations'
 
 function filterOf(query: ListQuery): ListFilter {
   const { network_id, network, vm_id: vmId, vm_id_prefix: vmIdPrefix, vrf, ip, cidr, hostname, mac, tag } = query;
-  const { within, containing, label, role, purpose, environment } = query;
+  const { within, containing, label, role, purpose, environment, host, lifetime } = query;
   const metadata = { label, role, purpose, environment };
   const place = { network: network_id ?? network, vrf, ip, cidr, within, containing };
-  return { ...place, vmId, vmIdPrefix, hostname, mac, tag, ...metadata, ...currentFilterOf(query) };
+  return { ...place, vmId, vmIdPrefix, hostname, mac, tag, host, lifetime, ...metadata, ...currentFilterOf(query) };
 }
 
 /** The filters that are for current allocations only: the history does not record, for one, what metadata a network had. */

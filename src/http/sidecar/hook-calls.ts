@@ -1,9 +1,13 @@
 import type { AddressOfVm, AllocateRequest, DualAllocation, Released } from '../../api/schema.ts';
+import { PoolError } from '../../errors.ts';
+import { parseAddress } from '../../net/address.ts';
+import { parseMac } from '../../net/mac.ts';
 import type { Scope } from '../../service/core/scope.ts';
-import type { Allocations } from '../../service/allocations/allocations.ts';
+import type { AllocationResult, Allocations, ReleaseConditions } from '../../service/allocations/allocations.ts';
 import type { Listing } from '../../service/allocations/listing.ts';
 import type { VmAddresses } from '../../service/allocations/vm-addresses.ts';
 import type { Wait, AllocationWaitQueue } from '../../service/allocations/wait-queue.ts';
+import type { Wishes } from '../../service/allocations/wishes.ts';
 import { hostReportOf } from '../requests/allocation-body.ts';
 import { Views, type Serializable } from '../views/view.ts';
 
@@ -18,17 +22,15 @@ export interface HookServices {
 export interface Reply {
   readonly status: number;
   readonly body: object;
+  /** Why valid fields of the request had no effect. */
+  readonly warnings?: readonly string[] | undefined;
 }
 
 /** The value of `network` that stands for all networks. */
 export const ALL_NETWORKS = '*';
 
-interface ReleaseOptions {
-  /** Release only if this is still the address of the VM. */
-  readonly ip?: string | undefined;
+interface ReleaseOptions extends ReleaseConditions {
   readonly vrf?: string | undefined;
-  /** Release only if the VM runs on no other host. */
-  readonly host?: string | undefined;
 }
 
 /** The most frequent calls, those of lifecycle hooks. They are independent of Koa: the routes and the hot path share them. */
@@ -45,32 +47,56 @@ export class HookCalls {
    * @param vrf may be undefined if only one VRF has such a network; the same applies to the other methods
    * @param wait that of the body; undefined: it has none
    */
-  async allocate(
-    scope: Scope,
-    network: string,
-    { vm_id, hostname, network: ownNetwork, pool: poolName, networks, host, migrating }: AllocateRequest,
-    vrf?: string,
-    wait?: Wait,
-  ): Promise<Reply> {
+  async allocate(scope: Scope, network: string, body: AllocateRequest, vrf?: string, wait?: Wait): Promise<Reply> {
     const { allocations, waitQueue } = this.#services;
-    const owner = { vm_id, nic: '' };
-    const attributes = { hostname: hostname === '' ? undefined : (hostname ?? undefined) };
-    const report = hostReportOf({ host, migrating });
-    const pool = poolName ?? undefined;
+    const { vm_id, hostname, networks } = body;
+    const lifetime = body.lifetime && allocations.canStoreLifetimes ? body.lifetime : undefined;
+    const name = hostname === '' ? undefined : (hostname ?? undefined);
+    const request = {
+      network: body.network ?? network,
+      vrf,
+      owner: { vm_id, nic: '' },
+      attributes: lifetime ? { hostname: name, lifetime } : { hostname: name },
+      report: hostReportOf(body),
+      pool: body.pool ?? undefined,
+      takesOver: body.take_over ?? undefined,
+      wishes: wishesOf(body),
+    };
+    const mayWarn = request.wishes ?? body.lifetime;
     if (!networks) {
-      const request = { network: ownNetwork ?? network, vrf, owner, attributes, report, pool };
-      const allocation = await waitQueue.allocate(scope, [request], undefined, wait, () =>
+      const result = await waitQueue.allocate(scope, [request], undefined, wait, () =>
         allocations.allocate(scope, request),
       );
-      return { status: allocation.created ? 201 : 200, body: this.#view(allocation) };
+      const warnings = mayWarn ? this.#warningsOf(body, [result]) : undefined;
+      return { status: result.created ? 201 : 200, body: this.#view(result), warnings };
     }
-    const requests = networks.map((name) => ({ network: name, vrf, owner, attributes, report, pool }));
-    const allocated = await waitQueue.allocate(scope, requests, undefined, wait, () =>
+    const requests = networks.map((each) => ({ ...request, network: each }));
+    const results = await waitQueue.allocate(scope, requests, undefined, wait, () =>
       allocations.allocateAll(scope, requests),
     );
-    const addresses = allocated.map(this.#view);
-    const body = { ...addresses[0], addresses } as Serializable<DualAllocation>;
-    return { status: allocated.some(({ created }) => created) ? 201 : 200, body };
+    const addresses = results.map(this.#view);
+    return {
+      status: results.some(({ created }) => created) ? 201 : 200,
+      body: { ...addresses[0], addresses } as Serializable<DualAllocation>,
+      warnings: mayWarn ? this.#warningsOf(body, results) : undefined,
+    };
+  }
+
+  /** Why fields of a request had no effect; undefined if all of them had. */
+  #warningsOf({ ip, mac, lifetime }: AllocateRequest, results: readonly AllocationResult[]): string[] | undefined {
+    const warnings = new Set(results.flatMap((result) => result.warnings ?? []));
+    if (ip && results.every(({ network }) => network.offsetOf(ip) === undefined)) {
+      const cidrs = results.map(({ network }) => network.cidrText).join(' or ');
+      const reason = parseAddress(ip) ? `${ip} is not in ${cidrs}` : `${JSON.stringify(ip)} is not an IP address`;
+      warnings.add(`ip was ignored: ${reason}`);
+    }
+    if (mac && macWishOf(mac) === undefined)
+      warnings.add(
+        `mac was ignored: ${JSON.stringify(mac)} is neither auto nor a unicast MAC such as 52:54:00:12:34:56`,
+      );
+    if (lifetime && !this.#services.allocations.canStoreLifetimes)
+      warnings.add('lifetime was ignored: the cluster has a node of an earlier release; upgrade all nodes');
+    return warnings.size === 0 ? undefined : [...warnings];
   }
 
   async get(scope: Scope, network: string, vm_id: string, vrf?: string): Promise<Reply> {
@@ -80,7 +106,13 @@ export class HookCalls {
 
   async release(scope: Scope, network: string, vm_id: string, options: ReleaseOptions = {}): Promise<Reply> {
     const { allocations, vms } = this.#services;
-    const released = await allocations.release(scope, { ...options, network, owner: { vm_id, nic: '' } });
+    let released: ReleasedAllocation;
+    try {
+      released = await allocations.release(scope, { ...options, network, owner: { vm_id, nic: '' } });
+    } catch (error) {
+      const isNotFound = error instanceof PoolError && error.code === 'allocation_not_found';
+      throw isNotFound ? withRemaining(error, vm_id, vms.releasable(scope, vm_id)) : error;
+    }
     const remaining = vms.of(scope, vm_id).map(viewAddress);
     return { status: 200, body: { ...viewReleased(released), ...(remaining.length > 0 ? { remaining } : {}) } };
   }
@@ -94,6 +126,27 @@ export class HookCalls {
 }
 
 type ReleasedAllocation = Awaited<ReturnType<Allocations['release']>>;
+
+function wishesOf({ ip, mac }: AllocateRequest): Wishes | undefined {
+  return ip || mac ? { ip: ip ?? undefined, mac: mac ? macWishOf(mac) : undefined } : undefined;
+}
+
+function macWishOf(text: string): string | undefined {
+  return text === 'auto' ? text : parseMac(text);
+}
+
+/**
+ * Callers take "IP not found" for "already released", so the error names the addresses that the VM has under a NIC's name or in other
+ * networks. They are not released, because a retry must not free a second address.
+ */
+function withRemaining(error: PoolError, vmId: string, remaining: readonly ReleasedAllocation[]): PoolError {
+  if (remaining.length === 0) return error;
+  return new PoolError(error.code, error.message, {
+    ...error.details,
+    remaining: remaining.map(viewAddress),
+    release_all: `DELETE /api/v1/ip/release/${encodeURIComponent(vmId)}?network=${ALL_NETWORKS}`,
+  });
+}
 
 export function viewReleased({ network, allocation }: ReleasedAllocation): Released {
   return { message: 'IP released successfully', vm_id: allocation.vm_id, ip: network.ipAt(allocation.offset) };

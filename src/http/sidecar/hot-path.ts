@@ -98,9 +98,10 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
     const wait = waitOf(response, body.wait);
     if (wait) response.once(WAITS, () => caller.watch(response, scope));
     let reply = await calls.allocate(scope, DEFAULT_NETWORK_ID, body, vrf, wait);
-    if (ignored.length > 0) reply = { ...reply, body: withWarnings(reply.body, ignored) };
-    const ofNames = body.hostname ? useCases.guestWarnings.of(scope) : undefined;
-    if (ofNames) for (const text of await ofNames) addWarning(headers, text);
+    if (reply.warnings) for (const text of reply.warnings) addWarning(headers, text);
+    if (ignored.length > 0 || reply.warnings) reply = { ...reply, body: withWarnings(reply, ignored) };
+    const ofGuest = body.hostname || body.mac ? useCases.guestWarnings.of(scope) : undefined;
+    if (ofGuest) for (const text of await ofGuest) addWarning(headers, text);
     // While the request waits, its caller is identified again, which makes another scope.
     return published ? { ...reply, usedScope: scope } : reply;
   };
@@ -131,6 +132,7 @@ export function hotPath(options: AppOptions, regular: Handler): Handler {
   };
   const needsMiddleware = ({ headers }: IncomingMessage): boolean =>
     headers.expect !== undefined ||
+    headers.prefer !== undefined ||
     (allowedOrigins.length > 0 && headers.origin !== undefined) ||
     (revisions !== undefined && REVISION_HEADER.toLowerCase() in headers);
   const handle = async (

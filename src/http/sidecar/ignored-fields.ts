@@ -2,17 +2,21 @@ import { isDeepStrictEqual } from 'node:util';
 import { isAllocationField } from '../../api/intent.ts';
 import type { Ignored } from '../../api/names.ts';
 import { describeIgnored } from '../ignored-names.ts';
+import type { Reply } from './hook-calls.ts';
 
 /** Adds `warnings` to the response of POST /api/v1/ip/allocate if it has ignored anything, because curl shows no headers. */
-export function withWarnings(allocation: object, ignored: readonly Ignored[]): object {
+export function withWarnings({ body: allocation, warnings: unmet = [] }: Reply, ignored: readonly Ignored[]): object {
   // A client that sends a response back unchanged has what it asked for.
   const isSentBack = ignored.some(({ path }) => path === 'allocated_at');
   const lost = ignored.filter(
-    ({ path, value }) => !isSentBack || !isDeepStrictEqual(value, Reflect.get(allocation, path)),
+    ({ path, value, problem }) =>
+      !isSentBack || problem !== undefined || !isDeepStrictEqual(value, Reflect.get(allocation, path)),
   );
-  if (lost.length === 0) return allocation;
-  const misdirected = new Set(lost.map(({ path }) => path).filter(isAllocationField));
+  if (lost.length === 0 && unmet.length === 0) return allocation;
+  const unknown = lost.filter(({ problem }) => problem === undefined);
+  const misdirected = new Set(unknown.map(({ path }) => path).filter(isAllocationField));
   const warnings = [
+    ...unmet,
     ...Array.from(misdirected, (name) => `${name} was ignored: to set it, use POST /api/v1/allocations`),
     ...describeIgnored(lost.filter(({ path }) => !misdirected.has(path))),
   ];

@@ -13,6 +13,7 @@ import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { scopeOf } from '../access.ts';
 import { Views } from '../views/view.ts';
 import { waitOf } from '../wait.ts';
+import { addWarnings } from '../warning.ts';
 
 interface Services extends HookServices {
   readonly networks: Networks;
@@ -31,17 +32,18 @@ export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
     'POST /api/v1/ip/allocate': async (ctx, { query, body, ignored }) => {
       const { network = DEFAULT_NETWORK_ID, vrf } = query;
       const wait = waitOf(ctx.res, body.wait);
-      const { status, body: allocation } = await calls.allocate(scopeOf(ctx), network, body, vrf, wait);
-      respondJson(ctx, status, withWarnings(allocation, ignored));
+      const reply = await calls.allocate(scopeOf(ctx), network, body, vrf, wait);
+      addWarnings(ctx, ...(reply.warnings ?? []));
+      respondJson(ctx, reply.status, withWarnings(reply, ignored));
     },
 
     'DELETE /api/v1/ip/release/{vm_id}': async (ctx, { params, query }) => {
-      const { network = DEFAULT_NETWORK_ID, vrf, ip, host } = query;
+      const { network = DEFAULT_NETWORK_ID, vrf, ip, host, if_lifetime: lifetime } = query;
       if (ip !== undefined && !parseAddress(ip)) throw invalidAddressError(ip);
       const scope = scopeOf(ctx);
       const { status, body } = await (network === ALL_NETWORKS
-        ? calls.releaseAll(scope, params.vm_id, { ip, vrf, host })
-        : calls.release(scope, network, params.vm_id, { ip, vrf, host }));
+        ? calls.releaseAll(scope, params.vm_id, { ip, vrf, host, lifetime })
+        : calls.release(scope, network, params.vm_id, { ip, vrf, host, lifetime }));
       respondJson(ctx, status, body);
     },
 
@@ -59,9 +61,10 @@ export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
         limit,
         within,
         containing,
+        host,
       } = query;
       const after = parseCursor(cursor, (text) => (parseListPosition(text) ? text : undefined));
-      const found = listing.list(scopeOf(ctx), { network, vrf, ip, within, containing, vmIdPrefix, after });
+      const found = listing.list(scopeOf(ctx), { network, vrf, ip, within, containing, vmIdPrefix, host, after });
       await respondList(ctx, pageRequestOf(ctx, limit), found, view, formatListPosition);
     },
 

@@ -20,7 +20,7 @@ const ADDRESS = [
   'migrating_to',
   'linked_uuid',
 ] as const;
-const ALLOCATION = [...ADDRESS, 'floating', 'prefix_length', 'allocated_at', 'expires_at'] as const;
+const ALLOCATION = [...ADDRESS, 'floating', 'lifetime', 'prefix_length', 'allocated_at', 'expires_at'] as const;
 const SETTINGS = [
   ...['cidr', 'gateway', 'name', 'description', 'tags', 'ranges', 'excluded', 'strategy', 'drain', 'unique_mac'],
   ...['cooldown_seconds', 'cooldown_policy', 'sticky_seconds', 'pools', 'max_addresses', 'max_prefixes'],

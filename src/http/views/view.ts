@@ -78,6 +78,8 @@ export class Views {
       subnet: network.subnetAt(offset),
       index: network.indexAt(offset),
       hostname: attributes.hostname,
+      mac: attributes.mac,
+      lifetime: attributes.lifetime,
       allocated_at: this.#times.format(allocated_at),
     };
     return meta ? Object.assign(view, guestMetadataOf(meta)) : view;
@@ -122,6 +124,7 @@ export class Views {
       mac,
       description,
       tags: [...tags],
+      lifetime: attributes.lifetime,
       ...meta,
       host,
       migrating_to,
@@ -161,6 +164,7 @@ export class Views {
       mac,
       description,
       tags: [...tags],
+      lifetime: event.lifetime,
       ...event.meta,
       host: event.host,
       migrating_to: undefined,

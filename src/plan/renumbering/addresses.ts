@@ -15,7 +15,7 @@ import { isInBothCases } from '../../pool/uuid.ts';
 export type Stage = 'waiting' | 'both' | 'manual';
 
 /** The attributes that decide when, and by whom, an address is released. */
-const SHARED = ['host', 'migrating_to', 'epoch', 'linked_uuid', 'expires_at', 'ttl'] as const;
+const SHARED = ['host', 'migrating_to', 'epoch', 'linked_uuid', 'expires_at', 'ttl', 'lifetime'] as const;
 
 /** Only the owner links an old address to its new one, so it has to be a VM, and to stay the same. */
 function isMovable({ vm_id, attributes }: Allocation): boolean {

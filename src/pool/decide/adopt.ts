@@ -63,7 +63,7 @@ export function decideAdopt(
   // Its attachments, its epoch, and its link describe the previous VM.
   const detached = isSameVm(vm_id, owner.vm_id) ? {} : { epoch: null, linked_uuid: null, meta: { marks: DETACHED } };
   // The new owner exists, even if the previous one was missing from a list of live VMs.
-  const change = { ...attributes, missing_since: null, host: report?.host ?? null, migrating_to: null };
+  const change = { ...attributes, missing_since: null, host: report?.host ?? null, migrating_to: null, lifetime: null };
   const after = merge(merge(undeclared, detached), change);
   // A floating address without a MAC of its own leaves that of the NIC with the previous VM, and the failover succeeds.
   const losesMac =

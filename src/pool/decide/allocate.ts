@@ -5,6 +5,7 @@ import type { Allocation } from '../allocation.ts';
 import { allocationTime } from '../allocation-id.ts';
 import { PoolError } from '../../errors.ts';
 import type { Attributes, IpAllocated, Origin, Owner, PoolEvent } from '../events.ts';
+import { repeatedLifetime } from '../lifetime.ts';
 import type { Network } from '../network.ts';
 import { guestPrefixLength } from '../network-shape.ts';
 import { refuseInactive } from '../network-status.ts';
@@ -75,7 +76,8 @@ export function decideAllocate(
     // A VM that sends a request exists, whatever a list of existing VMs said.
     const alive = current.attributes.missing_since === undefined ? {} : { missing_since: null };
     const auto = mac ?? macFor(pool, network, current.offset, spec);
-    return decideUpdate(network, current, { ...attributes, ...alive, mac: auto }, origin);
+    const lifetime = repeatedLifetime(current.attributes, spec.attributes.lifetime);
+    return decideUpdate(network, current, { ...attributes, ...alive, mac: auto, lifetime }, origin);
   }
   if (!spec.isInUse) refuseInactive(network);
   const { owner, ip } = spec;

@@ -22,6 +22,7 @@ export const FACTS = [
   'meta',
   'epoch',
   'linked_uuid',
+  'lifetime',
 ] as const;
 export type Fact = (typeof FACTS)[number];
 

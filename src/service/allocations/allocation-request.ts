@@ -19,12 +19,15 @@ import { ownerLockKey, type LockKey } from '../core/inflight.ts';
 import { AllocationIds } from '../../pool/allocation-id.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
+import { decideWishes, type Wishes } from './wishes.ts';
 
 export interface AllocationResult extends LocatedAllocation {
   /** The lease, if the pool does not permit the requested one; seconds. */
   readonly limitedTtl?: number | undefined;
   /** Whether it is new. */
   readonly created: boolean;
+  /** Why wishes of the request were not granted. */
+  readonly warnings?: readonly string[] | undefined;
 }
 
 /** A network by its id, name or CIDR. */
@@ -40,6 +43,9 @@ export interface AllocationRequest extends AllocationSpec, NetworkReference {
   readonly claim?: boolean | undefined;
   /** The id of the allocation at `ip`, which identifies it if it has no owner. */
   readonly id?: string | undefined;
+  /** False: refuse the request if the VM's allocation names another host than the report does. */
+  readonly takesOver?: boolean | undefined;
+  readonly wishes?: Wishes | undefined;
 }
 
 /** The outcome of one of many requests. */
@@ -91,6 +97,16 @@ function refuseOtherHost({ network, request, host }: RequestPart): void {
   throw new PoolError('host_mismatch', text, { field: 'vm_id' });
 }
 
+/** @throws PoolError `host_mismatch` if the VM may be running on another host than that of the request */
+function refuseTakeOver({ network, request: { owner, report } }: RequestPart): void {
+  const { host, migrating_to } = network.byOwner(owner)?.attributes ?? {};
+  const other = migrating_to ?? host;
+  if (other === undefined || other === report?.host) return;
+  const state = migrating_to === undefined ? 'runs on' : 'is migrating to';
+  const text = `${owner.vm_id} ${state} host ${other}: use another ID, or take the VM over once it has stopped there`;
+  throw new PoolError('host_mismatch', text, { field: 'take_over', vm_id: owner.vm_id, host: other });
+}
+
 /** The lease of an allocation, if it is not the requested one; seconds. */
 export function limitedTtl(
   { ttl, expires_at }: Pick<AllocationSpec, 'ttl' | 'expires_at'>,
@@ -115,7 +131,10 @@ export function decidePart(
   origin: Origin,
 ): Decision<AllocationResult> {
   refuseOtherHost(part);
-  const decision = decideRequest(pool, part, mac, random, origin);
+  if (part.request.takesOver === false) refuseTakeOver(part);
+  const decision = part.request.wishes
+    ? decideWishes(pool, part, (request) => decideRequest(pool, { ...part, request }, mac, random, origin))
+    : decideRequest(pool, part, mac, random, origin);
   const ttl = limitedTtl(part.request, decision.result.allocation);
   return ttl === undefined ? decision : { ...decision, result: { ...decision.result, limitedTtl: ttl } };
 }

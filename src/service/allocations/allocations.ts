@@ -6,9 +6,13 @@ import { decideAdopt } from '../../pool/decide/adopt.ts';
 import { decideHostRelease } from '../../pool/decide/host.ts';
 import { decideRenew } from '../../pool/decide/lease.ts';
 import { type AttributesSpec, decideUpdate } from '../../pool/decide/update.ts';
+import type { Lifetime } from '../../pool/attributes.ts';
+import { requireLifetime } from '../../pool/lifetime.ts';
 import type { Origin, Owner, PoolEvent } from '../../pool/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { storedOwner } from '../../pool/normalize.ts';
+import { supports } from '../../store/formats.ts';
+import type { Store } from '../../store/store.ts';
 import { type Affected, affectedBy, type Decision, type Earmark } from '../core/decision.ts';
 import { type Precondition, required } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
@@ -44,7 +48,20 @@ export interface AllocationsOptions {
   readonly random: () => number;
 }
 
-type OwnOptions = Omit<AllocationsOptions, 'transactions'> & { readonly transactions: Committing };
+interface OwnOptions extends Omit<AllocationsOptions, 'transactions'> {
+  readonly transactions: Committing;
+  readonly store: Pick<Store, 'sharedFormat'>;
+}
+
+/** A release takes place only if all of these hold. */
+export interface ReleaseConditions {
+  /** This is still an address of the owner, so that a late retry cannot free a newer allocation. */
+  readonly ip?: string | undefined;
+  /** The VM runs on no other host; see {@link decideHostRelease}. */
+  readonly host?: string | undefined;
+  /** The allocation has this lifetime. */
+  readonly lifetime?: Lifetime | undefined;
+}
 
 /** The cost of deciding about one address, in the steps of a time slicer. */
 const PART = 80;
@@ -57,13 +74,20 @@ export class Allocations {
   readonly #visibility: Visibility;
   readonly #forwarding: Forwarding;
   readonly #random: () => number;
+  readonly #store: OwnOptions['store'];
 
-  constructor({ pool, transactions, visibility, forwarding, random }: OwnOptions) {
+  constructor({ pool, transactions, visibility, forwarding, random, store }: OwnOptions) {
+    this.#store = store;
     this.#pool = pool;
     this.#visibility = visibility;
     this.#transactions = transactions;
     this.#forwarding = forwarding;
     this.#random = random;
+  }
+
+  /** False while a cluster has a node of a release that does not know lifetimes. */
+  get canStoreLifetimes(): boolean {
+    return supports(this.#store, 'subnets');
   }
 
   /**
@@ -157,13 +181,11 @@ export class Allocations {
   /**
    * Releases an owner's allocation, together with the new one that a renumbering has made for it.
    *
-   * @param ip release only if this is still the owner's address, so that a late retry cannot free a newer allocation
-   * @param host release only if the VM runs on no other host; see {@link decideHostRelease}
-   * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `storage_full`, `store_unavailable`
+   * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `lifetime_mismatch`, `storage_full`, `store_unavailable`
    */
   release(
     scope: Scope,
-    { ip, host, ...request }: NetworkReference & { owner: Owner; ip?: string | undefined; host?: string | undefined },
+    { ip, host, lifetime, ...request }: NetworkReference & ReleaseConditions & { owner: Owner },
   ): Promise<LocatedAllocation> {
     const { owner } = request;
     const affected = (): Affected => {
@@ -178,6 +200,7 @@ export class Allocations {
       if (!allocation) throw notFoundError({ network: network.id, vm_id: owner.vm_id });
       if (ip !== undefined && network.offsetOf(ip) !== allocation.offset)
         throw otherAddressError(owner.vm_id, network.ipAt(allocation.offset), ip);
+      requireLifetime(allocation, lifetime);
       return { network, allocation };
     };
     return this.#release(scope, find, host, affected, (old, origin) =>

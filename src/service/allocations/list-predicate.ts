@@ -1,4 +1,6 @@
 import { BytePattern } from '../../collections/byte-pattern.ts';
+import type { Attributes, Lifetime } from '../../pool/attributes.ts';
+import { isOnHost } from '../../pool/decide/host.ts';
 import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts';
 import type { MetadataQuery } from '../../pool/metadata.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
@@ -9,12 +11,21 @@ export interface ContentFilter extends MetadataQuery {
   readonly vmIdPrefix?: string | undefined;
   readonly hostname?: string | undefined;
   readonly tag?: string | undefined;
+  /** Only VMs that run on this host, or migrate to it. */
+  readonly host?: string | undefined;
+  readonly lifetime?: Lifetime | undefined;
   /** A part of any of its texts, in lower case. */
   readonly text?: string | undefined;
   /** Only leases that end within so many seconds. */
   readonly expiresWithin?: number | undefined;
   /** True: only those of VMs that the last list of live VMs did not have. */
   readonly isMissing?: boolean | undefined;
+}
+
+export function matchesHostAndLifetime(attributes: Attributes, { host, lifetime }: ContentFilter): boolean {
+  return (
+    (host === undefined || isOnHost(attributes, host)) && (lifetime === undefined || attributes.lifetime === lifetime)
+  );
 }
 
 /** What a record may have in another form: what JSON escapes, the `=` of a label, and letters whose case only Unicode knows. */
@@ -28,11 +39,14 @@ const NOT_LITERAL = /[^ -~]|["\\=]/;
 export function predicateOf(scope: Scope, filter: ContentFilter, now: number): RecordPredicate {
   const { vmId, vmIdPrefix, hostname, tag, text, expiresWithin, isMissing, label, role, purpose, environment } = filter;
   const metadata = [label, role, purpose, environment];
-  const patterns = [text, vmId, vmIdPrefix, hostname?.replace(/\.$/, ''), tag, ...metadata].flatMap(patternsOf);
+  const patterns = [text, vmId, vmIdPrefix, hostname?.replace(/\.$/, ''), tag, filter.host, ...metadata].flatMap(
+    patternsOf,
+  );
   const facts =
     (isMissing === true ? factsOf('missing_since') : 0) |
     (expiresWithin === undefined ? 0 : factsOf('expires_at')) |
     (tag === undefined ? 0 : factsOf('tags')) |
+    (filter.lifetime === undefined ? 0 : factsOf('lifetime')) |
     (metadata.every((each) => each === undefined) ? 0 : factsOf('meta'));
   // Records nearby may be those of others, which a limited caller must not learn about.
   const nearby = isLimited(scope) ? 0 : facts;

@@ -16,7 +16,7 @@ import { ownerForHook } from '../../pool/declared-owner.ts';
 import { isOfGuest } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { type ListPosition, listPositionOf, parseListPosition } from './list-position.ts';
-import { type ContentFilter, predicateOf } from './list-predicate.ts';
+import { type ContentFilter, matchesHostAndLifetime, predicateOf } from './list-predicate.ts';
 import { isBehind, isPlacedIn, spanOf } from './list-span.ts';
 import { matcherOf, type NetworkFilter } from '../core/network-filter.ts';
 import type { Scope } from '../core/scope.ts';
@@ -182,7 +182,7 @@ export class Listing {
     if (!vm_id.startsWith(vmIdPrefix)) return false;
     if (hostname !== undefined && !isSameHost(attributes.hostname, hostname)) return false;
     if (tag !== undefined && !attributes.tags?.includes(tag)) return false;
-    if (!hasMetadata(attributes.meta, filter)) return false;
+    if (!hasMetadata(attributes.meta, filter) || !matchesHostAndLifetime(attributes, filter)) return false;
     if (isMissing === true && missing_since === undefined) return false;
     if (expiresWithin !== undefined && expires_at > this.now() + expiresWithin * 1000) return false;
     if (text !== undefined && !mentions(allocation, text)) return false;

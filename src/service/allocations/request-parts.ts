@@ -77,6 +77,7 @@ export function lockKeysOf(parts: readonly RequestPart[]): LockKey[] {
     const claim = claimKeyOf(network, request);
     if (claim !== undefined) subjects.add(claim);
     if (address !== undefined) named.add(address);
+    if (request.wishes?.mac !== undefined) for (const key of macKeysOf(network, request.wishes.mac)) subjects.add(key);
   }
   return [...subjects];
 }
@@ -86,7 +87,13 @@ export function lockKeysOfPart({ subject, network, request }: RequestPart): Lock
   const keys = subject === undefined ? [] : [subject];
   const claim = claimKeyOf(network, request);
   if (claim !== undefined && claim !== subject) keys.push(claim);
+  if (request.wishes?.mac !== undefined) keys.push(...macKeysOf(network, request.wishes.mac));
   return keys;
+}
+
+/** Requests that wish for the same MAC wait for each other, so that only one gets it even where MACs need not be unique. */
+function macKeysOf({ id }: Network, mac: string): LockKey[] {
+  return mac === 'auto' ? [] : [`\0mac/${id}/${mac}`];
 }
 
 function claimKeyOf(network: Network, request: AllocationRequest): LockKey | undefined {

@@ -2,9 +2,10 @@ import type { TenantTable } from '../../access/tenant-table.ts';
 import { PoolError } from '../../errors.ts';
 import { decideHostRelease, isOnHost } from '../../pool/decide/host.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
+import { requireLifetime } from '../../pool/lifetime.ts';
 import { outlivesDomain } from '../../pool/link.ts';
 import { isSameVm } from '../../pool/normalize.ts';
-import { notFoundError } from './allocations.ts';
+import { notFoundError, type ReleaseConditions } from './allocations.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { Scope } from '../core/scope.ts';
@@ -18,13 +19,9 @@ interface VmAddressesOptions {
   readonly tenants: TenantTable;
 }
 
-interface VmRelease {
+interface VmRelease extends ReleaseConditions {
   readonly vmId: string;
   readonly vrf?: string | undefined;
-  /** Release nothing if this is no longer an address of the VM. */
-  readonly ip?: string | undefined;
-  /** Release nothing if the VM runs on another host. */
-  readonly host?: string | undefined;
 }
 
 /** The use cases for all addresses of a VM, in every network and for every NIC. */
@@ -50,17 +47,21 @@ export class VmAddresses {
     });
   }
 
+  /** The allocations that {@link release} would release. A hook that reports the deletion of a linked domain must not release what a user has entered. */
+  releasable(scope: Scope, vmId: string, vrf?: string): LocatedAllocation[] {
+    return this.of(scope, vmId, vrf).filter(
+      ({ allocation }) => isSameVm(allocation.vm_id, vmId) || !outlivesDomain(allocation.attributes),
+    );
+  }
+
   /**
    * Releases all allocations of a VM, or none.
    *
-   * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `ambiguous_vrf`, `storage_full`, `store_unavailable`
+   * @throws PoolError `allocation_not_found`, `address_mismatch`, `host_mismatch`, `lifetime_mismatch`, `ambiguous_vrf`, `storage_full`, `store_unavailable`
    */
-  async release(scope: Scope, { vmId, vrf, ip, host = scope.host }: VmRelease): Promise<LocatedAllocation[]> {
-    // A hook that reports the deletion of a linked domain must not release what a user has entered.
-    const isReleased = ({ allocation }: LocatedAllocation) =>
-      isSameVm(allocation.vm_id, vmId) || !outlivesDomain(allocation.attributes);
+  async release(scope: Scope, { vmId, vrf, ip, host = scope.host, lifetime }: VmRelease): Promise<LocatedAllocation[]> {
     const affected = () => {
-      const found = this.#ofOneVm(this.of(scope, vmId, vrf).filter(isReleased), { vmId, ip, host });
+      const found = this.#ofOneVm(this.releasable(scope, vmId, vrf), { vmId, ip, host });
       const owners = found.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []);
       return { networks: found.map(({ network }) => network), owners, found };
     };
@@ -71,6 +72,7 @@ export class VmAddresses {
         const text = `Nothing was released: ${vmId} now has ${has.join(', ')}, not ${ip}`;
         throw new PoolError('address_mismatch', text, { vm_id: vmId, ip: has[0] });
       }
+      for (const { allocation } of found) requireLifetime(allocation, lifetime);
       const releases = found.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
       const refused = releases.filter(({ refusal }) => refusal !== undefined);
       const events = (refused.length > 0 ? refused : releases).flatMap(({ events }) => events);

@@ -7,6 +7,8 @@ const DEPENDS_ON_STATE: ReadonlySet<ErrorCode> = new Set([
   'network_not_found',
   'reservation_not_found',
   'address_mismatch',
+  'host_mismatch',
+  'lifetime_mismatch',
   'address_taken',
   'address_reserved',
   'mac_taken',

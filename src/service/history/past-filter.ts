@@ -7,6 +7,7 @@ import { hasMetadata } from '../../pool/metadata.ts';
 import { isSameHost } from '../../pool/normalize.ts';
 import { otherNetworksOf } from '../../pool/reshape-event.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
+import { matchesHostAndLifetime } from '../allocations/list-predicate.ts';
 import type { ListFilter } from '../allocations/listing.ts';
 
 /** The addresses that an event or a tenure names. */
@@ -47,5 +48,6 @@ export function isListed(event: IpReleased, filter: ListFilter): boolean {
   if (hostname !== undefined && !isSameHost(event.hostname, hostname)) return false;
   if (mac !== undefined && event.mac !== mac) return false;
   if (tag !== undefined && !event.tags?.includes(tag)) return false;
+  if (!matchesHostAndLifetime(event, filter)) return false;
   return event.vm_id.startsWith(vmIdPrefix) && hasMetadata(event.meta, filter);
 }

@@ -92,6 +92,7 @@ export class Draft {
     // An address that has lost its host since the last start gets the new one. Its epoch would otherwise outweigh that host's holds.
     const startsAgain = declaration.epoch !== undefined && hasStarted([{ network, allocation }]);
     const change = {
+      lifetime: null,
       ...this.#linkChange(allocation),
       ...((attributes.host !== undefined || startsAgain) && this.#hostChange()),
       ...(instanceOf(attributes) !== undefined && this.#instanceChange()),
@@ -195,6 +196,7 @@ export class Draft {
       meta: link ? undefined : { ...this.#metaOf(attributes, nic.position ?? position), ...names },
       description: declaration.description,
       missing_since: null,
+      lifetime: null,
       ...leaseWithin(network, offset, leaseOf(declaration, allocation, origin.at), origin.at, false),
       ...this.#hostChange(),
     };

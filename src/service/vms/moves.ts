@@ -1,6 +1,7 @@
 import { PoolError } from '../../errors.ts';
 import { decideUpdate } from '../../pool/decide/update.ts';
 import type { Origin } from '../../pool/events.ts';
+import { pausedLifetime } from '../../pool/lifetime.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { allocationAfter } from '../allocations/allocation-request.ts';
@@ -67,9 +68,8 @@ export class VmMoves {
     if (!force) this.#refuseLiving(move, moving);
     const updates = all.map((located) => {
       const { network, allocation } = located;
-      const events = moving.includes(located)
-        ? decideUpdate(network, allocation, { host, migrating_to: null }, origin)
-        : [];
+      const change = { host, migrating_to: null, lifetime: pausedLifetime(allocation.attributes) };
+      const events = moving.includes(located) ? decideUpdate(network, allocation, change, origin) : [];
       return { events, network, allocation: allocationAfter(allocation, events[0]) };
     });
     const vm = this.#options.finder.assemble(vmId, updates);

@@ -7,6 +7,7 @@ import { merge } from '../../pool/decide/update.ts';
 import { allocationOf } from '../../pool/event-records.ts';
 import type { Attributes, IpReleased, Origin } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import { pausedLifetime } from '../../pool/lifetime.ts';
 import type { Network } from '../../pool/network.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import type { AllocationResult } from '../allocations/allocation-request.ts';
@@ -172,6 +173,7 @@ function restoredAttributes(release: IpReleased, networks: readonly Network[]): 
     // Without a hold, the domain may be gone. If it is not, its MAC links it again.
     linked_uuid: holders.length > 0 ? undefined : null,
     allocated_by: null,
+    lifetime: pausedLifetime(release),
     meta: { marks: DETACHED },
   });
 }

@@ -87,6 +87,7 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
     ['Environment', environment],
     ['Hypervisor', host !== undefined && <HostLink host={host} />],
     ['Migrates to', migrating_to],
+    ['Lifetime', allocation.lifetime && (allocation.lifetime === 'run' ? 'Until the VM ends' : 'Kept for a later run')],
     ['Allocated', <Time at={allocated_at} />],
     [
       'Last seen',

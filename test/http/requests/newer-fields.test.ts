@@ -90,7 +90,7 @@ describe('a newer field of a lenient call', () => {
 for (const path of ['/api/v1/ip/allocate', '/api/v1/ip/allocate?network=default']) {
   describe(`the response of POST ${path}`, () => {
     it('names the call that takes each ignored field', async () => {
-      const fields = { ip: '172.16.0.99', mac: '52:54:00:00:00:01', nic: 'eth1', ttl: 60, tags: ['a'] };
+      const fields = { nic: 'eth1', ttl: 60, tags: ['a'] };
       const response = await (
         await start()
       )

@@ -23,6 +23,7 @@ const headers = fc
     header('X-Ippool-Revision', '3', 'x'),
     header('Accept', 'application/json', 'text/html'),
     header('Expect', '100-continue'),
+    header('Prefer', 'handling=strict'),
   )
   .map((lines) => lines.join(''));
 const host = fc.constantFrom('Host: a\r\n', 'Host: a\r\n', 'Host: a\r\n', '', 'host: LOCALHOST\r\n');
@@ -33,6 +34,16 @@ const json = fc.oneof(
   fc.record({ vm_id: vm, hostname: fc.constantFrom('web', '', '-', null, 7, 'é') }).map((body) => JSON.stringify(body)),
   fc
     .record({ vm_id: vm, networks: fc.constantFrom(['default'], [], null, ['none']) })
+    .map((body) => JSON.stringify(body)),
+  fc
+    .record({
+      vm_id: fc.constantFrom('vm-1', 'vm-2', 'a'),
+      ip: fc.constantFrom('172.16.0.9', '172.16.0.1', 'é', 7, null),
+      mac: fc.constantFrom('52:54:00:00:00:01', 'auto', '"', 7, null),
+      host: fc.constantFrom('h1', 'h2'),
+      lifetime: fc.constantFrom('run', 'kept', 'long', null),
+      take_over: fc.constantFrom(false, true, 'no'),
+    })
     .map((body) => JSON.stringify(body)),
   fc.json(),
   fc.string({ unit: 'binary' }),

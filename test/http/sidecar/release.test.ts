@@ -30,6 +30,35 @@ describe('DELETE /api/v1/ip/release/{vm_id}', () => {
     assert.equal((again.body as { error: string }).error, 'IP not found'); // clients of the Rust ippool read it
   });
 
+  it('is 404 if the VM has only addresses that this call does not release, and names them', async () => {
+    const { api } = await start();
+    const lan = await api.post('/api/v1/networks').send({ name: 'lan', cidr: '10.0.0.0/24' }).expect(201);
+    await api
+      .put('/api/v1/vms/m')
+      .send({ nics: [{ name: 'eth0', networks: ['default'] }] })
+      .expect(201);
+    await api.post('/api/v1/ip/allocate').send({ vm_id: 'n', network: 'lan' }).expect(201);
+    const addresses = {
+      m: { network_id: 'default', nic: 'eth0', ip: '172.16.0.3' },
+      n: { network_id: (lan.body as { id: string }).id, nic: '', ip: '10.0.0.1' },
+    };
+    for (const [vm_id, address] of Object.entries(addresses)) {
+      const path = `/api/v1/ip/release/${vm_id}`;
+      // A query takes a request off the fast path.
+      for (const response of [await api.delete(path), await api.delete(`${path}?network=default`)]) {
+        assert.deepEqual(assertError(response, 404, 'allocation_not_found'), {
+          network: 'default',
+          vm_id,
+          remaining: [address],
+          release_all: `DELETE ${path}?network=*`,
+        });
+        assert.equal((response.body as { error: string }).error, 'IP not found');
+      }
+      await api.delete(`${path}?network=*`).expect(200);
+      assert.deepEqual(assertError(await api.delete(path), 404, 'allocation_not_found'), { network: 'default', vm_id });
+    }
+  });
+
   it('makes the address the last to be reused', async () => {
     const { api } = await start({ cidr: '10.0.0.0/29' }); // five addresses
     await api.delete('/api/v1/ip/release/vm-1').expect(200);

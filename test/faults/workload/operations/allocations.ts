@@ -51,6 +51,9 @@ export const ALLOCATIONS: readonly Operation[] = [
         'detail',
         draw.pick([{ networks: [draw.name(), draw.name()] }, { hostname: 'alpha' }, { wait: 1 }]),
       ),
+      ip: draw.maybe('ip', draw.ip()),
+      mac: draw.maybe('mac', draw.pick(['auto', draw.mac()])),
+      ...draw.maybe('host', { lifetime: draw.pick(['run', 'kept']), take_over: draw.chance(0.5) }),
     },
     token: limitedToken(draw),
     granted: (body) => allocationsIn(body).map(sidecar),
@@ -64,7 +67,11 @@ export const ALLOCATIONS: readonly Operation[] = [
     const vm = draw.vm();
     return {
       path: [vm],
-      query: { network: draw.maybe(0.7, draw.pick(['*', draw.name()])), host: draw.maybe('host', draw.host()) },
+      query: {
+        network: draw.maybe(0.7, draw.pick(['*', draw.name()])),
+        host: draw.maybe('host', draw.host()),
+        if_lifetime: draw.maybe(0.1, 'run'),
+      },
       token: limitedToken(draw),
       onlyOf: vm,
       released: (body) => (body.released ?? [body]).map(({ ip }: Json) => ({ ip, vm_id: vm })),

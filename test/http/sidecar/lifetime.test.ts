@@ -1,0 +1,171 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import request from 'supertest';
+import type { Allocation } from '../../../src/api/schema.ts';
+import type { NetworkAllocation } from '../../../src/api/schemas/allocations.ts';
+import { FORMATS } from '../../../src/store/formats.ts';
+import { MemoryStore } from '../../../src/store/memory.ts';
+import { createTestApp } from '../../support/app.ts';
+import { assertError } from '../../support/error-response.ts';
+
+const RUN = { vm_id: 'a', host: 'h1', lifetime: 'run', take_over: false };
+
+async function start(options?: Parameters<typeof createTestApp>[0]) {
+  const api = request((await createTestApp(options)).handler);
+  const allocate = (body: object) => api.post('/api/v1/ip/allocate').send(body);
+  const run = async (more: object = {}) => {
+    const response = await allocate({ ...RUN, ...more });
+    assert.ok(response.ok, response.text);
+    return response.body as Allocation;
+  };
+  const list = async (query = '') =>
+    (await api.get(`/api/v1/allocations?${query}`).expect(200)).body as NetworkAllocation[];
+  const end = (query = '') => api.delete(`/api/v1/ip/release/a?host=h1&if_lifetime=run${query}`);
+  return { api, allocate, run, list, end };
+}
+
+describe('take_over: false', () => {
+  it('refuses a VM of another host, and changes nothing; without it, the VM moves', async () => {
+    const { allocate, run, list } = await start();
+    await run();
+    const before = await list();
+    const refused = await allocate({ ...RUN, host: 'h2', hostname: 'other', lifetime: 'kept' });
+    assert.equal(assertError(refused, 409, 'host_mismatch', 'take_over').host, 'h1');
+    assertError(await allocate({ vm_id: 'a', take_over: false }), 409, 'host_mismatch', 'take_over');
+    assert.deepEqual(await list(), before);
+    assert.equal((await run({ host: 'h2', take_over: undefined })).lifetime, 'run');
+    assert.equal((await list())[0]?.host, 'h2');
+  });
+
+  it('accepts a VM without a host, and only the target of a migration', async () => {
+    const { allocate, run } = await start();
+    await allocate({ vm_id: 'a' }).expect(201);
+    await run();
+    await allocate({ vm_id: 'a', host: 'h2', migrating: true }).expect(200);
+    assert.equal(assertError(await allocate(RUN), 409, 'host_mismatch', 'take_over').host, 'h2');
+    await run({ host: 'h2' });
+  });
+
+  it('lets one of several hosts win that start the same VM at once', async () => {
+    const { allocate } = await start();
+    const responses = await Promise.all(['h1', 'h2', 'h3'].map((host) => allocate({ ...RUN, host })));
+    assert.deepEqual(responses.map(({ status }) => status).sort(), [201, 409, 409]);
+  });
+});
+
+describe('the lifetime of an allocation', () => {
+  it('is that of the latest run, and only run permits the conditional release', async () => {
+    const { run, end, list } = await start();
+    assert.equal((await run({ lifetime: 'kept' })).lifetime, 'kept');
+    for (const query of ['', '&network=*'])
+      assert.equal(assertError(await end(query), 409, 'lifetime_mismatch', 'if_lifetime').lifetime, 'kept');
+    const { lifetime, ip } = await run();
+    assert.equal(lifetime, 'run');
+    assertError(await end('&ip=172.16.0.99'), 409, 'address_mismatch');
+    await end(`&ip=${ip}`).expect(200);
+    assert.deepEqual(await list(), []);
+  });
+
+  it('is never added to an allocation that somebody else has made', async () => {
+    const { allocate, run, end } = await start();
+    await allocate({ vm_id: 'a' }).expect(201);
+    const { lifetime, warnings } = await run();
+    assert.deepEqual([lifetime, warnings], [undefined, undefined]);
+    assertError(await end(), 409, 'lifetime_mismatch', 'if_lifetime');
+  });
+
+  type Site = Awaited<ReturnType<typeof start>>;
+  const takers: Record<string, (site: Site, id: string) => PromiseLike<{ ok: boolean; text: string }>> = {
+    'the short call without a lifetime': ({ allocate }) => allocate({ vm_id: 'a' }),
+    'the generic hook': ({ api }) =>
+      api.post('/api/v1/allocations/bulk').send({ requests: [{ network: 'default', vm_id: 'a', host: 'h1' }] }),
+    'a declaration': ({ api }) => api.put('/api/v1/vms/a').send({ nics: [{ name: 'eth0', networks: ['default'] }] }),
+    'a declaration in another network': async ({ api }) => {
+      await api.post('/api/v1/networks').send({ name: 'lan', cidr: '10.0.0.0/24' }).expect(201);
+      return api.put('/api/v1/vms/a').send({ nics: [{ name: 'eth0', networks: ['lan'] }] });
+    },
+    'a handover to another VM': ({ api }, id) =>
+      api.patch(`/api/v1/allocations/${id}`).send({ vm_id: 'b', force: true }),
+  };
+  for (const [name, take] of Object.entries(takers)) {
+    it(`ends with ${name}`, async () => {
+      const site = await start();
+      const { ip } = await site.run();
+      const response = await take(site, (await site.list())[0]?.id ?? '');
+      assert.ok(response.ok, response.text);
+      assert.equal((await site.end()).ok, false);
+      assert.deepEqual(
+        (await site.list(`ip=${ip}`)).map(({ lifetime }) => lifetime),
+        [undefined],
+      );
+    });
+  }
+
+  it('outlasts a change of the description', async () => {
+    const { api, run, list, end } = await start();
+    await run();
+    await api
+      .patch(`/api/v1/allocations/${(await list())[0]?.id}`)
+      .send({ description: 'build' })
+      .expect(200);
+    await end().expect(200);
+  });
+
+  it('becomes kept when an operator moves or restores the VM', async () => {
+    const { api, run, list, end } = await start();
+    await run();
+    await end().expect(200);
+    await api.post('/api/v1/vms/a/restore').expect(200);
+    assert.equal((await list())[0]?.lifetime, 'kept');
+    await run();
+    await api.post('/api/v1/vms/a/move').send({ host: 'h2', force: true }).expect(200);
+    assert.equal((await list('host=h2'))[0]?.lifetime, 'kept');
+  });
+
+  it('survives an export and an import', async () => {
+    const [source, target] = [await start(), await start()];
+    await source.run();
+    const exported = (await source.api.get('/api/v1/export').expect(200)).body as object;
+    await target.api.post('/api/v1/import').send(exported).expect(200);
+    await target.end().expect(200);
+  });
+
+  it('is ignored with a warning while a cluster has a node of an earlier release', async () => {
+    const { run } = await start({ store: Object.assign(new MemoryStore(), { sharedFormat: FORMATS.kinds.log }) });
+    const { lifetime, warnings = [] } = await run();
+    assert.equal(lifetime, undefined);
+    assert.match(warnings.join(), /^lifetime was ignored: .*upgrade all nodes/);
+  });
+});
+
+describe('the filters host and lifetime', () => {
+  it('list what a script may reap, one allocation on each line, in all networks', async () => {
+    const { api, allocate, run, list } = await start();
+    await api.post('/api/v1/networks').send({ name: 'lan', cidr: '10.0.0.0/24' }).expect(201);
+    await run();
+    await run({ vm_id: 'b', network: 'lan' });
+    await run({ vm_id: 'kept', lifetime: 'kept' });
+    await run({ vm_id: 'h1', host: 'h10' });
+    await allocate({ vm_id: 'hook', host: 'h1' }).expect(201);
+    const response = await api
+      .get('/api/v1/allocations?host=h1&lifetime=run')
+      .accept('application/x-ndjson')
+      .responseType('blob');
+    const lines = String(response.body).split('\n');
+    assert.deepEqual(
+      lines.map((line) => /"vm_id":"([^"]*)"/.exec(line)?.[1]),
+      ['b', 'a', undefined],
+    );
+    const idsOf = (all: readonly { vm_id: string | null }[]) => all.map(({ vm_id }) => vm_id);
+    assert.deepEqual(idsOf(await list('host=h1')), ['b', 'a', 'kept', 'hook']);
+    assert.deepEqual(idsOf((await api.get('/api/v1/ip/allocations?host=h10')).body as Allocation[]), ['h1']);
+    for (const id of ['kept', 'h1']) await api.delete(`/api/v1/ip/release/${id}`).expect(200);
+    assert.deepEqual(idsOf(await list('host=h1&status=released')), ['kept']);
+  });
+
+  it('refuse an empty host, which would list the VMs of all hosts', async () => {
+    const { api } = await start();
+    assertError(await api.get('/api/v1/allocations?host='), 400, 'invalid_request', 'host');
+    assertError(await api.get('/api/v1/allocations?lifetime=long'), 400, 'invalid_request', 'lifetime');
+  });
+});
