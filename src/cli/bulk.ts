@@ -12,6 +12,7 @@ import { describePlace, type FileRows } from '../importer/file-rows.ts';
 import { openImportFile } from './exchange/open-file.ts';
 import { choicesOf } from './exchange/read-flags.ts';
 import { EXIT_REFUSED } from './exit.ts';
+import { warnOfNamesakesIn } from './namesakes.ts';
 import { startProgress } from './output/progress.ts';
 import { oneLine } from './output/printable.ts';
 
@@ -58,6 +59,11 @@ export async function allocateRows(context: Context, file: string): Promise<numb
   }
   const sent = atomic && invalid.length > 0 ? [] : await send(context, good, atomic);
   const outcomes = [...sent, ...invalid].sort((a, b) => a.line - b.line);
+  await warnOfNamesakesIn(
+    context,
+    file,
+    sent.flatMap(({ allocation }) => allocation?.vm_id ?? []),
+  );
   return report(context, { file, source, vms }, outcomes);
 }
 

@@ -27,6 +27,8 @@ export interface Command {
   readonly isLocal?: true;
   /** Whether it falls back to the service of this host's agent. Never set this for a command that changes something. */
   readonly usesAgentSettings?: true;
+  /** Whether its operand or `--vm` is always the ID of a VM. Other commands also take a host name. */
+  readonly takesOnlyVmIds?: true;
   /**
    * What `--db` does when the folder does not exist: `create` it, or treat it as `empty`. Otherwise the command is refused,
    * because a misspelled folder must not look like an empty pool.

@@ -80,14 +80,6 @@ export async function vmFilterOf({ input, out, client }: Context, find = shownVm
   return text;
 }
 
-/** Warns a person who is declaring a VM under the host name of another. Scripts are spared the search. */
-export async function warnOfNamesake({ input, out, client }: Context, id: string): Promise<void> {
-  if (out.stdout.isTTY !== true) return;
-  const ids = await idsNamed(await client(), id, input.text('vrf'));
-  if (ids.length > 0 && !ids.includes(id))
-    out.warn(`This declares a separate VM with the ID ${id}. ${hintOf(id, ids)}`);
-}
-
 /** If an error says that a VM does not exist, adds the IDs of the VMs that have its ID as their host name. */
 export async function withIdHint({ input, client }: Context, error: unknown): Promise<unknown> {
   if (!(error instanceof ApiError || error instanceof PoolError)) return error;
@@ -111,12 +103,13 @@ async function idKnownAs(client: Client, name: string, vrf?: string): Promise<st
 }
 
 /** Whether any VM has had this ID. If the service does not tell, the text stays an ID. */
-async function wasId(client: Client, text: string): Promise<boolean> {
+export async function wasId(client: Client, text: string): Promise<boolean> {
   const page = await client.allocations.page({ vm_id: text, all: true }, { limit: 1 }).catch(refusalOf);
   return page instanceof ApiError || page.rows.length > 0;
 }
 
-async function idsNamed(client: Client, hostname: string, vrf?: string): Promise<string[]> {
+/** The first few VMs with a host name. */
+export async function idsNamed(client: Client, hostname: string, vrf?: string): Promise<string[]> {
   const page = await client.vms.page({ hostname, vrf }, { limit: MAX_NAMED + 1 }).catch(refusalOf);
   return page instanceof ApiError ? [] : page.rows.map(({ vm_id }) => vm_id);
 }
@@ -126,10 +119,12 @@ function ambiguousError(hostname: string, ids: readonly string[]): PoolError {
 }
 
 function hintOf(name: string, ids: readonly string[]): string {
+  return `${hostNameFact(name, ids)}: use ${ids.length === 1 ? 'that ID' : 'the ID of one'}`;
+}
+
+export function hostNameFact(name: string, ids: readonly string[]): string {
   const listed = `${ids.slice(0, MAX_NAMED).join(', ')}${ids.length > MAX_NAMED ? ', and more' : ''}`;
-  return ids.length === 1
-    ? `${name} is the host name of VM ${listed}: use that ID`
-    : `${name} is the host name of several VMs (${listed}): use the ID of one`;
+  return `${name} is the host name of ${ids.length === 1 ? `VM ${listed}` : `several VMs (${listed})`}`;
 }
 
 /** An older service may lack a lookup, and a token may lack its permission. Neither must stop a command that has an ID. */

@@ -3,6 +3,7 @@ import type { Connection } from './connect/connection.ts';
 import { exitCodeOf, printError } from './exit.ts';
 import { withIdHint } from './find-vm.ts';
 import type { Io } from './io.ts';
+import { warnOfNamesakes } from './namesakes.ts';
 import { Output } from './output/output.ts';
 import { viewOf } from './output/view.ts';
 import type { Input } from './parse/input.ts';
@@ -40,9 +41,15 @@ export async function runCommand(
   };
   const context = { input, out, env: io.env, printError: report, client, commands };
   try {
-    if (!input.on('watch')) return await command.run(context);
-    const { watch } = await import('./watch.ts');
-    return await watch((frame) => command.run({ ...context, out: frame }), context, view);
+    if (input.on('watch')) {
+      const { watch } = await import('./watch.ts');
+      return await watch((frame) => command.run({ ...context, out: frame }), context, view);
+    }
+    const code = await command.run(context);
+    // The error of a command that takes only IDs has already named the other VM.
+    if (connection && (code === 0 || !command.takesOnlyVmIds))
+      await warnOfNamesakes(command, context, connection.client);
+    return code;
   } catch (error) {
     throw await withIdHint(context, error);
   } finally {

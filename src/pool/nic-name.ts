@@ -9,3 +9,11 @@ export function newNicName(isTaken: (name: string) => boolean): string {
 export function nicNumberOf(name: string): number | undefined {
   return /^eth\d\d?$/.test(name) ? Number(name.slice('eth'.length)) : undefined;
 }
+
+/** The name under which a NIC gets one more address in a network, such as `eth0#1`. */
+export function additionalNicName(nic: string, taken: readonly string[]): string {
+  const [base = ''] = nic.split('#');
+  let number = 1;
+  while (taken.includes(`${base}#${number}`)) number++;
+  return `${base}#${number}`;
+}

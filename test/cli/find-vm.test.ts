@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { before, describe, it } from 'node:test';
 import type { Vm } from '../../src/client/client.ts';
 import { ippool } from './in-process.ts';
 import { served } from './served.ts';
 
-const { server, run, output, json } = served();
+const { dir, server, run, output, json } = served();
 const declare = (id: string, hostname: string) =>
   output('vm', 'set', id, '-n', 'default', '--mac', 'auto', '--hostname', hostname, '--host', 'hv1');
 const owners = async (...args: string[]) => (await json<Vm[]>(...args)).map(({ vm_id }) => vm_id);
@@ -35,7 +37,7 @@ describe('a host name in place of the ID of a VM', () => {
       const { code, stderr } = await run(...command.split(' '), 'mail');
       assert.equal(code, 1);
       assert.match(stderr, /mail is the host name of VM id-1: use that ID/);
-      await output(...command.split(' '), 'mail', '--ignore-not-found');
+      assert.equal((await run(...command.split(' '), 'mail', '--ignore-not-found')).code, 0);
     }
     assert.deepEqual(await owners('list', '--vm', 'id-1'), ['id-1']);
     assert.equal((await fetch(`${server.url}/api/v1/vms/mail`)).status, 404);
@@ -43,11 +45,13 @@ describe('a host name in place of the ID of a VM', () => {
 
   it('gives way to an ID, even after that VM is deleted', async () => {
     await declare('id-2', 'wiki');
-    await declare('wiki', 'other');
-    assert.equal((await json<Vm>('vm', 'show', 'wiki')).vm_id, 'wiki');
-    await output('vm', 'delete', 'wiki');
-    assert.deepEqual(await owners('list', '--vm', 'wiki'), []);
-    assert.deepEqual(await owners('history', '--vm', 'wiki'), ['wiki']);
+    const ids = async (...args: string[]) =>
+      [JSON.parse((await run(...args, '--json')).stdout)].flat().map(({ vm_id }) => vm_id);
+    await run('vm', 'set', 'wiki', '-n', 'default', '--hostname', 'other');
+    assert.deepEqual(await ids('vm', 'show', 'wiki'), ['wiki']);
+    await run('vm', 'delete', 'wiki');
+    assert.deepEqual(await ids('list', '--vm', 'wiki'), []);
+    assert.deepEqual(await ids('history', '--vm', 'wiki'), ['wiki']);
     assert.match((await run('vm', 'show', 'wiki')).stderr, /not found.*host name of VM id-2/);
   });
 
@@ -57,10 +61,41 @@ describe('a host name in place of the ID of a VM', () => {
     assert.deepEqual(await owners('history', '--vm', 'gone'), ['id-6']);
   });
 
-  it('is a new ID to a declaration, which warns of that', async () => {
-    const args = ['vm', 'set', 'mail', '-n', 'default', '--dry-run', '--server', server.url];
-    assert.match((await ippool(args, { columns: 80 })).stderr, /separate VM .* host name of VM id-1/);
+  it('is a separate VM to each command that takes it as an ID, which warns of that and names the right command', async () => {
+    await declare('id-7', 'shop');
+    assert.equal((await run('why', 'shop')).stderr, '');
+    for (const command of [
+      'vm set VM --network=default --dry-run',
+      'vm delete VM --ignore-not-found',
+      'reservation add 10.50.0.12 --vm=VM',
+      'allocate --vm=VM --ip=10.50.0.13',
+      'allocation claim 10.50.0.13 --vm=VM',
+      'why VM',
+      'vm show VM',
+      'release --vm=VM',
+    ]) {
+      const { code, stderr } = await run(...command.replace('VM', 'shop').split(' '));
+      assert.equal(code, 0, stderr);
+      assert.match(stderr, /^Warning: shop .* separate VM, .* host name of VM id-7\. .*\n$/, command);
+      const handover = 'allocation claim 10.50.0.13 --vm=id-7';
+      assert.ok(
+        stderr.includes(`: ippool ${command.startsWith('alloc') ? handover : command.replace('VM', 'id-7')}`),
+        stderr,
+      );
+    }
+    assert.equal((await run('allocate', '--vm', 'own', '--hostname', 'own')).stderr, '');
   });
+
+  for (const count of [1, 20])
+    it(`is a separate VM in a file with ${count} rows, which warns of that`, async () => {
+      await output('network', 'add', `10.60.${count}.0/24`, '--name', `rows${count}`);
+      const rows = ['vm_id', 'shop', ...Array.from({ length: count - 1 }, (_, n) => `row${n}`)];
+      writeFileSync(join(dir, 'rows.csv'), rows.join('\n'));
+      assert.match(
+        (await run('allocate', '--from', 'rows.csv', '-n', `rows${count}`)).stderr,
+        /^Warning: shop .* host name of VM id-7\. .*\n$/,
+      );
+    });
 
   it('names the candidates if it is ambiguous', async () => {
     await declare('id-3', 'twin');

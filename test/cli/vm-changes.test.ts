@@ -55,8 +55,8 @@ describe('ippool vm restore', () => {
     await output('vm set vm-6 -n default --hostname wiki');
     await output('vm delete vm-6');
     assert.match(await refusal('vm restore wiki'), /several VMs \(vm-5, vm-6\)/);
-    await output('vm set wiki -n default');
-    await output('vm delete wiki');
-    assert.match(await output('vm restore wiki'), /^VM wiki restored:/);
+    await service.run('vm', 'set', 'wiki', '-n', 'default');
+    await service.run('vm', 'delete', 'wiki');
+    assert.match((await service.run('vm', 'restore', 'wiki')).stdout, /^VM wiki restored:/);
   });
 });

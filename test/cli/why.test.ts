@@ -21,7 +21,7 @@ async function start(t: TestContext) {
   /** Runs the commands that follow `run: ` in a text. */
   const follow = async (text: string) => {
     for (const line of (/run: (.*)/.exec(text)?.[1] ?? assert.fail(text)).split(' && ')) {
-      const { code, stderr } = await piped(...line.split(' ').slice(1));
+      const { code, stderr } = await piped(...line.replaceAll("'", '').split(' ').slice(1));
       assert.equal(code, 0, stderr);
     }
   };
@@ -67,6 +67,19 @@ describe('the names of a VM', () => {
     assert.match(text, new RegExp(`VM ${UUID} on hv1 has the same name`));
     await follow(text);
     assert.equal((await admin.vms.get(UUID)).nics[0]?.addresses[0]?.ip, '10.9.0.5');
+  });
+});
+
+describe('a second address', () => {
+  it("reaches the guest by the command in the warning, and stays through the VM's next start", async (t) => {
+    const { admin, hv1, piped, follow } = await start(t);
+    const boot = () => hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web1', nics: [nicOf(1)] });
+    await boot();
+    await follow((await piped('allocate', '--vm', 'web1', '--network', 'lan')).stderr);
+    await follow(`run: ippool allocate --vm ${UUID} --nic eth0#2 --network lan`);
+    await boot();
+    assert.equal((await admin.vms.get(UUID)).nics.flatMap(({ addresses }) => addresses).length, 3);
+    assert.equal((await admin.vms.why(UUID)).broken, null);
   });
 });
 

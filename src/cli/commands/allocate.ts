@@ -82,6 +82,7 @@ export const allocate: Command = {
     'allocate -n v4net,v6net --vm vm-4711 --mac auto',
     'allocate --from vms.csv',
   ],
+  takesOnlyVmIds: true,
   run: async (context) => {
     const { input, out, client } = context;
     const file = input.text('from');

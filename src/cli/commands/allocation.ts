@@ -97,6 +97,7 @@ export const allocationClaim: Command = {
     ...PLACE_FLAGS,
   ],
   examples: ['allocation claim 192.168.1.7 --vm vm-4711'],
+  takesOnlyVmIds: true,
   run: async (context) => {
     const { input, out, client } = context;
     const vm_id = input.text('vm');

@@ -20,6 +20,7 @@ export const release: Command = {
     IGNORE_FLAG,
   ],
   examples: ['release 192.168.1.1', 'release 192.168.1.1 192.168.1.2', 'release --vm vm-4711 --ignore-not-found'],
+  takesOnlyVmIds: true,
   run: async (context) => {
     const { input, client } = context;
     const { operands } = input;

@@ -47,6 +47,7 @@ export const reservationAdd: Command = {
     { name: 'until', kind: 'text', help: 'Expire at this time: RFC 3339, a date, or 7d for 7 days from now' },
   ],
   examples: ['reservation add 10.1.0.10-10.1.0.20 --reason printers', 'reservation add 10.1.0.7 --vm vm-4711 --ttl 7d'],
+  takesOnlyVmIds: true,
   run: async ({ input, out, client }) => {
     const range = input.operand ?? '';
     const request = defined({

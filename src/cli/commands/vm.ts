@@ -3,7 +3,7 @@ import type { DeclaredVm, Vm } from '../../client/client.ts';
 import { VM_WIDTH } from '../allocation.ts';
 import { type Command, type Context, NETWORK_FLAG } from '../command.ts';
 import { exitCodeOf } from '../exit.ts';
-import { formerVmIdOf, shownVmIdOf, vmIdOf, warnOfNamesake } from '../find-vm.ts';
+import { formerVmIdOf, shownVmIdOf, vmIdOf } from '../find-vm.ts';
 import { NAME_FLAGS, namesIn } from '../metadata.ts';
 import { nicsOf } from '../nic-flags.ts';
 import type { Listed } from '../output/table.ts';
@@ -70,6 +70,7 @@ const vmSet: Command = {
     'vm set web1 --ip 10.1.0.50 --replace',
     'vm set web1 --aliases www,shop',
   ],
+  takesOnlyVmIds: true,
   run: async (context) => {
     const vm = await set(context);
     await context.out.value(vm, titleOf(`VM ${vm.vm_id}`, vm), [...factsOf(vm), ...releasesOf(vm)]);
@@ -85,8 +86,7 @@ function set(context: Context): Promise<DeclaredVm> {
   return Object.keys(namesIn(input)).length > 0 ? updateNames(context) : declare(context);
 }
 
-async function declare(context: Context): Promise<DeclaredVm> {
-  const { input, client } = context;
+async function declare({ input, client }: Context): Promise<DeclaredVm> {
   const request = defined({
     hostname: input.text('hostname'),
     ...namesIn(input),
@@ -101,7 +101,6 @@ async function declare(context: Context): Promise<DeclaredVm> {
   const { vms } = await client();
   // A host name in the place of the ID would otherwise create a second VM.
   if (request.replace) await vms.get(id, { vrf: input.text('vrf') });
-  else await warnOfNamesake(context, id);
   return vms.set(id, { ...request, nics }, optionsOf(input));
 }
 
@@ -233,6 +232,7 @@ const vmDelete: Command = {
     IGNORE_FLAG,
   ],
   examples: ['vm delete web1'],
+  takesOnlyVmIds: true,
   run: async (context) => {
     const { input } = context;
     const options = { host: input.text('host'), vrf: input.text('vrf'), all_vrfs: input.switch('all-vrfs') };

@@ -3,7 +3,7 @@ import type { Layout } from '../../importer/layout.ts';
 import type { ColumnChoice } from '../../input/columns.ts';
 import { quoted } from '../../input/file-error.ts';
 import type { Table } from '../../input/table.ts';
-import { shellWord } from '../../shell-quote.ts';
+import { commandLine } from '../command-line.ts';
 import type { Output } from '../output/output.ts';
 import { oneLine } from '../output/printable.ts';
 import type { Input } from '../parse/input.ts';
@@ -18,15 +18,9 @@ export function showLayout(out: Output, { sheet }: Table, { columns }: Layout): 
 }
 
 /** The user's command with further choices. A token is not repeated. */
-export function commandWith({ operands, flags }: Input, choices: readonly ColumnChoice[]): string {
-  const given = Object.entries(flags).flatMap(([name, values]) =>
-    [values ?? []].flat().flatMap((value) => {
-      if (typeof value === 'boolean') return value ? `--${name}` : `--no-${name}`;
-      return `--${name}=${name === 'token' ? 'TOKEN' : value}`;
-    }),
-  );
+export function commandWith(input: Input, choices: readonly ColumnChoice[]): string {
   const added = choices.flatMap(({ column, field }) => ['--map', `${column}=${field}`]);
-  return ['ippool', 'import', ...operands, ...given, ...added].map(shellWord).join(' ');
+  return commandLine('import', input, added);
 }
 
 /** Prints the refusal of an ambiguous table, which unlike other errors needs several lines. Throws any other error again. */

@@ -1,0 +1,106 @@
+// Warns when a command has taken the host name of one VM for the ID of another.
+import type { Client } from '../client/client.ts';
+import { DEFAULT_VRF } from '../net/vrf.ts';
+import { additionalNicName } from '../pool/nic-name.ts';
+import { isUuid } from '../pool/uuid.ts';
+import { commandLine } from './command-line.ts';
+import { type Command, CONNECTION_FLAGS, type Context } from './command.ts';
+import { hostNameFact, idsNamed, wasId } from './find-vm.ts';
+import type { Input } from './parse/input.ts';
+
+/** For more IDs, reading all VMs once is cheaper than a search for each. */
+const MAX_SEARCHES = 10;
+/** After these commands, the separate VM has the address, so repeating them for the right VM would fail. */
+const GIVING: readonly string[] = ['allocate', 'allocation claim'];
+
+/** Call it after a command has run. The warning has the command for the VM with that host name. */
+export async function warnOfNamesakes(command: Command, { input, out }: Context, client: Client): Promise<void> {
+  const { words, operand = '', takesOnlyVmIds = false } = command;
+  const isOperand = /^[<[]vm[>\]]/.test(operand);
+  const typed = isOperand ? input.operands : [input.flags.vm].filter((text) => typeof text === 'string');
+  if (typed.length === 0) return;
+  for (const [text, ids] of await findNamesakes(client, typed, input.text('vrf'), takesOnlyVmIds)) {
+    const [id = 'ID'] = ids.length === 1 ? ids : [];
+    const again = isOperand
+      ? { operands: [id], flags: input.flags }
+      : { operands: input.operands, flags: { ...input.flags, vm: id } };
+    const handover = GIVING.includes(words) ? await handoverOf(client, input, text, id) : undefined;
+    const remedy = handover
+      ? `To give the address to that VM, run: ${handover}`
+      : `For that VM, the command is: ${commandLine(words, again)}`;
+    out.warn(`${describeNamesakes(text, ids)}. ${remedy}`);
+  }
+}
+
+/** The command that makes the only address of one VM an additional address of another. Undefined if there is no such address. */
+async function handoverOf(client: Client, input: Input, from: string, to: string): Promise<string | undefined> {
+  const nicsOf = async (id: string) =>
+    (await client.vms.get(id, { vrf: input.text('vrf') }).catch(() => undefined))?.nics ?? [];
+  const [address, second] = (await nicsOf(from)).flatMap(({ addresses }) => addresses);
+  const nics = await nicsOf(to);
+  const nic = nics.find(({ addresses }) => addresses.some(({ network_id }) => network_id === address?.network_id));
+  if (!address || second || address.floating || !nic) return undefined;
+  const { vrf, ip } = address;
+  const connection = CONNECTION_FLAGS.map(({ name }) => [name, input.flags[name]] as const);
+  const name = additionalNicName(
+    nic.name,
+    nics.map((each) => each.name),
+  );
+  const flags = {
+    vm: to,
+    nic: name,
+    force: true,
+    ...(vrf !== DEFAULT_VRF && { vrf }),
+    ...Object.fromEntries(connection),
+  };
+  return commandLine('allocation claim', { operands: [ip], flags });
+}
+
+/** As {@link warnOfNamesakes}, for the IDs in a file. */
+export async function warnOfNamesakesIn(
+  { input, out, client }: Context,
+  file: string,
+  typed: readonly string[],
+): Promise<void> {
+  for (const [text, ids] of await findNamesakes(await client(), typed, input.text('vrf'), true))
+    out.warn(`${describeNamesakes(text, ids)}. If you meant that VM, use its ID in ${file}`);
+}
+
+function describeNamesakes(text: string, ids: readonly string[]): string {
+  return `${text} was taken as the ID of a separate VM, but ${hostNameFact(text, ids)}`;
+}
+
+/**
+ * Maps each text to the other VMs that have it as their host name.
+ *
+ * @param areIds false if the command takes a text as a host name unless a VM has had that ID
+ */
+async function findNamesakes(
+  client: Client,
+  typed: readonly string[],
+  vrf: string | undefined,
+  areIds: boolean,
+): Promise<Map<string, string[]>> {
+  const texts = new Set(typed.filter((text) => text !== '' && !isUuid(text)));
+  const found = new Map<string, string[]>();
+  try {
+    const all = texts.size > MAX_SEARCHES ? await idsByHostName(client, vrf) : undefined;
+    for (const text of texts) {
+      const named = all ? (all.get(text.toLowerCase()) ?? []) : await idsNamed(client, text, vrf);
+      const others = named.filter((id) => id !== text);
+      if (others.length > 0 && (areIds || (await wasId(client, text)))) found.set(text, others);
+    }
+  } catch {
+    // The command has done its work, so it must not fail for the sake of a warning.
+  }
+  return found;
+}
+
+async function idsByHostName(client: Client, vrf: string | undefined): Promise<Map<string, string[]>> {
+  const ids = new Map<string, string[]>();
+  for await (const { vm_id, hostname } of client.vms.list({ vrf })) {
+    const name = hostname?.toLowerCase();
+    if (name !== undefined) ids.set(name, [...(ids.get(name) ?? []), vm_id]);
+  }
+  return ids;
+}
