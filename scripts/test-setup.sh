@@ -54,6 +54,7 @@ install_all() {
   cached opentofu from_conda_forge opentofu=1.11.5 terraform-provider-restapi=3.0.0
   cached azure-clients from_npm test/provider/azure/clients "$(cksum <test/provider/azure/clients/package-lock.json)"
   cached google-clients from_npm test/provider/gcp/clients "$(cksum <test/provider/gcp/clients/package-lock.json)"
+  cached generators from_npm test/api/generators "$(cksum <test/api/generators/package-lock.json)"
   cached moto from_conda_forge moto=5.1.22 flask=3.1.3 flask-cors=6.0.2 jsonpath-ng=1.8.0
   cached nodejs-org-24 unpack_node 24 package/LICENSE
   cached nodejs-org-21 unpack_node 21

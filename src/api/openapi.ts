@@ -1,6 +1,7 @@
 import { finish, mapStepwise, type Steps } from '../collections/steps.ts';
 import { CLUSTER_ENDPOINTS, NODE_ENDPOINTS } from './endpoints.ts';
 import type { Operation, Operations } from './operations/operation.ts';
+import { type Json, SchemaNames } from './schema-names.ts';
 import { ErrorBody } from './schema.ts';
 
 // The OpenAPI 3.1 document, generated from the endpoint table that also validates requests.
@@ -38,11 +39,27 @@ export function openApiDocument(version: string, root = '/'): object {
 }
 
 /** As {@link openApiDocument}, in steps. */
-export function* describeApi(version: string, root: string): Steps<object> {
-  const paths = yield* mapStepwise(Object.entries(OPERATIONS), PATH, ([path, methods]) => [
+export function describeApi(version: string, root: string): Steps<object> {
+  return describeOperations(OPERATIONS, new SchemaNames(), version, root);
+}
+
+interface Document extends Json {
+  readonly info: Json & { readonly license: Json };
+  readonly paths: Json;
+  readonly components: Json & { readonly schemas: Json };
+}
+
+/** An OpenAPI 3.1 document with some operations, and with the schemas that they use. */
+export function* describeOperations(
+  operations: Operations,
+  names: SchemaNames,
+  version: string,
+  root: string,
+): Steps<Document> {
+  const paths = yield* mapStepwise(Object.entries(operations), PATH, ([path, methods]) => [
     path,
     Object.fromEntries(
-      Object.entries(methods).map(([method, operation]) => [method, describe(path, method, operation)]),
+      Object.entries(methods).map(([method, operation]) => [method, names.refer(describe(path, method, operation))]),
     ),
   ]);
   return {
@@ -54,9 +71,9 @@ export function* describeApi(version: string, root: string): Steps<object> {
       license: { name: 'MIT', identifier: 'MIT' },
     },
     servers: [{ url: root }],
-    paths: Object.fromEntries(paths) as object,
+    paths: Object.fromEntries(paths) as Json,
     components: {
-      schemas: { Error: ErrorBody },
+      schemas: names.components,
       securitySchemes: {
         token: { type: 'http', scheme: 'bearer', description: 'an API token; required once any token exists' },
       },
@@ -93,8 +110,7 @@ function describe(
     });
   // An operation that cannot fail is a probe, or this document: nobody needs a token for it.
   const refusals = errors.length > 0 ? [401, 403] : [];
-  for (const status of [...refusals, ...errors, 405, 500])
-    responses[status] = response(status, { $ref: '#/components/schemas/Error' });
+  for (const status of [...refusals, ...errors, 405, 500]) responses[status] = response(status, ErrorBody);
   return {
     operationId: `${method}${path.replaceAll(/\W+(\w?)/g, (_, letter: string) => letter.toUpperCase())}`,
     summary,
@@ -124,9 +140,7 @@ function response(status: number, schema: object | null, own: Own = {}): object 
   };
   const described = { description: DESCRIPTIONS[status] ?? '', headers };
   if (schema === null) return described;
-  const streamed = lines && {
-    'application/x-ndjson': { schema: { ...lines, description: 'one object per line' } },
-  };
+  const streamed = lines && { 'application/x-ndjson': { schema: lines } };
   const live = isStream && {
     'text/event-stream': { schema: { ...text, description: 'one object in each data: field' } },
   };

@@ -164,6 +164,7 @@ export const RUNNING: readonly Call[] = [
   ...VM_CALLS,
   ['get /api/v1/health', 200],
   ['get /api/v1/openapi.json', 200],
+  ['get /api/v1/openapi-hook.json', 200],
   ['get /metrics', 200],
   ['get /livez', 200],
   ['get /readyz', 200],

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import request, { type Response } from 'supertest';
 import type { TSchema } from 'typebox';
 import { Compile, type Validator } from 'typebox/compile';
+import { withoutReferences } from '../../src/web/api/document.ts';
 
 type Schema = TSchema & {
-  readonly $ref?: string;
   readonly anyOf?: readonly Schema[];
   readonly items?: Schema;
   readonly properties?: Readonly<Record<string, Schema>>;
@@ -32,13 +32,13 @@ export interface Document {
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
-/** The document as a client receives it. */
+/** The document, with each schema in place of the references to it. */
 export async function documentOf(handler: Parameters<typeof request>[0]): Promise<Document> {
   const answer = await request(handler)
     .get('/api/v1/openapi.json')
     .expect(200)
     .expect('Content-Type', /^application\/json/);
-  return answer.body as Document;
+  return withoutReferences(answer.body) as unknown as Document;
 }
 
 export const operationsOf = ({ paths }: Document) =>
@@ -47,7 +47,7 @@ export const operationsOf = ({ paths }: Document) =>
   );
 
 /** Asserts that the document describes every member of every line of a response. Returns the lines. */
-export function assertLinesDescribed(document: Document, answer: Answer | undefined, response: Response): object[] {
+export function assertLinesDescribed(answer: Answer | undefined, response: Response): object[] {
   const schema = answer?.content?.['application/x-ndjson']?.schema;
   assert.ok(schema, response.text);
   const compiled = validatorOf(schema);
@@ -57,13 +57,13 @@ export function assertLinesDescribed(document: Document, answer: Answer | undefi
     .map((line) => {
       const entry = JSON.parse(line) as object;
       assert.ok(compiled.Check(entry), `${JSON.stringify(compiled.Errors(entry))} ${line}`);
-      assert.deepEqual(undescribed(document, schema, entry), [], line);
+      assert.deepEqual(undescribed(schema, entry), [], line);
       return entry;
     });
 }
 
 /** Asserts that the document describes every member of a response. @param what for messages */
-export function assertDescribed(document: Document, answer: Answer | undefined, response: Response, what: string) {
+export function assertDescribed(answer: Answer | undefined, response: Response, what: string) {
   assert.ok(answer, `${what} is not described: ${response.text}`);
   const missing = Object.keys(answer.headers).filter((name) => name !== 'Link' && response.get(name) === undefined);
   assert.deepEqual(missing, [], `${what}: headers`);
@@ -74,9 +74,9 @@ export function assertDescribed(document: Document, answer: Answer | undefined, 
   const schema = answer.content[response.type]?.schema;
   assert.ok(schema, `${what} has no schema`);
   const body: unknown = response.type === 'application/json' ? response.body : response.text;
-  const compiled = validatorOf(followed(document, schema));
+  const compiled = validatorOf(schema);
   assert.ok(compiled.Check(body), `${what}: ${JSON.stringify(compiled.Errors(body))} ${response.text}`);
-  assert.deepEqual(undescribed(document, schema, body), [], `${what}: members that are not described`);
+  assert.deepEqual(undescribed(schema, body), [], `${what}: members that are not described`);
 }
 
 const validators = new WeakMap<Schema, Validator>();
@@ -88,27 +88,21 @@ function validatorOf(schema: Schema): Validator {
   return validator;
 }
 
-function followed({ components }: Document, schema: Schema): Schema {
-  if (schema.$ref === undefined) return schema;
-  return components.schemas[schema.$ref.split('/').at(-1) ?? ''] ?? assert.fail(schema.$ref);
-}
-
 /** The paths of members that the schema does not describe. */
-function undescribed(document: Document, reference: Schema, value: unknown, path = ''): string[] {
-  const schema = followed(document, reference);
+function undescribed(schema: Schema, value: unknown, path = ''): string[] {
   if (schema.anyOf) {
     const fitting = schema.anyOf.filter((one) => validatorOf(one).Check(value));
-    const found = fitting.map((one) => undescribed(document, one, value, path));
+    const found = fitting.map((one) => undescribed(one, value, path));
     return found.sort((a, b) => a.length - b.length)[0] ?? [`${path} fits nothing`];
   }
   if (Array.isArray(value)) {
     const { items } = schema;
-    return items ? value.flatMap((item, index) => undescribed(document, items, item, `${path}/${index}`)) : [];
+    return items ? value.flatMap((item, index) => undescribed(items, item, `${path}/${index}`)) : [];
   }
   const { properties } = schema;
   if (!properties || typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([name, member]) => {
     const known = properties[name];
-    return known ? undescribed(document, known, member, `${path}/${name}`) : [`${path}/${name}`];
+    return known ? undescribed(known, member, `${path}/${name}`) : [`${path}/${name}`];
   });
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import request from 'supertest';
@@ -12,12 +13,28 @@ import { documentOf, operationsOf } from './document.ts';
 describe('GET /api/v1/openapi.json', () => {
   it('is a valid OpenAPI 3.1 document of this version', async () => {
     const { handler } = await createTestApp();
-    const document = await documentOf(handler);
+    const { body: document } = await request(handler).get('/api/v1/openapi.json').expect(200);
     const validator = new Validator();
-    const { valid, errors } = await validator.validate(structuredClone(document) as unknown as Record<string, unknown>);
+    const { valid, errors } = await validator.validate(structuredClone(document));
     assert.equal(valid, true, JSON.stringify(errors, null, 1));
     assert.equal(validator.version, '3.1');
     assert.equal(document.info.version, '1.2.3');
+  });
+
+  it('names the objects of all requests and responses, and keeps the names that clients have', async () => {
+    const { handler } = await createTestApp();
+    const { body: document } = await request(handler).get('/api/v1/openapi.json');
+    const names = readFileSync(new URL('schema-names.txt', import.meta.url), 'utf8')
+      .trim()
+      .split('\n');
+    assert.deepEqual(Object.keys(document.components.schemas), names, 'a new name belongs in schema-names.txt');
+    const unnamed = operationsOf(document).filter(({ operation }) =>
+      JSON.stringify(operation).includes('"properties"'),
+    );
+    assert.deepEqual(
+      unnamed.map(({ name }) => name),
+      [],
+    );
   });
 
   it('describes an endpoint for each handler, which the application serves', async () => {
@@ -57,5 +74,23 @@ describe('GET /api/v1/openapi.json', () => {
       for (const { required } of named) assert.equal(required, true);
       for (const { description } of Object.values(operation.responses)) assert.ok(description.length > 0);
     }
+  });
+});
+
+describe('GET /api/v1/openapi-hook.json', () => {
+  it('is a valid OpenAPI 3.0 document with the seven calls of a hook, under their usual IDs', async () => {
+    const { handler } = await createTestApp();
+    const { body: document, text } = await request(handler).get('/api/v1/openapi-hook.json').expect(200);
+    const validator = new Validator();
+    const { valid, errors } = await validator.validate(structuredClone(document));
+    assert.equal(valid, true, JSON.stringify(errors, null, 1));
+    assert.equal(validator.version, '3.0');
+    const idsOf = (operations) => operations.map(({ name, operation }) => `${name} ${operation.operationId}`);
+    const usual = operationsOf(await documentOf(handler)).filter(({ path }) => /^\/api\/v1\/(ip\/|health)/.test(path));
+    assert.deepEqual(idsOf(operationsOf(document)), idsOf(usual));
+    assert.equal(usual.length, 7);
+    assert.doesNotMatch(text, /"null"|"pattern"/);
+    const { gateway } = document.components.schemas.Allocation.properties;
+    assert.deepEqual([gateway.type, gateway.nullable], ['string', true]);
   });
 });

@@ -62,7 +62,7 @@ async function made(document: Document, api: Api, calls: readonly Call[]): Promi
     assert.equal(answer.status, status, `${what}: ${answer.text}`);
     // Lines are those of a backup, which only ippool reads.
     if (answer.type !== 'application/x-ndjson') {
-      assertDescribed(document, described.get(name)?.responses[status], answer, what);
+      assertDescribed(described.get(name)?.responses[status], answer, what);
     }
     given.push(what);
   }
@@ -148,15 +148,11 @@ describe('every response', () => {
       .accept('text/event-stream')
       .buffer()
       .on('request', endOnceOpen);
-    assertDescribed(document, document.paths['/api/v1/activity']?.get?.responses[stream.status], stream, 'activity');
+    assertDescribed(document.paths['/api/v1/activity']?.get?.responses[stream.status], stream, 'activity');
     given.add(`get /api/v1/activity ${stream.status}`);
     for (const [method, body] of [['get'], ['post', { known: [] }]] as const) {
       const feed = await watched.api[method]('/api/v1/hosts/hv-7/feed').send(body).buffer().on('request', endOnceOpen);
-      assertLinesDescribed(
-        document,
-        document.paths['/api/v1/hosts/{host}/feed']?.[method]?.responses[feed.status],
-        feed,
-      );
+      assertLinesDescribed(document.paths['/api/v1/hosts/{host}/feed']?.[method]?.responses[feed.status], feed);
       given.add(`${method} /api/v1/hosts/{host}/feed ${feed.status}`);
     }
 
@@ -167,13 +163,13 @@ describe('every response', () => {
         if (!operation.responses[status]) continue;
         const answer = await provoke(running.api, name);
         assert.equal(answer.status, Number(status), `${name}: ${answer.text}`);
-        assertDescribed(document, operation.responses[status], answer, `${name} ${status}`);
+        assertDescribed(operation.responses[status], answer, `${name} ${status}`);
         given.add(`${name} ${status}`);
       }
       const early = await ask(loading.api, name);
       if (early.status < 400) continue;
       assert.equal(early.status, 503, `${name}: ${early.text}`);
-      assertDescribed(document, operation.responses[503], early, `${name} 503`);
+      assertDescribed(operation.responses[503], early, `${name} 503`);
       given.add(`${name} 503`);
     }
 
@@ -207,7 +203,7 @@ describe('every response', () => {
       const where = LISTED[name.split('/').at(-1) ?? ''];
       const answer = await ask(api, name, where).set('Accept', 'application/x-ndjson').buffer();
       assert.equal(answer.get('Content-Type'), 'application/x-ndjson; charset=utf-8', name);
-      assert.ok(assertLinesDescribed(document, described, answer).length > 0, name);
+      assert.ok(assertLinesDescribed(described, answer).length > 0, name);
     }
   });
 
@@ -223,8 +219,7 @@ describe('every response', () => {
       const has = Object.keys(methods).map((method) => method.toUpperCase());
       const allowed = (answer.get('Allow') ?? '').split(', ').filter((method) => method !== 'HEAD');
       assert.deepEqual(allowed.sort(), has.sort(), path);
-      for (const { responses } of Object.values(methods))
-        assertDescribed(document, responses[405], answer, `${path} 405`);
+      for (const { responses } of Object.values(methods)) assertDescribed(responses[405], answer, `${path} 405`);
     }
   });
 
@@ -236,7 +231,7 @@ describe('every response', () => {
       assertError(answer, 500, 'internal');
       assert.ok(!answer.text.includes('undefined'));
       const [method = '', path = ''] = name.split(' ');
-      assertDescribed(document, document.paths[path]?.[method]?.responses[500], answer, name);
+      assertDescribed(document.paths[path]?.[method]?.responses[500], answer, name);
     }
     assert.equal(broken.log.length, FULL.length);
   });

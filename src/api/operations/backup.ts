@@ -1,8 +1,6 @@
-import * as Type from 'typebox';
+import { BackupLine } from '../schemas/exports.ts';
 import type { Operations } from './operation.ts';
 import { FLAG, query } from './parameter.ts';
-
-const Line = Type.Object({ crc: Type.String() }, { description: 'a line of the backup' });
 
 export const BACKUP_OPERATIONS = {
   '/api/v1/backup': {
@@ -11,8 +9,8 @@ export const BACKUP_OPERATIONS = {
       permission: 'backup',
       rateClass: 'bulk',
       parameters: [query('history', 'false: omit the history; default: true', FLAG)],
-      responses: { 200: Line },
-      lines: Line,
+      responses: { 200: BackupLine },
+      lines: BackupLine,
       errors: [400, 503],
     },
   },

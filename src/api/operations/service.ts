@@ -66,6 +66,15 @@ export const SERVICE_OPERATIONS = {
       errors: [],
     },
   },
+  '/api/v1/openapi-hook.json': {
+    get: {
+      summary: 'Get a small OpenAPI 3.0 document that has only the calls of a hook',
+      permission: 'public',
+      rateClass: 'none',
+      responses: { 200: { type: 'object' } },
+      errors: [],
+    },
+  },
   '/livez': {
     get: {
       isFrozen: true,

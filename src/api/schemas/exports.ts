@@ -151,3 +151,5 @@ export const Export = Type.Object({
   }),
   accounts: Type.Optional(Type.Array(AccountRecord, { description: 'absent if there are none' })),
 });
+
+export const BackupLine = Type.Object({ crc: Type.String() }, { description: 'a line of the backup' });

@@ -25,7 +25,8 @@ export type AuditEntry = Static<typeof AuditEntry>;
 const Details = Type.Union([Type.String(), Type.Record(Type.String(), Type.Unknown())], {
   description: 'text, such as: Allocated 192.168.1.10 to web-server-01; with ?details=object, an object',
 });
-export const AuditList = Type.Array(Type.Object({ ...auditFields, details: Details }));
+export const ListedAuditEntry = Type.Object({ ...auditFields, details: Details });
+export const AuditList = Type.Array(ListedAuditEntry);
 
 export const Tenure = Type.Object({
   network_id: Type.String(),

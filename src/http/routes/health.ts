@@ -15,6 +15,7 @@ export const HEALTH_PATHS: ReadonlySet<string> = new Set([
   '/healthz',
   '/api/v1/health',
   '/api/v1/openapi.json',
+  '/api/v1/openapi-hook.json',
 ]);
 
 type HealthEndpoints = Pick<typeof SERVICE_OPERATIONS, '/livez' | '/readyz' | '/healthz' | '/api/v1/health'>;

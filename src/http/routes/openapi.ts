@@ -2,14 +2,20 @@ import type { SERVICE_OPERATIONS } from '../../api/operations/service.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Handlers } from '../endpoints.ts';
 import { prefixOf } from '../prefix.ts';
-import { respondLarge } from '../respond.ts';
+import { respondJson, respondLarge } from '../respond.ts';
 
-/** The handler of the OpenAPI document. */
-export function openApiHandlers(version: string): Handlers<Pick<typeof SERVICE_OPERATIONS, '/api/v1/openapi.json'>> {
+type OpenApiEndpoints = Pick<typeof SERVICE_OPERATIONS, '/api/v1/openapi.json' | '/api/v1/openapi-hook.json'>;
+
+/** The handlers of the OpenAPI documents. */
+export function openApiHandlers(version: string): Handlers<OpenApiEndpoints> {
   return {
     'GET /api/v1/openapi.json': async (ctx) => {
       const { describeApi } = await import('../../api/openapi.ts'); // large, and rarely requested
       await respondLarge(ctx, 200, await new TimeSlicer().run(describeApi(version, prefixOf(ctx) || '/')));
+    },
+    'GET /api/v1/openapi-hook.json': async (ctx) => {
+      const { hookDocument } = await import('../../api/openapi-hook.ts');
+      respondJson(ctx, 200, hookDocument(version, prefixOf(ctx) || '/'));
     },
   };
 }

@@ -32,6 +32,21 @@ export interface Operation {
 export interface ApiDocument {
   readonly info: { readonly version: string; readonly description: string };
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
+  readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
+}
+
+/** Replaces each reference with the schema that it names. No schema of the API contains itself. */
+export function withoutReferences(document: ApiDocument): ApiDocument {
+  const named = new Map<string, unknown>();
+  const inline = (value: unknown): unknown => {
+    if (typeof value !== 'object' || value === null) return value;
+    if (Array.isArray(value)) return value.map(inline);
+    const name = (value as Schema).$ref?.split('/').at(-1);
+    if (name === undefined) return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, inline(each)]));
+    if (!named.has(name)) named.set(name, inline(document.components.schemas[name]));
+    return named.get(name);
+  };
+  return inline(document) as ApiDocument;
 }
 
 /** An operation with what calls it. */
@@ -59,12 +74,11 @@ export function callsByTopic({ paths }: ApiDocument, text: string): ReadonlyMap<
 
 /** The type of a value in a few words, such as `text or null`. */
 export function typeOf(schema: Schema): string {
-  const { type, anyOf, items, $ref } = schema;
+  const { type, anyOf, items } = schema;
   const values = 'const' in schema ? [schema.const] : schema.enum;
   if (values) return values.map((value) => JSON.stringify(value)).join(' or ');
   if (anyOf) return [...new Set(anyOf.map(typeOf))].join(' or ');
   if (type === 'array') return items ? `list of ${typeOf(items)}` : 'list';
-  if ($ref !== undefined) return $ref.split('/').at(-1) ?? '';
   return { string: 'text', integer: 'whole number', boolean: 'true or false' }[type ?? ''] ?? type ?? 'any value';
 }
 

@@ -1,4 +1,4 @@
-import { type ApiDocument, callsByTopic } from './document.ts';
+import { type ApiDocument, callsByTopic, withoutReferences } from './document.ts';
 import { OperationView } from './operation.tsx';
 import { useLoaded } from '../live.ts';
 import type { PageProps } from '../page.ts';
@@ -8,7 +8,8 @@ import { setQuery } from '../route.ts';
 
 /** The description of the API, from the document that it also gives to programs. */
 export function ApiPage({ client, route }: PageProps) {
-  const { value, error } = useLoaded(undefined, () => client.openApi() as Promise<ApiDocument>, [client]);
+  const load = async () => withoutReferences((await client.openApi()) as ApiDocument);
+  const { value, error } = useLoaded(undefined, load, [client]);
   const text = route.query.get('text') ?? '';
   const topics = value ? [...callsByTopic(value, text)] : [];
   return (

@@ -473,6 +473,7 @@ export const SCOPED_REQUESTS: Table = {
 
   'GET /api/v1/health': one('/health'),
   'GET /api/v1/openapi.json': one('/openapi.json'),
+  'GET /api/v1/openapi-hook.json': one('/openapi-hook.json'),
   'GET /metrics': one('/metrics'),
   'GET /livez': one('/livez'),
   'GET /readyz': one('/readyz'),
