@@ -50,8 +50,8 @@ function withinLimits(problems: readonly string[]): string[] {
 function reportedSettings(settings: AgentSettings): NonNullable<HostReport['settings']> {
   const guests = hypervisorOf(settings) === 'proxmox' && { all_guests: settings.all_guests ?? false };
   return settings.bindings.flatMap((each, binding) => {
-    const { filter = 'off' } = each;
-    return isHooked(each) ? { binding, filter, keep_dhcp: false, ...guests } : [];
+    const { filter = 'off', keep_dhcp = false } = each;
+    return isHooked(each) ? { binding, filter, keep_dhcp, ...guests } : [];
   });
 }
 

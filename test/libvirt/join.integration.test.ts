@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
-import { assertFails, makeNode } from '../proxmox/node.ts';
+import { assertFails, makeNode, reconciled } from '../proxmox/node.ts';
 import { domainOf, macOf } from './site.ts';
 
 const FILES = 'find /etc/ippool /etc/systemd/system -type f -exec cksum {} + 2>/dev/null | sort';
@@ -102,14 +102,24 @@ describe('ippool setup --join', { skip: missingHypervisor() }, () => {
     await hv2.run('virsh destroy vm5');
   });
 
-  it('joins a Proxmox node with a secret from a file', async () => {
+  it('joins a Proxmox node with a secret from a file, and sets it up like the other hosts', async () => {
+    await hv2.run('ippool setup libvirt --bridge br0 --keep-dhcp --filter enforce --force');
+    const settings = { filter: 'enforce', keep_dhcp: false, all_guests: true };
+    const report = { bindings: [{ networks: ['lan'] }], settings: [{ binding: 0, ...settings }] };
+    await pve1.run(
+      `curl --fail --cacert data/tls/ca.pem --oauth2-bearer $(cat token) -X PUT --json '${JSON.stringify(report)}' https://127.0.0.1:8080/api/v1/hosts/pve2`,
+    );
     await admin('host add pve1 --network lan --quiet > secret');
     await pve1.run(`qm create 100 --name web --net0 virtio=${macOf(3)},bridge=br0 --ipconfig0 ip=10.50.0.30/24`);
     assert.match(
       await pve1.run('ippool setup proxmox --bridge br0 --join-file secret'),
-      /Allocate 10\.50\.0\.30 to web/,
+      /Allocate 10\.50\.0\.30 to web[^]*this host uses --all-guests --keep-dhcp --filter enforce/,
     );
-    assert.equal(JSON.parse(await admin('host show pve1 --json')).status, 'online');
+    const { status, networks } = JSON.parse(await admin('host show pve1 --json'));
+    assert.deepEqual([status, networks[0].settings], ['online', { ...settings, keep_dhcp: true }]);
+    await pve1.run(`pct create 200 --net0 name=eth0,bridge=br0,hwaddr=${macOf(6)},ip=dhcp,type=veth; pct start 200`);
+    await reconciled(pve1);
+    assert.match((await pve1.lease('br0', macOf(6))) ?? '', /^10\.50\.0\.1\d\d$/);
   });
 
   it('leaves no file when it is undone', async () => {

@@ -28,6 +28,8 @@ interface FilterSetup {
   readonly selected: Pick<Binding, 'libvirt_network' | 'bridge'> | undefined;
   readonly hypervisor: Hypervisor;
   readonly programs: Programs;
+  /** The mode of new segments, by their labels, if it is not `report`. */
+  readonly defaultFilters?: ReadonlyMap<string, Binding['filter']>;
 }
 
 /**
@@ -47,7 +49,8 @@ export async function filterOf(
   if (wanted === 'off') return {};
   if (!wanted && known) return known.filter ? { filter: known.filter } : {};
   const obstacle = await obstacleOn(segment, programs);
-  if (!wanted) return obstacle === undefined ? { filter: 'report' } : {};
+  const filter = setup.defaultFilters?.get(label) ?? 'report';
+  if (!wanted) return obstacle === undefined && filter !== 'off' ? { filter } : {};
   if (obstacle !== undefined) throw refusal(`The port filter cannot work on ${label}: ${obstacle}, or omit --filter`);
   if (wanted === 'enforce' && known?.filter !== 'enforce' && !input.on('force'))
     await refuseAffected(segment, former, setup);

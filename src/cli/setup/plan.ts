@@ -3,6 +3,7 @@ import { type AgentSettings, type Binding, DEFAULT_SETTINGS_FILE } from '../../a
 import { ApiError, type Network, Unreachable } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 import { formatRange, parseRange } from '../../net/range.ts';
+import { shellWord } from '../../shell-quote.ts';
 import { flagError, type Input } from '../parse/input.ts';
 import { adoptionSteps } from './addresses.ts';
 import type { Adoption } from './adoption/adoption.ts';
@@ -13,6 +14,7 @@ import { dnsmasqSteps } from './dnsmasq.ts';
 import { writeSteps } from './files.ts';
 import { filterOf, filterSteps } from './filter.ts';
 import type { Hypervisor } from './hypervisor.ts';
+import { inherit } from './join/inherit.ts';
 import { keepDhcpNotes, withKeepDhcp } from './keep-dhcp.ts';
 import { isOurService, planServiceStart, planServiceUpkeep } from './local-service.ts';
 import { networkSteps, type NewSegment, placeSegment, withCurrentCidrs } from './networks.ts';
@@ -30,6 +32,10 @@ export interface Setup {
   readonly service: Service;
   readonly programs: Programs;
   readonly adoption: Adoption;
+  /** On Proxmox: whether guests without the hookscript are to be served. */
+  readonly allGuests: boolean;
+  /** See {@link filterOf}. */
+  readonly defaultFilters?: ReadonlyMap<string, Binding['filter']>;
 }
 
 export interface SetupPlan extends Plan {
@@ -61,13 +67,22 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
     segments.push(placeSegment(await newSegment(setup, site.networks), site));
   }
   for (const segment of segments) join?.requireNetworks(segment, networks ?? []);
+  const joining = { ...setup, others: join?.others ?? [], former: service.settings };
+  const inherited = await Promise.all(segments.map((segment) => inherit(segment, networks ?? [], joining)));
   const plan = await planSegments(
-    setup,
-    { ...record, segments: withKeepDhcp(segments, setup) },
+    { ...setup, defaultFilters: new Map(inherited.map(({ segment, filter }) => [labelOf(segment), filter])) },
+    {
+      ...record,
+      segments: withKeepDhcp(
+        inherited.map(({ segment }) => segment),
+        setup,
+      ),
+    },
     service.settings,
     networks,
   );
-  return { first, segments, ...joined(plan, planOf(join?.lastSteps() ?? [])) };
+  const last = { steps: join?.lastSteps() ?? [], notes: inherited.flatMap(({ notes }) => notes) };
+  return { first, segments, ...joined(plan, last) };
 }
 
 /** A join secret cannot create a network, so the usual advice to pass `--range` would not help. */
@@ -91,7 +106,7 @@ export async function planSegments(
   const { hypervisor, service, programs, adoption } = setup;
   const { client, ca } = service;
   const site = { client, host: former.host, networks: networks ?? [] };
-  const addsGuests = hypervisor.name === 'proxmox' && setup.input.on('all-guests') && former.all_guests !== true;
+  const addsGuests = hypervisor.name === 'proxmox' && setup.allGuests && former.all_guests !== true;
   const [adoptions, connections, notes]: [Step[], Step[], string[]] = [[], [], []];
   const own: Binding[] = [];
   for (const segment of record.segments) {
@@ -160,7 +175,7 @@ async function requireUnusedName({ client, settings: { host } }: Service): Promi
   });
   if (!other || other.status === 'dead') return;
   throw refusal(
-    `The service already has a host named ${host}. Name this one differently with --host. If it replaces that host, first run: ippool host declare-dead ${host}`,
+    `The service already has a host named ${host}. Name this one differently with --host. If it replaces that host, first run: ippool host declare-dead ${shellWord(host)}`,
   );
 }
 

@@ -1,4 +1,4 @@
-import { type AgentSettings, hypervisorOf } from '../../agent/settings.ts';
+import { hypervisorOf } from '../../agent/settings.ts';
 import { ApiError } from '../../client/errors.ts';
 import { ProviderError } from '../../provider/error.ts';
 import type { Context } from '../command.ts';
@@ -6,6 +6,7 @@ import { Adoption } from './adoption/adoption.ts';
 import { seLinuxCommands } from './confinement.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { joinOf } from './join/flags.ts';
+import { inheritsAllGuests } from './join/inherit.ts';
 import { planSetup, type Setup } from './plan.ts';
 import { Programs } from './programs.ts';
 import { Progress } from './progress.ts';
@@ -20,15 +21,19 @@ import { planUpgrade } from './upgrade.ts';
 export async function runSetup(
   context: Context,
   selected: Setup['selected'],
-  open: (programs: Programs, settings: AgentSettings) => Hypervisor | Promise<Hypervisor>,
+  open: (programs: Programs, allGuests: boolean) => Hypervisor | Promise<Hypervisor>,
 ): Promise<number> {
   requireRoot();
   const { input, env, out } = await withOwnServer(context);
   const programs = new Programs(env);
   const service = new Service(input, env, await joinOf(input, env));
-  const hypervisor = await open(programs, service.settings);
+  const allGuests =
+    input.on('all-guests') ||
+    service.settings.all_guests === true ||
+    inheritsAllGuests({ input, others: service.join?.others ?? [], former: service.settings });
+  const hypervisor = await open(programs, allGuests);
   const adoption = Adoption.onThisHost(context, hypervisor, programs);
-  const setup = { input, selected, programs, service, hypervisor, adoption };
+  const setup = { input, selected, programs, service, hypervisor, adoption, allGuests };
   for (const node of await setup.service.chooseNode())
     out.warn(`The node ${node} is unreachable or not ready: start it, or correct --server or --cacert`);
   const former = hypervisorOf(setup.service.settings);

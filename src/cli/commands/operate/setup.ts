@@ -38,7 +38,7 @@ const ADOPTION_FLAGS = [
     completes: 'file',
     help: "Lease file or configuration of the bridge's old DHCP server",
   },
-  { name: 'sweep', kind: 'switch', help: "Probe the bridge's IPv4 subnet to find the addresses of running VMs" },
+  { name: 'sweep', kind: 'switch', help: "Probe the bridge's subnet for running VMs (default with --join)" },
   { name: 'match-names', kind: 'switch', help: 'Let a VM on the bridge keep an address that matches only its name' },
   { name: 'skip', kind: 'list', help: 'VMs on the bridge whose addresses need not be kept' },
 ] as const;
@@ -143,9 +143,7 @@ export const setupProxmox: Command = {
       import('../../setup/run.ts'),
       import('../../setup/proxmox/proxmox.ts'),
     ]);
-    return runSetup(context, selected, (programs, { all_guests }) =>
-      Proxmox.read(programs, context.input.on('all-guests') || all_guests),
-    );
+    return runSetup(context, selected, (programs, allGuests) => Proxmox.read(programs, allGuests));
   },
 };
 

@@ -4,6 +4,7 @@ import { readMachine } from '../../../agent/machine.ts';
 import { DEFAULT_SETTINGS_FILE, readSettings, splitServers } from '../../../agent/settings.ts';
 import { isJoinUrl, type JoinSecret, parseJoinSecret } from '../../../api/join-secret.ts';
 import { setIn } from '../../../config/environment.ts';
+import { shellWord } from '../../../shell-quote.ts';
 import { clientTls } from '../../connect/client-tls.ts';
 import { readText } from '../../file.ts';
 import { defined, flagError, type Input } from '../../parse/input.ts';
@@ -21,7 +22,7 @@ export async function joinOf(input: Input, env: NodeJS.ProcessEnv): Promise<Join
   const former = existsSync(DEFAULT_SETTINGS_FILE) ? readSettings() : undefined;
   if (former && former.host !== secret.host)
     throw refusal(
-      `This host has been set up as ${former.host}, but the join secret is for ${secret.host}. Get one from: ippool host add ${former.host}`,
+      `This host has been set up as ${former.host}, but the join secret is for ${secret.host}. Get one from: ippool host add ${shellWord(former.host)}`,
     );
   const fileOf = (name: string) => input.text(name) ?? setIn(env, `IPPOOL_${name.toUpperCase()}`);
   // IPPOOL_CACERT may still name the CA that was lost.

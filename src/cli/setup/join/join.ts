@@ -1,5 +1,6 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import type { JoinSecret } from '../../../api/join-secret.ts';
+import type { OtherHosts } from '../../../api/schemas/joining.ts';
 import { ApiError, Client, type Network } from '../../../client/client.ts';
 import { type ClientTls, nodeFetch } from '../../../client/node-fetch.ts';
 import { packageVersion } from '../../../host/version.ts';
@@ -39,6 +40,7 @@ export class Join {
   /** The secret that is valid at each stage. */
   readonly #secrets: Readonly<Record<'created' | 'claimed' | 'finished', string>>;
   #stage: 'created' | 'claimed' | 'finished' = 'created';
+  #others: OtherHosts['hosts'] = [];
 
   private constructor({ host, token }: JoinSecret, location: Location, thisHost: ThisHost) {
     this.host = host;
@@ -57,6 +59,7 @@ export class Join {
   static async open(secret: JoinSecret, thisHost: ThisHost): Promise<Join> {
     const join = new Join(secret, await locate(secret, thisHost.tls), thisHost);
     await join.#findStage();
+    if (!join.isFinished) join.#others = await join.#askAboutOthers();
     return join;
   }
 
@@ -72,6 +75,11 @@ export class Join {
 
   get tls(): ClientTls {
     return { ...this.#thisHost.tls, ca: this.location.ca };
+  }
+
+  /** How the other hosts serve the networks of the secret. */
+  get others(): OtherHosts['hosts'] {
+    return this.#others;
   }
 
   get isFinished(): boolean {
@@ -112,7 +120,7 @@ export class Join {
   uncoveredError(subject: string, covered: readonly Network[], advice = 'Check --bridge and --vrf, or'): Error {
     return refusal(
       `The join secret is for ${covered.map(titleOf).join(' and ') || 'a deleted network'}, not for ${subject}. ` +
-        `${advice} get a secret for all networks of this host: ippool host add ${this.host} --network NETWORK,…`,
+        `${advice} get a secret for all networks of this host: ippool host add ${shellWord(this.host)} --network NETWORK,…`,
     );
   }
 
@@ -130,6 +138,16 @@ export class Join {
       if (await this.#isValid(this.#secrets.claimed)) this.#stage = 'claimed';
       else if (storedSecret === this.hostSecret && (await this.#isValid(storedSecret))) this.#stage = 'finished';
       else throw error;
+    }
+  }
+
+  async #askAboutOthers(): Promise<OtherHosts['hosts']> {
+    try {
+      return (await this.#clientWith(this.token).hosts.othersOf(this.host)).hosts;
+    } catch (error) {
+      // An older service has only POST on this path.
+      if (error instanceof ApiError && error.status === 405) return [];
+      throw error;
     }
   }
 

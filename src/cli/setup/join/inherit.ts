@@ -1,0 +1,90 @@
+// A host that joins is set up like the other hosts of its networks, unless a flag says otherwise. Segments that its agent already
+// serves keep their settings.
+import type { AgentSettings } from '../../../agent/settings.ts';
+import type { HostSettings } from '../../../api/schemas/hosts.ts';
+import type { OtherHosts } from '../../../api/schemas/joining.ts';
+import type { Network } from '../../../client/client.ts';
+import { shellWord } from '../../../shell-quote.ts';
+import type { Input } from '../../parse/input.ts';
+import { obstacleOn } from '../filter.ts';
+import type { Hypervisor } from '../hypervisor.ts';
+import { findNetwork, withCurrentCidrs } from '../networks.ts';
+import type { Programs } from '../programs.ts';
+import { labelOf, type Segment } from '../record.ts';
+
+type FilterMode = HostSettings['filter'];
+
+interface Joining {
+  readonly input: Input;
+  readonly hypervisor: Pick<Hypervisor, 'name' | 'existingVms'>;
+  readonly programs: Programs;
+  readonly others: OtherHosts['hosts'];
+  /** The agent's settings before this setup. */
+  readonly former: Pick<AgentSettings, 'bindings'>;
+}
+
+interface Inherited {
+  readonly segment: Segment;
+  /** Undefined: the usual default, or the flag. */
+  readonly filter?: FilterMode | undefined;
+  readonly notes: readonly string[];
+}
+
+/** The setting applies to all bridges of a host, so only a new host takes it. */
+export function inheritsAllGuests({ input, others, former }: Pick<Joining, 'input' | 'others' | 'former'>): boolean {
+  const isOpen = former.bindings.length === 0 && input.switch('all-guests') === undefined;
+  return isOpen && others.some(({ settings }) => settings.all_guests);
+}
+
+/** Where the other hosts disagree, a switch is on if any of them has it, and the filter only reports. */
+export async function inherit(segment: Segment, networks: readonly Network[], joining: Joining): Promise<Inherited> {
+  const { input, hypervisor, former } = joining;
+  const ids = withCurrentCidrs(segment, networks).networks.map(
+    ({ cidr }) => findNetwork(networks, cidr, segment.vrf)?.id,
+  );
+  const others = joining.others.filter(({ network_id }) => ids.includes(network_id));
+  if (others.length === 0 || former.bindings.some((each) => labelOf(each) === labelOf(segment)))
+    return { segment, notes: [] };
+
+  const keepsDhcp =
+    segment.libvirt_network === undefined &&
+    input.switch('keep-dhcp') === undefined &&
+    others.some(({ settings }) => settings.keep_dhcp);
+  const [common, another] = new Set(others.map(({ settings }) => settings.filter));
+  const wanted = input.text('filter') === undefined && another === undefined ? common : undefined;
+  const { filter, note } = await possibleFilter(wanted, segment, joining);
+  const flags = [
+    ...(hypervisor.name === 'proxmox' && inheritsAllGuests(joining) ? ['--all-guests'] : []),
+    ...(keepsDhcp ? ['--keep-dhcp'] : []),
+    ...(wanted !== undefined && filter === wanted ? [`--filter ${wanted}`] : []),
+  ];
+  const taken = `Like the other hosts of its network, this host uses ${flags.join(' ')}.`;
+  return {
+    segment: keepsDhcp ? { ...segment, keep_dhcp: true } : segment,
+    filter,
+    notes: [...(flags.length > 0 ? [taken] : []), ...(note === undefined ? [] : [note])],
+  };
+}
+
+/** A filter that has not watched the running guests could cut them off. */
+async function possibleFilter(
+  wanted: FilterMode | undefined,
+  segment: Segment,
+  { hypervisor, programs, former }: Joining,
+): Promise<{ filter: FilterMode | undefined; note?: string }> {
+  if (wanted === undefined || wanted === 'off') return { filter: wanted };
+  const only =
+    segment.libvirt_network === undefined ? ['--bridge', segment.bridge] : ['--name', segment.libvirt_network];
+  const words = ['ippool', 'setup', hypervisor.name, ...(former.bindings.length > 0 ? only : []), '--filter', wanted];
+  const command = words.map(shellWord).join(' ');
+  const obstacle = await obstacleOn(segment, programs);
+  if (obstacle !== undefined)
+    return {
+      filter: 'off',
+      note: `The other hosts have a port filter, but here it is off: ${obstacle}, and then run: ${command}`,
+    };
+  if (wanted === 'report' || !(await hypervisor.existingVms(segment)).some(({ isRunning }) => isRunning))
+    return { filter: wanted };
+  const note = `The other hosts enforce the port filter. VMs are running here, so it only reports for now. If ippool doctor shows no findings after a few minutes, run: ${command}`;
+  return { filter: 'report', note };
+}

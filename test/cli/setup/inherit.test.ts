@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Nftables } from '../../../src/agent/filter/nftables.ts';
+import { Input } from '../../../src/cli/parse/input.ts';
+import { inherit, inheritsAllGuests } from '../../../src/cli/setup/join/inherit.ts';
+
+const SEGMENT = { bridge: 'br0', is_local: false, vrf: 'default', created: [], networks: [{ cidr: '10.1.0.0/24' }] };
+const NETWORKS = [{ id: 'lan', kind: 'network', cidr: '10.1.0.0/24', vrf: 'default' }];
+
+const other = (filter: string, more = {}, network_id = 'lan') => ({
+  host: 'hv1',
+  network_id,
+  settings: { filter, keep_dhcp: false, ...more },
+});
+const STRICT = other('enforce', { keep_dhcp: true });
+
+function joining(others: object[], { flags = {}, bindings = [], running = [], hasNft = true } = {}) {
+  return {
+    input: new Input(flags, []),
+    others,
+    former: { bindings },
+    hypervisor: { name: 'libvirt', existingVms: async () => running.map((isRunning) => ({ isRunning })) },
+    programs: { find: () => (hasNft ? 'nft' : undefined), run: async () => '[]', environment: {} },
+  };
+}
+
+describe('a host that joins', () => {
+  for (const [title, others, options, expected, note] of [
+    [
+      'takes the settings of the others',
+      [STRICT],
+      { running: [false] },
+      [true, 'enforce'],
+      /uses --keep-dhcp --filter enforce\.$/,
+    ],
+    ['takes a filter that is off', [other('off')], {}, [undefined, 'off'], /uses --filter off\.$/],
+    [
+      'only reports while VMs run',
+      [STRICT],
+      { running: [false, true] },
+      [true, 'report'],
+      /run: ippool setup libvirt --filter enforce$/,
+    ],
+    [
+      'names the bridge if it has another',
+      [STRICT],
+      { running: [true], bindings: [{ bridge: 'br1' }] },
+      [true, 'report'],
+      /libvirt --bridge br0 --filter enforce$/,
+    ],
+    [
+      'goes on without nftables',
+      [STRICT],
+      { hasNft: false },
+      [true, 'off'],
+      /Install the package nftables.*--filter enforce$/,
+    ],
+    ['does not enforce if the others disagree', [STRICT, other('off')], {}, [true, undefined], /uses --keep-dhcp\.$/],
+    ['follows its own flags', [STRICT], { flags: { 'keep-dhcp': false, filter: 'off' } }, [undefined, undefined], /^$/],
+    [
+      'ignores the hosts of other networks',
+      [other('enforce', { keep_dhcp: true }, 'dmz')],
+      {},
+      [undefined, undefined],
+      /^$/,
+    ],
+    [
+      'keeps the settings of a bridge that it serves',
+      [STRICT],
+      { bindings: [{ bridge: 'br0' }] },
+      [undefined, undefined],
+      /^$/,
+    ],
+  ] as const)
+    it(title, async (t) => {
+      t.mock.method(Nftables.prototype, 'check', async () => undefined);
+      const { segment, filter, notes } = await inherit(SEGMENT, NETWORKS, joining(others, options));
+      assert.deepEqual([segment.keep_dhcp, filter], expected);
+      assert.match(notes.join('\n'), note);
+    });
+
+  it('serves all guests if another node does, unless it has been set up or has a flag', () => {
+    const others = [other('report', { all_guests: false }), other('report', { all_guests: true })];
+    assert.equal(inheritsAllGuests(joining(others)), true);
+    assert.equal(inheritsAllGuests(joining(others.slice(0, 1))), false);
+    assert.equal(inheritsAllGuests(joining(others, { flags: { 'all-guests': false } })), false);
+    assert.equal(inheritsAllGuests(joining(others, { bindings: [{ bridge: 'br1' }] })), false);
+  });
+});
