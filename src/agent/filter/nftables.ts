@@ -1,20 +1,17 @@
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { type Nft, nftIn, removalOf } from './nft.ts';
 import type { Port, Rules, Use } from './rules.ts';
-import { changeOf, parsePorts, parseUses, REMOVAL, replacementOf, SEEN, TABLE } from './ruleset.ts';
+import { changeOf, parsePorts, parseUses, replacementOf, SEEN, TABLE } from './ruleset.ts';
 
-const TIMEOUT_MS = 10_000;
 /** `nft flush table` keeps the sets, so the rules themselves are checked now and then. */
 const POLLS_PER_CHECK = 5;
-/** Linux limits one argument to 128 KiB. */
-const MAX_ARGUMENT = 100_000;
 
 /** What the filter needs of the kernel. */
 export type Table = Pick<Nftables, 'readPorts' | 'write' | 'takeUses' | 'remove'>;
 
 /** The agent's own table in nftables. Calls must not overlap. They throw an Error with the message of nft. */
 export class Nftables {
-  readonly #PATH: string;
+  readonly #run: Nft;
   /** Undefined while the content of the table is unknown. */
   #written: Rules | undefined;
   /**
@@ -24,8 +21,8 @@ export class Nftables {
   #stamp = '';
   #polls = 0;
 
-  constructor(PATH = '/usr/bin:/bin') {
-    this.#PATH = `${PATH}:/usr/sbin:/sbin`;
+  constructor(PATH?: string) {
+    this.#run = nftIn(PATH);
   }
 
   /** The ports that an earlier agent has left. It fails if there is no table. */
@@ -77,29 +74,11 @@ export class Nftables {
 
   async remove(): Promise<void> {
     this.#written = undefined;
-    await this.#run(REMOVAL);
+    await this.#run(removalOf(TABLE));
   }
 
   async #change(script: string): Promise<void> {
     this.#stamp = `"/${randomUUID().slice(0, 8)}"`;
     await this.#run(`${script}add element ${TABLE} news { ${this.#stamp} }\n`);
-  }
-
-  #run(script: string, ...flags: readonly string[]): Promise<string> {
-    const options = { env: { PATH: this.#PATH, LC_ALL: 'C' }, timeout: TIMEOUT_MS, maxBuffer: Infinity };
-    // nft cannot read a script from the socket that Node uses as standard input, so a long one passes through a pipe.
-    const isLong = script.length > MAX_ARGUMENT;
-    const [program, args] = isLong
-      ? ['sh', ['-c', 'cat | nft "$@" -f -', 'sh', ...flags]]
-      : ['nft', [...flags, script]];
-    return new Promise((resolve, reject) => {
-      const child = execFile(program, args, options, (error, stdout, stderr) => {
-        if (!error) resolve(stdout);
-        else if (error.code === 'ENOENT') reject(new Error('nft is not installed'));
-        else reject(new Error(`nft has failed: ${/\S.*/.exec(stderr)?.[0] ?? String(error.signal ?? error.code)}`));
-      });
-      // The callback reports a program that exits before it has read its input.
-      child.stdin?.on('error', () => undefined).end(isLong ? script : undefined);
-    });
   }
 }

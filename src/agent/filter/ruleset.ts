@@ -1,11 +1,10 @@
 // The rules in the language of nft. They work with nft 1.0.6 and Linux 6.1.
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { normalizeRanges, parseRange } from '../../net/range.ts';
+import { removalOf } from './nft.ts';
 import type { Port, PortRules, Rules, Use, Zone } from './rules.ts';
 
 export const TABLE = 'bridge ippool';
-/** It also succeeds if there is no table. */
-export const REMOVAL = `add table ${TABLE}\ndelete table ${TABLE}\n`;
 
 /** The target of a neighbor advertisement, as a number. nft 1.0.6 lacks `icmpv6 taddr`. */
 const TARGET = '@nh,384,128';
@@ -52,7 +51,7 @@ export function replacementOf(rules: Rules): string {
   const objections = Object.entries(OBJECTIONS).map(
     ([name, update]) => `chain ${name} { update ${update}; update @news { iifname }; iifname @enforced drop; }`,
   );
-  return `${REMOVAL}table ${TABLE} {
+  return `${removalOf(TABLE)}table ${TABLE} {
     map ports { type ifname : verdict; }
     set enforced { type ifname; }
     set news { type ifname; flags dynamic; size 65535; }
