@@ -131,7 +131,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
 
   it('completes the checksums of the replies on each kind of bridge', async () => {
     await lease(host, 1, 'virbr0');
-    const rules = await host.run('iptables --table mangle --list POSTROUTING --verbose --numeric');
+    const rules = await host.run('iptables-legacy --table mangle --list POSTROUTING --verbose --numeric');
     for (const bridge of ['ippool0', 'virbr0', 'br0'])
       assert.match(rules, new RegExp(`^ *[1-9].* CHECKSUM .* ${bridge} `, 'm'));
   });
@@ -140,7 +140,7 @@ describe('the package on a fresh Debian 13', { skip }, () => {
     assert.match(await failure(host, 'apt remove --yes ippool'), /ippool setup libvirt --undo/);
     await host.run('ippool status; virsh destroy vm2; virsh destroy vm3; ippool setup libvirt --undo');
     assert.equal(await unitsInUse(host), '');
-    assert.doesNotMatch(await host.run('iptables --table mangle --list-rules POSTROUTING'), /CHECKSUM/);
+    assert.doesNotMatch(await host.run('iptables-legacy --table mangle --list-rules POSTROUTING'), /CHECKSUM/);
     assert.doesNotMatch(await host.run('nft list tables'), /ippool/);
     await host.run('nft add table bridge ippool');
     await host.run(

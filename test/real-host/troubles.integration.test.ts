@@ -92,7 +92,7 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     ['systemctl disable ippool-agent', /^systemd: ippool-agent\.service does not start at boot/, SETUP],
     ['rm /usr/bin/node', /^systemd: ippool\.service cannot start again: .* no Node\.js/, 'ln -s /srv/node /usr/bin'],
     [
-      'iptables --table mangle --flush POSTROUTING',
+      'iptables-legacy --table mangle --flush POSTROUTING',
       /^DHCP: .*checksums.* → systemctl restart ippool-checksum@ippool0/,
       'systemctl restart ippool-checksum@ippool0',
     ],

@@ -5,8 +5,14 @@ import { CHECKSUM_UNIT } from './shipped.ts';
 import type { Step } from './steps.ts';
 import { hasSystemd, Unit } from './systemd.ts';
 
+const LEGACY = 'iptables-legacy';
+const MANGLE = ['--wait', '--table', 'mangle'];
+
 export function checksumUnit(bridge: string, programs: Programs): Unit {
-  return new Unit(`ippool-checksum@${bridge}.service`, CHECKSUM_UNIT, programs);
+  // Some distributions have only iptables-nft.
+  const isNftOnly = programs.find('iptables') !== undefined && programs.find(LEGACY) === undefined;
+  const text = isNftOnly ? CHECKSUM_UNIT.replaceAll(`=-${LEGACY} `, '=-iptables ') : CHECKSUM_UNIT;
+  return new Unit(`ippool-checksum@${bridge}.service`, text, programs);
 }
 
 /** Whether a segment has IPv4, and a bridge whose name can be part of a unit's. */
@@ -18,7 +24,25 @@ export async function checksumSteps(segments: readonly Segment[], programs: Prog
   if (programs.find('iptables') === undefined) return [];
   const units = segments.filter(needsChecksums).map(({ bridge }) => checksumUnit(bridge, programs));
   const starts = await Promise.all(units.map((unit) => unit.startSteps(false)));
-  return [...(units[0]?.installSteps() ?? []), ...starts.flat()];
+  return [...(units[0]?.installSteps() ?? []), ...starts.flat(), ...(await checksumMoveSteps(segments, programs))];
+}
+
+/** Takes the rules of a running unit of an earlier release out of nftables. The current unit must be installed before these steps. */
+export async function checksumMoveSteps(segments: readonly Segment[], programs: Programs): Promise<Step[]> {
+  if (programs.find('iptables-nft') === undefined) return [];
+  const steps: Step[] = [];
+  for (const { bridge } of segments.filter(needsChecksums)) {
+    const unit = checksumUnit(bridge, programs);
+    if (!unit.text('planned').includes(`=-${LEGACY} `)) continue;
+    const rule = ['POSTROUTING', '-o', bridge, ...'-p udp --dport 68 -j CHECKSUM --checksum-fill'.split(' ')];
+    if (!(await programs.attempt('iptables-nft', ...MANGLE, '--check', ...rule)).isSuccess) continue;
+    const run = async () => {
+      if (await unit.isActive()) await unit.launchStep('Restart').run();
+      await programs.run('iptables-nft', ...MANGLE, '--delete', ...rule);
+    };
+    steps.push({ text: `Move the checksum rule of ${bridge} out of nftables, so that a saved ruleset loads`, run });
+  }
+  return steps;
 }
 
 export async function checksumRemovalSteps(segment: Segment, programs: Programs): Promise<Step[]> {
@@ -26,6 +50,8 @@ export async function checksumRemovalSteps(segment: Segment, programs: Programs)
 }
 
 export async function hasChecksumRule(bridge: string, programs: Programs): Promise<boolean> {
-  const { stdout } = await programs.attempt('iptables', '--wait', '--table', 'mangle', '--list-rules');
-  return stdout.split('\n').some((rule) => rule.includes(` -o ${bridge} `) && rule.includes('--checksum-fill'));
+  const variants = ([LEGACY, 'iptables'] as const).filter((program) => programs.find(program));
+  const listings = await Promise.all(variants.map((program) => programs.attempt(program, ...MANGLE, '--list-rules')));
+  const rules = listings.flatMap(({ stdout }) => stdout.split('\n'));
+  return rules.some((rule) => rule.includes(` -o ${bridge} `) && rule.includes('--checksum-fill'));
 }

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { DEFAULT_SETTINGS_FILE, readSettings } from '../../agent/settings.ts';
 import { agentUnit } from './agent.ts';
-import { checksumSteps, checksumUnit } from './checksums.ts';
+import { checksumMoveSteps, checksumSteps, checksumUnit } from './checksums.ts';
 import { dnsmasqUnit } from './dnsmasq.ts';
 import { repointingSteps, shadowingProgram } from './installation.ts';
 import { allHooks, planHooks } from './libvirt/hooks.ts';
@@ -29,7 +29,9 @@ export async function planUpgrade(programs: Programs): Promise<Plan> {
   return joined(
     // Only an older record lacks these units. Otherwise, the user has turned them off.
     planOf(
-      migration.length > 0 ? await checksumSteps(record.segments, programs) : checksumUnit('', programs).updateSteps(),
+      migration.length > 0
+        ? await checksumSteps(record.segments, programs)
+        : [...checksumUnit('', programs).updateSteps(), ...(await checksumMoveSteps(record.segments, programs))],
     ),
     planOf(migration),
     await planServiceUpgrade(programs),
