@@ -18,7 +18,7 @@ const NOTES: Readonly<Record<string, string>> = {
   'dns-server': 'See [Your own DNS server](../guides/site-dns.md).',
   'require-existing': 'This keeps an unmounted volume from looking like an empty network.',
   'allow-host':
-    "`.example.net` allows all its subdomains. IP addresses, names without a dot, and the machine's name always work. So do Kubernetes Service names, unless `--host` is a loopback address.",
+    "`.example.net` allows all its subdomains. IP addresses, names without a dot, the machine's name, `host.docker.internal`, and `host.containers.internal` always work. So do Kubernetes Service names, unless `--host` is a loopback address.",
   checks: 'See [Health checks](health-checks.md).',
   jobs: 'See [Background jobs](health-checks.md#background-jobs).',
   templates: 'See [Templates](networks.md#templates).',

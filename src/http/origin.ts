@@ -3,6 +3,8 @@ import { isIP } from 'node:net';
 import { PoolError } from '../errors.ts';
 
 const SAFE: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
+/** Docker's and Podman's names for a container's host. Nobody can register a name below .internal. */
+const CONTAINER_HOSTS = ['host.docker.internal', 'host.containers.internal'];
 /** The paths of probes. */
 export const PROBE = /^\/(?:livez|readyz|healthz|api\/v1\/health)(?:\?|$)/;
 
@@ -12,7 +14,7 @@ export const PROBE = /^\/(?:livez|readyz|healthz|api\/v1\/health)(?:\?|$)/;
  * - pages of another site: `Sec-Fetch-Site` is neither same-origin nor none, or `Origin` is not this host. A person may follow a
  *   link to a response; the page with the link cannot read it;
  * - pages whose name resolves to this machine (DNS rebinding): `Host` is a public name that is not allowed. Addresses,
- *   localhost, and names without a dot cannot be rebound.
+ *   localhost, a container's names for its host, and names without a dot cannot be rebound.
  *
  * @param allowedHosts names of this service, such as that of the machine, and endings such as `.svc`; undefined: any, on a
  *   Unix socket, which web pages cannot reach and whose clients send arbitrary names
@@ -24,7 +26,7 @@ export function foreignRefusal(
   allowedOrigins: readonly string[] = [],
 ): (request: IncomingMessage) => void {
   if (!allowedHosts) return () => undefined;
-  const allowed = allowedHosts.map((name) => withoutDot(name.toLowerCase()));
+  const allowed = [...allowedHosts, ...CONTAINER_HOSTS].map((name) => withoutDot(name.toLowerCase()));
   let lastAllowed = ''; // most clients use the same name
   return ({ method = '', headers, rawHeaders }) => {
     const { host = '', origin, 'sec-fetch-site': site } = headers;
