@@ -111,11 +111,22 @@ export function requireValidRoutes({ ipam: { routes = [] } }: Config): void {
   }
 }
 
+/** What replaces the settings of `host-local`, whose configurations users bring along. */
+const HOST_LOCAL_REMEDIES: ReadonlyMap<string, string> = new Map([
+  ['resolvConf', 'remove it, and run: ippool network update NETWORK --dns-servers ADDRESSES'],
+  ['dataDir', 'remove it, because the server stores the allocations'],
+  ...['ranges', 'subnet', 'rangeStart', 'rangeEnd', 'gateway'].map((name): [string, string] => [
+    name,
+    'remove it, and set ipam.network to a network from: ippool network add CIDR --range RANGE --gateway ADDRESS',
+  ]),
+]);
+
 /** @throws PoolError `invalid_request` for an unknown setting, because a misspelled `network` would select the wrong one */
 export function networksOf({ ipam }: Config): AttachedNetworks {
   const known = Object.keys(Ipam.properties);
   const unknown = Object.keys(ipam).find((name) => !known.includes(name));
   if (unknown === undefined) return { networks: [ipam.network ?? 'default'].flat(), vrf: ipam.vrf, pool: ipam.pool };
   const field = `ipam.${unknown.slice(0, 64)}`;
-  throw new PoolError('invalid_request', `${field} is not supported: use ${known.join(', ')}`, { unsupported: field });
+  const remedy = HOST_LOCAL_REMEDIES.get(unknown) ?? `use ${known.join(', ')}`;
+  throw new PoolError('invalid_request', `${field} is not supported: ${remedy}`, { unsupported: field });
 }

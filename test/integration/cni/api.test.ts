@@ -368,6 +368,18 @@ describe('the CNI routes', () => {
     assert.equal((await site.call('ADD', { id: 'c2', ipam })).code, 100);
   });
 
+  it('name what replaces a setting of host-local', async () => {
+    const site = await start();
+    for (const [ipam, remedy] of [
+      [{ resolvConf: '/etc/resolv.conf' }, /--dns-servers/],
+      [{ subnet: '10.1.0.0/24' }, /ippool network add/],
+    ] as const) {
+      const refusal = await site.call('ADD', { ipam });
+      assert.equal(refusal.code, 2);
+      assert.match(JSON.stringify(refusal), remedy);
+    }
+  });
+
   it('refuse bad input with the codes of CNI, allocate nothing, and accept the DEL that follows', async () => {
     const site = await start();
     const pool = await site.patch('/networks/wan', { pools: [{ name: 'ci', range: '10.2.0.10-10.2.0.20', ttl: 60 }] });
