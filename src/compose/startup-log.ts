@@ -3,10 +3,13 @@ import { resolve } from 'node:path';
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
 import { clusterBackend } from '../config/cluster-backend.ts';
+import { readOwnAddresses } from '../dnsmasq/interfaces.ts';
 import { notify } from '../host/systemd.ts';
 import { packageVersion } from '../host/version.ts';
 import { countOf } from '../net/count.ts';
+import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
+import type { Network } from '../pool/network.ts';
 import { type Clock, FIRST_SET } from '../service/core/clock.ts';
 import { type DefaultNetwork, describeNetwork } from './default-network.ts';
 
@@ -40,6 +43,25 @@ export function logClockSet(log: Logger, set: { readonly now: number; readonly b
   log.info({ time, begun: set.begun }, `the system clock was set; ${set.begun} leases and reservations start now`);
 }
 
+/** A sentence for each network that could give a VM an address of this machine. */
+function ownAddressWarnings(pool: AddressSpace): string[] {
+  const exposed = new Map<Network, string[]>();
+  for (const { ip, family, value } of readOwnAddresses()) {
+    // An IPv6 address from SLAAC may change every day, and no allocation is likely to hit it.
+    if (family === 6 && BigInt.asUintN(64, value) >= 2n ** 32n) continue;
+    for (const network of pool.networksAt(ip, DEFAULT_VRF)) {
+      const offset = network.offsetOf(ip);
+      if (offset === undefined || network.assignable.unassignableAt(offset) !== undefined) continue;
+      // The service may itself run in a VM that has got its address here.
+      if (!network.within({ first: offset, last: offset })) exposed.set(network, [...(exposed.get(network) ?? []), ip]);
+    }
+  }
+  return Array.from(exposed, ([{ id, cidrText, settings }, ips]) => {
+    const remedy = `ippool network update ${id} --exclude ${[...settings.excluded, ...ips].join(',')}`;
+    return `this machine uses ${ips.join(', ')}, which a VM may get from ${cidrText}. Run: ${remedy}`;
+  });
+}
+
 /** Logs what this node serves, and notifies systemd. */
 export function logReady(
   config: Config,
@@ -49,7 +71,7 @@ export function logReady(
   own: Pick<DefaultNetwork, 'network' | 'differences'>,
 ): void {
   const { network, differences } = own;
-  for (const sentence of [...config.withoutEffect, ...differences]) log.warn(sentence);
+  for (const sentence of [...config.withoutEffect, ...differences, ...ownAddressWarnings(pool)]) log.warn(sentence);
   if (config.memory) log.warn('--memory: nothing is stored, all allocations are lost when this process ends');
   const facts = network && {
     network: network.cidrText,
