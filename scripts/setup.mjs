@@ -24,6 +24,7 @@ const checkout = openSync(root, 'r');
 try {
   // An installed package has no sources and needs no setup.
   if (existsSync(join(root, 'tsconfig.build.json'))) {
+    refuseGlobalGitInstall();
     lock();
     install();
     compile();
@@ -34,6 +35,22 @@ try {
 } finally {
   // bin.cjs continues in this process.
   closeSync(checkout);
+}
+
+/**
+ * npm prepares a git URL with a second `npm install` in a temporary clone. That one inherits --global, so it moves the folder that the
+ * first one is about to fill aside, to `.ippool-HASH`, and links the clone there. npm then deletes the clone, and reports success.
+ */
+function refuseGlobalGitInstall() {
+  const { _PACOTE_NO_PREPARE_: gitUrls, npm_config_global_prefix: prefix = '' } = process.env;
+  const isGlobal = process.env.npm_config_global === 'true' || process.env.npm_config_location === 'global';
+  const folder = join(prefix, 'lib', 'node_modules');
+  if (!gitUrls || !isGlobal || !existsSync(folder)) return;
+  if (!readdirSync(folder).some((name) => name.startsWith('.ippool-'))) return;
+  throw new Error(
+    'npm cannot install ippool globally from a git URL. ' +
+      'Clone the repository, and run there: npm install --global "$(npm pack --silent)"',
+  );
 }
 
 function install() {

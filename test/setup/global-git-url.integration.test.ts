@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { cloneCheckout } from './checkout.ts';
+
+describe('a git URL, installed globally', () => {
+  it('fails, names the way that works, and leaves no dead link', async (t) => {
+    const checkout = cloneCheckout();
+    t.after(() => checkout.remove());
+    const prefix = join(checkout.beside, 'prefix');
+    const run = checkout.spawnBeside('npm', ['install', '--global', '--prefix', prefix, `git+file://${checkout.dir}`]);
+    assert.notEqual((await run.exited).code, 0);
+    assert.match(run.stderr(), /Clone the repository, and run there: npm install --global "\$\(npm pack --silent\)"/);
+    assert.deepEqual(
+      readdirSync(prefix, { recursive: true, encoding: 'utf8' }).filter((path) => /ippool|ipam/.test(path)),
+      [],
+    );
+  });
+});
