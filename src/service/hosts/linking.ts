@@ -104,7 +104,7 @@ function refuseOtherDomain(
   if (joining.some(own.length === 0 ? hasDomain : isLinked))
     throw linkRefusal(
       match,
-      'which belongs to another guest: use another MAC, or delete that guest, or declare its host dead if it is off',
+      'which belongs to another guest: use another MAC, or delete that guest, or declare its host dead if that host runs an agent and is off',
     );
   if (own.length === 0 && isUuid(match.allocation.vm_id) && !domain.force && !domain.isRestored)
     throw linkRefusal(

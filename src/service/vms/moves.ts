@@ -109,9 +109,11 @@ export class VmMoves {
   #refuseLiving({ vmId, host: target }: Move, moving: readonly LocatedAllocation[]): void {
     const host = livingRivalOf(this.#options.hosts, moving, target);
     if (host === undefined) return;
+    // Only a host with an agent can be declared dead.
+    const otherwise = this.#options.hosts.all.has(host) ? `, or declare ${host} dead if it is off` : '';
     const text = moving.some(({ allocation }) => allocation.attributes.migrating_to !== undefined)
       ? `${vmId} is migrating, and may be running on host ${host}: wait until the migration has ended, or force the move if it does not run there`
-      : `${vmId} may be running on host ${host}: stop it there and force the move (--force), or declare ${host} dead if it is off`;
+      : `${vmId} may be running on host ${host}: stop it there and force the move (--force)${otherwise}`;
     throw new PoolError('host_mismatch', text, { field: 'force', vm_id: vmId, host });
   }
 }
