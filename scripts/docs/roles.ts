@@ -33,7 +33,7 @@ export function rolesPage(): string {
     ),
     '## Calls',
     `These calls need no token: ${codeList(open)}.`,
-    'A token with `--own` may make only those calls of its role that are also marked in the last column.',
+    'A token with `--own` may make only those calls of its role that are also marked in the last column. The role `allocator` is then enough to reconcile the VMs of its host.',
     table(['call', ...ALL_ROLES, '`--own`'], rows),
   );
 }

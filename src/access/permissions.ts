@@ -25,6 +25,8 @@ export interface AccessRule {
    * counts the allocations of other hosts.
    */
   readonly allowsHostTokens?: boolean;
+  /** What such a token needs instead of `permission`, because it affects only its own host. */
+  readonly hostPermission?: Permission;
 }
 
 interface Caller {
@@ -35,9 +37,10 @@ interface Caller {
   readonly host?: string | undefined;
 }
 
-export function isPermitted({ role, isApprover, host }: Caller, { permission, allowsHostTokens }: AccessRule): boolean {
+export function isPermitted({ role, isApprover, host }: Caller, rule: AccessRule): boolean {
+  const { permission, allowsHostTokens, hostPermission = permission } = rule;
   if (permission === 'public') return true;
-  const roles: readonly Role[] = ROLES_BY_PERMISSION[permission];
+  const roles: readonly Role[] = ROLES_BY_PERMISSION[host === undefined ? permission : hostPermission];
   const hasRole = roles.includes(role) || (isApprover === true && roles.includes('approver'));
   return hasRole && (host === undefined || allowsHostTokens === true);
 }

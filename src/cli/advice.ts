@@ -1,5 +1,6 @@
 import type { ApiError } from '../client/errors.ts';
 import type { ErrorCode } from '../errors.ts';
+import { shellWord } from '../shell-quote.ts';
 import type { Command } from './command.ts';
 import { plural } from './output/output.ts';
 
@@ -73,8 +74,19 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
     field === 'If-Match'
       ? 'Nothing was changed, because the network was modified in the meantime: get its new ETag for --if-match from ippool network show --json'
       : undefined,
-  unsafe_reconcile: ({ missing, checked }) =>
-    typeof missing === 'number' && typeof checked === 'number' ? incompleteListMessage(missing, checked) : undefined,
+  host_not_found: ({ host }, command) =>
+    command === 'host declare-dead' && typeof host === 'string'
+      ? `No agent has registered as ${host}; see ippool host list. A host without an agent is never declared dead: once it is off, run ippool vm move --from ${shellWord(host)} --to HOST --force`
+      : undefined,
+  unsafe_reconcile: ({ missing, checked, empty, unlisted_hosts }) =>
+    typeof missing === 'number' && typeof checked === 'number'
+      ? incompleteListMessage({
+          missing,
+          checked,
+          isEmptyHost: empty === true,
+          hasOtherHosts: unlisted_hosts !== undefined,
+        })
+      : undefined,
   plan_outdated: ({ plan, reason }) =>
     typeof plan === 'string' && typeof reason === 'string'
       ? `Plan ${plan} cannot be applied, because ${reason}: recompute it with ippool plan rebase ${plan}`
@@ -96,9 +108,22 @@ export function messageOf(error: ApiError, command: Pick<Command, 'words' | 'fla
   return flag === undefined ? message : `${message}; see --${flag}`;
 }
 
+interface IncompleteList {
+  readonly missing: number;
+  readonly checked: number;
+  /** The list is empty, and was compared with the VMs of one host. */
+  readonly isEmptyHost: boolean;
+  /** VMs are missing on hosts of which the list names none. */
+  readonly hasOtherHosts: boolean;
+}
+
 /** Why `reconcile` does not trust a list of VMs. */
-export function incompleteListMessage(missing: number, checked: number): string {
-  return `The --live list is empty or lacks most VMs (${missing} of ${plural(checked, 'allocation')}): check that it is complete, then repeat with --force`;
+export function incompleteListMessage({ missing, checked, isEmptyHost, hasOtherHosts }: IncompleteList): string {
+  if (isEmptyHost) return 'The --live list is empty: if the host has no VMs, repeat with --host NAME --empty';
+  const remedy = hasOtherHosts
+    ? 'if it lists the VMs of one host, repeat with --host NAME. Use --force only if it is complete for all hosts'
+    : 'check that it is complete, then repeat with --force';
+  return `The --live list is empty or lacks most VMs (${missing} of ${plural(checked, 'allocation')}): ${remedy}`;
 }
 
 /** The flags that are not named after their field. */

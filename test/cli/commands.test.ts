@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import type { AuditEntry, NetworkAllocation, Tenure } from '../../src/client/client.ts';
+import { listen } from '../../src/http/server/server.ts';
 import { ippool } from './in-process.ts';
 import { served } from './served.ts';
 
@@ -121,6 +122,67 @@ describe('ippool reconcile', () => {
     const { code, stderr } = await ippool([...empty, '--apply'], { cwd: dir });
     assert.equal(code, 1);
     assert.match(stderr, /\(unsafe_reconcile\)\n$/);
+  });
+
+  it('touches only the VMs of one host with --host, and warns without it', async () => {
+    await output('network', 'add', '10.54.0.0/24', '--name', 'two');
+    const hosts = { a1: 'h1', a2: 'h1', b1: 'h2' };
+    for (const [vm, host] of Object.entries(hosts)) await output('allocate', '-n', 'two', '--vm', vm, '--host', host);
+    await output('allocate', '-n', 'two', '--vm', 'nowhere');
+    const vmsOf = async (host: string) => (await output('list', '-n', 'two', '--host', host)).match(/\b[ab]\d\b/g);
+    const reconcile = (live: string, ...flags: string[]) => {
+      writeFileSync(join(dir, 'two.txt'), live);
+      const line = ['reconcile', '--live', 'two.txt', '-n', 'two', '--grace', '0', '--server', server.url];
+      return ippool([...line, ...flags], { cwd: dir });
+    };
+    assert.match((await reconcile('a1\na2\n')).stderr, /names no VM of the host h2.*--host/);
+    assert.match((await reconcile('a1\n', '--apply')).stderr, /lists the VMs of one host, repeat with --host/);
+    for (const released of [0, 1]) {
+      const { stdout, stderr } = await reconcile('a1\n', '--host', 'h1', '--apply');
+      assert.match(stdout, new RegExp(`2 checked, 1 missing, ${released} released\n$`));
+      assert.equal(stderr, 'Skipped 1 allocation without a host.\n');
+    }
+    assert.deepEqual([await vmsOf('h1'), await vmsOf('h2')], [['a1'], ['b1']]);
+
+    const refused = await reconcile('', '--host', 'h1', '--apply');
+    assert.deepEqual([refused.code, /--empty/.test(refused.stderr)], [1, true]);
+    const alone = await reconcile('', '--empty', '--apply');
+    assert.deepEqual([alone.code, /--empty needs --host/.test(alone.stderr)], [2, true]);
+    for (let run = 0; run < 2; run++) await reconcile('', '--host', 'h1', '--empty', '--apply');
+    assert.deepEqual([await vmsOf('h1'), await vmsOf('h2')], [null, ['b1']]);
+  });
+
+  it('refuses --host for a service that might ignore it', async (t) => {
+    const paths: unknown[] = [];
+    const old = await listen(
+      (request, response) => {
+        paths.push(request.url);
+        response.setHeader('Content-Type', 'application/json').end('{"service":"ipam","version":"0.1.0"}');
+      },
+      '127.0.0.1',
+      0,
+    );
+    t.after(() => old.close());
+    writeFileSync(join(dir, 'one.txt'), 'a1\n');
+    for (const command of [['reconcile', '--live', 'one.txt', '--apply'], ['list']]) {
+      const { code, stderr } = await ippool([...command, '--host', 'h1', '--server', old.url], { cwd: dir });
+      assert.deepEqual([code, /--host needs ippool 0\.4\.0/.test(stderr)], [2, true], stderr);
+    }
+    assert.deepEqual(paths, ['/api/v1/health', '/api/v1/health']);
+  });
+});
+
+describe('a host without an agent', () => {
+  it('is never said to need declare-dead, which names the move that works', async () => {
+    await output('network', 'add', '10.55.0.0/24', '--name', 'hooked');
+    await output('allocate', '-n', 'hooked', '--vm', 'hooked1', '--host', 'h8');
+    const run = (line: string) => ippool([...line.split(' '), '--server', server.url], { cwd: dir });
+    const { stderr } = await run('vm move hooked1 --to h9');
+    assert.match(stderr, /may be running on host h8: .*--force/);
+    assert.doesNotMatch(stderr, /dead/);
+    const [, advised = ''] = /run ippool (vm move .*--force)/.exec((await run('host declare-dead h8')).stderr) ?? [];
+    assert.equal((await run(advised.replace('HOST', 'h9'))).code, 0);
+    assert.match(await output('list', '--host', 'h9'), /hooked1/);
   });
 });
 

@@ -76,6 +76,8 @@ export const HISTORY_OPERATIONS = {
       isTolerant: true,
       summary: 'Find allocations whose VM is not in a list of existing VMs, and release those that stay missing',
       permission: 'operate',
+      allowsHostTokens: true,
+      hostPermission: 'allocate',
       rateClass: 'bulk',
       parameters: [ACTOR],
       body: ReconcileRequest,

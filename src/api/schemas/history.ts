@@ -2,6 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { EVENT_TYPES } from './events.ts';
 import { VRF_RULE } from '../../net/vrf.ts';
+import { HOST_RULE } from '../schema.ts';
 import { Vrf } from './networks.ts';
 
 // The audit log, the history of addresses and VMs, and the reclaiming of addresses of deleted VMs.
@@ -71,6 +72,15 @@ export const ReconcileRequest = Type.Object(
         { description: 'an object with vm_id_prefix, tag, or both' },
       ),
     ),
+    host: Type.Optional(
+      Type.String({
+        pattern: '^[!-~]{1,255}$',
+        description: `the host whose VMs are compared, except those that are migrating: ${HOST_RULE}`,
+      }),
+    ),
+    allow_empty: Type.Optional(
+      Type.Boolean({ description: "true or false; with host or a host's token, true accepts an empty list" }),
+    ),
     live: Type.Array(Type.String({ minLength: 1, maxLength: 128 }), {
       maxItems: 200_000,
       description: 'a list of the vm_id of every existing VM, at most 200000',
@@ -82,7 +92,7 @@ export const ReconcileRequest = Type.Object(
     force: Type.Optional(Type.Boolean({ description: 'true or false; default false' })),
   },
   {
-    description: 'a JSON object such as {"scope":{"tag":"host-7"},"live":["vm-1"],"grace_seconds":600,"dry_run":true}',
+    description: 'a JSON object such as {"host":"hv7","live":["vm-1"],"grace_seconds":600,"dry_run":true}',
   },
 );
 export type ReconcileRequest = Static<typeof ReconcileRequest>;
@@ -107,6 +117,16 @@ export const ReconcileResponse = Type.Object({
     }),
   ),
   released: Type.Integer(),
+  without_host: Type.Optional(
+    Type.Integer({
+      description: "with host: the allocations that were skipped because they name no host; absent for a host's token",
+    }),
+  ),
+  unlisted_hosts: Type.Optional(
+    Type.Array(Type.String(), {
+      description: 'without host: the hosts that have missing VMs, and none that is in live',
+    }),
+  ),
   unsafe: Type.Optional(
     Type.String({
       description: 'only in a dry run: why applying this list requires force; in that case, the run recorded nothing',

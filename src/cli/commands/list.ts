@@ -1,6 +1,7 @@
 import { ALLOCATIONS, SEEN_ALLOCATIONS, withHosts } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { vmFilterOf } from '../find-vm.ts';
+import { selectedHostOf } from '../host-flag.ts';
 import { viewFlags } from '../output/view.ts';
 
 const STATUSES = ['allocated', 'released', 'expired', 'all'] as const;
@@ -16,6 +17,7 @@ export const list: Command = {
     { name: 'all', short: 'a', kind: 'switch', help: 'Include released and expired allocations' },
     { name: 'vm', kind: 'text', help: 'Only for this VM, by ID or host name (with -o name, only by ID)' },
     { name: 'vm-prefix', kind: 'text', help: 'Only for VMs whose ID starts with this text' },
+    { name: 'host', kind: 'text', help: 'Only for VMs that run on this host, or are migrating to it' },
     { name: 'ip', kind: 'text', help: 'Only the allocation that contains this address' },
     { name: 'cidr', short: 'c', kind: 'text', help: 'Only addresses within this CIDR' },
     { name: 'hostname', short: 'H', kind: 'text', help: 'Only with this hostname' },
@@ -26,7 +28,7 @@ export const list: Command = {
     { name: 'seen', kind: 'switch', help: 'Also show when and with which MAC agents last saw each address' },
     ...viewFlags(SEEN_ALLOCATIONS.columns),
   ],
-  examples: ['list -n default', 'list --tag web --sort expires_at --limit 10', 'list --vm-prefix host7- -o name'],
+  examples: ['list -n default', 'list --tag web --sort expires_at --limit 10', 'list --host hv7 -o name'],
   missingFolder: 'empty',
   run: async (context) => {
     const { input, out, client } = context;
@@ -35,6 +37,7 @@ export const list: Command = {
       vrf: input.text('vrf'),
       all: input.on('all'),
       vm_id_prefix: input.text('vm-prefix'),
+      host: await selectedHostOf(context),
       ip: input.text('ip'),
       cidr: input.text('cidr'),
       hostname: input.text('hostname'),

@@ -2,8 +2,10 @@ import type { ReconcileResponse } from '../../client/client.ts';
 import { incompleteListMessage } from '../advice.ts';
 import { ownerOf, VM_WIDTH } from '../allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
+import { selectedHostOf } from '../host-flag.ts';
 import { readLiveVms } from '../live-file.ts';
-import { defined, missingInputError } from '../parse/input.ts';
+import { defined, flagError, missingInputError } from '../parse/input.ts';
+import { plural } from '../output/output.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
@@ -39,24 +41,29 @@ export const reconcile: Command = {
       completes: 'file',
       help: 'File with the ID of every existing VM, one per line; - for standard input',
     },
+    { name: 'host', kind: 'text', help: 'Only VMs of this host; use it if the list has the VMs of one host' },
+    { name: 'empty', kind: 'switch', help: 'With --host: accept an empty list, as after a reboot' },
     NETWORK_FLAG,
     VRF_FLAG,
-    { name: 'vm-prefix', kind: 'text', help: 'Only VMs whose ID starts with this text, such as those of one host' },
+    { name: 'vm-prefix', kind: 'text', help: 'Only VMs whose ID starts with this text' },
     { name: 'tag', short: 't', kind: 'text', help: 'Only allocations with this tag' },
     { name: 'grace', kind: 'text', help: 'How long a VM must be missing: seconds, 90m, 12h (default 600)' },
     { name: 'apply', kind: 'switch', help: 'Release the allocations whose grace period is over' },
     { name: 'force', kind: 'switch', help: 'Accept an empty list, or one that releases more than half' },
     ...viewFlags(MISSING.columns).filter(({ name }) => name !== 'watch'),
   ],
-  examples: ['reconcile --live vms.txt --tag host-7', 'reconcile --live - --vm-prefix host7- --apply'],
-  run: async ({ input, out, client }) => {
+  examples: ['reconcile --live vms.txt --host hv7', 'reconcile --live - --host hv7 --empty --apply'],
+  run: async (context) => {
+    const { input, out, client } = context;
     const file = input.text('live');
     if (file === undefined) throw missingInputError('the file that lists the existing VMs', 'reconcile --live vms.txt');
+    if (input.on('empty') && input.text('host') === undefined) throw flagError('empty', 'needs --host');
     const scope = defined({ vm_id_prefix: input.text('vm-prefix'), tag: input.text('tag') });
     const request = {
       live: readLiveVms(file),
       dry_run: !input.on('apply'),
       force: input.on('force'),
+      ...defined({ host: await selectedHostOf(context), allow_empty: input.on('empty') ? true : undefined }),
       ...defined({ network: input.text('network'), vrf: input.text('vrf'), grace_seconds: input.seconds('grace') }),
       ...(Object.keys(scope).length === 0 ? {} : { scope }),
     };
@@ -66,8 +73,13 @@ export const reconcile: Command = {
     if (out.isTable) {
       await out.line(`${response.checked} checked, ${response.missing.length} missing, ${response.released} released`);
     }
-    if (response.unsafe !== undefined && !out.isJson) {
-      out.note(`Nothing was recorded. ${incompleteListMessage(response.missing.length, response.checked)}`);
+    if (out.isJson) return 0;
+    const { checked, missing, unsafe, without_host = 0, unlisted_hosts } = response;
+    if (without_host > 0) out.note(`Skipped ${plural(without_host, 'allocation')} without a host.`);
+    if (unsafe !== undefined) {
+      const isEmptyHost = request.host !== undefined && request.live.length === 0;
+      const list = { missing: missing.length, checked, isEmptyHost, hasOtherHosts: unlisted_hosts !== undefined };
+      out.note(`Nothing was recorded. ${incompleteListMessage(list)}`);
     }
     return 0;
   },

@@ -8,13 +8,19 @@ import { PoolError } from '../../errors.ts';
 import { AllocationIds } from '../../pool/allocation-id.ts';
 import { invalidAddressError } from '../../service/allocations/allocations.ts';
 import { isMove, type Recorded, resourceOf, type HistoryService } from '../../service/history/history.ts';
-import { DEFAULT_GRACE_SECONDS, type Missing, type Reclaim } from '../../service/allocations/reclaim.ts';
+import {
+  DEFAULT_GRACE_SECONDS,
+  type Missing,
+  type Reclaim,
+  unlistedHostsWarning,
+} from '../../service/allocations/reclaim.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import { encodeInParts, respondParts } from '../respond.ts';
 import { auditText } from '../../api/audit-text.ts';
 import { parseCursor, respondList, pageRequestOf, slicesOf } from '../pagination.ts';
 import { isFirstClient } from '../requests/earlier-client.ts';
 import { scopeOf } from '../access.ts';
+import { addWarnings } from '../warning.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import { viewHistory } from '../views/history-view.ts';
 
@@ -71,20 +77,25 @@ export function historyHandlers(
 
     'POST /api/v1/reconcile': async (ctx, { body }) => {
       const { network, vrf, scope, live, grace_seconds = DEFAULT_GRACE_SECONDS, dry_run = true, force = false } = body;
-      const { checked, missing, unsafe } = await reclaim.run(scopeOf(ctx), {
+      const { checked, missing, unsafe, withoutHost, unlistedHosts } = await reclaim.run(scopeOf(ctx), {
         network: network ?? undefined,
         vrf: vrf ?? undefined,
         vmIdPrefix: scope?.vm_id_prefix,
         tag: scope?.tag,
+        hosts: body.host === undefined ? undefined : new Set([body.host]),
         live,
+        allowsEmpty: body.allow_empty,
         graceSeconds: grace_seconds,
         dryRun: dry_run,
         force,
       });
+      if (unlistedHosts.length > 0) addWarnings(ctx, unlistedHostsWarning(unlistedHosts));
       const released = (await new TimeSlicer().filter(missing, (one) => one.released)).length;
       const before = JSON.stringify({ dry_run, checked } satisfies Partial<ReconcileResponse>);
       const after = JSON.stringify({
         released,
+        ...(withoutHost !== undefined && { without_host: withoutHost }),
+        ...(unlistedHosts.length > 0 && { unlisted_hosts: [...unlistedHosts] }),
         ...(unsafe === undefined ? {} : { unsafe }),
       } satisfies Partial<ReconcileResponse>);
       const entries = await encodeInParts(missing, (one) => viewMissing(one, ids.of(one)));

@@ -7,7 +7,7 @@ import { foldVm } from '../../pool/uuid.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { guestIdOf } from '../../pool/link.ts';
+import { guestIdOf, outlivesDomain } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { describeRelease, type Destructions, type Permit } from '../access/destructions.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
@@ -27,6 +27,8 @@ export interface ReclaimRequest {
   /** Only VMs that run on one of these hosts, and are not migrating. */
   readonly hosts?: ReadonlySet<string> | undefined;
   readonly live: Iterable<string>;
+  /** With `hosts`: an empty list is right, as after a reboot. */
+  readonly allowsEmpty?: boolean | undefined;
   /** Seconds that an allocation must have been missing, and that it must have existed. */
   readonly graceSeconds: number;
   /** When the list was made, at the earliest; the grace period must have ended by then. Milliseconds since 1970; undefined: now. */
@@ -48,14 +50,27 @@ export interface ReclaimResult {
   /** The number of allocations that were compared. */
   readonly checked: number;
   readonly missing: readonly Missing[];
+  /** With `hosts`: how many allocations were skipped because they name no host. The token of a host does not learn that. */
+  readonly withoutHost?: number | undefined;
+  /** Without `hosts`: the hosts that have missing VMs, and none in the list. Their VMs were probably not meant. */
+  readonly unlistedHosts: readonly string[];
   /** Why this list may not be applied without `force`; nothing is recorded then. */
   readonly unsafe?: string | undefined;
+}
+
+interface Comparison extends Omit<ReclaimResult, 'missing' | 'unsafe'> {
+  /** The number of VMs in the list. */
+  readonly live: number;
+  readonly missing: readonly LocatedAllocation[];
+  /** Marked as missing, but in the list again. */
+  readonly back: readonly LocatedAllocation[];
 }
 
 /** Unless a request or a provider says otherwise. */
 export const DEFAULT_GRACE_SECONDS = 600;
 /** The cost of reading or describing an allocation; see {@link TimeSlicer.isDue}. */
 const READ = 8;
+const MAX_NAMED_HOSTS = 5;
 
 /**
  * The use case that reclaims the addresses of VMs that no longer exist, because a hook did not run or a host died. An
@@ -92,9 +107,10 @@ export class Reclaim {
    * Without `force`, a list that is empty, or from which more than half would be missing, records nothing. A dry run then only
    * reports, so that a broken list does not start the grace period.
    *
-   * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; as {@link Destructions.run}
+   * @throws PoolError `unsafe_reconcile` for such a list, unless it is a dry run; `forbidden`; as {@link Destructions.run}
    */
-  run(scope: Scope, request: ReclaimRequest): Promise<ReclaimResult> {
+  async run(scope: Scope, requested: ReclaimRequest): Promise<ReclaimResult> {
+    const request = { ...requested, hosts: hostsOf(scope, requested) };
     return this.#destructions.run(scope, (permit) => {
       const now = this.#transactions.now();
       // What becomes due after it is counted, or while its proposal waits, is left to the next run.
@@ -107,10 +123,17 @@ export class Reclaim {
 
   async #run(scope: Scope, request: ReclaimRequest, permit: Permit): Promise<ReclaimResult> {
     const { dryRun, force } = request;
-    const { live, checked, missing, back } = await this.#compare(scope, request);
-    const unsafe = force ? undefined : whyUnsafe(live, missing.length, checked);
+    const compared = await this.#compare(scope, request);
+    const { checked, missing, back, withoutHost, unlistedHosts } = compared;
+    const unsafe = force ? undefined : whyUnsafe(request, compared);
     if (unsafe !== undefined && !dryRun) {
-      throw new PoolError('unsafe_reconcile', unsafe, { field: 'live', checked, missing: missing.length });
+      throw new PoolError('unsafe_reconcile', unsafe, {
+        field: 'live',
+        checked,
+        missing: missing.length,
+        ...(unlistedHosts.length > 0 && { unlisted_hosts: unlistedHosts }),
+        ...(request.hosts && compared.live === 0 && { empty: true }),
+      });
     }
     const slicer = new TimeSlicer();
     if (!dryRun) {
@@ -133,12 +156,14 @@ export class Reclaim {
       );
       await slicer.pause();
     }
-    if (unsafe !== undefined) return { checked, missing: found, unsafe };
+    const result = { checked, missing: found, withoutHost, unlistedHosts };
+    if (unsafe !== undefined) return { ...result, unsafe };
     for (let i = 0; i < back.length; i += this.#atOnce) await this.#clear(scope, back.slice(i, i + this.#atOnce));
-    return { checked, missing: found };
+    return result;
   }
 
-  async #compare(scope: Scope, { network: text, vrf, vmIdPrefix = '', tag, hosts, live }: ReclaimRequest) {
+  async #compare(scope: Scope, request: ReclaimRequest): Promise<Comparison> {
+    const { network: text, vrf, vmIdPrefix = '', tag, hosts, live } = request;
     const visibility = this.#visibility;
     const networks =
       text === undefined ? visibility.networks(scope, vrf) : [visibility.resolveNetwork(scope, text, vrf)];
@@ -147,22 +172,35 @@ export class Reclaim {
     await slicer.each(live, (vm_id) => known.add(foldVm(vm_id)));
     const missing: LocatedAllocation[] = [];
     const back: LocatedAllocation[] = [];
-    let checked = 0;
+    const [hostsOfLive, hostsOfMissing] = [new Set<string>(), new Set<string>()];
+    let [checked, withoutHost] = [0, 0];
     for (const network of networks) {
       if (slicer.isDue(READ)) await slicer.pause();
       for (const allocation of network.allocations()) {
         if (slicer.isDue(READ)) await slicer.pause();
         const { vm_id, attributes } = allocation;
-        if (vm_id === '' || !vm_id.startsWith(vmIdPrefix)) continue;
-        if (tag !== undefined && !attributes.tags?.includes(tag)) continue;
-        if (!isOnHosts(allocation, hosts)) continue;
-        checked++;
+        if (vm_id === '') continue;
+        const { host } = attributes;
         const isLive = known.has(foldVm(vm_id)) || known.has(guestIdOf(allocation));
+        if (isLive && host !== undefined) hostsOfLive.add(host);
+        if (!vm_id.startsWith(vmIdPrefix) || (tag !== undefined && !attributes.tags?.includes(tag))) continue;
+        if (host === undefined) withoutHost++;
+        // The token of a host may not change what a user has entered; see holds/vm-ownership.ts.
+        if (!isOnHosts(allocation, hosts) || (scope.host !== undefined && outlivesDomain(attributes))) continue;
+        checked++;
+        if (!isLive && host !== undefined) hostsOfMissing.add(host);
         if (!isLive) missing.push({ network, allocation });
         else if (attributes.missing_since !== undefined) back.push({ network, allocation });
       }
     }
-    return { live: known.size, checked, missing, back };
+    return {
+      live: known.size,
+      checked,
+      missing,
+      back,
+      withoutHost: hosts && scope.host === undefined ? withoutHost : undefined,
+      unlistedHosts: hosts ? [] : [...hostsOfMissing].filter((host) => !hostsOfLive.has(host)).sort(),
+    };
   }
 
   #note(scope: Scope, missing: readonly LocatedAllocation[], request: ReclaimRequest): Promise<Missing[]> {
@@ -186,7 +224,8 @@ export class Reclaim {
     await this.#transactions.commit(scope, affectedBy(back), (origin) => {
       const events = back.flatMap(({ network, allocation: seen }) => {
         const allocation = this.#current(network, seen);
-        return allocation ? decideUpdate(network, allocation, { missing_since: null }, origin) : [];
+        const isVisible = allocation && this.#visibility.canSeeAllocation(scope, allocation.attributes);
+        return isVisible ? decideUpdate(network, allocation, { missing_since: null }, origin) : [];
       });
       return { events, result: undefined };
     });
@@ -198,6 +237,15 @@ export class Reclaim {
     const now = network.byOwner(seen);
     return now?.offset === seen.offset && now.allocated_at === seen.allocated_at ? now : undefined;
   }
+}
+
+/** The token of a host compares only that host's VMs. @throws PoolError `forbidden` */
+function hostsOf({ host }: Scope, { hosts }: ReclaimRequest): ReclaimRequest['hosts'] {
+  if (host === undefined) return hosts;
+  const other = [...(hosts ?? [])].find((each) => each !== host);
+  if (other === undefined) return new Set([host]);
+  const text = `This token is limited to the host ${host}, and cannot reconcile ${other}: name ${host}, or use another token`;
+  throw new PoolError('forbidden', text, { field: 'host' });
 }
 
 /** The destruction of a request, which only a request with the same selection shares. */
@@ -226,10 +274,21 @@ function isOnHosts({ attributes: { host, migrating_to } }: Allocation, hosts: Re
   return !hosts || (host !== undefined && hosts.has(host) && migrating_to === undefined);
 }
 
+/** Advises against comparing the list of one host with the VMs of all. */
+export function unlistedHostsWarning(hosts: readonly string[]): string {
+  const more = hosts.length > MAX_NAMED_HOSTS ? ` and ${hosts.length - MAX_NAMED_HOSTS} more` : '';
+  const names = `${hosts.length === 1 ? 'the host' : 'the hosts'} ${hosts.slice(0, MAX_NAMED_HOSTS).join(', ')}${more}`;
+  return `The list names no VM of ${names}, so all VMs there count as missing. If the list is that of one host, name that host (--host, or host in the request)`;
+}
+
 /** Why a list of live VMs looks incomplete; undefined if it does not. */
-function whyUnsafe(live: number, missing: number, checked: number): string | undefined {
-  if (live > 0 && missing * 2 <= checked) return undefined;
-  const why = live === 0 ? 'live is empty' : `${missing} of ${checked} allocations are missing from live`;
+function whyUnsafe({ hosts, allowsEmpty }: ReclaimRequest, compared: Comparison): string | undefined {
+  const { live, checked, missing, unlistedHosts } = compared;
+  if (live > 0 ? missing.length * 2 <= checked : hosts && allowsEmpty) return undefined;
+  const why = live === 0 ? 'live is empty' : `${missing.length} of ${checked} allocations are missing from live`;
+  if (live === 0 && hosts)
+    return `${why}: if the host has no VMs, repeat with allow_empty (--empty, or "allow_empty":true)`;
+  if (unlistedHosts.length > 0) return `${why}. ${unlistedHostsWarning(unlistedHosts)}`;
   return `${why}: check that the list of VMs is complete, then repeat with force (--force, or "force":true)`;
 }
 

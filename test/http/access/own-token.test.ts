@@ -37,6 +37,16 @@ async function start() {
 }
 
 describe('the own token of a hypervisor', () => {
+  it('reconciles only its own VMs, and learns nothing about others', async () => {
+    const { send, vmsOf } = await start();
+    const body = { live: [], allow_empty: true, grace_seconds: 0, dry_run: false };
+    assert.equal((await send('a', 'post', '/reconcile', { ...body, host: 'b' })).status, 403);
+    await send('a', 'post', '/reconcile', body);
+    const { missing, ...counts } = (await send('a', 'post', '/reconcile', body)).body as { missing: unknown[] };
+    assert.deepEqual([missing.length, counts], [1, { dry_run: false, checked: 1, released: 1 }]);
+    assert.deepEqual(await vmsOf('root'), ['vm-b', 'vm-c']);
+  });
+
   it('sees what it allocated, and nothing of another one', async () => {
     const { send, ids, vmsOf } = await start();
     assert.deepEqual(await vmsOf('a'), ['vm-a']);

@@ -239,3 +239,61 @@ describe('POST /api/v1/reconcile with a list that looks incomplete', () => {
     }
   });
 });
+
+describe('POST /api/v1/reconcile for one host', () => {
+  const NOW_WET = { ...WET, grace_seconds: 0 };
+
+  /** The five VMs without a host, and a1, a2 on h1; b1, b2 on h2; `leaving` and `arriving` migrate from and to h1. */
+  async function startHosts() {
+    const site = await start();
+    const hosts = { a1: 'h1', a2: 'h1', b1: 'h2', b2: 'h2', leaving: 'h1', arriving: 'h2' };
+    for (const [vm_id, host] of Object.entries(hosts)) await site.give({ network: 'default', vm_id, host });
+    for (const [vm_id, host] of Object.entries({ leaving: 'h2', arriving: 'h1' }))
+      await site.api.post('/api/v1/ip/allocate').send({ vm_id, host, migrating: true }).expect(200);
+    const hosted = async () => (await site.holders()).filter((id) => !ALL.includes(id));
+    return { ...site, hosted };
+  }
+
+  it('compares only the VMs that are on that host and not migrating, and counts those without a host', async () => {
+    const { reconcile, hosted } = await startHosts();
+    const first = await reconcile(['a1'], { host: 'h1', ...NOW_WET });
+    assert.deepEqual(
+      { ...first, missing: first.missing.map(({ vm_id }) => vm_id) },
+      { dry_run: false, checked: 2, missing: ['a2'], released: 0, without_host: 5 },
+    );
+    assert.equal((await reconcile(['a1'], { host: 'h1', ...NOW_WET })).released, 1);
+    assert.deepEqual(await hosted(), ['a1', 'b1', 'b2', 'leaving', 'arriving']);
+  });
+
+  it('leaves a VM that has moved to another host since it was marked', async () => {
+    const { api, reconcile } = await startHosts();
+    await reconcile(['a1'], { host: 'h1', ...NOW_WET });
+    await api.post('/api/v1/vms/a2/move').send({ host: 'h2', force: true }).expect(200);
+    assert.deepEqual((await reconcile(['a1'], { host: 'h1', ...NOW_WET })).missing, []);
+  });
+
+  it('accepts an empty list only with allow_empty and a host', async () => {
+    const { ask, reconcile, hosted } = await startHosts();
+    assertError(await ask([], { host: 'h1', ...NOW_WET }), 409, 'unsafe_reconcile', 'live');
+    assertError(await ask([], { allow_empty: true, ...NOW_WET }), 409, 'unsafe_reconcile', 'live');
+    assertError(await ask(['typo'], { host: 'h1', allow_empty: true, ...NOW_WET }), 409, 'unsafe_reconcile', 'live');
+    for (const released of [0, 2])
+      assert.equal((await reconcile([], { host: 'h1', allow_empty: true, ...NOW_WET })).released, released);
+    assert.deepEqual(await hosted(), ['b1', 'b2', 'leaving', 'arriving']);
+  });
+
+  it('refuses a host that is empty or null, which would compare the VMs of all hosts', async () => {
+    const { ask } = await startHosts();
+    for (const host of ['', null, 'two words']) assertError(await ask(ALL, { host }), 400, 'invalid_request', 'host');
+  });
+
+  it('warns without a host if the list names no VM of a host that has missing ones', async () => {
+    const { ask } = await startHosts();
+    const warned = await ask([...ALL, 'a1', 'leaving']);
+    assert.deepEqual((warned.body as ReconcileResponse).unlisted_hosts, ['h2']);
+    assert.match(warned.get('Warning') ?? '', /no VM of the host h2/);
+    const quiet = await ask([...ALL, 'a1', 'b1']);
+    assert.deepEqual([(quiet.body as ReconcileResponse).unlisted_hosts, quiet.get('Warning')], [undefined, undefined]);
+    assert.deepEqual(assertError(await ask(['a1'], WET), 409, 'unsafe_reconcile', 'live').unlisted_hosts, ['h2']);
+  });
+});

@@ -110,6 +110,7 @@ export const ALLOCATIONS: readonly Operation[] = [
       grace_seconds: draw.pick([0, 0, 1]),
       dry_run: draw.chance(0.5),
       force: draw.chance(0.8),
+      ...draw.maybe('host', { host: draw.host(), allow_empty: draw.chance(0.5) }),
     },
   })),
   api('POST /import', 5, (draw) => {
