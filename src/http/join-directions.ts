@@ -4,6 +4,8 @@ import type { Context } from 'koa';
 import { isJoinUrl, isLoopbackUrl, type JoinSecret } from '../api/join-secret.ts';
 import { invalid, PoolError } from '../errors.ts';
 import { certificatesIn } from '../host/certificates.ts';
+import { parseAddress } from '../net/address.ts';
+import { type Cidr, contains } from '../net/cidr.ts';
 import type { ClusterState } from '../service/cluster/cluster.ts';
 import type { AppOptions } from './app-options.ts';
 
@@ -13,6 +15,8 @@ export type Directions = Pick<AppOptions, 'cluster' | 'advertiseUrl' | 'tls'>;
 
 /** Keeps the secret short on a machine with many addresses. */
 const MAX_URLS = 8;
+/** A node cannot know which networks a host will join, so it publishes more. */
+const MAX_PUBLISHED_URLS = 256;
 const ANY_ADDRESS = /\/\/(?:0\.0\.0\.0|\[::\])/;
 
 /** What a node publishes, so that every other node can direct a host to it. */
@@ -20,7 +24,7 @@ export function joinFacts({ tls }: Pick<Directions, 'tls'>, url: string): Pick<L
   if (!tls) return {};
   const key = rootOf(tls)?.publicKey.export({ type: 'spki', format: 'der' });
   const urls = ANY_ADDRESS.test(url) && coveredUrls(tls, new URL(url).port).filter((each) => !isLoopbackUrl(each));
-  return { ...(urls && { urls: urls.slice(0, MAX_URLS) }), ...(key && { authority: hash('sha256', key) }) };
+  return { ...(urls && { urls: urls.slice(0, MAX_PUBLISHED_URLS) }), ...(key && { authority: hash('sha256', key) }) };
 }
 
 /** @param urls the user's choice, one for each node @throws PoolError `invalid_request` */
@@ -39,6 +43,15 @@ export async function nodesFor(ctx: Context, directions: Directions, urls?: read
     'The service has no https URL, so a new host could not check it: run ippool setup server, or start it with --tls-auto. ' +
     'Behind a TLS proxy, name the URL of the proxy (urls, or --url)';
   throw new PoolError('invalid_request', text, { field: 'urls' });
+}
+
+/** The URLs of a node that a host should try. It is attached to its networks, so it surely reaches the addresses in them. */
+export function bestUrls(urls: readonly string[], networks: readonly { readonly cidr: Cidr }[]): string[] {
+  const near = urls.filter((url) => {
+    const address = parseAddress(new URL(url).hostname.replaceAll(/^\[|\]$/g, ''));
+    return address && networks.some(({ cidr }) => contains(cidr, address));
+  });
+  return [...new Set([...near, ...urls])].slice(0, MAX_URLS);
 }
 
 /** A host trusts one CA, so it could not fail over to a node that has another. */
@@ -75,7 +88,7 @@ function ownUrls({ host, socket }: Context, { advertiseUrl, tls }: Directions): 
   if (!tls) return [];
   const urls = distinct([`https://${host}`, ...coveredUrls(tls, String(socket.localPort))]);
   const remote = urls.filter((url) => !isLoopbackUrl(url));
-  return (remote.length > 0 ? remote : urls).slice(0, MAX_URLS);
+  return remote.length > 0 ? remote : urls;
 }
 
 function coveredUrls(tls: Directions['tls'], port: string): string[] {

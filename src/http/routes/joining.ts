@@ -4,7 +4,7 @@ import type { NewJoinSecret, OtherHosts } from '../../api/schemas/joining.ts';
 import type { Joins } from '../../service/hosts/joins.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
-import { type Directions, nodesFor, trustFor } from '../join-directions.ts';
+import { bestUrls, type Directions, nodesFor, trustFor } from '../join-directions.ts';
 import { agentOf } from '../requests/agent-headers.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import { digestOf, newIdKey, newSecret } from '../secret.ts';
@@ -13,11 +13,12 @@ import { digestOf, newIdKey, newSecret } from '../secret.ts';
 export function joinHandlers(joins: Joins, directions: Directions): Handlers<typeof JOIN_OPERATIONS> {
   return {
     'POST /api/v1/hosts/{host}/join-secret': async (ctx, { params: { host }, body }) => {
-      const nodes = await nodesFor(ctx, directions, body.urls);
+      const candidates = await nodesFor(ctx, directions, body.urls);
       const trust = trustFor(directions, body.ca);
       const secret = newSecret();
       const request = { networks: body.networks, digest: digestOf(secret), id_key: newIdKey() };
       const { token, networks } = await joins.add(scopeOf(ctx), host, request);
+      const nodes = candidates.map((urls) => bestUrls(urls, networks));
       respondJson(ctx, 201, {
         host,
         secret: formatJoinSecret({ host, token: secret, nodes, ...trust }),

@@ -182,6 +182,14 @@ describe('joining', () => {
     await assert.rejects(admin.hosts.add('hv2', { networks: ['lan'] }), /node 4 .*--advertise-url/);
   });
 
+  it("lists the addresses in the host's networks first, however many the service has", async (t) => {
+    const others = Array.from({ length: 9 }, (_, index) => `IP:172.${17 + index}.0.1`);
+    const names = ['DNS:hv1', 'IP:127.0.0.1', ...others, 'IP:172.16.0.11'].join();
+    const { secret } = await start(t, makeCertificates(folderFor(t), { names }));
+    const hosts = secret.nodes.flat().map((url) => new URL(url).hostname);
+    assert.deepEqual([hosts.length, ...hosts.slice(0, 2)], [8, '172.16.0.11', 'hv1']);
+  });
+
   it('explains bad input, and keeps the earlier secret', async (t) => {
     const { add, open, secret } = await start(t, makeCertificates(folderFor(t)));
     for (const [words, message] of [
