@@ -1,6 +1,7 @@
 import { joinCommand, USUAL_BRIDGES } from '../../api/join-command.ts';
 import { MAX_JOIN_CA_LENGTH } from '../../api/join-secret.ts';
 import { pemCertificates } from '../../host/certificates.ts';
+import { shellWord } from '../../shell-quote.ts';
 import type { Command, Context } from '../command.ts';
 import { clientTls } from '../connect/client-tls.ts';
 import { targetOf } from '../connect/target.ts';
@@ -46,7 +47,7 @@ export const hostAdd: Command = {
       await out.line(command);
       out.note(`\nService:  ${added.urls.join(', ')}`);
       out.note(`CA:       ${added.fingerprint ?? 'not included; add --cacert FILE unless the CA is public'}`);
-      out.note(`Revoke:   ippool token revoke ${added.token}`);
+      out.note(`Revoke:   ippool token revoke ${shellWord(added.token)}`);
     }
     return 0;
   },

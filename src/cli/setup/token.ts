@@ -1,3 +1,4 @@
+import { shellWord } from '../../shell-quote.ts';
 import { restartRunningAgent } from './agent.ts';
 import { writeFile } from './files.ts';
 import type { Programs } from './programs.ts';
@@ -59,7 +60,7 @@ export async function planToken(service: Service, { segments, has_token }: Setup
   const tokens = await ifPermitted(client.tokens.list());
   if (!tokens)
     throw refusal(
-      `The agent needs a token. Pass --join with the secret from ippool host add, set IPPOOL_TOKEN to an admin token so that setup can create one, or pass --token-file with the secret from: ippool token create ${host} --role allocator --own`,
+      `The agent needs a token. Pass --join with the secret from ippool host add, set IPPOOL_TOKEN to an admin token so that setup can create one, or pass --token-file with the secret from: ippool token create ${shellWord(host)} --role allocator --own`,
     );
   const exists = tokens.some(({ name }) => name === host);
   if (exists && !has_token)

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { DEFAULT_SETTINGS_FILE } from '../../agent/settings.ts';
 import { STATE_FILES } from '../../agent/state-folder.ts';
 import { type Network, Unreachable } from '../../client/client.ts';
+import { shellWord } from '../../shell-quote.ts';
 import { readAgentStatus } from './agent-status.ts';
 import { agentUnit } from './agent.ts';
 import { checksumRemovalSteps, checksumUnit } from './checksums.ts';
@@ -130,7 +131,7 @@ async function planNetworkRemoval(
 /** Otherwise the service would hold the host's released addresses until its agent returns. */
 async function planHostRemoval({ client, settings: { host } }: Service): Promise<Plan> {
   if (!(await ifPermitted(client.tokens.list())))
-    return { steps: [], notes: [`Retire this host as an admin: ippool host declare-dead ${host}`] };
+    return { steps: [], notes: [`Retire this host as an admin: ippool host declare-dead ${shellWord(host)}`] };
   const run = async () => {
     await client.hosts.declareDead(host, { force: true });
     await client.hosts.remove(host);
@@ -141,7 +142,8 @@ async function planHostRemoval({ client, settings: { host } }: Service): Promise
 
 async function planRevocation(hasToken: boolean, { client, settings: { host } }: Service): Promise<Plan> {
   const tokens = hasToken ? await ifPermitted(client.tokens.list()) : [];
-  if (!tokens) return { steps: [], notes: [`Revoke this host's token as an admin: ippool token revoke ${host}`] };
+  if (!tokens)
+    return { steps: [], notes: [`Revoke this host's token as an admin: ippool token revoke ${shellWord(host)}`] };
   const step = { text: `Revoke the token ${host}`, run: () => client.tokens.revoke(host) };
   return planOf(tokens.some(({ name }) => name === host) ? [step] : []);
 }

@@ -3,6 +3,7 @@ import { PoolError } from '../../errors.ts';
 import type { HostReported, RefusedMachine } from '../../system/hosts/events.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import type { Origin } from '../../pool/events.ts';
+import { shellWord } from '../../shell-quote.ts';
 import type { Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
 
@@ -31,7 +32,7 @@ export function refuseOtherMachine(host: Host | undefined, agent: Agent): void {
   if (!isOtherMachine(host, agent)) return;
   const text =
     `Another machine is registered as host ${agent.host}. If this machine is a clone, give it its own host name and token. ` +
-    `If it replaces that machine, run ippool host replace ${agent.host}`;
+    `If it replaces that machine, run ippool host replace ${shellWord(agent.host)}`;
   throw new PoolError('host_conflict', text, { host: agent.host });
 }
 
@@ -61,7 +62,7 @@ export function refusedMachineOf({ report: { refused }, death }: Host, now: numb
 export function conflictProblem(name: string): string {
   return (
     `Another machine also reports as ${name}, and is refused. If it is a clone, give it its own host name and token. ` +
-    `If it replaces the registered machine, run ippool host replace ${name}`
+    `If it replaces the registered machine, run ippool host replace ${shellWord(name)}`
   );
 }
 

@@ -12,6 +12,7 @@ import type { Token, TokenTable } from '../../access/token-table.ts';
 import { isSameMachine } from '../../api/machine.ts';
 import { PoolError } from '../../errors.ts';
 import type { Network } from '../../pool/network.ts';
+import { shellWord } from '../../shell-quote.ts';
 import type { HostSettings } from '../../system/hosts/events.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import { newId } from '../core/id.ts';
@@ -129,7 +130,8 @@ function requireOwnMachine(known: Host | undefined, { host, machine, isSetUp }: 
   if (!known || known.death) return;
   const marks = known.report.machine;
   if (marks ? isSameMachine(marks, machine ?? []) : isSetUp) return;
-  const remedy = marks && machine ? `ippool host replace ${host}` : `ippool host declare-dead ${host}`;
+  const remedy =
+    marks && machine ? `ippool host replace ${shellWord(host)}` : `ippool host declare-dead ${shellWord(host)}`;
   const text =
     `Another machine is registered as host ${host}. Add this machine under another name. ` +
     `If it replaces that machine, shut that one down, run ${remedy}, and join again`;

@@ -1,6 +1,7 @@
 // Decides whether a guest may run on a host: at a start, at an incoming migration, and when it gets a NIC.
 import { PoolError } from '../../errors.ts';
 import { hasStarted } from '../../pool/epoch.ts';
+import { shellWord } from '../../shell-quote.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import { disputedStartError, findDisputeOf } from '../holds/disputed-addresses.ts';
@@ -62,7 +63,7 @@ export function refuseAwaited(hosts: HostTable, { id, local: { name, served }, n
   );
   if (dispute) throw disputedStartError(dispute);
   if (hosts.isAwaited(name)) {
-    const text = `A backup was restored, and the agent on ${name} has not registered all its VMs again: see ippool host show ${name}`;
+    const text = `A backup was restored, and the agent on ${name} has not registered all its VMs again: see ippool host show ${shellWord(name)}`;
     throw new PoolError('agents_pending', text, { host: name });
   }
   const network = networksOfNics(nics).find((each) => hosts.awaitsAnyIn([each]));

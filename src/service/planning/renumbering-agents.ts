@@ -2,6 +2,7 @@ import type { TokenTable } from '../../access/token-table.ts';
 import { PoolError } from '../../errors.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import type { Network } from '../../pool/network.ts';
+import { shellWord } from '../../shell-quote.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 
 /**
@@ -15,7 +16,7 @@ export function refuseLimitedHosts(hosts: HostTable, tokens: TokenTable, source:
     const list = [...networks, target.id].join();
     const text =
       `The agent on ${name} serves ${source.cidrText}, but its token cannot use ${target.cidrText}. ` +
-      `Revoke that token, and restart the agent with a new one: ippool token create ${name} --role allocator --own --network ${list}`;
+      `Revoke that token, and restart the agent with a new one: ippool token create ${shellWord(name)} --role allocator --own --network ${list}`;
     throw new PoolError('renumbering_conflict', text, { field: 'to', network: source.id, host: name });
   }
 }
@@ -38,6 +39,6 @@ export function findUnreadyHost(
 export function refuseUnreadyHost(hosts: HostTable, source: Network, target: Network, old: Allocation): void {
   const host = findUnreadyHost(hosts, source, target, old);
   if (host === undefined) return;
-  const text = `Nothing was released: ${old.vm_id} is on ${host}, which does not serve ${target.cidrText} yet. See ippool host show ${host}`;
+  const text = `Nothing was released: ${old.vm_id} is on ${host}, which does not serve ${target.cidrText} yet. See ippool host show ${shellWord(host)}`;
   throw new PoolError('renumbering_conflict', text, { field: 'vm_ids', vm_id: old.vm_id, host });
 }
