@@ -1,4 +1,4 @@
-import { Unreachable } from '../client/errors.ts';
+import { ApiError, Unreachable } from '../client/errors.ts';
 import type { Command } from './command.ts';
 import { exitCodeOf, printError } from './exit.ts';
 import { type Io, processIo } from './io.ts';
@@ -16,17 +16,20 @@ interface Invocation {
 
 /** Runs one command line, without node and script. Returns the exit code; an error is one line on stderr. */
 export async function run(argv: readonly string[], io: Io = processIo()): Promise<number> {
-  let command: Command | undefined;
+  let invocation: Invocation | undefined;
   try {
-    const invocation = (await plainInvocationOf(argv)) ?? (await invocationOf(argv));
-    command = invocation.command;
-    return await runCommand(command, invocation.input, allCommands, io);
+    invocation = (await plainInvocationOf(argv)) ?? (await invocationOf(argv));
+    return await runCommand(invocation.command, invocation.input, allCommands, io);
   } catch (error) {
     const remedy =
       error instanceof Unreachable
         ? (await import('./connect/unreachable.ts')).unreachableRemedy(error.server, io.env)
         : undefined;
-    printError(io.stderr, error, { isJson: wantsJson(argv), command, remedy });
+    const cause =
+      invocation && invocation.command.words !== 'login' && (error instanceof Unreachable || error instanceof ApiError)
+        ? (await import('./connect/missing-home.ts')).missingHomeCause(error, invocation.input.flags, io.env)
+        : undefined;
+    printError(io.stderr, error, { isJson: wantsJson(argv), command: invocation?.command, remedy, cause });
     return exitCodeOf(error);
   }
 }

@@ -47,14 +47,20 @@ interface ErrorFormat {
   readonly command: Command | undefined;
   /** What to do if the service is unreachable. */
   readonly remedy?: string | undefined;
+  /** What has led to the error, with its own remedy. It comes first. */
+  readonly cause?: string | undefined;
 }
 
 /** Prints an error on stderr: one line, or as JSON the same object that the API responds with. */
 export function printError(stderr: Sink, error: unknown, format: ErrorFormat): void {
-  stderr.write(format.isJson ? `${JSON.stringify(toBody(error, format))}\n` : `ippool: ${lineOf(error, format)}\n`);
+  const lead = format.cause === undefined ? '' : `${oneLine(format.cause)}. `;
+  if (format.isJson) {
+    const body = toBody(error, format);
+    stderr.write(`${JSON.stringify({ ...body, error: lead + body.error })}\n`);
+  } else stderr.write(`ippool: ${lead}${lineOf(error, format)}\n`);
 }
 
-function toBody(error: unknown, format: ErrorFormat): object {
+function toBody(error: unknown, format: ErrorFormat): Record<string, unknown> & { readonly error: string } {
   if (error instanceof ApiError) {
     const { message, code, status, details, requestId } = error;
     return { error: message, code, status, details, request_id: requestId };

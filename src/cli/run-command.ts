@@ -1,3 +1,4 @@
+import { Unreachable } from '../client/errors.ts';
 import type { Command, Context } from './command.ts';
 import type { Connection } from './connect/connection.ts';
 import { exitCodeOf, printError } from './exit.ts';
@@ -51,6 +52,11 @@ export async function runCommand(
       await warnOfNamesakes(command, context, connection.client);
     return code;
   } catch (error) {
+    if (connection && (error instanceof TypeError || error instanceof RangeError)) {
+      const { isOtherProgram } = await import('./connect/identify.ts');
+      if (await isOtherProgram(connection.client))
+        throw new Unreachable(connection.client.server, 'another web server answers there');
+    }
     throw await withIdHint(context, error);
   } finally {
     await connection?.close();

@@ -34,7 +34,7 @@ export function parsed(text: string): unknown {
 function errorOf(value: unknown, { status, statusText }: FetchResponse, text: string): ErrorBody {
   const body = (typeof value === 'object' && value !== null ? value : {}) as Partial<ErrorBody>;
   return {
-    error: body.error ?? (text.trim().slice(0, 200) || statusText || `status ${status}`),
+    error: typeof body.error === 'string' ? body.error : text.trim().slice(0, 200) || statusText || `status ${status}`,
     code: typeof body.code === 'string' ? body.code : 'unknown',
     status,
     details: body.details ?? {},

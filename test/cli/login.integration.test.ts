@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { syncBuiltinESMExports } from 'node:module';
+import os, { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { loginPath, readLogin, saveLogin } from '../../src/cli/connect/login.ts';
@@ -107,10 +109,75 @@ describe('ippool login', () => {
     assert.deepEqual(readLogin(env), former);
   });
 
+  it('accepts the address of a page of the console, and so do other commands', async () => {
+    const env = newUser();
+    assertEnds(
+      await runCli(['login', `${service.url}/?a=b#/networks`, '--cacert', ca], { env, stdin: token }),
+      0,
+      'Logged in',
+    );
+    assert.equal(readLogin(env)?.server, service.url);
+    assertEnds(await ippool(['network', 'list', '--server', `${open.url}/#/networks`]), 0, '172.16.0.0/24');
+    assertEnds(
+      await ippool(['network', 'list'], { env: loggedIn({ server: `${service.url}/#/networks` }) }),
+      0,
+      '172.16.0.0/24',
+    );
+  });
+
+  it("takes no other program's answer for that of ippool", async (t) => {
+    let body = '';
+    const other = createServer((_, response) => response.end(body)).listen(0, '127.0.0.1');
+    t.after(() => other.close().closeAllConnections());
+    await once(other, 'listening');
+    const url = `http://127.0.0.1:${other.address().port}`;
+    const env = loggedIn();
+    for (body of ['', '{}', '[]', 'null', '[1]', '{"status":"healthy"}', '<html>']) {
+      assert.notEqual((await ippool(['login', url], { env })).code, 0, body);
+      assert.equal(readLogin(env)?.server, service.url);
+      assert.doesNotMatch((await ippool(['doctor', '--server', url])).stdout, /ok +Service/, body);
+      for (const words of ['list', 'status', 'doctor', 'network list', 'host list', 'why web1', 'allocate --vm a']) {
+        const { stderr } = await ippool([...words.split(' '), '--server', url]);
+        assert.doesNotMatch(stderr, /\n +at /, `${words}: ${body}`);
+      }
+    }
+  });
+
   it('needs a home folder', async () => assertEnds(await ippool(['login', open.url]), 2, 'set HOME'));
 });
 
 describe('a command with a login', () => {
+  it('says that it has not used the login if HOME is not set', async (t) => {
+    const { HOME } = loggedIn();
+    const userInfo = t.mock.method(os, 'userInfo', () => ({ homedir: HOME, username: 'root' }));
+    syncBuiltinESMExports();
+    t.after(() => {
+      userInfo.mock.restore();
+      syncBuiltinESMExports();
+    });
+    const cause = `HOME is not set, so the login in ${loginPath({ HOME })} was not used: set HOME=${HOME}, or User=root`;
+    assertEnds(await ippool(['list', '--server', service.url]), 3, `ippool: ${cause}`);
+    assertEnds(await ippool(['list', '--server', service.url, '--cacert', ca, '--json']), 1, `{"error":"${cause}`);
+    assert.doesNotMatch((await ippool(['list', '--server', `unix:${folder}/missing.sock`])).stderr, /HOME/);
+  });
+
+  it("is warned by doctor if others can read the login or the CA's key", async (t) => {
+    const env = loggedIn();
+    const paths = [join(dirname(ca), 'ca.key'), loginPath(env)];
+    const warnings = async () => {
+      const flags = ['--memory', '--tls-auto', '--tls-dir', dirname(ca), '--server', service.url, '--json'];
+      const { findings } = JSON.parse((await ippool(['doctor', ...flags], { env })).stdout);
+      return findings.filter(({ about }) => about === 'Secrets').map(({ level, what }) => `${level}: ${what}`);
+    };
+    assert.deepEqual(await warnings(), []);
+    t.after(() => chmodSync(paths[0], 0o600));
+    for (const path of paths) chmodSync(path, 0o644);
+    assert.deepEqual(
+      await warnings(),
+      paths.map((path) => `warning: other users can read ${path}`),
+    );
+  });
+
   it('does not advise a new service when its own is down', async () => {
     const server = `unix:${folder}/missing.sock`;
     assertEnds(await ippool(['list', '--server', server]), 3, 'ippool serve');

@@ -1,5 +1,5 @@
 // The login that `ippool login` saves for one user. Its folder comes only from the environment, never from the user database, so a
-// command that runs without HOME has no login.
+// command that runs without HOME has no login; see ./missing-home.ts.
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { setIn } from '../../config/environment.ts';
@@ -73,7 +73,7 @@ export function removeLogin(env: NodeJS.ProcessEnv): string | undefined {
 
 /** Compares the scheme, host, port, and path. Behind a proxy, another path may be another service. */
 export function isSameServer(one: string, other: string): boolean {
-  const canonical = (url: string) => (URL.canParse(url) ? new URL(url).href : url).replace(/\/+$/, '');
+  const canonical = (url: string) => (URL.canParse(url) ? new URL(url).href : url).replace(/\/*(?:[?#].*)?$/, '');
   return canonical(one) === canonical(other);
 }
 

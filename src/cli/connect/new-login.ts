@@ -12,6 +12,7 @@ import { readSecret } from '../read-secret.ts';
 import { localAgent } from './agent-target.ts';
 import { clientTls } from './client-tls.ts';
 import { caWithFingerprint } from './fingerprint.ts';
+import { isOurHealth } from './identify.ts';
 import { isSameServer, saveLogin, usableLogin } from './login.ts';
 import { chosenBy, isLocalServer, TOKEN, urlOf } from './target.ts';
 
@@ -22,6 +23,7 @@ export async function logIn(context: Context): Promise<number> {
   const { input, env, out } = context;
   const server = urlOf(input.operand ?? '', 'The address', 'https').replace(/\/+$/, '');
   const tls = await tlsFor(server, context);
+  await requireIppool(server, tls);
   const token = await tokenFor(server, tls, context);
   const [cert_file, key_file] = [tls.files?.cert, tls.files?.key].map((file) => file && resolve(file));
   const path = saveLogin({ server, token, ca: tls.ca?.toString(), cert_file, key_file }, env);
@@ -82,14 +84,14 @@ async function isTrusted(server: string, tls: ClientTls): Promise<boolean> {
 /** @returns undefined if the service can be used without a token */
 async function tokenFor(server: string, tls: ClientTls, { out }: Context): Promise<string | undefined> {
   // If anyone may list the tokens, the service has none.
-  if (!(await refusalOf(server, clientOf(server, tls).tokens.list()))) return undefined;
+  if (!(await refusalOf(clientOf(server, tls).tokens.list()))) return undefined;
   if (server.startsWith('http:') && !isLocalServer(server))
     out.warn(`${server} has no TLS, so the token is sent unencrypted`);
   const token = (await readSecret(out, `Token for ${server}: `)) || undefined;
   if (token !== undefined && !TOKEN.test(token))
     throw new PoolError('usage', 'Enter only the secret of a token, as ippool token create --quiet prints it');
 
-  const refusal = await refusalOf(server, clientOf(server, tls, token).networks.list());
+  const refusal = await refusalOf(clientOf(server, tls, token).networks.list());
   // A refusal names the role only if the token is valid.
   if (!refusal || refusal.details.role !== undefined) return token;
   if (refusal.details.reason === 'missing')
@@ -103,19 +105,27 @@ async function tokenFor(server: string, tls: ClientTls, { out }: Context): Promi
 }
 
 /** @returns the error if the caller is refused, or undefined if the call succeeds */
-async function refusalOf(server: string, call: Promise<unknown>): Promise<ApiError | undefined> {
+async function refusalOf(call: Promise<unknown>): Promise<ApiError | undefined> {
   try {
     await call;
     return undefined;
   } catch (error) {
-    if (!(error instanceof ApiError)) throw error;
-    if (error.code === 'unauthorized' || error.code === 'forbidden') return error;
-    if (error.code !== 'unknown' && error.code !== 'route_not_found') throw error;
-    throw new PoolError(
-      'usage',
-      `${server} does not answer as ippool (status ${error.status}): check the port and the path`,
-    );
+    if (error instanceof ApiError && (error.code === 'unauthorized' || error.code === 'forbidden')) return error;
+    throw error;
   }
+}
+
+async function requireIppool(server: string, tls: ClientTls): Promise<void> {
+  let status = 200;
+  try {
+    if (isOurHealth(await clientOf(server, tls).health())) return;
+  } catch (error) {
+    // ippool answers this call without a token.
+    if (!(error instanceof ApiError) || !['unknown', 'route_not_found', 'unauthorized'].includes(error.code))
+      throw error;
+    ({ status } = error);
+  }
+  throw new PoolError('usage', `${server} does not answer as ippool (status ${status}): check the port and the path`);
 }
 
 function clientOf(server: string, tls: ClientTls, token?: string): Client {

@@ -104,12 +104,13 @@ function serverIn(env: NodeJS.ProcessEnv): string | undefined {
   return URL.canParse(url) && port !== '0' ? url : undefined;
 }
 
-/** Adds the scheme that `host:port` lacks. */
+/** Adds the scheme that `host:port` lacks, and drops the query and the fragment of an address that was copied from the console. */
 export function urlOf(text: string, source: string, scheme: 'http' | 'https' = 'http'): string {
   if (/^unix:\/./.test(text)) return text;
   const written = /^(?:unix:|\w+:\/\/)/.test(text) ? text : `${scheme}://${text}`;
   const url = URL.canParse(written) ? new URL(written) : undefined;
-  if (url && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '') return written;
+  if (url && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '')
+    return written.replace(/[?#].*/s, '');
   const rule = `must be an http or https URL without a password, such as ${DEFAULT_SERVER}, or a socket such as unix:/run/ippool.sock`;
   throw new PoolError('usage', `${source} ${rule}`, { field: source });
 }

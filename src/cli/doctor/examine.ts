@@ -23,6 +23,7 @@ import { checkSpace, checkSync } from './disk.ts';
 import { type Diagnosis, NOT_SET_UP } from './diagnosis.ts';
 import { checkFolder } from './folder.ts';
 import { checkClock, checkVersions } from './machine.ts';
+import { checkSecrets } from './secrets.ts';
 import { checkService } from './service.ts';
 import { withServiceSettings } from './settings-file.ts';
 import { checkSiteDns } from './site-dns.ts';
@@ -63,6 +64,7 @@ export async function examine(
     ...(dir === undefined ? [] : await checkSpace(dir)),
     ...(dir === undefined ? [] : [await checkSync(dir, () => Number(process.hrtime.bigint()) / 1e6)]),
     ...(isShared ? await checkDatabase(config, now) : []),
+    ...(await checkSecrets(config, ownEnv)),
     ...checkCertificates(config, now()),
     ...checkServed(served, config, now()),
     ...(isHypervisor || (findings.length > 0 && variables === undefined)

@@ -1,5 +1,7 @@
 import type { Client } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
+import { shellWord } from '../../shell-quote.ts';
+import { isOurHealth } from '../connect/identify.ts';
 import { plural } from '../output/output.ts';
 import { connectionProblem } from './connection.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
@@ -25,7 +27,9 @@ export async function checkService({ client, dir, hasHandshake, now }: Installat
   const user = holder === 0 ? 'another process' : `process ${holder ?? ''}`;
   const used = holder === undefined ? '' : `, although ${user} uses ${dir ?? ''}`;
   try {
-    const { status, reason = '', version } = await client.health();
+    const health = await client.health();
+    if (!isOurHealth(health)) return [otherServerProblem(client, 200)];
+    const { status, reason = '', version } = health;
     const text = `${client.server}, version ${version}`;
     const service =
       status === 'healthy'
@@ -33,10 +37,7 @@ export async function checkService({ client, dir, hasHandshake, now }: Installat
         : problem(about, [text, status, reason].filter(Boolean).join(': '), 'see its log');
     return [service, ...(await checkTokens(client, now))];
   } catch (error) {
-    if (error instanceof ApiError && error.code === 'unknown') {
-      const what = `another web server answers at ${client.server}, with the status ${error.status}`;
-      return [problem(about, what, "give ippool another port, or pass ippool's address with --server")];
-    }
+    if (error instanceof ApiError && error.code === 'unknown') return [otherServerProblem(client, error.status)];
     if (error instanceof ApiError) return [problem(about, `${client.server}: ${error.message}`, 'see its log')];
     if (hasHandshake)
       return [
@@ -46,6 +47,11 @@ export async function checkService({ client, dir, hasHandshake, now }: Installat
     if (holder !== undefined) return [warning(about, text, 'pass its address with --server, or see its log')];
     return [unknown(about, text), ...(dir === undefined ? [] : await checkData(dir, now))];
   }
+}
+
+function otherServerProblem({ server }: Client, status: number): Diagnosis {
+  const what = `another web server answers at ${server}, with the status ${status}`;
+  return problem('Service', what, "give ippool another port, or pass ippool's address with --server");
 }
 
 async function checkTokens(client: Client, now: number): Promise<Diagnosis[]> {
@@ -90,7 +96,7 @@ function expiring(tokens: readonly { readonly name: string; readonly at: number 
       'Tokens',
       text,
       at <= now
-        ? `ippool token revoke ${name}, if it is no longer needed`
+        ? `ippool token revoke ${shellWord(name)}, if it is no longer needed`
         : 'create a new token, and replace the old one wherever it is used',
     );
   });

@@ -123,7 +123,10 @@ export class Service {
   /** The networks that the user can see. @returns the error if no ippool responds */
   async networks(): Promise<Network[] | Unreachable> {
     try {
-      return await this.client.networks.list();
+      const networks: unknown = await this.client.networks.list();
+      return Array.isArray(networks)
+        ? (networks as Network[])
+        : new Unreachable(this.client.server, 'another web server answers there');
     } catch (error) {
       if (error instanceof Unreachable) return error;
       if (error instanceof ApiError && error.code === 'unknown')
