@@ -41,6 +41,23 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     assert.equal(await node.run(`mount --bind pve /etc/pve; ${FILES}`), files);
   });
 
+  it("names a program that has one of dnsmasq's ports, before it changes anything", async () => {
+    const files = await node.run(FILES);
+    const other = (flags: string) =>
+      node.run(`dnsmasq --conf-file=/dev/null --leasefile-ro --pid-file=/run/other.pid ${flags}`);
+    const stop = () => node.run('pid=$(cat /run/other.pid); kill $pid; while kill -0 $pid; do sleep 0.1; done');
+    await other('');
+    await assertFails(node, SETUP, /dnsmasq \(PID \d+.*\) has port 53 \(DNS\) on vmbr0, .* except-interface=vmbr0/);
+    await stop();
+    await other('--port=0 --dhcp-range=10.20.0.20,10.20.0.30');
+    assert.match(await node.run(`${SETUP} --dry-run`), /has port 67/);
+    await stop();
+    await other('--bind-dynamic --except-interface=vmbr0 --dhcp-range=10.20.0.20,10.20.0.30');
+    assert.doesNotMatch(await node.run(`${SETUP} --dry-run`), /has port/);
+    await stop();
+    assert.equal(await node.run(FILES), files);
+  });
+
   it('answers the first DISCOVER, and resolves the name', async () => {
     await runNextBlock();
     assert.equal(await node.lease('vmbr0', macOf(100)), '10.1.0.100');

@@ -10,6 +10,7 @@ import type { Adoption } from './adoption/adoption.ts';
 import { agentSteps, agentUnit, confirmationStep } from './agent.ts';
 import { checksumSteps } from './checksums.ts';
 import { appArmorSteps } from './confinement.ts';
+import { findPortConflict } from './dnsmasq-ports.ts';
 import { dnsmasqSteps } from './dnsmasq.ts';
 import { writeSteps } from './files.ts';
 import { filterOf, filterSteps } from './filter.ts';
@@ -69,6 +70,7 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
   for (const segment of segments) join?.requireNetworks(segment, networks ?? []);
   const joining = { ...setup, others: join?.others ?? [], former: service.settings };
   const inherited = await Promise.all(segments.map((segment) => inherit(segment, networks ?? [], joining)));
+  const conflicts = await checkPorts(segments, setup);
   const plan = await planSegments(
     { ...setup, defaultFilters: new Map(inherited.map(({ segment, filter }) => [labelOf(segment), filter])) },
     {
@@ -81,8 +83,19 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
     service.settings,
     networks,
   );
-  const last = { steps: join?.lastSteps() ?? [], notes: inherited.flatMap(({ notes }) => notes) };
+  const last = { steps: join?.lastSteps() ?? [], notes: [...inherited.flatMap(({ notes }) => notes), ...conflicts] };
   return { first, segments, ...joined(plan, last) };
+}
+
+/** A dry run only mentions a port that is in use, because the old DHCP server runs until the move. @throws PoolError */
+async function checkPorts(segments: readonly Segment[], { input, programs }: Setup): Promise<string[]> {
+  for (const segment of segments) {
+    const conflict = await findPortConflict(segment, programs);
+    if (conflict === undefined) continue;
+    if (input.on('dry-run')) return [`${conflict}.`];
+    throw refusal(conflict);
+  }
+  return [];
 }
 
 /** A join secret cannot create a network, so the usual advice to pass `--range` would not help. */

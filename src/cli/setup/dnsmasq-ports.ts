@@ -1,0 +1,75 @@
+// Finds a program that would keep the dnsmasq of a plain bridge from starting.
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { familyOf } from '../../guest/settings.ts';
+import { isRunning } from './dnsmasq.ts';
+import { textOf } from './files.ts';
+import { readLinks } from './links.ts';
+import type { Programs } from './programs.ts';
+import { bindingOf, type Segment } from './record.ts';
+import { hasSystemd } from './systemd.ts';
+
+interface Port {
+  readonly service: 'DNS' | 'DHCP' | 'DHCPv6';
+  readonly protocol: 'tcp' | 'udp';
+  readonly address: string;
+  readonly number: number;
+}
+
+const WILDCARDS: readonly string[] = ['0.0.0.0', '::', '*'];
+
+/** @returns the cause and the remedy; undefined if the ports are free, or if setup has no dnsmasq to start */
+export async function findPortConflict(segment: Segment, programs: Programs): Promise<string | undefined> {
+  const { bridge, libvirt_network, networks } = segment;
+  if (libvirt_network !== undefined || !hasSystemd() || isRunning(bindingOf(segment))) return undefined;
+  const { addresses = [] } = (await readLinks(programs)).find(({ name }) => name === bridge) ?? {};
+  const ports = [
+    ...addresses.map(({ ip }): Port => ({ service: 'DNS', protocol: 'tcp', address: ip, number: 53 })),
+    ...networks.map(({ cidr }): Port =>
+      familyOf(cidr) === 4
+        ? { service: 'DHCP', protocol: 'udp', address: '0.0.0.0', number: 67 }
+        : { service: 'DHCPv6', protocol: 'udp', address: '::', number: 547 },
+    ),
+  ];
+  for (const port of ports) {
+    const holder = await holderOf(port, bridge, programs);
+    if (!holder || !(await isInUse(port))) continue;
+    const unit = /\/([^/\s]+\.service)$/m.exec(textOf(`/proc/${holder.pid}/cgroup`) ?? '')?.[1];
+    const limit =
+      holder.name === 'dnsmasq'
+        ? `add bind-dynamic and except-interface=${bridge} to its configuration`
+        : 'make it listen only on other interfaces';
+    return (
+      `${holder.name} (PID ${holder.pid}${unit === undefined ? '' : `, ${unit}`}) has port ${port.number} (${port.service}) on ${bridge}, ` +
+      `so ippool's dnsmasq cannot start. Stop and disable that program, or ${limit} and restart it`
+    );
+  }
+  return undefined;
+}
+
+/** A process with a socket on that port, unless the socket is limited to another address or interface. */
+async function holderOf({ protocol, address, number }: Port, bridge: string, programs: Programs) {
+  const flags = ['--listening', `--${protocol}`, '--numeric', '--processes'];
+  const { stdout } = await programs.attempt('ss', ...flags, `sport = :${number}`);
+  const sockets = stdout.matchAll(/ \[?([\da-f.:*]+)\]?(?:%(\S+))?:\d+ .*?\(\("(.*?)",pid=(\d+)/g);
+  for (const [, ip = '', device = bridge, name = '', pid = ''] of sockets)
+    if (device === bridge && (ip === address || WILDCARDS.includes(ip))) return { name, pid };
+  return undefined;
+}
+
+/** Only an attempt shows whether the other socket shares its port, as those of several dnsmasqs with `bind-dynamic` do. */
+async function isInUse({ protocol, address, number }: Port): Promise<boolean> {
+  const socket =
+    protocol === 'tcp'
+      ? createServer().listen(number, address)
+      : createSocket({ type: familyOf(address) === 4 ? 'udp4' : 'udp6', reuseAddr: true }).bind(number, address);
+  try {
+    await once(socket, 'listening');
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
+  } finally {
+    socket.close();
+  }
+}
