@@ -2,6 +2,7 @@
 import type { Socket } from 'node:dgram';
 import { waitWhile } from '../../retry.ts';
 import { textOf } from '../setup/files.ts';
+import { readLinks } from '../setup/links.ts';
 import type { Programs } from '../setup/programs.ts';
 import { Namespace } from './namespace.ts';
 
@@ -13,18 +14,28 @@ const POLL_MS = 50;
 /** A bridge without a fixed MAC takes the lowest one of its ports. */
 const HIGHEST_MAC = 'fe:ff:ff:ff:ff:ff';
 
-/** Whether a bridge is one of Linux, and lets a new port pass within seconds. */
-export function canPlugInto(bridge: string): boolean {
+/** Where a guest is plugged in to reach a link of this host: the link itself, or the bridge whose VLAN it is. */
+interface Jack {
+  readonly link: string;
+  readonly bridge: string;
+  readonly tag: number | undefined;
+}
+
+/** @returns undefined unless the bridge is one of Linux, and lets a new port pass within seconds */
+export async function findJack(link: string, programs: Programs): Promise<Jack | undefined> {
+  const { vlan } = (await readLinks(programs)).find(({ name }) => name === link) ?? {};
+  const bridge = vlan?.parent ?? link;
   const stp = attribute(bridge, 'bridge/stp_state');
-  return stp === '0' || (stp === '1' && Number(attribute(bridge, 'bridge/forward_delay')) <= MAX_DELAY);
+  const isQuick = stp === '0' || (stp === '1' && Number(attribute(bridge, 'bridge/forward_delay')) <= MAX_DELAY);
+  return isQuick ? { link, bridge, tag: vlan?.id } : undefined;
 }
 
 /**
- * Calls a function with a socket on UDP port 68 behind a new port of a bridge. Its broadcasts are addressed to the bridge itself, so they
+ * Calls a function with a socket on UDP port 68 behind a new port of a bridge. Its broadcasts are addressed to the host's link, so they
  * pass this host's firewall, but no switch sees them.
  */
 export async function withBridgePort<T>(
-  bridge: string,
+  { link, bridge, tag }: Jack,
   programs: Programs,
   use: (socket: Socket) => Promise<T>,
 ): Promise<T> {
@@ -51,9 +62,11 @@ export async function withBridgePort<T>(
       pid,
     );
     await outside('link', 'set', port, 'master', bridge, 'up');
+    if (tag !== undefined)
+      await programs.run('bridge', 'vlan', 'add', 'dev', port, 'vid', String(tag), 'pvid', 'untagged');
     // Below an MTU of 1280, Linux sends no IPv6.
     await guest.configure(
-      `link set guest mtu 1279 broadcast ${attribute(bridge, 'address')}`,
+      `link set guest mtu 1279 broadcast ${attribute(link, 'address')}`,
       'link set guest up',
       'route add default dev guest',
     );

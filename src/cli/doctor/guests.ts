@@ -6,28 +6,36 @@ import { plural } from '../output/output.ts';
 import { checksumUnit, hasChecksumRule, needsChecksums } from '../setup/checksums.ts';
 import { appArmorMode, appArmorSteps, seLinuxCommands } from '../setup/confinement.ts';
 import type { Programs } from '../setup/programs.ts';
+import { firewallAdvice, guestRules, isProxmoxFirewall } from '../setup/proxmox/firewall.ts';
 import { DNSMASQ_FOLDER, type Segment } from '../setup/record.ts';
-import { canPlugInto, withBridgePort } from './bridge-port.ts';
+import { findJack, withBridgePort } from './bridge-port.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
+import { readRules } from './firewall/rules.ts';
 import { servedLines } from './served-lines.ts';
 
 const ABOUT = 'DHCP';
 
 /** Asks for an offer as one of the VMs on a bridge would. */
-export async function checkOffer({ bridge, dnsmasq }: Binding, programs: Programs): Promise<Diagnosis[]> {
+export async function checkOffer(
+  { bridge, dnsmasq, networks = [] }: Binding,
+  programs: Programs,
+): Promise<Diagnosis[]> {
   if (bridge === undefined) return [];
   const [, mac, ip] = /^([\da-f:]+),id:\*,([\d.]+)/m.exec(servedLines(dnsmasq, 'dhcp').join('\n')) ?? [];
   if (mac === undefined) return [unknown(ABOUT, `${bridge}: no VM has an IPv4 address to ask for`)];
-  if (!canPlugInto(bridge))
-    return [unknown(ABOUT, `${bridge}: asking for an offer needs a Linux bridge without a long STP delay`)];
   let offered: string | undefined;
   try {
-    offered = await withBridgePort(bridge, programs, (socket) => discover(socket, mac));
+    const jack = await findJack(bridge, programs);
+    if (!jack) return [unknown(ABOUT, `${bridge}: asking for an offer needs a Linux bridge without a long STP delay`)];
+    offered = await withBridgePort(jack, programs, (socket) => discover(socket, mac));
   } catch (error) {
     return [unknown(ABOUT, `${bridge}: cannot ask for an offer: ${(error as Error).message}`)];
   }
   if (offered === undefined) {
-    const remedy = `let this host's firewall accept UDP port 67 from ${bridge}, and ports 53 and 547 for DNS and IPv6`;
+    const rules = await readRules(programs).catch(() => []);
+    const remedy = rules.some(({ text }) => isProxmoxFirewall(text))
+      ? firewallAdvice(guestRules(bridge, networks))
+      : `let this host's firewall accept UDP port 67 from ${bridge}, and ports 53 and 547 for DNS and IPv6`;
     return [problem(ABOUT, `${bridge}: ${mac} gets no offer, although dnsmasq runs`, remedy)];
   }
   const what = `${bridge}: ${mac} is offered ${offered}`;

@@ -10,6 +10,8 @@ export interface Link {
   readonly isOpenVswitch: boolean;
   /** As a bridge, it keeps VLANs apart by itself. */
   readonly isVlanAware: boolean;
+  /** Set if it is the interface of a VLAN. */
+  readonly vlan: { readonly parent: string; readonly id: number } | undefined;
   /** Without link-local ones. */
   readonly addresses: readonly { readonly ip: string; readonly cidr: Cidr }[];
   /** The bridge that it is a port of. */
@@ -28,9 +30,11 @@ export interface Route {
 interface ReportedLink {
   readonly ifname: string;
   readonly master?: string;
+  /** Its parent. */
+  readonly link?: string;
   readonly linkinfo?: {
     readonly info_kind?: string;
-    readonly info_data?: { readonly vlan_filtering?: number };
+    readonly info_data?: { readonly vlan_filtering?: number; readonly id?: number };
     readonly info_slave_data?: { readonly isolated?: boolean };
   };
   readonly addr_info: readonly { readonly local: string; readonly prefixlen: number; readonly scope: string }[];
@@ -38,11 +42,12 @@ interface ReportedLink {
 
 export async function readLinks(programs: Programs): Promise<Link[]> {
   const links = await report<ReportedLink>(programs, '-details', 'address');
-  return links.map(({ ifname, master, linkinfo, addr_info }) => ({
+  return links.map(({ ifname, master, link = '', linkinfo, addr_info }) => ({
     name: ifname,
     isBridge: linkinfo?.info_kind === 'bridge' || linkinfo?.info_kind === 'openvswitch',
     isOpenVswitch: linkinfo?.info_kind === 'openvswitch',
     isVlanAware: linkinfo?.info_data?.vlan_filtering === 1,
+    vlan: linkinfo?.info_kind === 'vlan' ? { parent: link, id: linkinfo.info_data?.id ?? 0 } : undefined,
     addresses: addr_info.flatMap(({ local, prefixlen, scope }) => {
       const cidr = enclosingNetwork(`${local}/${prefixlen}`);
       return cidr && scope !== 'link' ? [{ ip: local, cidr }] : [];

@@ -5,6 +5,7 @@ import { refusal } from './steps.ts';
 
 const PACKAGES = {
   apparmor_parser: 'apparmor',
+  bridge: 'iproute2',
   cp: 'coreutils',
   curl: 'curl',
   dnsmasq: 'dnsmasq-base',

@@ -115,6 +115,17 @@ describe("the check of a host's firewall", { skip }, () => {
     await finds(/^unknown br0: cannot test DNS.*$/);
   });
 
+  it("gives the rule for Proxmox's firewall", async (t) => {
+    const { run, finds } = await startHost(t);
+    await run(
+      'iptables-legacy -N PVEFW-HOST-IN; iptables-legacy -A PVEFW-HOST-IN -j DROP; iptables-legacy -A INPUT -j PVEFW-HOST-IN',
+    );
+    assert.match(
+      await finds(/^problem br0: guests have no DNS.*$/),
+      /"IN DNS\(ACCEPT\) -i br0 -source 10\.20\.0\.0\/24"/,
+    );
+  });
+
   it('gives the commands for ufw, and is content with them', async (t) => {
     const { run, finds } = await startHost(t);
     await run(`cp layers/root/usr/share/ufw/{iptables/*.rules,ufw.conf} layers/root/etc/ufw

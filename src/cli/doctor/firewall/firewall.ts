@@ -1,7 +1,9 @@
 // Says what this host's firewall does to the guests of a bridge.
 import { restartLibvirtCommand } from '../../../agent/commands.ts';
+import { enclosingNetwork, formatCidr } from '../../../net/cidr.ts';
 import { shellWord } from '../../../shell-quote.ts';
 import type { Programs } from '../../setup/programs.ts';
+import { dnsRule, firewallAdvice, isProxmoxFirewall } from '../../setup/proxmox/firewall.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from '../diagnosis.ts';
 import { type Dump, readRules } from './rules.ts';
 import { type Answers, isForwarding, type Layout, tryRules } from './trial.ts';
@@ -49,11 +51,18 @@ export async function checkFirewall(path: GuestPath, programs: Programs): Promis
   return passed.length === 0 ? [] : [ok(FIREWALL, what)];
 }
 
-function dnsFaultsOf({ bridge, hostIp, usesHostDns }: GuestPath, { host }: Answers, rules: string): Diagnosis[] {
+function dnsFaultsOf(
+  { bridge, hostIp, prefixLength, usesHostDns }: GuestPath,
+  { host }: Answers,
+  rules: string,
+): Diagnosis[] {
   if (!usesHostDns || host !== undefined) return [];
   if (DNS_REDIRECTION.test(rules))
     return [unknown(FIREWALL, `${bridge}: cannot test DNS, because a rule redirects it`)];
   const what = `${bridge}: guests have no DNS, because port 53 of ${hostIp} is blocked`;
+  const subnet = enclosingNetwork(`${hostIp}/${prefixLength}`);
+  if (subnet && isProxmoxFirewall(rules))
+    return [problem(FIREWALL, what, firewallAdvice([dnsRule(bridge, formatCidr(subnet))]))];
   return [problem(FIREWALL, what, remediesFor(shellWord(bridge), rules).dns)];
 }
 

@@ -1,0 +1,30 @@
+// Proxmox's firewall drops all that a node's rules do not accept. DHCPfwd, DHCPv6, and DNS are macros of pve-firewall(8).
+import { parseCidr } from '../../../net/cidr.ts';
+
+/**
+ * The rules that let guests reach dnsmasq. Those for DHCP have no source, because a first request comes from 0.0.0.0.
+ *
+ * @param networks as a binding lists them. Setup uses CIDRs, but a user may have written names
+ */
+export function guestRules(bridge: string, networks: readonly string[]): string[] {
+  const rules = networks.flatMap((text) => {
+    const cidr = parseCidr(text);
+    const dhcp = `IN ${cidr?.family === 6 ? 'DHCPv6' : 'DHCPfwd'}(ACCEPT) -i ${bridge}`;
+    return [dhcp, dnsRule(bridge, cidr ? text : 'SUBNET')];
+  });
+  return [...new Set(rules)];
+}
+
+export function dnsRule(bridge: string, cidr: string): string {
+  return `IN DNS(ACCEPT) -i ${bridge} -source ${cidr}`;
+}
+
+/** @param ruleset the rules in the kernel, which Proxmox writes with iptables or with nftables */
+export function isProxmoxFirewall(ruleset: string): boolean {
+  return ruleset.includes('PVEFW-HOST-IN') || ruleset.includes('table inet proxmox-firewall');
+}
+
+export function firewallAdvice(rules: readonly string[]): string {
+  const list = new Intl.ListFormat('en').format(rules.map((rule) => `"${rule}"`));
+  return `add ${list} under [RULES] in /etc/pve/firewall/cluster.fw`;
+}
