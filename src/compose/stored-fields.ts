@@ -121,6 +121,7 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced |
     filter: fields('kinds', 'vm_id kind vrf mac ip blocked'),
     inventory: fields('kinds', 'vm_id vmid kind name host left_out problem', {
       addresses: fields('kinds', 'vrf ip mac dormant'),
+      skipped: 'subnets',
     }),
     subnets: fields('hosts', 'network cidr needs'),
     refused: fields('hosts', 'machine at'),

@@ -167,7 +167,7 @@ export function hostHandlers(
 
 /** Leaves out unknown fields, which must not be stored. */
 function guestOf(guest: ConfiguredGuest, index: number): ConfiguredGuest {
-  const { vm_id, vmid, kind, name, host, left_out, problem } = guest;
+  const { vm_id, vmid, kind, name, host, left_out, skipped, problem } = guest;
   const addresses = guest.addresses?.map(({ vrf, ip, mac, dormant }, at) => ({
     vrf,
     ip: ipField(`inventory[${index}].addresses[${at}].ip`, ip),
@@ -182,6 +182,7 @@ function guestOf(guest: ConfiguredGuest, index: number): ConfiguredGuest {
     host,
     ...(addresses && { addresses }),
     ...(left_out && { left_out }),
+    ...(skipped && { skipped }),
     ...(problem !== undefined && { problem }),
   };
 }

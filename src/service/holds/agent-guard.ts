@@ -62,7 +62,7 @@ export class AgentGuard {
     return supports(this.#store, 'kinds');
   }
 
-  /** Whether all nodes can store the settings of hosts. */
+  /** Whether all nodes can store the settings of hosts, and why they skip a guest. */
   get storesSettings(): boolean {
     return supports(this.#store, 'subnets');
   }

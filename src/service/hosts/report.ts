@@ -120,8 +120,10 @@ export function decideReport(
     return { network, filter, keep_dhcp, ...(all_guests !== undefined && { all_guests }) };
   });
   const peers = report.peers?.length === 0 ? known?.report.peers : report.peers;
-  const inventory =
-    JSON.stringify(report.inventory) === JSON.stringify(before?.inventory) ? undefined : report.inventory;
+  const guests = options.agents.storesSettings
+    ? report.inventory
+    : report.inventory?.map(({ skipped: _newer, ...guest }) => guest);
+  const inventory = JSON.stringify(guests) === JSON.stringify(before?.inventory) ? undefined : guests;
   const event: HostReported = {
     type: 'host_reported',
     name,

@@ -100,6 +100,6 @@ export function statusOf(
     holds: listHolds ? guarded.flatMap(holdsIn) : undefined,
     missing: death ? [] : missing,
     filterFindings:
-      death || scope.host !== undefined ? undefined : findings?.map((each) => explain(each, name, networks)),
+      death || scope.host !== undefined ? undefined : findings?.map((each) => explain(each, report, networks)),
   };
 }

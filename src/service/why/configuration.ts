@@ -11,6 +11,15 @@ import type { Sources, Subject } from './subject.ts';
 const LEFT_OUT = {
   ignored: ['has the tag ippool-ignore', 'Remove that tag if it should get an address'],
   no_hookscript: ['has no hookscript', 'Set the hookscript, or run ippool setup proxmox --all-guests on each node'],
+  template: ['is a template', 'Clone it, and ask about the clone'],
+  other_link: [
+    'has no NIC on a bridge or VLAN that ippool serves there',
+    'Check the bridge and the VLAN tag of its NICs, or add that bridge or VLAN with ippool setup proxmox --bridge',
+  ],
+  no_request: [
+    'has neither ip=dhcp nor a static address in a network that ippool serves',
+    'Set ip=dhcp on its NIC if it should get an address',
+  ],
 } as const;
 
 /** Why a guest is not served as it is configured. One without an address is also found by its VMID or name. */
@@ -26,8 +35,14 @@ export function configurationLink({ hosts, visibility }: Sources, scope: Scope, 
     const networks = (guest.addresses ?? []).flatMap(({ ip, vrf }) => visibility.containing(scope, ip, vrf));
     const problem = problemOf(hosts, guest, networks);
     if (problem !== undefined) return brokenBy(scope, problem, 'The guest cannot be served');
-    if (!isEmpty || guest.left_out === undefined) continue;
-    const [cause, remedy] = LEFT_OUT[guest.left_out];
+  }
+  if (!isEmpty) return undefined;
+  // A clone can have the name of its template.
+  const others = guests.filter((guest) => guest.skipped !== 'template');
+  for (const guest of others.length > 0 ? others : guests) {
+    const reason = guest.skipped ?? guest.left_out;
+    if (reason === undefined) continue;
+    const [cause, remedy] = LEFT_OUT[reason];
     return broken(`Nothing is allocated, because ${describeGuest(guest)} ${cause}`, remedy);
   }
   return undefined;

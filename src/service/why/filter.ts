@@ -4,7 +4,7 @@ import type { FilterFinding } from '../../system/hosts/filter.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { networksOf } from '../hosts/bindings.ts';
 import { exemptIdsOf } from '../hosts/filter/exemptions.ts';
-import { deedOf, explain, outcomeOf } from '../hosts/filter/findings.ts';
+import { deedOf, explain, outcomeOf, senderOf } from '../hosts/filter/findings.ts';
 import type { Vm } from '../vms/vm.ts';
 import { ASK_OPERATOR, broken, type Finding, ok, skipped } from './finding.ts';
 import type { Sources } from './subject.ts';
@@ -25,17 +25,18 @@ export function filterLinks({ hosts, statuses, visibility }: Sources, scope: Sco
 
   const links =
     exemptIdsOf(hosts, vm.id, addresses).length > 0 ? [skipped('The VM is exempt from the port filter')] : [];
-  for (const [name, host] of hosts.all) {
+  for (const host of hosts.all.values()) {
     const findings = host.report.filter?.filter((finding) => isSender(finding) || isOwner(finding)) ?? [];
     if (findings.length === 0 || statuses.statusOf(scope, host).status !== 'online') continue;
     for (const finding of findings) {
       const hasSent = isSender(finding);
       const text = isLimited(scope)
         ? `${hasSent ? 'The' : 'Another'} guest ${deedOf(finding)}. ${outcomeOf(finding)}`
-        : explain(finding, name, networksOf(visibility, scope, host)).text;
+        : explain(finding, host.report, networksOf(visibility, scope, host)).text;
+      const sender = senderOf(finding, host.report)?.vmid ?? finding.vm_id;
       if (hasSent) links.push(broken(text, remedyOf(finding)));
       else if (finding.blocked) links.push(ok(text));
-      else links.push(broken(text, isLimited(scope) ? ASK_OPERATOR : `Run ippool why ${shellWord(finding.vm_id)}`));
+      else links.push(broken(text, isLimited(scope) ? ASK_OPERATOR : `Run ippool why ${shellWord(sender)}`));
     }
   }
   return links;

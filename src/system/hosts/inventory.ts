@@ -22,6 +22,8 @@ export interface ConfiguredGuest {
   readonly addresses?: readonly StaticAddress[];
   /** Why the agent allocates nothing for it. */
   readonly left_out?: 'ignored' | 'no_hookscript';
+  /** Why it needs no address: it is a template, has no NIC on a served bridge or VLAN, or is a container that asks for none. */
+  readonly skipped?: 'template' | 'other_link' | 'no_request';
   readonly problem?: string;
 }
 

@@ -4,6 +4,8 @@ import { isOfGuest } from '../../../pool/link.ts';
 import type { Network } from '../../../pool/network.ts';
 import type { HostReported } from '../../../system/hosts/events.ts';
 import type { FilterFinding, FilterTriggered } from '../../../system/hosts/filter.ts';
+import type { ConfiguredGuest } from '../../../system/hosts/inventory.ts';
+import { describeGuest } from '../../holds/static-addresses.ts';
 
 export interface ExplainedFinding extends FilterFinding {
   /** The ID of the VM that has the address or MAC. */
@@ -12,8 +14,15 @@ export interface ExplainedFinding extends FilterFinding {
   readonly text: string;
 }
 
+type Reporter = Pick<HostReported, 'name' | 'inventory'>;
+
+/** The Proxmox guest that a finding is about. An agent reports a running copy by its VMID. */
+export function senderOf({ vm_id }: FilterFinding, { name, inventory }: Reporter): ConfiguredGuest | undefined {
+  return inventory?.find((guest) => guest.host === name && (guest.vm_id === vm_id || guest.vmid === vm_id));
+}
+
 /** Says which guest has used what, whose it is, and whether it was blocked. @param networks those of the host */
-export function explain(finding: FilterFinding, host: string, networks: readonly Network[]): ExplainedFinding {
+export function explain(finding: FilterFinding, host: Reporter, networks: readonly Network[]): ExplainedFinding {
   const { vm_id, kind, vrf } = finding;
   const [own] = networks.flatMap((network) => [...network.linkedTo(vm_id), ...network.ofVm(vm_id)]);
   const { owner, whose } = ownerOf(
@@ -21,7 +30,11 @@ export function explain(finding: FilterFinding, host: string, networks: readonly
     networks.filter((network) => network.vrf === vrf),
   );
   const deed = kind === 'server' ? deedOf(finding) : `${deedOf(finding)}, which ${whose}`;
-  const text = `VM ${own ? nameOf(own) : vm_id} on ${host} ${deed}. ${outcomeOf(finding)}`;
+  const guest = own ? undefined : senderOf(finding, host);
+  const sender = guest
+    ? describeGuest(guest).replace(/^container/, 'Container')
+    : `VM ${own ? nameOf(own) : vm_id} on ${host.name}`;
+  const text = `${sender} ${deed}. ${outcomeOf(finding)}`;
   return { ...finding, ...(owner && { owner }), text };
 }
 
@@ -37,7 +50,7 @@ export function outcomeOf({ blocked }: FilterFinding): string {
 /** An event for each finding that the host's previous report lacked. */
 export function decideTriggers(
   before: HostReported | undefined,
-  { name, filter = [] }: HostReported,
+  { name, filter = [], inventory = before?.inventory ?? [] }: HostReported,
   networks: readonly Network[],
   origin: Origin,
 ): FilterTriggered[] {
@@ -46,7 +59,7 @@ export function decideTriggers(
   return filter
     .filter((finding) => !known.has(keyOf(finding)))
     .map((finding) => {
-      const { vm_id, kind, mac, ip = mac, owner, blocked, text } = explain(finding, name, networks);
+      const { vm_id, kind, mac, ip = mac, owner, blocked, text } = explain(finding, { name, inventory }, networks);
       const details = { ...(kind !== 'server' && { used: ip }), ...(owner !== undefined && { owner }) };
       return { type: 'filter_triggered', name, vm_id, ...details, blocked, text, ...origin };
     });
