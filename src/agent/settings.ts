@@ -20,6 +20,13 @@ const Binding = Type.Object(
     /** The NICs that belong to this binding: those of a libvirt network, or those on a bridge. */
     libvirt_network: Type.Optional(Name),
     bridge: Type.Optional(Name),
+    /** On Proxmox: the VLAN that `bridge` reaches, if its name does not say that. */
+    vlan: Type.Optional(
+      Type.Object(
+        { bridge: Name, tag: Type.Integer({ minimum: 1, maximum: 4094, description: 'a VLAN ID from 1 to 4094' }) },
+        { description: 'a JSON object such as {"bridge":"vmbr0","tag":20}' },
+      ),
+    ),
     /** Each NIC gets one address in each. Absent: dnsmasq serves all networks of the VRF that enforce unique MACs. */
     networks: Type.Optional(
       Type.Array(Type.String({ minLength: 1, maxLength: 64 }), {

@@ -14,7 +14,7 @@ import { isExpressible } from './ruleset.ts';
 const PATIENCE_MS = 3000;
 
 /** A port as the hypervisor reports it. */
-export interface GuestPort extends Pick<Port, 'name' | 'mac' | 'staticIps' | 'undecidedIps'> {
+export interface GuestPort extends Pick<Port, 'name' | 'vmid' | 'mac' | 'staticIps' | 'undecidedIps'> {
   /** Undefined if the NIC is not bound. The port then only loses the rules of an earlier one with its name. */
   readonly binding: Binding | undefined;
 }

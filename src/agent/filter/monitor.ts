@@ -115,7 +115,9 @@ export class FilterMonitor {
   }
 
   #nameOf(vmId: string): string {
-    return this.#options.records.find(vmId)?.hostname ?? vmId;
+    return (
+      this.#options.records.find(vmId)?.hostname ?? this.#filter.ports.find((port) => port.vmId === vmId)?.vmid ?? vmId
+    );
   }
 }
 

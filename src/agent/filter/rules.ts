@@ -11,6 +11,8 @@ export interface Port {
   /** Such as `vnet2`. */
   readonly name: string;
   readonly vmId: string;
+  /** The number by which users know a Proxmox guest. */
+  readonly vmid?: string;
   readonly mac: string;
   /** The {@link Zone.id} of its binding. */
   readonly zone: string;

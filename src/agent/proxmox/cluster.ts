@@ -1,9 +1,10 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { parseConfig, type VmConfig } from './config.ts';
 import { ifPresent, ifPresentSync, readToEnd } from './reads.ts';
 import { SharedFiles } from './shared-files.ts';
+import { Vlans } from './vlans.ts';
 
 export const NO_QUORUM = 'This node has no quorum. See: pvecm status';
 
@@ -45,6 +46,8 @@ interface Members {
 const ATTEMPTS = 5;
 const PARALLEL_READS = 32;
 const PID_FILES = 'run/qemu-server';
+/** The applied configuration of Proxmox's software-defined networks. */
+const SDN = 'etc/pve/sdn/.running-config';
 /** Each has a folder for every running container: with cgroup v2, and with the legacy hierarchy. */
 const CGROUPS = ['sys/fs/cgroup/lxc', 'sys/fs/cgroup/pids/lxc'] as const;
 
@@ -54,10 +57,17 @@ export class ProxmoxFiles {
   readonly #root: string;
   /** By the start time of pmxcfs, the VMID, and the version of the file. */
   #cache = new Map<string, VmConfig>();
+  #sdn = '';
+  #vlans = this.#vlansIn('');
 
   constructor(root = '/') {
     this.#root = root;
     this.shared = new SharedFiles(root);
+  }
+
+  /** As of the last {@link cluster}. */
+  get vlans(): Vlans {
+    return this.#vlans;
   }
 
   /** @throws Error unless every VM has been read: a missing one would look deleted */
@@ -94,7 +104,9 @@ export class ProxmoxFiles {
       vmlist?: number | string;
     };
     const pidFiles = statSync(join(this.#root, PID_FILES), { throwIfNoEntry: false });
-    return JSON.stringify([starttime, vmlist, clinfo, await this.#isQuorate(), pidFiles?.mtimeMs, this.#cgroups()]);
+    const sdn = await ifPresent(stat(join(this.#root, SDN)));
+    const pve = [starttime, vmlist, clinfo, await this.#isQuorate(), sdn?.mtimeMs, sdn?.size];
+    return JSON.stringify([pve, pidFiles?.mtimeMs, this.#cgroups()]);
   }
 
   async processes(): Promise<Process[]> {
@@ -104,6 +116,19 @@ export class ProxmoxFiles {
   /** Without quorum, pmxcfs shows its folders as read-only. */
   async #isQuorate(): Promise<boolean> {
     return ((await stat(join(this.#root, 'etc/pve/nodes'))).mode & 0o200) !== 0;
+  }
+
+  async #readSdn(): Promise<string> {
+    return (await ifPresent(readToEnd(join(this.#root, SDN)))) ?? '';
+  }
+
+  /** A missing bridge counts as VLAN-aware, so that its guests keep their addresses while the network is being reloaded. */
+  #vlansIn(sdn: string): Vlans {
+    return new Vlans(sdn, (bridge) => {
+      const folder = join(this.#root, 'sys/class/net', bridge);
+      const setting = ifPresentSync(() => readFileSync(join(folder, 'bridge/vlan_filtering'), 'utf8'));
+      return setting === undefined ? !existsSync(folder) : setting.trim() === '1';
+    });
   }
 
   #cgroups(): { folder: string; names: string[] } {
@@ -150,6 +175,9 @@ export class ProxmoxFiles {
     const { starttime } = JSON.parse(await read('.version')) as { starttime: number };
     const list = await read('.vmlist');
     const { version: changes, ids = {} } = JSON.parse(list) as VmList;
+    const sdn = await this.#readSdn();
+    // A changed vnet concerns the NICs of unchanged files.
+    if (sdn !== this.#sdn) [this.#sdn, this.#vlans, this.#cache] = [sdn, this.#vlansIn(sdn), new Map()];
     const vms = new Map<string, VmConfig>();
     for (const [vmid, { node, type, version }] of Object.entries(ids)) {
       if (type !== 'qemu' && type !== 'lxc') continue;

@@ -5,12 +5,13 @@ import type { LocalNic } from '../agent.ts';
 import type { ImageName } from '../record.ts';
 import type { Binding } from '../settings.ts';
 import { idFromMac } from './identity.ts';
+import type { Vlans } from './vlans.ts';
 
 /** The volume that `ippool setup proxmox` installs. Every node has the storage `local`. */
 export const HOOKSCRIPT = 'local:snippets/ippool';
 export const IGNORE_TAG = 'ippool-ignore';
 
-type Options = Partial<Record<string, string>>;
+export type Options = Partial<Record<string, string>>;
 
 export interface VmConfig {
   readonly vmid: string;
@@ -107,13 +108,12 @@ export function isBlank({ id, options }: VmConfig): boolean {
   );
 }
 
-/** The NICs that get addresses from ippool. A node reaches VLAN 20 of vmbr0 as vmbr0.20 if that bridge is VLAN-aware, or else as vmbr0v20. */
-export function boundNics(options: Options, bindings: readonly Binding[]): BoundNic[] {
+/** The NICs that get addresses from ippool. */
+export function boundNics(options: Options, bindings: readonly Binding[], vlans: Vlans): BoundNic[] {
   return devicesOf(options).flatMap((device) => {
     const value = options[device] ?? '';
     const { bridge = '', tag } = parseProperties(value);
-    const links = tag === undefined ? [bridge] : [`${bridge}.${tag}`, `${bridge}v${tag}`];
-    const binding = bindings.find((each) => each.bridge !== undefined && links.includes(each.bridge));
+    const binding = vlans.bindingOf(bindings, bridge, tag === undefined ? undefined : Number(tag));
     const mac = macIn(value);
     if (!binding || mac === undefined) return [];
     const { ip = '', ip6 = '' } = parseProperties(options[device.replace('net', 'ipconfig')] ?? value);

@@ -1,16 +1,16 @@
 // Files that share a UUID or a MAC, as after a restore beside the original.
 import { SetMap } from '../../collections/set-map.ts';
-import type { Binding } from '../settings.ts';
 import type { Cluster } from './cluster.ts';
-import { boundNics, isTemplate, labelOf, uuidOf, type VmConfig } from './config.ts';
+import { isTemplate, labelOf, uuidOf, type VmConfig } from './config.ts';
+import type { Guests } from './guests.ts';
 
 /** By VMID, the other files with the same ID, or with the same MAC on the same bridge. Guests without a copy are left out. */
-export function findCopies({ vms }: Cluster, bindings: readonly Binding[]): Map<string, VmConfig[]> {
+export function findCopies({ vms }: Cluster, guests: Guests): Map<string, VmConfig[]> {
   const users = new SetMap<string, VmConfig>();
   const marked = vms.map((config) => {
     const macs = isTemplate(config)
       ? []
-      : boundNics(config.options, bindings).map(({ mac, binding }) => `${mac} ${binding.dnsmasq}`);
+      : guests.nicsOf(config.options).map(({ mac, binding }) => `${mac} ${binding.dnsmasq}`);
     const marks = macs.length > 0 ? macs.concat(config.id ?? []) : [];
     for (const mark of marks) users.add(mark, config);
     return { config, marks };

@@ -2,7 +2,7 @@ import { ApiError } from '../../client/client.ts';
 import type { Agent, Inspection } from '../agent.ts';
 import { hasNic } from '../hooks/nics.ts';
 import type { Cluster, Process } from './cluster.ts';
-import { boundNics, isBlank, usesHookscript, type VmConfig } from './config.ts';
+import { isBlank, usesHookscript, type VmConfig } from './config.ts';
 import { copyError } from './copies.ts';
 import type { Guest } from './guests.ts';
 import type { HookCalls } from './hook-calls.ts';
@@ -75,11 +75,10 @@ export class GuestSteps {
 
   *forExisting(id: string, { cluster, configs, processes, inspection }: Observed): Steps {
     const agent = this.#agent;
-    const { bindings } = agent.settings;
     const known = agent.vms.get(id);
     if (!known || this.#hooks.isStarting(id)) return;
     // A copy that was restored to another bridge says nothing about the original.
-    const bound = configs.filter(({ options }) => boundNics(options, bindings).length > 0);
+    const bound = configs.filter(({ options }) => this.#hooks.guests.nicsOf(options).length > 0);
     const relevant = bound.length > 0 ? bound : configs;
     const active = activeOf(relevant, processes);
     // A migration to this node is under way, or one from this node is about to stop its process.
@@ -136,7 +135,7 @@ export class GuestSteps {
 
   /** The served MACs that a VM has no use for. A guest that is rolled back to a snapshot with its memory resumes with its old addresses. */
   #lostMacs(id: string, { options, otherSections }: VmConfig): string[] {
-    const needed = [options, ...otherSections].flatMap((each) => boundNics(each, this.#agent.settings.bindings));
+    const needed = [options, ...otherSections].flatMap((each) => this.#hooks.guests.nicsOf(each));
     const served = this.#agent.vms.get(id)?.nics ?? [];
     const macs = new Set(served.map(({ mac }) => mac));
     return [...macs].filter((mac) => !served.some((nic) => nic.mac === mac && hasNic(needed, nic)));

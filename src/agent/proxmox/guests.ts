@@ -15,6 +15,7 @@ import {
   isIgnored,
   isTemplate,
   nameOf,
+  type Options,
   uuidOf,
   type VmConfig,
 } from './config.ts';
@@ -46,7 +47,7 @@ export class Guests {
     this.#agent = agent;
     this.#files = files;
     this.#takeovers = takeovers;
-    this.inventory = new Inventory(agent);
+    this.inventory = new Inventory(agent, this);
   }
 
   /** The cluster, with the ID on record for each guest. It also updates the inventory. @throws as {@link ProxmoxFiles.cluster} */
@@ -80,11 +81,16 @@ export class Guests {
     return processes.map(({ vmid, uuid }) => ({ vmid, uuid: uuid ?? ids.get(vmid) }));
   }
 
+  /** The NICs on the bridges and VLANs that this node serves. */
+  nicsOf(options: Options): BoundNic[] {
+    return boundNics(options, this.#agent.settings.bindings, this.#files.vlans);
+  }
+
   /** @returns undefined for a template, and for a guest without a NIC to serve */
   of(config: VmConfig, { vms }: Pick<Cluster, 'vms'>): Guest | undefined {
     const { id } = config;
     if (id === undefined) return undefined;
-    const nicsOf = (each: VmConfig) => (isTemplate(each) ? [] : boundNics(each.options, this.#agent.settings.bindings));
+    const nicsOf = (each: VmConfig) => (isTemplate(each) ? [] : this.nicsOf(each.options));
     const nics = nicsOf(config).flatMap((nic) => this.#withNetworks(id, config, nic) ?? []);
     if (nics.length === 0) return undefined;
     const twins = vms.filter((other) => other.id === id && other.vmid !== config.vmid && nicsOf(other).length > 0);
@@ -129,8 +135,8 @@ export class Guests {
 
   /** Records which file a guest has. */
   async remember(id: string, config: VmConfig): Promise<void> {
-    const { records, settings } = this.#agent;
-    const nics = boundNics(config.options, settings.bindings).map(({ device }) => config.options[device] ?? '');
+    const { records } = this.#agent;
+    const nics = this.nicsOf(config.options).map(({ device }) => config.options[device] ?? '');
     const isDisconnected = nics.length > 0 && nics.every((nic) => nic.split(',').includes('link_down=1'));
     const definition = {
       vmid: config.vmid,

@@ -60,12 +60,12 @@ export class HookCalls {
 
   /** Resolves when dnsmasq serves the guest. @throws Error if it must not start */
   preStart(guest: Guest, cluster: Cluster): Promise<Served | undefined> {
-    const { filter, settings } = this.#agent;
+    const { filter } = this.#agent;
     const admission = this.#admit(guest, cluster);
     if (!filter) return admission;
     return this.activity.track(guest.id, async () => {
       const served = await admission;
-      await filter.setPorts(new Map([[guest.id, served ? portsOf(guest.config, settings.bindings) : []]]));
+      await filter.setPorts(new Map([[guest.id, served ? portsOf(guest.config, this.guests) : []]]));
       return served;
     });
   }

@@ -1,19 +1,28 @@
 import { type ConfiguredGuest, INVENTORY_LIMITS } from '../../api/schemas/inventory.ts';
+import { SetMap } from '../../collections/set-map.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Agent } from '../agent.ts';
 import { type Cluster, hostOf } from './cluster.ts';
-import { boundNics, isBlank, isIgnored, isTemplate, nameOf, type VmConfig } from './config.ts';
+import { type BoundNic, isBlank, isIgnored, isTemplate, nameOf, type Options, type VmConfig } from './config.ts';
+
+/** The part of guests.ts that decides what is served. */
+interface Served {
+  nicsOf(options: Options): BoundNic[];
+  of(config: VmConfig, cluster: Pick<Cluster, 'vms'>): object | undefined;
+}
 
 /** Lists for the service the guests of this node, and every guest of the cluster that has a static address on a bound bridge. */
 export class Inventory {
   readonly #agent: Agent;
+  readonly #served: Served;
   /** Both by VMID. */
   #guests: ReadonlyMap<string, ConfiguredGuest> = new Map();
   #problems: ReadonlyMap<string, string> = new Map();
   #firstOmitted: ConfiguredGuest | undefined;
 
-  constructor(agent: Agent) {
+  constructor(agent: Agent, served: Served) {
     this.#agent = agent;
+    this.#served = served;
   }
 
   /** What is wrong with the list as a whole. */
@@ -26,10 +35,15 @@ export class Inventory {
 
   update(cluster: Cluster): void {
     // A guest that is being restored will probably have its static addresses again.
-    const all = cluster.vms.flatMap(
+    const described = cluster.vms.flatMap(
       (config) => (isBlank(config) ? this.#guests.get(config.vmid) : this.#describe(config, cluster)) ?? [],
     );
-    all.sort((a, b) => Number(!a.addresses) - Number(!b.addresses) || Number(a.vmid) - Number(b.vmid));
+    // The VMID of a copy on another bridge must not lead to the addresses of its original.
+    const files = new SetMap<string | undefined, string>();
+    for (const { id, vmid } of cluster.vms) files.add(id, vmid);
+    const all = described.filter(({ vm_id, skipped, addresses }) => !skipped || addresses || files.count(vm_id) < 2);
+    const rankOf = ({ addresses, skipped }: ConfiguredGuest) => (addresses ? 0 : skipped ? 2 : 1);
+    all.sort((a, b) => rankOf(a) - rankOf(b) || Number(a.vmid) - Number(b.vmid));
     this.#guests = new Map(all.map((guest) => [guest.vmid, guest]));
     this.#publish();
   }
@@ -68,10 +82,10 @@ export class Inventory {
   #describe(config: VmConfig, cluster: Cluster): ConfiguredGuest | undefined {
     const { settings } = this.#agent;
     const { id, vmid, kind, node, options } = config;
-    if (id === undefined || isTemplate(config)) return undefined;
-    const addresses = this.#addressesOf(config);
-    if (addresses.length === 0 && (node !== cluster.node || boundNics(options, settings.bindings).length === 0))
-      return undefined;
+    if (id === undefined) return undefined;
+    const addresses = isTemplate(config) ? [] : this.#addressesOf(config);
+    if (addresses.length === 0 && node !== cluster.node) return undefined;
+    const skipped = this.#reasonToSkip(config);
     return {
       vm_id: id.slice(0, INVENTORY_LIMITS.name),
       vmid,
@@ -81,14 +95,22 @@ export class Inventory {
       ...(addresses.length > 0 && { addresses }),
       ...(!settings.all_guests && options.hookscript === undefined && { left_out: 'no_hookscript' }),
       ...(isIgnored(config) && { left_out: 'ignored' }),
+      ...(skipped && { skipped }),
     };
+  }
+
+  #reasonToSkip(config: VmConfig): ConfiguredGuest['skipped'] {
+    if (isTemplate(config)) return 'template';
+    if (this.#served.nicsOf(config.options).length === 0) return 'other_link';
+    const mayDecline = config.kind === 'container' && !isIgnored(config);
+    return mayDecline && !this.#served.of(config, { vms: [] }) ? 'no_request' : undefined;
   }
 
   #addressesOf({ options, otherSections, cloudInitDrive }: VmConfig): NonNullable<ConfiguredGuest['addresses']> {
     // A clone has the address of its source until its creator can change that.
     const isUnfinished = options.lock === 'create' || options.lock === 'clone';
     const all = [{}, ...otherSections, ...(cloudInitDrive ? [cloudInitDrive] : [])].flatMap((section, index) =>
-      boundNics({ ...options, ...section }, this.#agent.settings.bindings).flatMap(({ mac, staticIps, binding }) =>
+      this.#served.nicsOf({ ...options, ...section }).flatMap(({ mac, staticIps, binding }) =>
         staticIps.map((ip) => ({
           vrf: binding.vrf ?? DEFAULT_VRF,
           ip,

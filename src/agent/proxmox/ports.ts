@@ -1,12 +1,13 @@
 import type { GuestPort } from '../filter/filter.ts';
-import type { Binding } from '../settings.ts';
-import { boundNics, isIgnored, type VmConfig } from './config.ts';
+import { isIgnored, type VmConfig } from './config.ts';
+import type { Guests } from './guests.ts';
 
 /** The ports of a running guest. Their names are the same behind a bridge of Proxmox's firewall. */
-export function portsOf(config: VmConfig, bindings: readonly Binding[]): GuestPort[] {
+export function portsOf(config: VmConfig, guests: Guests): GuestPort[] {
   const prefix = `${config.kind === 'VM' ? 'tap' : 'veth'}${config.vmid}i`;
-  return boundNics(config.options, bindings).map(({ device, mac, binding, staticIps }) => ({
+  return guests.nicsOf(config.options).map(({ device, mac, binding, staticIps }) => ({
     name: device.replace('net', prefix),
+    vmid: config.vmid,
     mac,
     staticIps,
     binding: isIgnored(config) ? undefined : binding,

@@ -3,11 +3,12 @@ import { Mutex } from 'async-mutex';
 import type { MissingVm } from '../../api/schemas/hosts.ts';
 import { SetMap } from '../../collections/set-map.ts';
 import type { Agent, Inspection, KnownVm, LocalVm } from '../agent.ts';
+import type { GuestPort } from '../filter/filter.ts';
 import { linkable, unlinkedMacs } from '../hooks/links.ts';
 import { isHome, type VmRecord } from '../record.ts';
 import { Admissions } from './admissions.ts';
 import { type Cluster, NO_QUORUM, type Process, type ProxmoxFiles } from './cluster.ts';
-import { boundNics, HOOKSCRIPT, isIgnored, isTemplate, labelOf, uuidOf, type VmConfig } from './config.ts';
+import { HOOKSCRIPT, isIgnored, isTemplate, labelOf, uuidOf, type VmConfig } from './config.ts';
 import { copyError, findCopies } from './copies.ts';
 import { Destructions } from './destructions.ts';
 import { activeOf, GuestSteps, type Observed, type Steps } from './guest-steps.ts';
@@ -153,7 +154,7 @@ export class Reconciler {
       record.state === (processes.length > 0 ? 'running' : 'stopped') &&
       isHome(record.view, settings.host) &&
       record.unchecked.length === 0 &&
-      boundNics(config.options, settings.bindings).length > 0;
+      this.#hooks.guests.nicsOf(config.options).length > 0;
     if (isUsual && record.images.length === config.images.length && isDeepStrictEqual(before, record))
       this.#settled.set(record, { options: config.options, processes: processes.length });
   }
@@ -183,14 +184,31 @@ export class Reconciler {
 
   /** A guest that is starting has no process yet, and keeps the ports that its hook has reported. */
   async #reportPorts(all: ReadonlyMap<string, Observed>, touched: ReadonlySet<string>): Promise<void> {
-    const { filter, settings } = this.#agent;
+    const { filter } = this.#agent;
+    const { guests } = this.#hooks;
     const isSettled = (id: string) => !touched.has(id) && !this.#hooks.isStarting(id);
-    const ports = Array.from(all, ([id, { configs, processes }]) => {
+    const ports = new Map<string, GuestPort[]>();
+    for (const [id, { cluster, configs, processes }] of all) {
       const running = configs.filter((config) => activeOf([config], processes) && this.#isOurs(id, config));
-      const own = running.flatMap((config) => portsOf(config, settings.bindings));
-      return [id, own.map((port) => ({ ...port, undecidedIps: this.#hooks.guests.undecidedIps(id, port) }))] as const;
-    });
-    await filter?.setPorts(new Map(ports.filter(([id]) => isSettled(id))), isSettled);
+      // A copy goes by its VMID, which has no addresses, so the filter blocks the MACs of its original there.
+      for (const copy of this.#copiesAmong(running, id, cluster)) ports.set(copy.vmid, portsOf(copy, guests));
+      if (!isSettled(id)) continue;
+      const own = running.flatMap((config) => (ports.has(config.vmid) ? [] : portsOf(config, guests)));
+      ports.set(
+        id,
+        own.map((port) => ({ ...port, undecidedIps: guests.undecidedIps(id, port) })),
+      );
+    }
+    await filter?.setPorts(ports, isSettled);
+  }
+
+  /** The guests that run beside the one on record for their ID. */
+  #copiesAmong(running: readonly VmConfig[], id: string, cluster: Cluster): VmConfig[] {
+    const owner = running.length > 1 ? this.#hooks.guests.ownerOf(id, cluster) : undefined;
+    if (!owner || !running.includes(owner)) return [];
+    // The backup of a stopped VM starts a process too, so a backup changes nothing.
+    const wasCopy = (vmid: string) => this.#agent.filter?.ports.some(({ vmId }) => vmId === vmid);
+    return running.filter((config) => config !== owner && (owner.options.lock !== 'backup' || wasCopy(config.vmid)));
   }
 
   /** What Proxmox has with each ID that concerns this node. */
@@ -284,9 +302,8 @@ export class Reconciler {
 
   /** With the hookscript alone, a copy is no problem until it starts, and the hook refuses that if it must. */
   #copyProblems(cluster: Cluster): [vmid: string, problem: string][] {
-    const { all_guests, bindings } = this.#agent.settings;
-    if (!all_guests) return [];
-    const copies = findCopies(cluster, bindings);
+    if (!this.#agent.settings.all_guests) return [];
+    const copies = findCopies(cluster, this.#hooks.guests);
     const isOnRecord = (config: VmConfig) =>
       config.id !== undefined && this.#hooks.guests.ownerOf(config.id, cluster) === config;
     return cluster.vms.flatMap((config) => {
@@ -301,7 +318,7 @@ export class Reconciler {
     return running.flatMap(({ uuid: id, vmid }) => {
       const config = byUuid.get(id)?.find((each) => each.vmid === vmid);
       if (id === undefined || !config || !this.#isOurs(id, config)) return [];
-      return { id, nics: boundNics(config.options, this.#agent.settings.bindings) };
+      return { id, nics: this.#hooks.guests.nicsOf(config.options) };
     });
   }
 
@@ -318,7 +335,7 @@ export class Reconciler {
     const domains = vms.flatMap((config) => {
       const { options } = config;
       const id = isTemplate(config) ? undefined : config.id;
-      return id === undefined ? [] : { id, nics: boundNics(options, agent.settings.bindings), config };
+      return id === undefined ? [] : { id, nics: this.#hooks.guests.nicsOf(options), config };
     });
     for (const { config, ...vm } of linkable(agent, domains)) {
       const isOurs = config.node === node && config.options.hookscript === HOOKSCRIPT;

@@ -226,7 +226,7 @@ export class Takeovers implements Peers {
   #hasCopy(config: VmConfig, { vms }: Cluster): boolean {
     const marksOf = ({ id, options }: VmConfig) => [
       id,
-      ...boundNics(options, this.#agent.settings.bindings).map(({ mac }) => mac),
+      ...boundNics(options, this.#agent.settings.bindings, this.#files.vlans).map(({ mac }) => mac),
     ];
     const marks = marksOf(config);
     return vms.some((other) => other.vmid !== config.vmid && marksOf(other).some((mark) => marks.includes(mark)));

@@ -24,14 +24,14 @@ export async function checkProxmox(settings: AgentSettings, programs: Programs):
   ];
 }
 
-function checkHookscript({ hook, hasCurrentHook, vms }: Proxmox, settings: AgentSettings): Diagnosis {
+function checkHookscript({ hook, hasCurrentHook, vms, vlans }: Proxmox, settings: AgentSettings): Diagnosis {
   const about = 'Hooks';
   if (!hasCurrentHook) return problem(about, `${hook} is missing, outdated, or not executable`, repairOf(settings));
   const mismatch = checkHookSettings(settings);
   if (mismatch) return mismatch;
   if (settings.all_guests) return ok(about, 'all guests are served, with or without the hookscript');
   const bound = vms.filter(
-    (vm) => vm.kind === 'VM' && !isIgnored(vm) && boundNics(vm.options, settings.bindings).length > 0,
+    (vm) => vm.kind === 'VM' && !isIgnored(vm) && boundNics(vm.options, settings.bindings, vlans).length > 0,
   );
   const without = bound.filter(({ options }) => options.hookscript === undefined).map(({ vmid }) => vmid);
   if (without.length === 0) return ok(about, `${HOOKSCRIPT} is installed`);

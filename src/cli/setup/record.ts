@@ -8,7 +8,7 @@ import { jsonText, removeSteps, SETTINGS_FOLDER, textOf, writeFile } from './fil
 import { refusal, type Step } from './steps.ts';
 
 export const RECORD_PATH = join(SETTINGS_FOLDER, 'setup.json');
-/** A file without a version lacks `has_service`. Version 2 adds `server`, and version 3 `keep_dhcp`. */
+/** A file without a version lacks `has_service`. Version 2 adds `server`, and version 3 `keep_dhcp` and `vlan`. */
 const VERSION = 3;
 export const DNSMASQ_FOLDER = '/var/lib/ippool-dnsmasq';
 
@@ -17,6 +17,7 @@ export interface Segment {
   /** The libvirt network that owns the bridge and runs its dnsmasq; absent for a plain bridge. */
   readonly libvirt_network?: string;
   readonly bridge: string;
+  readonly vlan?: NonNullable<Binding['vlan']>;
   /** Whether other hosts may use the same subnets for other VMs, as behind NAT. */
   readonly is_local: boolean;
   readonly vrf: string;
@@ -89,7 +90,7 @@ export function recordText(record: SetupRecord): string {
 
 /** The oldest version that can hold the record, so that an earlier release can still read it. */
 function versionOf({ segments, server }: SetupRecord): number {
-  if (segments.some(({ keep_dhcp }) => keep_dhcp)) return VERSION;
+  if (segments.some(({ keep_dhcp, vlan }) => keep_dhcp ?? vlan)) return VERSION;
   return server ? 2 : 1;
 }
 
@@ -111,11 +112,17 @@ export function labelOf({ libvirt_network, bridge = '' }: Pick<Binding, 'libvirt
   return libvirt_network === undefined ? `the bridge ${bridge}` : `the libvirt network ${libvirt_network}`;
 }
 
-export function bindingOf({ libvirt_network: name, bridge, networks, vrf, keep_dhcp }: Segment): Binding {
+export function bindingOf({ libvirt_network: name, bridge, networks, vrf, keep_dhcp, vlan }: Segment): Binding {
   const served = { networks: networks.map(({ cidr }) => cidr), vrf };
   // config/ippool-dnsmasq@.service expects this folder.
   if (name === undefined)
-    return { bridge, ...served, dnsmasq: join(DNSMASQ_FOLDER, `bridge-${bridge}`), ...(keep_dhcp && { keep_dhcp }) };
+    return {
+      bridge,
+      ...served,
+      dnsmasq: join(DNSMASQ_FOLDER, `bridge-${bridge}`),
+      ...(keep_dhcp && { keep_dhcp }),
+      ...(vlan && { vlan }),
+    };
   return {
     libvirt_network: name,
     bridge,

@@ -1,30 +1,34 @@
+// To the kernel, an internal port of Open vSwitch looks like a bridge, but no VM names it.
+import type { Binding } from '../../agent/settings.ts';
 import { flagError } from '../parse/input.ts';
 import type { Link } from './links.ts';
 import type { Programs } from './programs.ts';
 
-/**
- * Refuses an internal port of Open vSwitch that no VM would be matched with. To the kernel, such a port looks like a bridge.
- *
- * @param nameOfVlan the name by which the agent finds the port of a VLAN; undefined if it does not serve tagged NICs
- * @throws PoolError
- */
-export async function refuseSwitchPort(
+/** The VLAN of an internal port. @returns undefined for any other link @throws PoolError if the port has no tag */
+export async function switchVlanOf(
   programs: Programs,
   links: readonly Link[],
   wanted: string,
-  nameOfVlan?: (bridge: string, tag: string) => string,
-): Promise<void> {
-  if (!links.some(({ name, isOpenVswitch }) => name === wanted && isOpenVswitch)) return;
+): Promise<Binding['vlan']> {
+  if (!links.some(({ name, isOpenVswitch }) => name === wanted && isOpenVswitch)) return undefined;
   const ask = async (...args: string[]) => (await programs.run('ovs-vsctl', '--timeout=30', ...args)).trim();
-  if ((await ask('list-br')).split('\n').includes(wanted)) return;
+  if ((await ask('list-br')).split('\n').includes(wanted)) return undefined;
   const [bridge, tag] = [await ask('port-to-br', wanted), await ask('get', 'Port', wanted, 'tag')];
-  const problem = `${wanted} is a port of the Open vSwitch bridge ${bridge}, so no VM would be served`;
-  if (!/^[1-9]\d*$/.test(tag)) throw flagError('bridge', `${problem}. Give ${bridge} an address, and pass it instead`);
-  const right = nameOfVlan?.(bridge, tag);
-  if (right === wanted) return;
-  const remedy =
-    right === undefined
-      ? `Move the VMs and the port's address to a bridge for that VLAN, and pass it instead: ovs-vsctl add-br NAME ${bridge} ${tag}`
-      : `Rename the port to ${right}, and pass that name`;
-  throw flagError('bridge', `${problem}. ${remedy}`);
+  if (/^[1-9]\d*$/.test(tag)) return { bridge, tag: Number(tag) };
+  throw portError(wanted, bridge, `Give ${bridge} an address, and pass it instead`);
+}
+
+/** Refuses every internal port, for a hypervisor whose tagged NICs are not served. @throws PoolError */
+export async function refuseSwitchPort(programs: Programs, links: readonly Link[], wanted: string): Promise<void> {
+  const vlan = await switchVlanOf(programs, links, wanted);
+  if (!vlan) return;
+  const remedy = `Move the VMs and the port's address to a bridge for that VLAN, and pass it instead: ovs-vsctl add-br NAME ${vlan.bridge} ${vlan.tag}`;
+  throw portError(wanted, vlan.bridge, remedy);
+}
+
+function portError(port: string, bridge: string, remedy: string): Error {
+  return flagError(
+    'bridge',
+    `${port} is a port of the Open vSwitch bridge ${bridge}, so no VM would be served. ${remedy}`,
+  );
 }

@@ -29,7 +29,7 @@ it(
       dnsmasqOf: withoutProcess,
     });
     Object.assign(host.settings, { hypervisor: 'proxmox', all_guests: true });
-    const wire = await Wire.attach(t, host, 'enforce', 'tap100i0 veth101i1 veth102i1');
+    const wire = await Wire.attach(t, host, 'enforce', 'tap100i0 veth101i1 veth102i1 veth99i1');
     const { agent } = await host.start();
     const root = new Root(t);
     const hooks = new HookCalls(agent, root.files);
@@ -60,9 +60,36 @@ it(
     await reconciler.pass();
     await wire.drops(clone, arp('10.9.0.5'));
     await wire.passes(container, arp('10.9.0.5'));
+    const isNamed = (vmid: number) =>
+      eventually(async () => {
+        await agent.reporter.report();
+        const { links } = await admin.vms.why((await admin.vms.getByVmid('101')).vm_id);
+        assert.match(links.map(({ text }) => text).join('\n'), new RegExp(`^Container ${vmid} .* blocked it`, 'm'));
+        assert.match(JSON.stringify(agent.status()), new RegExp(`VM ${vmid} used`));
+      });
+    await isNamed(102);
     root.defineContainer(102, CONTAINER.replace(macOf(2), macOf(3)).replace('10.9.0.5', '10.9.0.6'));
     await reconciler.pass();
     await wire.passes(clone, arp('10.9.0.6'));
+
+    // A restore beside the original has its MAC too, and with that its ID.
+    const copy = ['veth99i1', macOf(2)] as const;
+    root.defineContainer(99, CONTAINER);
+    root.setContainerRunning(99, true);
+    for (const lock of ['', 'lock: backup\n', '']) {
+      root.defineContainer(101, CONTAINER + lock);
+      await reconciler.pass();
+      await wire.drops(copy, arp('10.9.0.5'));
+      await wire.passes(container, arp('10.9.0.5'));
+    }
+    await isNamed(99);
+    assert.match(host.lines('dhcp').join(), /10\.9\.0\.5/);
+    root.setContainerRunning(101, false);
+    await reconciler.pass();
+    await wire.passes(copy, arp('10.9.0.5'));
+    root.setContainerRunning(99, false);
+    root.destroy(99);
+    root.setContainerRunning(101, true);
 
     // During an outage, a new static address passes, unless the agent knows that the guest cannot have it.
     const changeTo = (ip: string) => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { boundNics, parseConfig, uuidOf } from '../../../src/agent/proxmox/config.ts';
+import { Vlans } from '../../../src/agent/proxmox/vlans.ts';
 import { Root } from './root.ts';
 
 const UUID = 'abcdef00-0000-4000-8000-000000000001';
@@ -30,9 +31,51 @@ describe('the configuration of a Proxmox VM', () => {
       net6: 'virtio=BC:24:11:00:00:06',
     };
     assert.deepEqual(
-      boundNics(options, bindings).map(({ device, mac, binding }) => `${device} ${mac} ${binding.bridge}`),
+      boundNics(options, bindings, new Vlans('', () => false)).map(
+        ({ device, mac, binding }) => `${device} ${mac} ${binding.bridge}`,
+      ),
       ['net2 bc:24:11:00:00:02 vmbr0.20', 'net3 bc:24:11:00:00:03 vmbr1v30', 'net10 bc:24:11:00:00:0a vmbr0'],
     );
+  });
+});
+
+describe('the VLANs of a Proxmox node', () => {
+  /** For each NIC, the link that serves it. */
+  const served = ({ files }: Root, bindings: object[], ...nics: string[]) =>
+    nics.map((nic) => boundNics({ net0: `virtio=BC:24:11:00:00:01,${nic}` }, bindings, files.vlans)[0]?.binding.bridge);
+
+  it('include the untagged network as tag 1, but only on a VLAN-aware bridge', (t) => {
+    const root = new Root(t);
+    root.write('sys/class/net/vmbr0/bridge/vlan_filtering', '1\n');
+    root.write('sys/class/net/vmbr1/bridge/vlan_filtering', '0\n');
+    root.write('sys/class/net/ovs/mtu', '1500\n');
+    const bindings = ['vmbr0', 'vmbr1', 'ovs', 'reloading'].map((bridge) => ({ bridge }));
+    const nics = bindings.map(({ bridge }) => `bridge=${bridge},tag=1`);
+    assert.deepEqual(served(root, bindings, ...nics), ['vmbr0', undefined, undefined, 'reloading']);
+    assert.deepEqual(served(root, [...bindings, { bridge: 'vmbr0.1' }], 'bridge=vmbr0', nics[0]), ['vmbr0', 'vmbr0.1']);
+  });
+
+  it('are known by their bridge and tag, whatever the name of the interface says', (t) => {
+    const bindings = [
+      { bridge: 'vlan20', vlan: { bridge: 'vmbr0', tag: 20 } },
+      { bridge: 'vmbr0v40', vlan: { bridge: 'vmbr0', tag: 41 } },
+    ];
+    const nics = ['vmbr0,tag=20', 'vmbr1,tag=20', 'vmbr0,tag=40', 'vmbr0,tag=41'].map((each) => `bridge=${each}`);
+    assert.deepEqual(served(new Root(t), bindings, ...nics), ['vlan20', undefined, undefined, 'vmbr0v40']);
+  });
+
+  it('are the same by a tag and by an SDN vnet', async (t) => {
+    const root = new Root(t);
+    root.define(100, 'name: web\n');
+    const before = [await root.files.fingerprint(), (await root.files.cluster()).vms[0]];
+    root.setVnets({ office: 20, srv10: 30 });
+    assert.notEqual(await root.files.fingerprint(), before[0]);
+    assert.notEqual((await root.files.cluster()).vms[0], before[1]);
+    const nics = ['vmbr0,tag=20', 'office', 'srv10', 'office,tag=20', 'overlay'].map((each) => `bridge=${each}`);
+    for (const bridge of ['vmbr0.20', 'vmbr0v20', 'office'])
+      assert.deepEqual(served(root, [{ bridge }], ...nics), [bridge, bridge, undefined, undefined, undefined]);
+    root.write('etc/pve/sdn/.running-config', 'null');
+    assert.equal((await root.files.cluster()).vms.length, 1);
   });
 });
 

@@ -323,7 +323,37 @@ describe('a guest without the hookscript', () => {
   }
 });
 
+describe('a guest that needs no address', () => {
+  it('is explained by its VMID, and is no problem', async (t) => {
+    const { admin, pve1, get, problems } = await start(t);
+    pve1.root.defineContainer(200, veth(2, 'ip=manual'));
+    pve1.root.defineContainer(201, veth(3, 'ip=192.0.2.1/24'));
+    pve1.root.defineContainer(202, veth(4, 'tag=30,ip=dhcp'));
+    pve1.root.define(100, vm(1));
+    pve1.root.define(101, vm(1).replace('br0', 'lab'));
+    await pve1.pass();
+    for (const [vmid, reason] of [
+      ['200', /container 200 .* neither ip=dhcp nor/],
+      ['201', /container 201 .* neither ip=dhcp nor/],
+      ['202', /container 202 .* no NIC on a bridge or VLAN/],
+      ['900', /VM 900 .* is a template/],
+    ] as const)
+      assert.match((await admin.vms.why(vmid)).links[0].text, reason);
+    await assert.rejects(get(101), { code: 'allocation_not_found' });
+    assert.equal(await problems(), '');
+  });
+});
+
 describe('a container', () => {
+  it('keeps its static address from VMs if it has tag 1 on a VLAN-aware bridge', async (t) => {
+    const { pve1, ips } = await start(t);
+    pve1.root.write('sys/class/net/br0/bridge/vlan_filtering', '1\n');
+    pve1.root.defineContainer(200, veth(2, 'tag=1,ip=10.9.0.2/29'));
+    pve1.root.define(100, vm(1));
+    await pve1.pass();
+    assert.deepEqual([await ips(100), await ips(200)], ['10.9.0.3', '10.9.0.2']);
+  });
+
   it('gets an address in each family that Proxmox configures', async (t) => {
     const { pve1, ips, count } = await start(t, { networks: ['lan', 'six'] });
     pve1.root.defineContainer(201, veth(2, 'ip=manual,ip6=auto'));

@@ -6,6 +6,16 @@ import { ProxmoxFiles } from '../../../src/agent/proxmox/cluster.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'];
 
+/** The text of /etc/pve/sdn/.running-config. */
+export function sdnConfig(tags: Readonly<Record<string, number>>): string {
+  const vnets = Object.entries(tags).map(([name, tag]) => [name, { type: 'vnet', zone: 'site', tag }]);
+  return JSON.stringify({
+    version: 1,
+    zones: { ids: { site: { type: 'vlan', bridge: 'vmbr0' }, wide: { type: 'vxlan', peers: '10.1.0.11' } } },
+    vnets: { ids: { ...Object.fromEntries(vnets), overlay: { type: 'vnet', zone: 'wide', tag: 20 } } },
+  });
+}
+
 /** The files that the agent reads on one node of a cluster, in a temporary folder. */
 export class Root {
   readonly files: ProxmoxFiles;
@@ -44,6 +54,11 @@ export class Root {
   setMembers(nodes: readonly string[]): void {
     const nodelist = Object.fromEntries(nodes.map((name, index) => [name, { id: index + 1, online: 1 }]));
     this.write('etc/pve/.members', JSON.stringify({ nodename: this.#node, nodelist }));
+  }
+
+  /** Applies an SDN configuration with a VLAN zone on vmbr0, and a VXLAN zone with the vnet `overlay`. @param tags by vnet */
+  setVnets(tags: Readonly<Record<string, number>>): void {
+    this.write('etc/pve/sdn/.running-config', sdnConfig(tags));
   }
 
   define(vmid: number, text: string, node = this.#node): void {

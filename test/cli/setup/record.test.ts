@@ -29,6 +29,8 @@ describe('setup.json', () => {
     assert.deepEqual(JSON.parse(recordText(record)), JSON.parse(readFileSync(path, 'utf8')));
     const segments = record.segments.map(({ keep_dhcp: _, ...segment }) => segment);
     assert.equal(JSON.parse(recordText({ ...record, segments })).version, 1);
+    const tagged = segments.map((segment) => ({ ...segment, vlan: { bridge: 'vmbr0', tag: 20 } }));
+    assert.equal(JSON.parse(recordText({ ...record, segments: tagged })).version, 3);
   });
 
   it('is refused if it is damaged or newer', (t) => {

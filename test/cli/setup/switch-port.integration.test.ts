@@ -5,10 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { boundNics } from '../../../src/agent/proxmox/config.ts';
 import { Programs } from '../../../src/cli/setup/programs.ts';
-import { vlanBridgeOf, withVlan } from '../../../src/cli/setup/proxmox/links.ts';
-import { refuseSwitchPort } from '../../../src/cli/setup/switch-port.ts';
+import { refuseSwitchPort, switchVlanOf } from '../../../src/cli/setup/switch-port.ts';
 import { cached } from '../../support/programs/cache.ts';
 import { libraries } from '../../support/programs/libraries.ts';
 
@@ -28,7 +26,7 @@ describe('setup with an interface of Open vSwitch', () => {
     isBridge: true,
     isOpenVswitch: true,
   }));
-  const onProxmox = (name: string) => refuseSwitchPort(programs, links, name, vlanBridgeOf);
+  const onProxmox = (name: string) => switchVlanOf(programs, links, name);
   before(async () => {
     const additions = Object.entries(ports).map(([name, tag]) => `add-port vmbr0 ${name} ${tag}`);
     for (const command of ['add-br vmbr0', 'add-br fake50 vmbr0 50', ...additions])
@@ -40,18 +38,13 @@ describe('setup with an interface of Open vSwitch', () => {
     rmSync(dir, { recursive: true });
   });
 
-  it('accepts bridges, and a port that the agent matches with its tag', async () => {
-    for (const name of ['vmbr0', 'fake50', 'vmbr0v30']) await onProxmox(name);
-    assert.deepEqual(withVlan(links, 'vmbr0v30'), links);
-    assert.equal(
-      boundNics({ net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=30' }, [{ bridge: 'vmbr0v30' }]).length,
-      1,
-    );
+  it('accepts bridges, and on Proxmox a tagged port of any name', async () => {
+    for (const name of ['vmbr0', 'fake50']) assert.equal(await onProxmox(name), undefined);
+    for (const [name, tag] of Object.entries({ vlan20: 20, vmbr0v30: 30, vmbr0v40: 41 }))
+      assert.deepEqual(await onProxmox(name), { bridge: 'vmbr0', tag });
   });
 
   it('refuses any other port, with the remedy', async () => {
-    await assert.rejects(onProxmox('vlan20'), /Rename the port to vmbr0v20/);
-    await assert.rejects(onProxmox('vmbr0v40'), /Rename the port to vmbr0v41/);
     await assert.rejects(onProxmox('mgmt'), /Give vmbr0 an address/);
     await assert.rejects(refuseSwitchPort(programs, links, 'vmbr0v30'), /ovs-vsctl add-br NAME vmbr0 30/);
   });

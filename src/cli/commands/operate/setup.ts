@@ -116,7 +116,7 @@ export const setupProxmox: Command = {
   group: 'Service',
   help: 'Make the VMs and containers of this Proxmox VE node boot with their addresses',
   flags: [
-    { name: 'bridge', kind: 'text', help: 'Bridge of the VMs, such as vmbr0; for a VLAN, vmbr0.20 or vmbr0v20' },
+    { name: 'bridge', kind: 'text', help: 'Bridge of the VMs, such as vmbr0; for a VLAN, its interface or SDN vnet' },
     { name: 'all-guests', kind: 'switch', help: 'Serve every VM and container, without a hookscript' },
     { name: 'range', kind: 'list', help: 'Addresses a-b that no other DHCP server or host uses' },
     KEEP_DHCP_FLAG,

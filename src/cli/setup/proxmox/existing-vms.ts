@@ -1,5 +1,6 @@
 import type { Process } from '../../../agent/proxmox/cluster.ts';
 import { boundNics, HOOKSCRIPT, isIgnored, isTemplate, nameOf, type VmConfig } from '../../../agent/proxmox/config.ts';
+import type { Vlans } from '../../../agent/proxmox/vlans.ts';
 import { isObject } from '../../../input/json.ts';
 import { type Clue, type ExistingVm, type GuestAddress, guestAgentClues } from '../adoption/evidence.ts';
 import type { Programs } from '../programs.ts';
@@ -8,19 +9,20 @@ import { bindingOf, type Segment } from '../record.ts';
 interface Node {
   readonly configs: readonly VmConfig[];
   readonly processes: readonly Process[];
+  readonly vlans: Vlans;
   /** Whether guests need no hookscript. */
   readonly servesAll: boolean;
 }
 
 /** The guests with a NIC on a bridge. Unless all are served, a container counts only if it has a hookscript. */
 export function existingVms(
-  { configs, processes, servesAll }: Node,
+  { configs, processes, vlans, servesAll }: Node,
   segment: Segment,
   programs: Programs,
 ): ExistingVm[] {
   return configs.flatMap((config) => {
     const { id, vmid, kind, options } = config;
-    const nics = boundNics(options, [bindingOf(segment)]);
+    const nics = boundNics(options, [bindingOf(segment)], vlans);
     const lacksHook = !servesAll && options.hookscript === undefined;
     if (
       id === undefined ||

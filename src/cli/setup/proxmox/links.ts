@@ -1,27 +1,44 @@
+import { type Vlan, vlanInName } from '../../../agent/proxmox/vlans.ts';
 import { flagError } from '../../parse/input.ts';
 import type { Link } from '../links.ts';
 
-/** The interface of a VLAN on a bridge that is not VLAN-aware, or on Open vSwitch. */
-export function vlanBridgeOf(bridge: string, tag: number | string): string {
-  return `${bridge}v${tag}`;
-}
-
 /**
- * The links of a node, in which the interface of a VLAN counts as a bridge.
+ * The VLAN of a bridge that a link reaches: as the interface of that VLAN, or as a bridge with such an interface among its ports.
  *
- * @throws PoolError if `wanted` names a VLAN in a way that would not reach the VMs with its tag
+ * @returns undefined for any other link
+ * @throws PoolError if `wanted` stands for a VLAN, but would not reach the guests with its tag
  */
-export function withVlan(links: readonly Link[], wanted: string): readonly Link[] {
-  const [, name, tag] = /^(.+)[.v](\d+)$/.exec(wanted) ?? [];
-  const parent = links.find((link) => link.name === name && link.isBridge);
-  if (!parent) return links;
-  const right = parent.isVlanAware ? `${parent.name}.${Number(tag)}` : vlanBridgeOf(parent.name, Number(tag));
-  const kind = `${parent.name} is ${parent.isVlanAware ? '' : 'not '}VLAN-aware`;
-  if (wanted !== right) throw flagError('bridge', `must be ${right}, because ${kind}`);
-  if (!links.some((link) => link.name === wanted))
+export function vlanOf(links: readonly Link[], wanted: string): Vlan | undefined {
+  const bridgeNamed = (name: string | undefined) => links.find((link) => link.name === name && link.isBridge);
+  const link = links.find(({ name }) => name === wanted);
+  if (link?.isBridge) {
+    const { vlan } = links.find((port) => port.bridge === wanted && bridgeNamed(port.vlan?.parent)?.isVlanAware) ?? {};
+    if (vlan) return { bridge: vlan.parent, tag: vlan.id };
+  }
+  if (link?.vlan && link.bridge !== undefined)
+    throw flagError(
+      'bridge',
+      `${wanted} is a port of ${link.bridge}. Give ${link.bridge} the address, and pass it instead`,
+    );
+
+  const vlan = link?.vlan ? { bridge: link.vlan.parent, tag: link.vlan.id } : vlanInName(wanted);
+  const parent = bridgeNamed(vlan?.bridge);
+  if (link?.vlan && !parent)
+    throw flagError(
+      'bridge',
+      `${wanted} is a VLAN of ${link.vlan.parent}, so it reaches no guest. Use the VLAN of the guests' bridge, such as vmbr0.${link.vlan.id}`,
+    );
+  if (!vlan || !parent) return undefined;
+  const usual = `${parent.name}${parent.isVlanAware ? '.' : 'v'}${vlan.tag}`;
+  if (wanted !== usual && !(link?.vlan && parent.isVlanAware))
+    throw flagError(
+      'bridge',
+      `must be ${usual}, because ${parent.name} is ${parent.isVlanAware ? '' : 'not '}VLAN-aware`,
+    );
+  if (!link)
     throw flagError(
       'bridge',
       `${wanted} does not exist. Add it to /etc/network/interfaces, with an address in the VLAN`,
     );
-  return links.map((link) => (link.name === wanted ? { ...link, isBridge: true } : link));
+  return vlan;
 }

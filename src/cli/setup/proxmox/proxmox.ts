@@ -1,7 +1,9 @@
+import { isDeepStrictEqual } from 'node:util';
 import { HOOK_SETTINGS_PATH, hookSettings, installedHookSettings } from '../../../agent/hooks/hook-settings.ts';
 import { type Cluster, type Process, ProxmoxFiles } from '../../../agent/proxmox/cluster.ts';
 import { boundNics, HOOKSCRIPT, IGNORE_TAG, isIgnored, type VmConfig } from '../../../agent/proxmox/config.ts';
 import { sharedFolderOf } from '../../../agent/proxmox/shared-files.ts';
+import { vlanInName, type Vlans } from '../../../agent/proxmox/vlans.ts';
 import type { AgentSettings } from '../../../agent/settings.ts';
 import type { Network } from '../../../client/client.ts';
 import { flagError, type Input } from '../../parse/input.ts';
@@ -14,14 +16,15 @@ import type { Programs } from '../programs.ts';
 import { bindingOf, labelOf, type Segment } from '../record.ts';
 import { PROXMOX_HOOK } from '../shipped.ts';
 import { type Plan, refusal, type Step } from '../steps.ts';
-import { refuseSwitchPort } from '../switch-port.ts';
+import { switchVlanOf } from '../switch-port.ts';
 import { existingVms } from './existing-vms.ts';
-import { vlanBridgeOf, withVlan } from './links.ts';
+import { vlanOf } from './links.ts';
 
 /** Proxmox VE's part of the setup. */
 export class Proxmox implements Hypervisor {
   readonly name = 'proxmox';
   readonly cluster: Cluster;
+  readonly vlans: Vlans;
   /** The path of the hookscript. */
   readonly hook: string;
   readonly #processes: readonly Process[];
@@ -30,14 +33,14 @@ export class Proxmox implements Hypervisor {
 
   private constructor(
     programs: Programs,
-    cluster: Cluster,
-    processes: readonly Process[],
+    { cluster, vlans, processes }: { cluster: Cluster; vlans: Vlans; processes: readonly Process[] },
     hook: string,
     servesAll: boolean,
   ) {
     this.#servesAll = servesAll;
     this.#programs = programs;
     this.cluster = cluster;
+    this.vlans = vlans;
     this.#processes = processes;
     this.hook = hook;
   }
@@ -50,7 +53,7 @@ export class Proxmox implements Hypervisor {
       throw refusal((error as Error).message);
     });
     const hook = (await programs.run('pvesm', 'path', HOOKSCRIPT)).trim();
-    return new Proxmox(programs, cluster, await files.processes(), hook, servesAll);
+    return new Proxmox(programs, { cluster, vlans: files.vlans, processes: await files.processes() }, hook, servesAll);
   }
 
   get hasCurrentHook(): boolean {
@@ -66,8 +69,11 @@ export class Proxmox implements Hypervisor {
     const bridge = input.text('bridge');
     if (bridge === undefined) throw flagError('bridge', 'is missing: pass the bridge of the VMs, such as vmbr0');
     const [links, routes] = [await readLinks(this.#programs), await readRoutes(this.#programs)];
-    await refuseSwitchPort(this.#programs, links, bridge, vlanBridgeOf);
-    return bridgeSegment(bridge, input, { links: withVlan(links, bridge), routes, networks });
+    const vlan = (await switchVlanOf(this.#programs, links, bridge)) ?? vlanOf(links, bridge);
+    const servable = links.map((link) => (vlan && link.name === bridge ? { ...link, isBridge: true } : link));
+    const segment = bridgeSegment(bridge, input, { links: servable, routes, networks });
+    // Earlier releases do not know the field, and need none if the name says the same.
+    return vlan && !isDeepStrictEqual(vlan, vlanInName(bridge)) ? { ...segment, vlan } : segment;
   }
 
   planSegment(segment: Segment): ReturnType<Hypervisor['planSegment']> {
@@ -80,7 +86,7 @@ export class Proxmox implements Hypervisor {
   existingVms(segment: Segment): ReturnType<Hypervisor['existingVms']> {
     return Promise.resolve(
       existingVms(
-        { configs: this.vms, processes: this.#processes, servesAll: this.#servesAll },
+        { configs: this.vms, processes: this.#processes, vlans: this.vlans, servesAll: this.#servesAll },
         segment,
         this.#programs,
       ),
@@ -91,7 +97,7 @@ export class Proxmox implements Hypervisor {
     const running = this.vms.filter((config) => {
       const { vmid, options } = config;
       const isWanted = options.hookscript !== undefined || (this.#servesAll && !isIgnored(config));
-      const isServed = isWanted && boundNics(options, [bindingOf(segment)]).length > 0;
+      const isServed = isWanted && boundNics(options, [bindingOf(segment)], this.vlans).length > 0;
       return isServed && this.#processes.some((each) => each.vmid === vmid);
     });
     if (running.length === 0) return Promise.resolve({ steps: [], notes: [] });

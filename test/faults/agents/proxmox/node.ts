@@ -3,6 +3,7 @@ import type { ProxmoxFiles } from '../../../../src/agent/proxmox/cluster.ts';
 import { HOOKSCRIPT, parseConfig, type VmConfig } from '../../../../src/agent/proxmox/config.ts';
 import { HookCalls } from '../../../../src/agent/proxmox/hook-calls.ts';
 import { Reconciler } from '../../../../src/agent/proxmox/reconciler.ts';
+import { Vlans } from '../../../../src/agent/proxmox/vlans.ts';
 import { withDefaults } from '../../../../src/agent/settings.ts';
 import { Client } from '../../../../src/client/client.ts';
 import { SERVER } from '../host/agent-run.ts';
@@ -131,6 +132,7 @@ export class Node {
       this.#vms.flatMap(({ run, vmid, kind, uuid }) => (run ? { vmid, uuid: kind === 'VM' ? uuid : undefined } : []));
     const files = {
       shared: this.replica.sharedFor(process),
+      vlans: new Vlans('', () => false),
       cluster: async () => this.#read(),
       membership: async () => this.#read(),
       processes: async () => running(),
