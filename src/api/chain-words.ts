@@ -14,7 +14,16 @@ export const LINK_TITLES: Readonly<Record<Chain['links'][number]['link'], string
   seen: 'Last seen',
 };
 
-export const NOT_CHECKED = "Not checked: the host's firewall. Run ippool doctor on the VM's host for that.";
+export const IN_ORDER = "ippool's part is in order";
+
+/** Where to look next if no link of a running guest is broken. @param vm as a word for a shell */
+export function nextStepOf(vm: string, host = "the VM's host"): string {
+  return `If the guest is unreachable, run ippool why ${vm} as root on ${host}. There, it also asks the guest and the gateway, and checks the firewall.`;
+}
+
+export function refusalTitleOf({ is_past }: NonNullable<Chain['refused_start']>): string {
+  return is_past ? 'Latest refused start (past: the VM has started or moved since)' : 'Latest refused start';
+}
 
 /** Whether a guest runs on a host with an agent, so that the firewall of that host matters. */
 export function isRunning({ links }: Chain): boolean {

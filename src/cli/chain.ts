@@ -1,20 +1,14 @@
-// Finds and prints the chain of a VM, for `ippool why`.
-import colors from 'picocolors';
-import { isRunning, LINK_TITLES, NOT_CHECKED, verdictOf } from '../api/chain-words.ts';
+// Finds the chain of a VM, and adds what its host knows, for `ippool why`.
 import type { Chain } from '../api/schemas/why.ts';
-import { ApiError, type Client } from '../client/client.ts';
+import { ApiError, type Client, type Vm } from '../client/client.ts';
 import { PoolError } from '../errors.ts';
 import { parseAddress } from '../net/address.ts';
 import { nearestHostName } from '../net/host-name.ts';
 import { parseMac } from '../net/mac.ts';
 import type { Diagnosis } from './doctor/diagnosis.ts';
+import type { Probe } from './doctor/vm-probes.ts';
 import { formerVmIdOf, shownVmIdOf } from './find-vm.ts';
-import { wrap } from './help/wrap.ts';
-import type { Output } from './output/output.ts';
-import { printable } from './output/printable.ts';
 
-const STATUS_WIDTH = 'unknown'.length;
-const TITLE_WIDTH = 'Allocation'.length;
 /** How many VMs a message names. */
 const MAX_NAMED = 5;
 
@@ -22,7 +16,7 @@ const MAX_NAMED = 5;
 export async function findChain(client: Client, text: string, vrf: string | undefined): Promise<Chain> {
   const mac = parseMac(text);
   const filter = parseAddress(text) ? { ip: text } : mac === undefined ? undefined : { mac };
-  if (!filter || (await isId(client, text))) return chainNamed(client, text, vrf);
+  if (!filter || (await findVm(client, text))) return chainNamed(client, text, vrf);
   const owners = new Set<string>();
   for await (const { vm_id } of client.allocations.list({ ...filter, vrf })) if (vm_id) owners.add(vm_id);
   if (owners.size > 1) {
@@ -76,44 +70,24 @@ export function withSilentAgent(chain: Chain, host: string): Chain {
   );
 }
 
+/** Breaks the last link if another device has just answered at an address of the VM. */
+export function withTakenAddresses(chain: Chain, probes: readonly Probe[] = []): Chain {
+  const added = probes
+    .filter(({ result }) => result === 'taken')
+    .map(({ text, remedy }) => ({ link: 'seen', status: 'broken', text, remedy }) as const);
+  return withLinks(chain, [...chain.links, ...added]);
+}
+
 function withLinks(chain: Chain, links: Chain['links']): Chain {
   return { ...chain, links, broken: links.find(({ status }) => status === 'broken')?.link ?? null };
 }
 
-async function isId(client: Client, text: string): Promise<boolean> {
+/** Undefined if no VM with this ID has an address. */
+export async function findVm(client: Client, id: string, vrf?: string): Promise<Vm | undefined> {
   try {
-    await client.vms.get(text);
-    return true;
+    return await client.vms.get(id, { vrf });
   } catch (error) {
-    if (error instanceof ApiError && [400, 404].includes(error.status)) return false;
+    if (error instanceof ApiError && [400, 404].includes(error.status)) return undefined;
     throw error;
   }
-}
-
-/** One line for each link, with its remedy below it. */
-export async function printChain(out: Output, chain: Chain, isFirewallChecked: boolean): Promise<void> {
-  const { vm_id, links, refused_start: refused } = chain;
-  const color = colors.createColors(out.stdout.isTTY === true && colors.isColorSupported);
-  const paint = { ok: color.green, broken: color.red, unknown: color.yellow, skipped: color.dim };
-  const fit = (text: string, indent = 0) => wrap(printable(text), indent, out.columns);
-  const indent = STATUS_WIDTH + TITLE_WIDTH + 6;
-  await out.line(fit(`VM ${vm_id}:`));
-  for (const { link, status, text, remedy } of links) {
-    const head = `${paint[status](status.padEnd(STATUS_WIDTH))}  ${LINK_TITLES[link].padEnd(TITLE_WIDTH)}`;
-    await out.line(`  ${head}  ${fit(text, indent)}`);
-    if (remedy !== null) await out.line(`${' '.repeat(indent)}→ ${fit(remedy, indent + 2)}`);
-  }
-  if (refused && !links.some(({ remedy }) => remedy === refused.text)) {
-    const where = refused.host === null ? '' : ` on ${refused.host}`;
-    await out.line(`\n${fit(`Latest refused start, at ${refused.at}${where}: ${refused.text}`)}`);
-  }
-  if (out.stdout.isTTY !== true) return out.line(`\n${pipedVerdictOf(chain)}`);
-  await out.line(`\n${fit(verdictOf(chain))}`);
-  if (chain.broken === null && isRunning(chain) && !isFirewallChecked) await out.line(fit(NOT_CHECKED));
-}
-
-/** Scripts may compare these words. */
-function pipedVerdictOf(chain: Chain): string {
-  const hasUnknown = chain.links.some(({ status }) => status === 'unknown');
-  return verdictOf(chain, hasUnknown ? 'No broken link found' : 'No link is broken');
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { AdvisedNames } from '../../src/cli/advised-names.ts';
 import { macOf, nicOf, startSite } from '../service/hosts/site.ts';
 import { ippool } from './in-process.ts';
 
@@ -115,12 +116,13 @@ describe("a guest at its neighbor's address", () => {
 });
 
 describe('the words for people', () => {
-  it('say what was not checked, and leave piped output as it is', async (t) => {
+  it('say where to look next, and leave piped output as it is', async (t) => {
     const { admin, hv1, run, piped } = await start(t);
     await hv1.declare(1);
     const address = { vrf: 'default', ip: '10.9.0.2', mac: macOf(1), guest: 'running', lease: 'current' } as const;
     await hv1.client.hosts.reportGuests('hv1', { addresses: [address] });
-    assert.match(await run('why', 'vm1'), /No problem found\..*\nNot checked: the host's firewall/);
+    assert.match(await run('why', 'vm1'), /ippool's part is in order\..*\n.* run ippool why vm1 as root on hv1/);
+    assert.match((await piped('why', 'vm1')).stderr, /^ippool's part is in order\. .* as root on hv1/);
     assert.match((await piped('why', 'vm1')).stdout, /\nNo broken link found\. Unknown: Last seen\.\n$/);
     for (const [name, cidr] of Object.entries({ a: 'fd00::/64', b: '10.10.0.0/24' }))
       await admin.networks.add({ name, cidr, unique_mac: true });
@@ -133,6 +135,34 @@ describe('the words for people', () => {
       assert.match(await run('host', ...args), /lan \(10\.9\.0\.0\/29\), b \(10\.10\.0\.0\/24\), a \(fd00/);
       assert.doesNotMatch((await piped('host', ...args)).stdout, /lan/);
     }
+  });
+
+  it('name a VM in the heading, and in a command if the name leads to it', async (t) => {
+    const { admin, hv1, run, piped } = await start(t);
+    const nics = (number: number) => [{ name: 'eth0', ...nicOf(number) }];
+    await admin.vms.set(UUID, { hostname: 'web1', host: 'hvv1', nics: nics(1) });
+    assert.match(await run('why', 'web1'), new RegExp(`^VM web1 \\(${UUID}\\):.*ippool vm move web1 --to hv1`, 's'));
+    assert.match((await piped('why', 'web1')).stdout, new RegExp(`^VM ${UUID}:.*ippool vm move ${UUID} `, 's'));
+    await admin.vms.set('twin', { hostname: 'web1', nics: nics(2) });
+    assert.match(await run('why', UUID), new RegExp(`ippool vm move ${UUID} `));
+
+    // The token of a host does not see the other VM.
+    await admin.vms.move(UUID, { host: 'hv1', force: true });
+    const names = new AdvisedNames(hv1.client);
+    assert.equal(await names.apply(`ippool vm move ${UUID}`), `ippool vm move ${UUID}`);
+  });
+
+  it('show a refused start as past once the VM has started', async (t) => {
+    const { app, hv1, piped } = await start(t);
+    await hv1.declare(1);
+    app.pass(1000);
+    await hv1.client.hosts.reportGuests('hv1', { refusals: [{ vm_id: 'vm1', macs: [], text: 'No dnsmasq', age: 0 }] });
+    assert.match((await piped('why', 'vm1')).stdout, /broken +Start/);
+    app.pass(1000);
+    await hv1.declare(1, {}, (await hv1.get(1)).epoch);
+    const { code, stdout } = await piped('why', 'vm1');
+    assert.match(stdout, /Latest refused start \(past: .*No dnsmasq/);
+    assert.equal(code, 0);
   });
 
   it('repeat a resize with a command that works', async (t) => {

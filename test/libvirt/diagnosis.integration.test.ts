@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
+import { Lan } from '../support/programs/lan.ts';
 import { brokenLinks, mac } from './checks.ts';
 
 describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => {
@@ -67,5 +68,55 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     await host.run(`cp /etc/ippool/agent.json saved.json; echo '${withoutHook}' > /etc/ippool/agent.json`);
     assert.match((await host.machine.run('ippool why my_vm')).stdout, /ok +Agent/);
     await host.run('cp saved.json /etc/ippool/agent.json; systemctl start ippool-agent');
+  });
+
+  describe('on a shared LAN', () => {
+    let lan: Lan;
+    const why = () => host.machine.run('ippool why web1');
+    /** An unanswered probe changes no exit code. */
+    async function assertAnswers(pattern: RegExp): Promise<void> {
+      const { code, stdout } = await why();
+      assert.match(stdout, pattern);
+      assert.equal(code, 0, stdout);
+    }
+
+    // A device of the LAN stands in for the system of the guest.
+    before(async () => {
+      await host.run('ip link add br0 up address 02:00:00:00:01:00 type bridge; ip address add 10.1.0.11/24 dev br0');
+      lan = await Lan.attach(host, { prefix: '10.1.0' });
+      await host.run('ippool setup libvirt --bridge br0 --gateway 10.1.0.1 --range 10.1.0.100-10.1.0.199');
+      await host.define({ name: 'web1', nics: nicXml('bridge', 'br0', mac(2)) });
+      await host.run('virsh start web1');
+      await lan.plugIn('web1', mac(2));
+      await lan.stopDhcp();
+      assert.equal(await lan.lease('web1'), '10.1.0.100');
+      await host.machine.until('ippool why web1 | grep "has leased"');
+    });
+
+    it('ask the guest and the gateway, and say who has stopped answering', async () => {
+      await assertAnswers(
+        new RegExp(`ok +Guest +10.1.0.100 answers on br0, from ${mac(2)}\n +ok +Gateway +10.1.0.1 answers`),
+      );
+      // The host still has both in its neighbor table.
+      await host.run('ip link set lan-router nomaster');
+      await assertAnswers(/ok +Guest.*\n +unknown +Gateway +10.1.0.1 does not answer on br0\n.*uplink/);
+      await host.run('ip link set lan-router master br0');
+      await lan.run('web1', 'ip address flush dev eth0');
+      await assertAnswers(/unknown +Guest +10.1.0.100 does not answer on br0\n.*\n +ok +Gateway/);
+    });
+
+    it('say that the guest is paused', async () => {
+      await host.run('virsh suspend web1');
+      await assertAnswers(/does not answer on br0. The guest is paused\n.*virsh resume web1/);
+      await host.run('virsh resume web1');
+    });
+
+    it('name another device that answers in the place of the guest', async () => {
+      await lan.run('laptop', 'ip address add 10.1.0.100/24 dev eth0');
+      const { code, stdout } = await why();
+      assert.match(stdout, /broken +Last seen +Another device \(3c:\S+\) answers at 10.1.0.100/);
+      assert.equal(code, 1);
+      await lan.run('laptop', 'ip address del 10.1.0.100/24 dev eth0');
+    });
   });
 });

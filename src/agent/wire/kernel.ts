@@ -36,6 +36,11 @@ export async function readNeighbors(): Promise<Neighbor[]> {
   }));
 }
 
+/** Removes a learned entry from the neighbor table. Unlike reading, it needs CAP_NET_ADMIN. @throws as {@link readNeighbors} */
+export async function forgetNeighbor(ip: string, device: string): Promise<void> {
+  await run('ip', 'neighbor', 'flush', 'to', ip, 'dev', device);
+}
+
 /**
  * How many entries can be added to a neighbor table while it stays below half of `gc_thresh3`. A full table drops the host's own
  * packets. All network namespaces share it, but only the first one can read its size and its limit.
@@ -79,8 +84,12 @@ export async function readGuestPorts(links: readonly Link[]): Promise<{ mac: str
 }
 
 async function list<Row>(program: string, ...args: string[]): Promise<Row[]> {
+  return JSON.parse(await run(program, '-json', ...args)) as Row[];
+}
+
+async function run(program: string, ...args: string[]): Promise<string> {
   try {
-    return JSON.parse((await promisify(execFile)(program, ['-json', ...args], RUN)).stdout) as Row[];
+    return (await promisify(execFile)(program, args, RUN)).stdout;
   } catch (cause) {
     const reason = (cause as Error).message.trim();
     throw new Error(`Cannot run ${program} (${reason}): check that iproute2 is installed`, { cause });

@@ -23,7 +23,15 @@ export const Chain = Type.Object({
     },
   ),
   refused_start: Type.Union(
-    [Type.Object({ at: Type.String({ format: 'date-time' }), host: OptionalText, text: Type.String() }), Type.Null()],
+    [
+      Type.Object({
+        at: Type.String({ format: 'date-time' }),
+        host: OptionalText,
+        text: Type.String(),
+        is_past: Type.Optional(Type.Boolean({ description: 'true if the VM has started or moved since' })),
+      }),
+      Type.Null(),
+    ],
     { description: 'the latest one, even if the VM has started since; a limited token gets neither host nor cause' },
   ),
 });

@@ -9,18 +9,22 @@ export const why: Command = {
   examples: ['why web1', 'why 10.1.0.5', 'why 52:54:00:12:34:56'],
   usesAgentSettings: true,
   run: async ({ input, out, env, client }) => {
-    const { findChain, printChain, withFirewall, withSilentAgent } = await import('../chain.ts');
+    const { findChain, findVm, withFirewall, withSilentAgent, withTakenAddresses } = await import('../chain.ts');
     const { checkHostOfVm } = await import('../doctor/vm-host.ts');
+    const { printChain } = await import('../print-chain.ts');
     const service = await client();
     const vrf = input.text('vrf');
     const found = await findChain(service, input.operand ?? '', vrf);
-    const { silentHost, firewall } = await checkHostOfVm(service, found, vrf, env);
+    const vm = await findVm(service, found.vm_id, vrf);
+    const { silentHost, firewall, probes } = await checkHostOfVm(found, vm, env);
     // Piped output mentions the firewall only if it breaks the chain.
     const chain = withFirewall(
-      silentHost === undefined ? found : withSilentAgent(found, silentHost),
+      silentHost === undefined ? withTakenAddresses(found, probes) : withSilentAgent(found, silentHost),
       firewall.filter(({ level }) => out.stdout.isTTY === true || level === 'problem'),
     );
-    await (out.isJson ? out.json(chain) : printChain(out, chain, firewall.length > 0));
+    await (out.isJson
+      ? out.json({ ...chain, ...(probes && { probes }) })
+      : printChain(out, service, { chain, vm, probes }));
     return chain.broken === null ? 0 : 1;
   },
 };

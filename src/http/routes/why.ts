@@ -9,13 +9,18 @@ import { respondJson } from '../respond.ts';
 export function whyHandlers({ chains }: Pick<UseCases, 'chains'>): Handlers<typeof WHY_OPERATIONS> {
   return {
     'GET /api/v1/vms/{vm_id}/why': async (ctx, { params, query: { vrf } }) => {
-      const { vmId, links, refusal } = await chains.follow(scopeOf(ctx), { vmId: params.vm_id, vrf });
+      const { vmId, links, refusal, isRefusalPast } = await chains.follow(scopeOf(ctx), { vmId: params.vm_id, vrf });
       respondJson(ctx, 200, {
         vm_id: vmId,
         broken: links.find(({ status }) => status === 'broken')?.link ?? null,
         links: links.map(({ link, status, text, remedy = null }) => ({ link, status, text, remedy })),
         refused_start: refusal
-          ? { at: new Date(refusal.at).toISOString(), host: refusal.host ?? null, text: refusal.text }
+          ? {
+              at: new Date(refusal.at).toISOString(),
+              host: refusal.host ?? null,
+              text: refusal.text,
+              ...(isRefusalPast && { is_past: true }),
+            }
           : null,
       } satisfies Chain);
     },

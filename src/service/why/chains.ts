@@ -27,6 +27,8 @@ interface Chain {
   readonly vmId: string;
   readonly links: readonly (Finding & { readonly link: LinkName })[];
   readonly refusal: Refusal | undefined;
+  /** Whether the VM has started or moved since that refusal. */
+  readonly isRefusalPast?: boolean;
 }
 
 interface ChainsOptions extends Sources, DeletionSource {
@@ -66,10 +68,11 @@ export class Chains {
     const all = [...this.#followAll(subjects), ...filtered];
     if (subjects[0] && all[0]) all[0] = await withNamesake(this.#options.vmDirectory, subjects[0], all[0]);
     if (configuration) all.push({ allocation: configuration });
-    // An epoch is the time of the last start or move.
-    const isRefused = refusal && refusal.at >= epochOf(allocations) && !all.some(({ start }) => start?.status === 'ok');
-    const start = isRefused ? { start: refusedLink('The last start', refusal, now) } : {};
-    return { vmId: vm.id, links: linksOf(all.map((findings) => ({ ...findings, ...start }))), refusal };
+    const isRunning = all.some(({ start }) => start?.status === 'ok');
+    // An epoch is the time of the last start or move. A start from the agent's cache has none yet.
+    const isRefusalPast = !!refusal && (refusal.at < epochOf(allocations) || (isRunning && refusal.host === vm.host));
+    const start = refusal && !isRefusalPast && !isRunning ? { start: refusedLink('The last start', refusal, now) } : {};
+    return { vmId: vm.id, links: linksOf(all.map((findings) => ({ ...findings, ...start }))), refusal, isRefusalPast };
   }
 
   /** Why no agent will serve a VM that has been declared. Its start supplies a missing host, and the MAC of a VM that is named by its UUID. */

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
-import { isRunning, LINK_TITLES, NOT_CHECKED, verdictOf } from '../../api/chain-words.ts';
+import { IN_ORDER, isRunning, LINK_TITLES, nextStepOf, refusalTitleOf, verdictOf } from '../../api/chain-words.ts';
 import type { Chain } from '../../api/schemas/why.ts';
+import { shellWord } from '../../shell-quote.ts';
 import { useLoaded } from '../live.ts';
 import { Panel } from '../overview/panels.tsx';
 import type { PageProps } from '../page.ts';
@@ -50,10 +51,14 @@ function Links({ chain }: { readonly chain: Chain }) {
           <Rows links={others} />
         </details>
       )}
-      {broken === null && isRunning(chain) && <p class="hint">{NOT_CHECKED}</p>}
+      {broken === null && isRunning(chain) && (
+        <p class="hint">
+          {IN_ORDER}. {nextStepOf(shellWord(chain.vm_id))}
+        </p>
+      )}
       {refused && !links.some(({ remedy }) => remedy === refused.text) && (
         <p class="why-refusal">
-          Latest refused start, <Time at={refused.at} hasDay />
+          {refusalTitleOf(refused)}, <Time at={refused.at} hasDay />
           {refused.host !== null && ` on ${refused.host}`}: {refused.text}
         </p>
       )}

@@ -54,6 +54,12 @@ export class Libvirtd {
     return [...definitions].map(([uuid, xml]) => ({ ...parseDomain(xml), isRunning: running.includes(uuid) }));
   }
 
+  /** The name of a domain, if it is paused. */
+  async nameIfPaused(uuid: string): Promise<string | undefined> {
+    const paused = await this.#virsh.uuids('list', deadline(), '--state-paused');
+    return paused.includes(uuid) ? (await this.#each('domname', [uuid])).get(uuid) : undefined;
+  }
+
   /** The names of those of some domains that libvirt starts at boot. */
   async autostartedAmong(uuids: readonly string[]): Promise<string[]> {
     const all = await this.#virsh.uuids('list', deadline(), '--all --autostart');
