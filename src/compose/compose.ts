@@ -104,7 +104,7 @@ export async function start(
   }
   await run(server.url);
   logReady(config, log, server.url, pool, defaultNetwork);
-  void room?.open();
+  await room?.open();
   return {
     url: server.url,
     stop: async () => {
