@@ -24,7 +24,7 @@ export function warnOfClearedRanges(ctx: Context, { cidrText, settings }: Networ
 export function warnOfStrayMacs(ctx: Context, network: Network): void {
   const [first, ...others] = Object.keys(network.settings.meta?.fixed_macs ?? {}).filter((ip) => {
     const offset = network.offsetOf(ip);
-    return offset !== undefined && !network.assignable.isInRanges({ first: offset, last: offset });
+    return offset !== undefined && !network.requestable.isInRanges({ first: offset, last: offset });
   });
   if (first === undefined) return;
   const which = others.length === 0 ? first : `${first} and ${others.length} more`;

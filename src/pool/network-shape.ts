@@ -3,6 +3,7 @@ import { type Cidr, contains } from '../net/cidr.ts';
 import type { Span } from '../collections/span.ts';
 import { announcedBy } from './metadata.ts';
 import type { NetworkSettings } from './network-settings.ts';
+import { isExistingPool } from './ranges.ts';
 
 /** What determines the addresses of a network. */
 export interface NetworkShape {
@@ -47,9 +48,14 @@ export function hasSameAssignable(a: NetworkShape, b: NetworkShape): boolean {
     a.settings.subnet_length === b.settings.subnet_length &&
     JSON.stringify(a.settings.retired) === JSON.stringify(b.settings.retired) &&
     isSameList(ranges, b.settings.ranges ?? []) &&
+    isSameList(existingIn(a.settings), existingIn(b.settings)) &&
     isSameList(excluded, b.settings.excluded) &&
     isSameList(announcedBy(meta), announcedBy(b.settings.meta))
   );
+}
+
+function existingIn({ pools = [] }: NetworkSettings): string[] {
+  return pools.filter(isExistingPool).map(({ range }) => range);
 }
 
 function isSameList(a: readonly string[], b: readonly string[]): boolean {

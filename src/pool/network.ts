@@ -22,6 +22,7 @@ import type { Span } from '../collections/span.ts';
 import type { Steps } from '../collections/steps.ts';
 import { FreeSpace } from './space/free-space.ts';
 import { type NetworkPools, poolsOf } from './space/network-pools.ts';
+import { isExistingPool, rangesOf } from './ranges.ts';
 import { RetiredAddresses } from './space/retired.ts';
 import type { Subnets } from './space/subnets.ts';
 
@@ -68,6 +69,8 @@ export class Network {
   #reservations: Map<string, Reservation> | undefined;
   #reservationIndex: ReservationIndex | undefined;
   #retired: RetiredAddresses | undefined;
+  /** See {@link requestable}; valid while `base` is what is assignable. */
+  #requestable: { readonly base: Assignable; readonly value: Assignable } | undefined;
 
   /** @param records the allocations of all networks @param seed of the hashes; if it is secret, clients cannot make owners collide */
   constructor(id: string, shape: NetworkShape, records: AllocationRecords, seed: number, vrf = DEFAULT_VRF) {
@@ -100,6 +103,14 @@ export class Network {
 
   get assignable(): Assignable {
     return this.freeSpace.assignable;
+  }
+
+  /** What a request may name. It is what is assignable, plus the pools `existing-N`; see {@link ./ranges.ts}. */
+  get requestable(): Assignable {
+    const { assignable: base, settings } = this;
+    if (!settings.pools?.some(isExistingPool)) return base;
+    if (this.#requestable?.base !== base) this.#requestable = { base, value: this.#assignableWith(settings) };
+    return this.#requestable.value;
   }
 
   /** Undefined unless each VM gets a subnet. */
@@ -279,7 +290,14 @@ export class Network {
     const isNew = this.#allocations.put(allocation);
     this.freeSpace.take(allocation);
     if (isNew) this.released?.allocated(allocation);
+    if (isNew && this.released?.sticky.size) this.#supersedeOutsideRanges(this.released, allocation);
     if (this.#retired?.noteAdded(allocation)) this.freeSpace.setAssignable(this.#makeAssignable());
+  }
+
+  /** Outside the ranges, an address returns only to its last owner. */
+  #supersedeOutsideRanges(released: Cooldown, { offset: first, last }: Allocation): void {
+    if (this.assignable.isInRanges({ first, last }) || released.sticky.endIn({ first, last }) === undefined) return;
+    released.forgetWhere((span) => span.first <= last && span.last >= first);
   }
 
   /** Removes an allocation. @param cooling its addresses, if they cool or are sticky */
@@ -328,6 +346,7 @@ export class Network {
   /** Changes the CIDR, gateway, or settings. Allocations stay, assignable or not; released addresses outside the CIDR are forgotten. */
   reshape(shape: NetworkShape, updated_at: number): void {
     const before = this.#shape;
+    const { assignable } = this;
     this.#shape = shape;
     this.updated_at = updated_at;
     this.gatewayText = formatGateway(shape);
@@ -338,6 +357,9 @@ export class Network {
     if (cidrText !== this.cidrText) this.#resize(cidrText);
     else if (!hasSameAssignable(before, shape)) this.freeSpace.setAssignable(this.#makeAssignable());
     this.#allocations.pools = poolsOf(this);
+    // Whoever narrows the ranges has other plans for the rest.
+    if (assignable !== this.assignable)
+      this.released?.forgetWhere((span) => assignable.isInRanges(span) && !this.assignable.isInRanges(span));
   }
 
   #resize(cidrText: string): void {
@@ -370,6 +392,7 @@ export class Network {
 
   /** Updates the assignable and free offsets after a reservation was added or removed. */
   #follow(reservation: Reservation): void {
+    this.#requestable = undefined;
     const changed = this.assignable.around(reservation);
     const isUpdated = this.assignable.update(changed, (span) => this.reservationIndex.overlapping(span));
     this.freeSpace.setAssignable(isUpdated ? this.assignable : this.#makeAssignable(), [changed]);
@@ -381,7 +404,12 @@ export class Network {
   }
 
   #makeAssignable(): Assignable {
+    const { settings, cidrText: cidr } = this;
+    return this.#assignableWith(settings.pools ? { ...settings, ranges: rangesOf({ ...settings, cidr }) } : settings);
+  }
+
+  #assignableWith(settings: NetworkSettings): Assignable {
     const retired = this.retired.map(({ ip }) => ip);
-    return new Assignable(this.cidr, this.gateway, this.settings, this.reservations.values(), this.origin, retired);
+    return new Assignable(this.cidr, this.gateway, settings, this.reservations.values(), this.origin, retired);
   }
 }

@@ -16,6 +16,10 @@ export interface Strangers {
   findWithheld(network: Network, span: Span, mac: string | undefined): bigint | undefined;
   /** Whether a credible sighting shows that another MAC than this one uses an address. */
   hasOtherMac(network: Network, offset: bigint, mac: string): boolean;
+  /** Whether any stored sighting, however old or doubtful, shows a device other than the previous owner and this MAC. */
+  hasSeenOther(network: Network, offset: bigint, mac: string | undefined): boolean;
+  /** The names of the hypervisors that have an address of a span themselves. */
+  hostsIn?(network: Network, span: Span): string[];
   /** The static addresses in the configurations of guests. */
   readonly configured?: {
     /** @returns the offset of one in a span */

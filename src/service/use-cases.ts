@@ -298,7 +298,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     hasSignIn: options.hasSignIn ?? true,
     findWait: (proposal) => executing.executor.findWait(proposal),
   });
-  const seeing = sightingUseCases({ pool, observed, records, changes, now: () => transactions.now() }, feed);
+  const seeing = sightingUseCases({ pool, hosts, observed, records, changes, now: () => transactions.now() }, feed);
   pool.strangers = avoidingStatic(avoidingDisputes(seeing.strangers, hosts), hosts);
   const comparing = { ...allocating, observed, records, changes, checks, destructions, keepDeletedMs, position };
   const {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { limitRanges, recordAddress } from '../../src/cli/setup/outside-ranges.ts';
 import { Client } from '../../src/client/client.ts';
 import type * as Library from '../../src/library/open.ts';
 import { runCli } from '../support/cli.ts';
@@ -78,6 +79,22 @@ for (const [commit, fixture] of Object.entries(FIXTURES)) {
         const { code, stderr } = await runCli(['import', '-', '--map', 'Team=label:team', '--server', url], { stdin });
         assert.equal(code, 0, stderr);
         assert.deepEqual((await allocations.get(id)).labels, { ...labels, team: 'qa' });
+      });
+    });
+
+    it('its server records an address outside the range for the current setup', async () => {
+      await withServer(previous(), ['--memory'], async ({ url }) => {
+        const client = new Client({ server: url });
+        for (const [prefix, hasRanges] of [
+          ['10.7.0', true],
+          ['10.8.0', false],
+        ] as const) {
+          const [where, ranges] = [{ network: `${prefix}.0/24`, vrf: 'default' }, [`${prefix}.100-${prefix}.199`]];
+          await client.networks.add({ cidr: where.network, ranges: hasRanges ? ranges : [] });
+          await recordAddress(client, { ...where, vm_id: 'nas', ip: `${prefix}.37` });
+          if (!hasRanges) await limitRanges(client, where, ranges);
+          assert.equal((await client.allocations.create({ ...where, vm_id: 'new' })).ip, `${prefix}.100`);
+        }
       });
     });
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
-import { compared, domainOf, HOOK, refusal, Site, uuidOf } from './site.ts';
+import { compared, domainOf, HOOK, macOf, refusal, Site, uuidOf } from './site.ts';
 
 const MARKERS = '/var/lib/ippool-agent/stopped';
 
@@ -64,6 +64,30 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     assert.deepEqual(await addressesOf(2), ips[1]);
     await hv1.run('virsh undefine vm2');
     await site.released(2);
+  });
+
+  it('gets its address back when it is defined again on another host, even outside the range', async () => {
+    const adopted = { network: '10.50.0.0/24', ip: '10.50.0.37', vm_id: uuidOf(11), nic: 'eth0', mac: macOf(11) };
+    await site.api('POST', 'allocations', { ...adopted, host: 'hv1', outside_ranges: true });
+    for (const number of [10, 11]) {
+      const ips = await start(number);
+      await hv1.run(`virsh 'destroy vm${number}; undefine vm${number}'`);
+      await site.released(number);
+      await hv2.define(domainOf(number));
+      await hv2.run(`virsh start --paused vm${number}`);
+      assert.deepEqual(await addressesOf(number), number === 11 ? [adopted.ip] : ips);
+      await hv2.run(`virsh 'destroy vm${number}; undefine vm${number}'`);
+      await site.released(number);
+    }
+  });
+
+  it('is the reason why doctor offers --sticky to a network without it', async () => {
+    const before = await hv1.machine.run('ippool doctor');
+    assert.doesNotMatch(before.stdout, /--sticky/);
+    await site.ippool('network update 10.50.0.0/24 --sticky 0');
+    const { code, stdout } = await hv1.machine.run('ippool doctor');
+    assert.match(stdout, /^ok +Addresses +in 10\.50\.0\.0\/24, [^]*ippool network update \S+ --sticky 7d/m);
+    assert.equal(code, before.code);
   });
 
   it('loses its address at once if it was transient and has stopped, but not if it was saved', async () => {

@@ -129,6 +129,12 @@ export const AllocationRequest = Type.Object(
     claim: Type.Optional(
       nullable(Type.Boolean(), 'true or false; true takes over the allocation at ip if it belongs to no VM'),
     ),
+    outside_ranges: Type.Optional(
+      nullable(
+        Type.Boolean(),
+        "true or false; true accepts an ip outside the network's ranges, which a guest has already",
+      ),
+    ),
     select: Type.Optional(nullable(Select)),
     wait: WaitOfRequest,
     networks: Type.Optional(

@@ -182,6 +182,9 @@ export const NetworkChange = Type.Object(
       Type.Union(Kind.anyOf, { description: 'the current kind, network or container, which cannot be changed' }),
     ),
     ...SETTINGS,
+    keep_allocations: Type.Optional(
+      Type.Boolean({ description: 'true or false; true lets allocations stay outside new ranges' }),
+    ),
     expires_at: ExpiresAt,
     ...REALIZATION_REQUEST,
   },

@@ -23,7 +23,11 @@ const SETTINGS_FLAGS: readonly Flag[] = [
   { name: 'gateway', short: 'g', kind: 'text', help: 'Gateway, never allocated: an address, first, last, or none' },
   { name: 'subnet-length', kind: 'text', help: 'Give each VM its own subnet of this prefix length, from 24 to 31' },
   { name: 'strategy', kind: 'text', choices: STRATEGIES, help: `How an address is chosen: ${STRATEGIES.join(', ')}` },
-  { name: 'range', kind: 'list', help: 'Allocate only these: addresses, ranges a-b, CIDRs; none: the whole network' },
+  {
+    name: 'range',
+    kind: 'list',
+    help: 'Choose only from these: addresses, ranges a-b, CIDRs; none: the whole network',
+  },
   { name: 'exclude', kind: 'list', help: 'Never allocate these; none clears them' },
   { name: 'cooldown', kind: 'text', help: 'Time before another VM can get a released address: seconds, 90m, 12h, 7d' },
   {
@@ -155,6 +159,7 @@ export const networkUpdate: Command = {
     { name: 'cidr', short: 'c', kind: 'text', help: 'Grow or shrink it to this CIDR' },
     VRF_FLAG,
     ...SETTINGS_FLAGS,
+    { name: 'keep-allocations', kind: 'switch', help: 'With --range: let allocations stay outside the new ranges' },
     IF_MATCH_FLAG,
   ],
   examples: ['network update vms --drain', 'network update 10.1.0.0/16 --exclude 10.1.0.10-10.1.0.20'],
@@ -163,7 +168,8 @@ export const networkUpdate: Command = {
     const change: NetworkChange = { ...defined({ cidr: input.text('cidr') }), ...settingsOf(input) };
     if (Object.keys(change).length === 0) throw missingInputError('what to change', `network update ${name} --drain`);
     const where = { vrf: input.text('vrf'), ifMatch: ifMatch(input) };
-    const network = await (await client()).networks.update(name, change, where);
+    const terms = defined({ keep_allocations: input.switch('keep-allocations') });
+    const network = await (await client()).networks.update(name, { ...change, ...terms }, where);
     await printChanged(out, network, `Network ${network.id} updated successfully`);
     return 0;
   },

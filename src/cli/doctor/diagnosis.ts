@@ -6,11 +6,13 @@ export interface Diagnosis {
   readonly level: Level;
   /** How it is, with the value. */
   readonly what: string;
-  /** What to do; absent: nothing. */
+  /** What to do; absent: nothing. With the level `ok`, it is optional. */
   readonly remedy?: string;
 }
 
 export const ok = (about: string, what: string): Diagnosis => ({ about, level: 'ok', what });
+/** An improvement that an operator may decline. It changes no exit code. */
+export const offer = (about: string, what: string, remedy: string): Diagnosis => ({ ...ok(about, what), remedy });
 export const unknown = (about: string, what: string, remedy?: string): Diagnosis => ({
   ...{ about, level: 'unknown', what },
   ...(remedy !== undefined && { remedy }),

@@ -1,18 +1,18 @@
 import { type AgentSettings, type Binding, hypervisorOf, readSettings, serversOf } from '../../agent/settings.ts';
 import { clientOf } from '../../agent/connect.ts';
 import { restartDnsmasqCommand } from '../../agent/commands.ts';
-import { ApiError, type Client } from '../../client/client.ts';
+import { ApiError, type Client, type Network } from '../../client/client.ts';
 import { readableCount } from '../output/count.ts';
 import { type AgentStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
 import { withholdsHostNames } from '../setup/dnsmasq-config.ts';
 import { dnsmasqUnit, isRunning } from '../setup/dnsmasq.ts';
-import { currentCidrOf } from '../setup/networks.ts';
+import { currentCidrOf, findNetwork, STICKY_DAYS } from '../setup/networks.ts';
 import { Programs } from '../setup/programs.ts';
 import { bindingOf, readRecord, type Segment } from '../setup/record.ts';
 import { ifPermitted } from '../setup/service.ts';
 import { hasSystemd } from '../setup/systemd.ts';
 import { repairOf } from './chain.ts';
-import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
+import { type Diagnosis, offer, ok, problem, unknown, warning } from './diagnosis.ts';
 import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
 import { checkChecksums, checkConfinement, checkOffer, checkPorts } from './guests.ts';
@@ -137,8 +137,10 @@ async function checkAccess(settings: AgentSettings, server: string): Promise<Dia
     const all = await client.networks.list();
     const findings = [ok(about, `${server} accepts it, ${token_file ? `with ${token_file}` : 'without a token'}`)];
     for (const { networks = [], vrf = 'default' } of bindings)
-      for (const network of networks)
-        findings.push(await checkNetwork(client, currentCidrOf(all, network, vrf), vrf, repairOf(settings)));
+      for (const cidr of networks.map((network) => currentCidrOf(all, network, vrf))) {
+        findings.push(await checkNetwork(client, cidr, vrf, repairOf(settings)));
+        findings.push(...offerSticky(findNetwork(all, cidr, vrf)));
+      }
     return findings;
   } catch (error) {
     if (error instanceof ApiError && error.status === 401) {
@@ -172,6 +174,18 @@ async function checkNetwork(client: Client, name: string, vrf: string, repair: s
     if (!(error instanceof ApiError)) throw error;
     return problem(about, `${name} in the VRF ${vrf}: ${error.message}`, repair);
   }
+}
+
+function offerSticky(network: Network | undefined): Diagnosis[] {
+  if (network?.sticky_seconds !== 0) return [];
+  const what = `in ${network.cidr}, a VM that is removed and defined again gets a new address`;
+  return [
+    offer(
+      'Addresses',
+      what,
+      `to let it keep its address: ippool network update ${network.id} --sticky ${STICKY_DAYS}d`,
+    ),
+  ];
 }
 
 function checkDnsmasq(binding: Binding, status: AgentStatus | undefined, repair: string): Diagnosis {

@@ -3,8 +3,8 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { newNicName } from '../../pool/nic-name.ts';
 import { isUuid } from '../../pool/uuid.ts';
 import { shellWord } from '../../shell-quote.ts';
-import { keptPoolsStep } from './kept-pools.ts';
 import { findNetwork, isInRanges } from './networks.ts';
+import { recordAddress } from './outside-ranges.ts';
 import type { Segment } from './record.ts';
 import { refusal, type Step } from './steps.ts';
 
@@ -32,7 +32,7 @@ export async function adoptionSteps(
   const { client, host } = site;
   const releases: Step[] = [];
   const steps: Step[] = [];
-  for (const { cidr: network, ranges: requested } of networks) {
+  for (const { cidr: network } of networks) {
     const addresses = used.filter(({ ip }) => isInRanges([network], ip));
     const allocations: NetworkAllocation[] = [];
     const reserved: string[] = [];
@@ -50,9 +50,6 @@ export async function adoptionSteps(
         run: () => client.allocations.release(id),
       });
     const kept = allocations.filter((allocation) => !unused.includes(allocation));
-    const ranges = findNetwork(site.networks, network, vrf)?.ranges ?? requested ?? [];
-    if (ranges.length > 0 && addresses.some((each) => 'vm' in each && !isInRanges(ranges, each.ip)))
-      steps.push(keptPoolsStep(client, network, vrf, ranges));
 
     for (const address of addresses) {
       const { ip } = address;
@@ -77,7 +74,7 @@ export async function adoptionSteps(
           `${name} uses ${ip} and the MAC ${mac}, but ippool has allocated ${holder.ip} with the MAC ${holder.mac ?? 'none'} to ${holder.vm_id ?? 'no VM'}. If that allocation is out of date, release it with: ippool release ${holder.ip} --vrf ${vrf}`,
         );
       const request = { network, vrf, ip, vm_id: id, mac, hostname: name, host };
-      const run = async () => client.allocations.create({ ...request, nic: await nicName(client, id, mac) });
+      const run = async () => recordAddress(client, { ...request, nic: await nicName(client, id, mac) });
       steps.push({ text: `Allocate ${ip} to ${name}, which has it`, run });
     }
   }

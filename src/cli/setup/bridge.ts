@@ -4,8 +4,8 @@ import { type Cidr, contains, formatCidr, parseCidr } from '../../net/cidr.ts';
 import { isHostName } from '../../net/host-name.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../net/range.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { rangesOf } from '../../pool/ranges.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
-import { rangesForNewVms } from './kept-pools.ts';
 import type { Link, Route } from './links.ts';
 import { findNetwork, isInRanges, type NewSegment } from './networks.ts';
 import { labelOf, readRecord, type Segment } from './record.ts';
@@ -54,7 +54,7 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
     const inside = ranges.filter((range) => isInside(cidr, range)).map(formatRange);
     const existing = findNetwork(networks, text, vrf);
     if (!existing && inside.length === 0) return [];
-    const limit = existing ? rangesForNewVms(existing) : [];
+    const limit = existing ? [...rangesOf(existing)] : [];
     if (inside.length > 0 && limit.length > 0 && limit.join() !== inside.join()) {
       const change = existing?.ranges.length
         ? `run: ippool network update ${text} --range ${inside.join()}`

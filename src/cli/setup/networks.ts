@@ -9,6 +9,9 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Segment } from './record.ts';
 import { refusal, type Step } from './steps.ts';
 
+/** For how long a VM that was undefined gets its address back. */
+export const STICKY_DAYS = 7;
+
 /** A segment that has no place in ippool yet. */
 export type NewSegment = Omit<Segment, 'vrf' | 'created'>;
 
@@ -80,7 +83,8 @@ export function networkSteps(segment: Segment, existing: readonly Network[], cli
   return withCurrentCidrs(segment, existing).networks.flatMap((request): Step[] => {
     const title = `the ippool network ${request.cidr}${vrf === DEFAULT_VRF ? '' : ` in the VRF ${vrf}`}`;
     const network = findNetwork(existing, request.cidr, vrf);
-    if (!network) return [{ text: `Create ${title}`, run: () => client.networks.add(request) }];
+    const sticky_seconds = STICKY_DAYS * 86_400;
+    if (!network) return [{ text: `Create ${title}`, run: () => client.networks.add({ ...request, sticky_seconds }) }];
 
     const update = (text: string, change: Parameters<Client['networks']['update']>[1]) => {
       return { text, run: () => client.networks.update(network.id, change) };

@@ -48,12 +48,17 @@ export function requestsOf(body: AllocationBody, key: string | undefined): Alloc
     throw new PoolError('invalid_request', 'claim requires ip, vm_id, and a single network', { field: 'claim' });
   }
   const block = blockOf(body);
+  const outsideRanges = body.outside_ranges ?? false;
+  if (outsideRanges && block.ip === undefined) {
+    const text = 'outside_ranges requires ip: ippool never chooses an address outside the ranges';
+    throw new PoolError('invalid_request', text, { field: 'outside_ranges' });
+  }
   const { count = 1 } = block;
   const isList = body.contiguous === false && count > 1;
   if (!isList) {
     const id = body.id ?? undefined;
     return networks.map((network) =>
-      Object.assign(requestOf(body, network, block, ownerOf(body, key, 0)), { claim, id }),
+      Object.assign(requestOf(body, network, block, ownerOf(body, key, 0)), { claim, id, outsideRanges }),
     );
   }
   if (block.ip !== undefined || block.prefixLength !== undefined) {

@@ -26,6 +26,7 @@ export function declarationOf(reference: VmReference, body: VmRequest): Declarat
     report: hostReportOf(body),
     force: body.force ?? false,
     replace: body.replace ?? false,
+    outsideRanges: true,
     description: body.description === '' ? null : body.description,
     ttl: body.ttl ?? undefined,
   };

@@ -1,10 +1,13 @@
 import type { Host, HostFeedMessage, HostVm, ServedNetwork } from '../../api/schemas/hosts.ts';
+import { rangesOf } from '../../pool/ranges.ts';
 import type { ResolvedBinding } from '../../service/hosts/bindings.ts';
 import type { FeedMessage } from '../../service/hosts/feed/message.ts';
 import type { LocalVm } from '../../service/hosts/local-vm.ts';
 import type { HostStatus } from '../../service/hosts/status.ts';
 import { guestMetadataOf } from '../../service/networks/networks.ts';
 import { VmViews } from './vm-view.ts';
+
+type Guarded = Readonly<Record<'guarded' | 'idle', readonly string[]>>;
 
 const timeOf = (time: number | undefined) => (time === undefined ? null : new Date(time).toISOString());
 
@@ -42,7 +45,7 @@ export function viewHost(host: HostStatus): Host {
 export function viewBinding(
   { networks, realms, zones, problems }: ResolvedBinding,
   resolversOf: (network: ResolvedBinding['networks'][number]) => string[],
-  guardedOf: (network: ResolvedBinding['networks'][number]) => readonly string[] | undefined,
+  guardedOf: (network: ResolvedBinding['networks'][number]) => Guarded | undefined,
   dnsGroups: ReadonlyMap<string | undefined, string>,
 ): {
   networks: ServedNetwork[];
@@ -52,7 +55,8 @@ export function viewBinding(
     const { cidrText, gatewayText, settings } = network;
     const dns_group = dnsGroups.get(zones[index]);
     const other_resolvers = resolversOf(network);
-    const guarded = guardedOf(network);
+    const { guarded, idle = [] } = guardedOf(network) ?? {};
+    const ranges = rangesOf({ ...settings, cidr: cidrText });
     return {
       cidr: cidrText,
       gateway: gatewayText ?? null,
@@ -60,7 +64,9 @@ export function viewBinding(
       ...(realms[index] !== 0 && { realm: String(realms[index]) }),
       ...(dns_group !== undefined && { dns_group }),
       ...(other_resolvers.length > 0 && { other_resolvers }),
+      ranges: ranges.length > 0 ? [...ranges] : [cidrText],
       ...(guarded && { guarded: [...guarded] }),
+      ...(idle.length > 0 && { idle: [...idle] }),
     };
   });
   return { networks: views, problems: [...problems] };

@@ -362,9 +362,9 @@ function ownGatewayOf({ settings }: Network): Address | undefined {
 
 /** Refuses a range of offsets from which no guest could ever get an address. @throws PoolError `invalid_request` */
 function refuseUnusable(network: Network, first: bigint, last: bigint): void {
-  const next = network.assignable.nextAssignable(first);
+  const next = network.requestable.nextAssignable(first);
   if (next !== undefined && next <= last) return;
-  const why = network.assignable.unassignableAt(first);
+  const why = network.requestable.unassignableAt(first);
   const cause = `${network.ipAt(first)} is ${why === 'outside the ranges' || why === 'excluded' ? why : 'reserved'}`;
   const remedy = `choose another range, or change the network (ippool network show ${network.id})`;
   throw invalid('start_address', `${network.cidrText} can allocate no address of this range (${cause}): ${remedy}`);

@@ -44,6 +44,8 @@ export interface AllocationSpec {
   readonly report?: HostReport | undefined;
   /** The address is already in use and only gets recorded, which a network that is not active allows too. */
   readonly isInUse?: boolean;
+  /** A guest has `ip` already, so it may lie outside the ranges; see {@link ../ranges.ts}. */
+  readonly outsideRanges?: boolean | undefined;
   /** The same commit first releases the allocation that the owner has. */
   readonly isReplacement?: boolean;
 }
@@ -94,8 +96,10 @@ export function decideAllocate(
   const place = findPlace(
     network,
     {
+      space: pool,
       owner: claimantOf(network, spec),
       ip,
+      outsideRanges: spec.outsideRanges,
       size,
       isPrefix,
       pool: from,

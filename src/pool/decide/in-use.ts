@@ -6,6 +6,7 @@ import type { Network } from '../network.ts';
 import type { NetworkSettings } from '../network-settings.ts';
 import type { Reservation } from '../reservation.ts';
 import { orphansOf } from '../rules/orphans.ts';
+import { recordsOutsideRanges } from './outside-ranges.ts';
 
 /** How many allocations an error names at most. */
 export const NAMED = 100;
@@ -13,15 +14,18 @@ export const NAMED = 100;
 /**
  * Running VMs use their addresses, so a change of the network must not exclude them.
  *
+ * @param keepsAllocations whether they may stay outside new ranges
  * @throws PoolError `network_in_use`
  */
 export function refuseOrphans(
   network: Network,
   cidr: Cidr,
   gateway: bigint | undefined,
-  { ranges }: NetworkSettings,
+  after: NetworkSettings,
+  keepsAllocations = false,
 ): void {
   const { origin, cidr: before, settings } = network;
+  const { ranges } = after;
   if (
     gateway !== undefined &&
     gateway !== network.gateway &&
@@ -43,13 +47,17 @@ export function refuseOrphans(
   }
   const isSame = cidr.base === before.base && cidr.prefixLength === before.prefixLength;
   if (isSame && String(ranges ?? []) === String(settings.ranges ?? [])) return;
-  const orphans = orphansOf(network, { cidr, gateway, settings: { ...settings, ranges: ranges ?? [] } }, NAMED);
-  if (orphans.length > 0)
-    throw inUseError(
-      network,
-      orphans,
-      'has allocations that would be outside its new address range: release them first',
-    );
+  const orphansIn = (ranges: readonly string[] = []) =>
+    orphansOf(network, { cidr, gateway, settings: { ...settings, ranges } }, NAMED);
+  const canKeep = recordsOutsideRanges({ cidr, settings: after });
+  const orphans = orphansIn(canKeep && keepsAllocations ? [] : ranges);
+  if (orphans.length === 0) return;
+  const or = canKeep && orphansIn().length === 0 ? ', or keep them with keep_allocations (--keep-allocations)' : '';
+  throw inUseError(
+    network,
+    orphans,
+    `has allocations that would be outside its new address range: release them first${or}`,
+  );
 }
 
 /** The reservations that a network would have outside a new CIDR. Those from its growth must also avoid both of its ends. */

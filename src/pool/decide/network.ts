@@ -35,6 +35,8 @@ export interface NetworkSpec extends LifecycleSpec, TagsChange {
   readonly gateway?: Gateway | null | undefined;
   /** Accepts a CIDR whose addresses no VM can use, such as 127.0.0.0/8. Not stored. */
   readonly special?: boolean | undefined;
+  /** Lets allocations stay outside new `ranges`. Not stored. */
+  readonly keep_allocations?: boolean | undefined;
   readonly excluded?: readonly Range[] | undefined;
   /** Of a new network: how many of the first and of the last host addresses are excluded, too. */
   readonly reserve_first?: number | null | undefined;
@@ -134,7 +136,7 @@ export function decideUpdateNetwork(
   assertValidNetwork(pool, network, network.vrf, cidr, settings);
   if (spec.gateway === undefined && gateway !== undefined)
     gatewayIn(cidr, { family: cidr.family, value: gateway }, meta);
-  refuseOrphans(network, cidr, gateway, settings);
+  refuseOrphans(network, cidr, gateway, settings, spec.keep_allocations);
   refuseOtherMacs(network, settings.meta);
   refuseUnusable(cidr, settings.meta, { cidr: network.cidr, meta: network.settings.meta });
   // Only the reservations that ippool has made for hosts' own addresses or for a growth can be outside by now.

@@ -3,8 +3,8 @@ import { PoolError } from '../../errors.ts';
 import { countOf } from '../../net/count.ts';
 import type { Owner } from '../events.ts';
 import { addedRangeAdvice } from '../growth.ts';
-import { isScattered } from '../scattered.ts';
-import { type AssignableTo, isOnRequest } from '../space/assignable.ts';
+import { isExistingPool } from '../ranges.ts';
+import { type AssignableTo, isOnRequest, type Unassignable } from '../space/assignable.ts';
 import type { CoolingSpan } from '../space/cooling-span.ts';
 import type { Network } from '../network.ts';
 import { isSameVm } from '../normalize.ts';
@@ -15,10 +15,10 @@ import type { Strangers } from '../strangers.ts';
 import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
 import { lowest, pickOne, pickRun, pickWithin, type Searchable, type Strategy } from '../space/strategy.ts';
 import type { MacChoice } from './fixed-macs.ts';
+import { type Claimant, freeInExistingPool, obstacleOutsideRanges, recordsOutsideRanges } from './outside-ranges.ts';
 
 /** What an owner needs. */
-interface Need {
-  readonly owner: Owner;
+interface Need extends Claimant {
   /** The requested first address; undefined: any. */
   readonly ip: string | undefined;
   readonly size: bigint;
@@ -28,8 +28,8 @@ interface Need {
   readonly pool: NetworkPool | undefined;
   /** Whether the requested address moves between VMs that have the same NIC name. */
   readonly isFloating?: boolean;
-  /** Whether the owner stands for a host, and may therefore name that host's own address. */
-  readonly standsFor: (host: string) => boolean;
+  /** Whether the requested address may lie outside the ranges. */
+  readonly outsideRanges?: boolean | undefined;
   /** Undefined: there are none. */
   readonly strangers?: Strangers | undefined;
   /** As in the request. */
@@ -53,7 +53,7 @@ export interface Placement {
 export function findPlace(network: Network, need: Need, strategy: Strategy, now: number): Placement {
   const { owner, ip, size } = need;
   if (ip !== undefined) return named(network, ip, need);
-  const assignable = network.assignable.to(owner);
+  const assignable = network.requestable.to(owner);
   const region = need.pool ?? network.pools?.usual;
   const previous = previousOf(network, assignable, need, now);
   // A user has chosen the address of a replacement, so it may be in any pool.
@@ -63,7 +63,8 @@ export function findPlace(network: Network, need: Need, strategy: Strategy, now:
   const own =
     reservedFor(network, assignable, need, previous, isWanted) ??
     fixedFor(network, assignable, need) ??
-    (isNear && !isLost(network, need, previous) ? previous : undefined);
+    (isNear && !isLost(network, need, previous) ? previous : undefined) ??
+    previousOutsideRanges(network, need, now);
   if (own !== undefined) return { offset: own, last: own + size - 1n, requested: true };
   const place = need.strangers
     ? chooseAround(need.strangers, network, need, strategy, region)
@@ -99,6 +100,24 @@ function isLost(network: Network, { strangers, mac, macChoice, size }: Need, pre
   );
 }
 
+/**
+ * The address outside the ranges that an owner has had, while it is sticky, cooling, or held. A router may have leased it to another
+ * device meanwhile, so any sighting of one rules it out.
+ */
+function previousOutsideRanges(network: Network, need: Need, now: number): bigint | undefined {
+  const { owner, size, isPrefix, pool, strangers, mac } = need;
+  const { settings, assignable } = network;
+  if ((settings.ranges ?? settings.pools) === undefined || size !== 1n || isPrefix) return undefined;
+  const offset =
+    returnableTo(network, need, now)?.offset ??
+    assignable.reservedFor(owner).find(({ reservation }) => reservation.kind === 'hold')?.first;
+  if (offset === undefined || assignable.unassignableAt(offset) !== 'outside the ranges') return undefined;
+  const span = { first: offset, last: offset };
+  if (!recordsOutsideRanges(network) || !isIn(pool, span) || isClaimed(network, span, owner)) return undefined;
+  if (isLost(network, need, offset) || strangers?.hasSeenOther(network, offset, mac ?? undefined)) return undefined;
+  return obstacleOutsideRanges(network, span, need) === undefined ? offset : undefined;
+}
+
 /** An address with a doubtful sighting comes last, and one with a credible sighting is never chosen. */
 function chooseAround(
   strangers: Strangers,
@@ -123,14 +142,16 @@ function choose(
   const { size, macChoice } = need;
   const findObstacle = macChoice ? (span: Span) => macChoice.findObstacle(span) ?? findStranger?.(span) : findStranger;
   const { sticky } = network.cooldown;
-  const picked = pick(network, skipping(sticky.preferred, findObstacle), need, strategy, region);
+  const existing = need.pool && isExistingPool(need.pool.settings) ? freeInExistingPool(network, need.pool) : undefined;
+  const preferred = existing ? skipping(existing, (span) => sticky.endIn(span)) : sticky.preferred;
+  const picked = pick(network, skipping(preferred, findObstacle), need, strategy, region);
   if (picked !== undefined) return { offset: picked, last: picked + size - 1n, requested: false };
   // Nothing else is left: first what is sticky for other owners, then what is cooling.
   const isClear = (offset: bigint) => findObstacle?.({ first: offset, last: offset }) === undefined;
   const yielding = size === 1n && !region ? sticky.next() : undefined;
   const first =
     (yielding !== undefined && isClear(yielding) ? yielding : undefined) ??
-    pick(network, skipping(network.free, findObstacle), need, strategy, region) ??
+    pick(network, skipping(existing ?? network.free, findObstacle), need, strategy, region) ??
     (size === 1n ? oldestCooling(network, region, isClear) : undefined);
   return first === undefined ? undefined : { offset: first, last: first + size - 1n, requested: true };
 }
@@ -143,7 +164,7 @@ function pick(
   strategy: Strategy,
   region: Region | undefined,
 ): bigint | undefined {
-  const { assignable, origin } = network;
+  const { requestable: assignable, origin } = network;
   const { space } = assignable;
   if (isPrefix) {
     // The network address is never free, but it may be the first address of a delegated prefix.
@@ -207,23 +228,19 @@ function named(network: Network, ip: string, need: Need): Placement {
   if (network.freeSpace.isEarmarked({ first, last }))
     throw new PoolError('conflict', `ip ${ip} is being allocated to another owner`, { field: 'ip' });
   const opened = held ?? (size === 1n ? ownOfHost(network, first, need) : undefined);
-  const assignable = opened ? network.assignable.including([opened]) : network.assignable.to(owner);
-  if (!isStaticOutsideRanges(network, first, need)) refuseUnassignable(network, assignable, { first, last }, isPrefix);
+  const assignable = opened ? network.requestable.including([opened]) : network.requestable.to(owner);
+  refuseUnassignable(network, assignable, { first, last }, need, held !== undefined);
   return { offset: first, last, requested: true };
 }
 
-/** Static addresses usually lie outside the ranges. The NIC that has one in its configuration gets it, unless it is reserved for another. */
-function isStaticOutsideRanges(network: Network, offset: bigint, { strangers, mac, owner, size }: Need): boolean {
-  if (size !== 1n || !strangers?.configured?.isFor(network, offset, mac ?? undefined)) return false;
-  if (isScattered(network.cidr, network.settings)) return false;
-  const reservation = network.assignable.reservedAt(offset)?.reservation;
-  const isOpen = !reservation || (reservation.owner !== undefined && isSameVm(reservation.owner.vm_id, owner.vm_id));
-  return isOpen && network.assignable.unassignableAt(offset) === 'outside the ranges';
+/** Whether the NIC has an address in its configuration. Such static addresses usually lie outside the ranges. */
+function isConfigured(network: Network, offset: bigint, { strangers, mac, size }: Need): boolean {
+  return size === 1n && strangers?.configured?.isFor(network, offset, mac ?? undefined) === true;
 }
 
 /** A guest may still be using an address that is held for its VM, so any NIC of that VM may ask for it. */
 function heldForVm(network: Network, offset: bigint, { vm_id }: Owner): ReservedSpan | undefined {
-  const span = network.assignable.reservedAt(offset);
+  const span = network.requestable.reservedAt(offset);
   const { held_for, owner } = span?.reservation ?? {};
   return held_for && owner && isSameVm(owner.vm_id, vm_id) ? span : undefined;
 }
@@ -233,7 +250,7 @@ function ownOfHost(network: Network, offset: bigint, { owner, standsFor }: Need)
   const all = network.reservationIndex.at(offset);
   const hosts = all.flatMap((each) => hostOf(each) ?? []);
   const isOpen = all.every((each) => hostOf(each) !== undefined || (each.owner && sameOwner(each.owner, owner)));
-  return isOpen && hosts.some(standsFor) ? network.assignable.reservedAt(offset) : undefined;
+  return isOpen && hosts.some(standsFor) ? network.requestable.reservedAt(offset) : undefined;
 }
 
 /** A requested address is in the requested pool, and a range in one pool: it counts against the quota of that one. */
@@ -247,17 +264,29 @@ function refuseBorder(network: Network, span: Span, pool: NetworkPool | undefine
   throw new PoolError('invalid_address', `${what} not ${where}`, { field: 'ip', ip, network: network.id });
 }
 
-function refuseUnassignable(network: Network, assignable: AssignableTo, span: Span, isPrefix: boolean): void {
-  let at = assignable.firstUnassignable(span, isPrefix);
-  // A DNS server may be a VM, too: it gets its address by name.
-  while (at !== undefined && isOnRequest(assignable.unassignableAt(at))) {
-    at = at === span.last ? undefined : assignable.firstUnassignable({ first: at + 1n, last: span.last }, false);
+/** @param isHeld whether the address is held for the owner's VM */
+function refuseUnassignable(network: Network, assignable: AssignableTo, span: Span, need: Need, isHeld: boolean): void {
+  for (let first = assignable.firstUnassignable(span, need.isPrefix); first !== undefined;) {
+    const reason = assignable.unassignableAt(first);
+    const isRecorded =
+      reason === 'outside the ranges' &&
+      recordsOutsideRanges(network) &&
+      (need.outsideRanges === true || isHeld || isConfigured(network, first, need));
+    const end = isRecorded ? network.requestable.lastAlike(first) : first;
+    const last = end < span.last ? end : span.last;
+    const what = isRecorded ? obstacleOutsideRanges(network, { first, last }, need) : obstacleOf(reason);
+    if (what !== undefined) {
+      const ip = network.ipAt(first);
+      throw new PoolError('address_reserved', `ip ${ip} is ${what}`, { field: 'ip', ip, network: network.id });
+    }
+    first = last === span.last ? undefined : assignable.firstUnassignable({ first: last + 1n, last: span.last }, false);
   }
-  if (at === undefined) return;
-  const reason = assignable.unassignableAt(at);
-  const what = typeof reason === 'object' ? `reserved: ${reason.reason}` : `not assignable: ${String(reason)}`;
-  const ip = network.ipAt(at);
-  throw new PoolError('address_reserved', `ip ${ip} is ${what}`, { field: 'ip', ip, network: network.id });
+}
+
+function obstacleOf(reason: Unassignable | undefined): string | undefined {
+  // A DNS server may be a VM, too: it gets its address by name.
+  if (isOnRequest(reason)) return undefined;
+  return typeof reason === 'object' ? `reserved: ${reason.reason}` : `not assignable: ${String(reason)}`;
 }
 
 function takenError(network: Network, offset: bigint, what: string, details: Record<string, unknown>): PoolError {
@@ -311,20 +340,22 @@ function endOfClaim(network: Network, span: Span, owner?: Owner): bigint | undef
   return undefined;
 }
 
-/** The previous address of this owner, while it is cooling or sticky. */
-function previousOf(
-  network: Network,
-  assignable: AssignableTo,
-  { owner, size, isPrefix }: Need,
-  now: number,
-): bigint | undefined {
+/** The previous address of this owner, if it is still available. */
+function previousOf(network: Network, assignable: AssignableTo, need: Need, now: number): bigint | undefined {
+  const cooling = returnableTo(network, need, now);
+  if (!cooling) return undefined;
+  const span = { first: cooling.offset, last: cooling.last };
+  if (assignable.firstUnassignable(span, need.isPrefix) !== undefined) return undefined;
+  return isClaimed(network, span, need.owner) ? undefined : span.first;
+}
+
+/** The previous addresses of this owner, while they are cooling or sticky, and if they have the size that it needs. */
+function returnableTo(network: Network, { owner, size, isPrefix }: Need, now: number): CoolingSpan | undefined {
   const cooling = ownerKey(owner) === undefined ? undefined : network.cooldown.of(owner);
   if (!cooling || cooling.last - cooling.offset + 1n !== size) return undefined;
-  const { offset: first, last, cooling_until, sticky_until } = cooling;
-  if (isPrefix && (network.origin + first) % size !== 0n) return undefined;
-  const isReturnable = sticky_until > now || (cooling_until > now && network.cooldown.at(first) === cooling);
-  if (!isReturnable || assignable.firstUnassignable({ first, last }, isPrefix) !== undefined) return undefined;
-  return isClaimed(network, { first, last }, owner) ? undefined : first;
+  const { offset, cooling_until, sticky_until } = cooling;
+  if (isPrefix && (network.origin + offset) % size !== 0n) return undefined;
+  return sticky_until > now || (cooling_until > now && network.cooldown.at(offset) === cooling) ? cooling : undefined;
 }
 
 /** The first assignable address of the span that has been cooling longest. */
@@ -336,7 +367,7 @@ function oldestCooling(
   if (network.settings.cooldown_policy !== 'oldest') return undefined;
   const firstAssignableIn = ({ offset, last }: CoolingSpan) => {
     for (const span of clipSpans(region?.spans ?? [network.assignable.space], offset, last)) {
-      const at = network.assignable.nextAssignable(span.first);
+      const at = network.requestable.nextAssignable(span.first);
       if (at !== undefined && at <= span.last && isClear(at)) return at;
     }
     return undefined;

@@ -121,6 +121,12 @@ export class Cooldown {
     for (const cooling of this.#returnable.values()) if (!isWithin(cooling, span)) this.#forget(cooling);
   }
 
+  /** Keeps some released addresses from returning to their owners. They continue to cool. */
+  forgetWhere(matches: (span: Span) => boolean): void {
+    for (const cooling of this.#returnable.values())
+      if (matches({ first: cooling.offset, last: cooling.last })) this.#forget(cooling);
+  }
+
   /**
    * Ends the cool-down of addresses that were allocated, and removes what their owner had before. The rest of a partly
    * allocated range continues to cool.

@@ -78,7 +78,7 @@ export class FreeSpace {
   release({ offset, last }: Claim): void {
     for (const span of clipSpans(this.#assignable.spans, offset, last)) this.free.add(span.first, span.last);
     for (const claim of this.#claimsWithin(offset, last)) this.take(claim);
-    for (const claim of this.#earmarks?.sorted().from(offset) ?? []) {
+    for (const claim of this.earmarksFrom(offset)) {
       if (claim.offset > last) break;
       this.take(claim);
     }
@@ -106,9 +106,13 @@ export class FreeSpace {
 
   /** The first earmark that overlaps a span. */
   earmarkIn({ first, last }: Span): Claim | undefined {
-    for (const earmark of this.#earmarks?.sorted().from(first) ?? [])
-      return earmark.offset <= last ? earmark : undefined;
+    for (const earmark of this.earmarksFrom(first)) return earmark.offset <= last ? earmark : undefined;
     return undefined;
+  }
+
+  /** The earmarks that end at an offset or later, in order. */
+  earmarksFrom(offset: bigint): Iterable<Claim> {
+    return this.#earmarks?.sorted().from(offset) ?? [];
   }
 
   /** Replaces the assignable offsets, and perhaps the space. @param spans those that may have changed; default: those that have */

@@ -3,6 +3,7 @@ import { Coverage } from '../../collections/coverage.ts';
 import { filterQueue } from '../../collections/filter-queue.ts';
 import type { Interval } from '../../collections/intervals.ts';
 import type { Offsets } from '../../collections/offsets.ts';
+import type { Span } from '../../collections/span.ts';
 import type { CoolingSpan } from './cooling-span.ts';
 
 /** Stale entries that are tolerated before the queue is filtered. */
@@ -40,6 +41,12 @@ export class StickySpace {
     for (const { offset, last } of this.#covered.values()) preferred.delete(offset, last);
     this.#preferred = preferred;
     return preferred;
+  }
+
+  /** The last offset of the first sticky addresses that overlap a span. */
+  endIn({ first, last }: Span): bigint | undefined {
+    const [covered] = this.#covered.from(first);
+    return covered && covered.offset <= last ? covered.last : undefined;
   }
 
   add(span: CoolingSpan): void {

@@ -79,6 +79,7 @@ export function avoidingDisputes(strangers: Strangers, hosts: HostTable): Strang
     hasOtherMac: (network, offset, mac) =>
       disputesOf(network).some((each) => each.offset === offset && each.mac !== mac) ||
       strangers.hasOtherMac(network, offset, mac),
+    hasSeenOther: (network, offset, mac) => strangers.hasSeenOther(network, offset, mac),
   };
 }
 

@@ -30,10 +30,10 @@ export function decideHostAddresses(network: Network, host: HostAddresses, origi
   // The bridge is probably being set up, and will get the same address again.
   if (present.length === 0) return [];
   const own = network.reservationIndex.addressesOf(host.name);
-  const wanted = wantedOf(present, own, network.assignable);
+  const wanted = wantedOf(present, own, network.requestable);
   const isKept = ({ first, expires_at }: Reservation) => expires_at === undefined && wanted.includes(first);
   const gone = own.filter(({ first }) => !present.includes(first)).sort((a, b) => b.created_at - a.created_at);
-  const fading = gone.slice(0, limitIn(network.assignable) - wanted.length);
+  const fading = gone.slice(0, limitIn(network.requestable) - wanted.length);
   const kept = [...own.filter(isKept), ...fading.filter(({ expires_at }) => expires_at !== undefined)];
   const reserve = (offset: bigint, expires_at?: number) =>
     reservationAt(network, offset, host.name, origin, expires_at);
@@ -64,7 +64,7 @@ export function decideExposed(
 export function withoutExposed(network: Network, { name, addresses = [] }: HostAddresses): HostAddresses {
   const isKeptFromVms = (ip: string) => {
     const offset = network.offsetOf(ip);
-    return offset === undefined || !isExposed(network.assignable, offset);
+    return offset === undefined || !isExposed(network.requestable, offset);
   };
   return { name, addresses: addresses.filter(isKeptFromVms) };
 }
@@ -83,7 +83,7 @@ export function decideLostAddresses(network: Network, host: HostAddresses, origi
  * @param showsVms whether the reader may know the IDs of all VMs
  */
 export function hostAddressProblems(network: Network, host: HostAddresses, showsVms: boolean): string[] {
-  const { assignable, cidrText, id } = network;
+  const { requestable: assignable, cidrText, id } = network;
   const present = offsetsIn(network, host);
   const taken = present.flatMap((offset) => {
     const allocation = network.within({ first: offset, last: offset });

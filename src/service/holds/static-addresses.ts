@@ -73,6 +73,14 @@ export function avoidingStatic(strangers: Strangers, hosts: HostTable): Stranger
     findSuspected: (network, span) => findStatic(network, span) ?? strangers.findSuspected(network, span),
     findWithheld: (network, span, mac) => findStatic(network, span) ?? strangers.findWithheld(network, span, mac),
     hasOtherMac: (network, offset, mac) => strangers.hasOtherMac(network, offset, mac),
+    hasSeenOther: (network, offset, mac) => strangers.hasSeenOther(network, offset, mac),
+    hostsIn: (network, { first, last }) =>
+      hosts.namesServing(network.id).filter((name) =>
+        hosts.all.get(name)?.report.addresses?.some((ip) => {
+          const offset = network.offsetOf(ip);
+          return offset !== undefined && first <= offset && offset <= last;
+        }),
+      ),
     configured: {
       find: findStatic,
       isFor: (network, offset, mac) => isConfiguredFor(hosts, network, offset, mac),

@@ -116,7 +116,8 @@ export class Hosts {
         host: { ...this.statusOf(scope, host, report.listHolds), restoredAt: host.report.restored_at },
         bindings,
         resolversOf,
-        guardedOf: (network: Network) => host.report.filter && this.#guarded.of(network),
+        guardedOf: (network: Network) =>
+          host.report.filter && { guarded: this.#guarded.of(network), idle: this.#guarded.idleIn(network) },
         peers: peerStatesOf(hosts, agent.host),
       };
     });

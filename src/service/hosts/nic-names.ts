@@ -1,11 +1,16 @@
 import type { Allocation } from '../../pool/allocation.ts';
 import { declaredPosition } from '../../pool/declaration.ts';
+import type { Owner } from '../../pool/events.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
 import { newNicName, nicNumberOf } from '../../pool/nic-name.ts';
+import { storedOwner } from '../../pool/normalize.ts';
 import { heldOfVm } from '../holds/held-addresses.ts';
 import type { DeclaredNic } from '../vms/declaration.ts';
 import type { Domain, LocalRequest, ResolvedNic } from './domain.ts';
 import type { DomainVm } from './domain-vm.ts';
+
+/** Sticky addresses are found by the name of their NIC, so these names are tried. An agent reports at most 16 NICs. */
+const USUAL_NAMES = Array.from({ length: 16 }, (_, number) => `eth${number}`);
 
 /**
  * Names the NICs that an agent reports. Each gets the first of these:
@@ -13,7 +18,8 @@ import type { DomainVm } from './domain-vm.ts';
  * 1. The name that the pool has for its MAC. In a linked VM even an empty one, so that a repeated import finds the NIC.
  * 2. The name of a NIC in the same network that has no MAC, or whose MAC the VM has lost, unless an address was entered for its own MAC.
  * 3. The name that it asks for, or under which an address is held for its MAC. A held address returns to the NIC with its name.
- * 4. A new name.
+ * 4. The name under which the VM has had an address in its networks, while that address is sticky.
+ * 5. A new name.
  */
 export function nameNics(
   domain: Domain,
@@ -40,7 +46,14 @@ export function nameNics(
   );
   const isFree = (name: string) =>
     !used.has(name) && ![...all, ...entered].some(({ allocation }) => allocation.nic === name);
-  return nics.map(({ resolved, name: wish, ...nic }, index) => {
+  const wished: (string | undefined)[] = nics.map(({ name }) => name);
+  for (const [index, nic] of nics.entries()) {
+    if (byMac[index]) continue;
+    const isOpen = (name: string) => isFree(name) && !wished.includes(name) && !stillUsed.includes(name);
+    wished[index] ??= USUAL_NAMES.find((name) => hasSticky(nic, { vm_id: domain.id, nic: name }) && isOpen(name));
+  }
+  return nics.map(({ resolved, ...nic }, index) => {
+    const wish = wished[index];
     const claimed = claims.filter(({ mac }) => mac === nic.mac);
     const known =
       byMac[index] ??
@@ -49,7 +62,7 @@ export function nameNics(
           claimed.length === 0 && resolved.includes(network) && (isComplete || allocation.attributes.mac === undefined)
         );
       });
-    const wishes = nics.slice(index + 1).map((later) => later.name);
+    const wishes = wished.slice(index + 1);
     const spare = newNicName((name) => !isFree(name) || wishes.includes(name) || stillUsed.includes(name));
     const name = known?.nic ?? (wish !== undefined && isFree(wish) ? wish : spare);
     used.add(name);
@@ -57,6 +70,10 @@ export function nameNics(
     const position = isComplete ? index : (former ?? nicNumberOf(spare));
     return { ...nic, name, position, claims: claimed };
   });
+}
+
+function hasSticky({ resolved }: ResolvedNic, owner: Owner): boolean {
+  return resolved.some((network) => network.released?.of(storedOwner(network, owner)) !== undefined);
 }
 
 function heldNameOf({ mac, resolved }: ResolvedNic, vmId: string): string | undefined {

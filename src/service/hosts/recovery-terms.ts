@@ -29,7 +29,7 @@ export function termsOfRecovery({ hosts }: LocalDeclarationOptions, _scope: Scop
   } else if (lead === 0) refuseRegistered(hosts, restoredAt, situation);
   const force = request.force || isOrphan || (restoredAt !== undefined && holder !== undefined);
   const epoch = stored === undefined ? undefined : latestStartOf(stored, sent);
-  return { report: { host: local.name }, force, epoch };
+  return { report: { host: local.name }, force, epoch, outsideRanges: true };
 }
 
 /** The host on which a VM has started after its run on this one, if a deletion has erased the epoch of that start. */

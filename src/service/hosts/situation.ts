@@ -35,7 +35,7 @@ export interface Situation {
 }
 
 /** What the reason of a request adds to its declaration. */
-export type Terms = Pick<Declaration, 'report' | 'source' | 'force' | 'epoch'>;
+export type Terms = Pick<Declaration, 'report' | 'source' | 'force' | 'epoch' | 'outsideRanges'>;
 
 /** @throws PoolError as {@link vmOf} */
 export function situationOf(options: LinkingOptions, scope: Scope, domain: Domain, request: LocalRequest): Situation {

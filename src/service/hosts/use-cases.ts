@@ -23,7 +23,7 @@ export function hostUseCases(
   options: HostsOptions & HostVmsOptions & HostFeedOptions & GuestReportsOptions & JoinsOptions,
 ): HostUseCases {
   const guestReports = new GuestReports(options);
-  const guarded = new GuardedRanges();
+  const guarded = new GuardedRanges(options.hosts);
   return {
     hosts: new Hosts(options, guarded),
     joins: new Joins(options),

@@ -1,5 +1,6 @@
 import type { Present } from '../../plan/use-over-time.ts';
 import type { Network } from '../../pool/network.ts';
+import { isExistingPool } from '../../pool/ranges.ts';
 import { poolKey } from '../../pool/use-by-hour.ts';
 import { poolStatsOf, statsOfPool } from '../../pool/space/pool-stats.ts';
 
@@ -17,9 +18,10 @@ export function wholeOf(network: Network): UsageSource[] {
   return [{ key: network.id, network, present: () => presentOf(network, network.released ?? { cooling: 0n }) }];
 }
 
-/** Each pool of a network. */
+/** Each pool of a network that can fill up. */
 export function poolsOf(network: Network): UsageSource[] {
-  return (network.pools?.all ?? []).map((pool) => {
+  const pools = network.pools?.all.filter(({ settings }) => !isExistingPool(settings)) ?? [];
+  return pools.map((pool) => {
     const { name } = pool.settings;
     const present = () => {
       const stats = statsOfPool(network, network.pools?.named(name) ?? pool); // each update of a network replaces its pools

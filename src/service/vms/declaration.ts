@@ -23,6 +23,8 @@ export interface Declaration extends VmReference {
   readonly force?: boolean | undefined;
   /** Lets the `ips` of a NIC replace the addresses that it has. Undefined: the caller, such as an agent, has no such option. */
   readonly replace?: boolean | undefined;
+  /** Lets the `ips` of a NIC lie outside the ranges of its networks. */
+  readonly outsideRanges?: boolean | undefined;
   /** The new epoch of all addresses that name a host. Only the requests of agents set it. */
   readonly epoch?: number | undefined;
   /** Links the VM to a domain, or keeps it linked. Only the requests of agents set it. */

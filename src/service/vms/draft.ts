@@ -128,6 +128,7 @@ export class Draft {
       },
       pool: poolOf(slot),
       ip,
+      outsideRanges: declaration.outsideRanges,
       ttl,
     };
     const strategy = strategyNamed(strategyIn(network, spec.pool), random);

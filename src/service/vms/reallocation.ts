@@ -13,7 +13,8 @@ interface Reallocation extends Pick<AllocationSpec, 'owner' | 'count' | 'pool' |
 }
 
 /**
- * Allocates an address with all attributes of an earlier allocation, under the same rules as any requested address.
+ * Allocates an address with all attributes of an earlier allocation, under the same rules as any requested address. It may lie outside
+ * the ranges.
  *
  * @throws PoolError as {@link decideAllocate}
  */
@@ -24,6 +25,7 @@ export function decideReallocation(pool: AddressSpace, request: Reallocation, or
     ...request,
     owner: storedOwner(network, owner),
     attributes,
+    outsideRanges: true,
     ...(expires_at !== undefined && { expires_at, ttl }),
     count: prefix_length === undefined ? count : undefined,
     prefixLength: prefix_length,

@@ -7,7 +7,6 @@ import { adoptionSteps } from '../../../src/cli/setup/addresses.ts';
 import { Adoption } from '../../../src/cli/setup/adoption/adoption.ts';
 import { type Clue, type ExistingVm, guestAgentClues } from '../../../src/cli/setup/adoption/evidence.ts';
 import { settingsNotes } from '../../../src/cli/setup/adoption/report.ts';
-import { rangesForNewVms } from '../../../src/cli/setup/kept-pools.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ippool, startService } from '../in-process.ts';
 import { startSite } from '../exchange/site.ts';
@@ -77,7 +76,8 @@ describe('adoption on a bridge', () => {
       owners.map((text) => `10.6.0.${text}`),
     );
     assert.deepEqual((await site.adopt(vms, [seen(3, 13)], flags)).steps, []);
-    assert.deepEqual(rangesForNewVms(await site.client.networks.get('default')), [RANGE]);
+    const { ranges, pools } = await site.client.networks.get('default');
+    assert.deepEqual({ ranges, pools }, { ranges: [RANGE], pools: undefined });
     assert.deepEqual([await site.allocate('a'), await site.allocate('b')], [ip(101), ip(102)]);
     await assert.rejects(site.allocate('c'), { code: 'pool_exhausted' });
   });
@@ -173,7 +173,7 @@ describe('adoption on a bridge', () => {
     assert.equal((await site.held()).length, 3);
   });
 
-  it("adopts within the range with a host's token, and asks for an admin token otherwise", async (t) => {
+  it("adopts with a host's token, and asks for an admin token for an imported VM", async (t) => {
     const site = await start(t);
     const token = 'a'.repeat(40);
     const service = await startService({ memory: true, network: '10.6.0.0/24', 'admin-token-file': site.write(token) });
@@ -197,7 +197,8 @@ describe('adoption on a bridge', () => {
     const client = new Client({ server: service.url, token: created.stdout.trim() });
     await site.adopt([vm(1)], [seen(1, 101)], {}, { client });
     assert.equal((await admin.vms.get('uuid-1')).host, 'hv1');
-    await assert.rejects(site.adopt([vm(2)], [seen(2, 20)], {}, { client }), /IPPOOL_TOKEN/);
+    await site.adopt([vm(2)], [seen(2, 20)], {}, { client });
+    assert.equal((await admin.vms.get('uuid-2')).host, 'hv1');
     await assert.rejects(site.adopt([vm(3)], [seen(3, 102)], {}, { client }), /IPPOOL_TOKEN/);
   });
 
@@ -234,5 +235,6 @@ describe('adoption of a libvirt network', () => {
     for (const step of await adoptionSteps(SEGMENT, used, site)) await step.run();
     await allocate('new');
     assert.deepEqual(await held('vm_id'), [`${ip(100)} new`, `${ip(20)} uuid-1`]);
+    assert.deepEqual((await client.networks.get('default')).ranges, [RANGE]);
   });
 });

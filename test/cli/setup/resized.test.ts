@@ -3,6 +3,15 @@ import { it } from 'node:test';
 import { networkSteps } from '../../../src/cli/setup/networks.ts';
 import { startLan } from '../../agent/service.ts';
 
+it('a new network is sticky for seven days, and an existing one keeps its setting', async (t) => {
+  const { admin } = await startLan(t);
+  const networks = [{ cidr: '10.9.0.0/29' }, { cidr: '10.8.0.0/29' }];
+  const segment = { bridge: 'br0', is_local: false, vrf: 'default', created: [], networks };
+  for (const step of networkSteps(segment, await admin.networks.list(), admin)) await step.run();
+  const stickyOf = async ({ cidr }) => (await admin.networks.get(cidr)).sticky_seconds;
+  assert.deepEqual(await Promise.all(networks.map(stickyOf)), [0, 7 * 86_400]);
+});
+
 it('a repeated setup does not create a network again that has been resized', async (t) => {
   const { admin } = await startLan(t);
   await admin.networks.resize('lan', { cidr: '10.9.0.0/24' });

@@ -5,6 +5,7 @@ export type FailureKind =
   | 'two owners'
   | 'not held'
   | 'not routable'
+  | 'out of range'
   | 'lost'
   | 'half applied'
   | 'always conflicts'

@@ -30,6 +30,8 @@ export interface Profile {
   readonly isRenumbering: boolean;
   /** Whether the hosts register before the first request. Otherwise some do so by chance. */
   readonly hasAgents?: boolean;
+  /** Whether the addresses that requests name lie outside the ranges of the first networks, and are sticky. */
+  readonly hasRanges?: boolean;
   /** The probability that a request has each feature. */
   readonly odds: Readonly<Record<Feature, number>>;
   /** Routes that are drawn much more often than usual. */
@@ -73,6 +75,13 @@ const THEMES: readonly Theme[] = [
   },
   // Served networks grow and shrink while their hosts report and VMs ask for addresses.
   { hasAgents: true, favorites: /resize|PUT .*hosts|v1\/allocations$/ },
+  // VMs with addresses outside the ranges are deleted and come back, while others ask for those addresses or for any.
+  {
+    hasAgents: true,
+    hasRanges: true,
+    odds: { ip: 0.6, floating: 0, lease: 0.1, ownerless: 0, token: 0 },
+    favorites: /(?:PUT|DELETE) .*vms|replace-addresses|v1\/allocations$/,
+  },
   // Imports meet changes of their networks, and reserved networks expire.
   { favorites: /import|split|merge|move|restore|(?:DELETE|PATCH) .*\{network\}$|v1\/networks$/ },
 ];

@@ -7,6 +7,7 @@ import { checkAnswers, checkGate, checkVerify } from './checks/answers.ts';
 import { checkGrowth } from './checks/growth.ts';
 import { Holds } from './checks/holds.ts';
 import { checkPromises } from './checks/promises.ts';
+import { checkRanges } from './checks/ranges.ts';
 import { checkRetired } from './checks/retired.ts';
 import { checkRouted } from './checks/routed.ts';
 import { checkStatic } from './checks/static.ts';
@@ -107,8 +108,11 @@ class Run {
     this.#failures.push(...checkPromises(this.#history.exchanges, stored));
     this.#failures.push(...new Holds(stored.log).failures, ...checkClaims(stored), ...checkRouted(stored));
     this.#failures.push(...checkGrowth(stored.log));
-    if (this.#nodes.length === 1)
-      this.#failures.push(...checkRetired(stored), ...checkStatic(this.#history.exchanges, stored.log));
+    if (this.#nodes.length === 1) {
+      const { exchanges } = this.#history;
+      this.#failures.push(...checkRetired(stored), ...checkStatic(exchanges, stored.log));
+      this.#failures.push(...checkRanges(exchanges, stored));
+    }
     await this.#stop();
     await this.#start();
     await this.#check('after the restart');
@@ -122,7 +126,7 @@ class Run {
       { length: CLIENTS },
       (_, index) => new Client(random.below(2 ** 32), nodes[index % nodes.length]!, world, this.#history),
     );
-    await setUp(nodes[0]!, this.#history, random);
+    await setUp(nodes[0]!, this.#history, random, profile);
     if (profile.hasAgents) await registerHosts(nodes[0]!, this.#history);
     await clients[0]!.learnNetworks();
     const mix = new Mix(random, site.store, profile.favorites);

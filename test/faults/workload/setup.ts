@@ -4,9 +4,10 @@ import { type History, isSuccess } from './history.ts';
 import { type Node, secretOf } from './node.ts';
 import { LAB } from './operations/cloud.ts';
 import { CLUSTERS } from './operations/integrations.ts';
+import type { Profile } from './profile.ts';
 
 /** Creates the networks, tokens, and provider that the clients start with. */
-export async function setUp(node: Node, history: History, random: Random): Promise<void> {
+export async function setUp(node: Node, history: History, random: Random, profile: Profile): Promise<void> {
   const post = async (path: string, body: object) => {
     const answer = await history.send(node, { method: 'POST', url: `/api/v1${path}`, body });
     if (!isSuccess(answer)) throw new Error(`POST ${path} failed in the setup: ${JSON.stringify(answer.body)}`);
@@ -21,6 +22,7 @@ export async function setUp(node: Node, history: History, random: Random): Promi
       sticky_seconds: random.pick([0, 2]),
       cooldown_seconds: random.pick([0, 0, 0, 1]),
       unique_mac: random.next() < 0.85, // agents serve only such networks
+      ...(profile.hasRanges && { sticky_seconds: 60, ranges: [rangeIn(cidr)] }),
     };
     ids.push((await post('/networks', { cidr, gateway: cidr.replace(/0?\/\d+$/, '1'), ...settings })).id);
   }
@@ -33,6 +35,11 @@ export async function setUp(node: Node, history: History, random: Random): Promi
     ...CLUSTERS.map((cluster) => token(cluster, { role: 'operator' })),
     post('/providers', LAB).then(() => post('/providers/lab/sync', {})),
   ]);
+}
+
+/** Four addresses that requests seldom name. */
+function rangeIn(cidr: string): string {
+  return cidr.replace(/0?\/\d+$/, cidr.includes(':') ? '8/126' : '8/30');
 }
 
 /** Lets the agent of each host report that it serves the first two networks. */

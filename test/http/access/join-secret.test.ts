@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { OPERATIONS_BY_ID } from '../../../src/api/endpoints.ts';
 import { parseJoinSecret } from '../../../src/api/join-secret.ts';
-import { keptPoolsStep } from '../../../src/cli/setup/kept-pools.ts';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { newSecret } from '../../../src/http/secret.ts';
@@ -199,7 +198,12 @@ describe('a join secret', () => {
     await networks.update(network, { unique_mac: true, excluded: ['10.8.0.90', '10.8.0.91'] });
     const labels = changeLabels(undefined, { marks: { localTo: 'hv2' } });
     await networks.update(network, { labels });
-    await keptPoolsStep({ networks }, '10.8.0.0/24', 'default', ranges).run();
+    const outside = { ...at(201), vm_id: 'outside', mac: mac(6), host: 'hv2', outside_ranges: true };
+    await allocations.release((await allocations.create(outside)).id);
+    // As the setup of an earlier release does.
+    const around = ['10.8.0.0-10.8.0.1', '10.8.0.100-10.8.0.255'];
+    const pools = around.map((range, index) => ({ name: `existing-${index + 1}`, range }));
+    await networks.update(network, { ranges: [], pools });
     await allocations.update(imported.id, { mac: mac(3), hostname: 'imported' });
     await allocations.create({ ...at(4), vm_id: 'unnamed', mac: mac(4), host: 'hv2', claim: true });
     await allocations.release((await allocations.create({ ...at(200), vm_id: 'own', mac: mac(5), host: 'hv2' })).id);

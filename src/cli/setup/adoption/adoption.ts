@@ -113,7 +113,7 @@ export class Adoption {
       input.list('skip') !== undefined || findings.some((each) => each.vm.isRunning && !kept.includes(each));
     const taken = isAnyLeftOut && !isServed ? others : clients;
     const steps = [
-      ...subnets.flatMap((subnet) => rangeSteps(subnet, kept, site)),
+      ...subnets.flatMap((subnet) => rangeSteps(subnet, site)),
       ...kept.flatMap((finding) => allocationSteps(finding, kept, site)),
       ...subnets.flatMap((subnet) => reservationSteps(subnet, taken, site)),
     ];

@@ -1,7 +1,6 @@
 import { ApiError } from '../../../client/client.ts';
 import { nicName } from '../addresses.ts';
-import { keptPoolsStep } from '../kept-pools.ts';
-import { isInRanges } from '../networks.ts';
+import { limitRanges, recordAddress } from '../outside-ranges.ts';
 import type { Step } from '../steps.ts';
 import { ownerOf } from './conflicts.ts';
 import type { Clue } from './evidence.ts';
@@ -9,12 +8,10 @@ import type { Finding } from './findings.ts';
 import { setupRequestFor } from '../../../pool/reservation-kind.ts';
 import type { Site, Subnet } from './subnet.ts';
 
-/** Makes room for the addresses outside the range for new VMs. */
-export function rangeSteps(subnet: Subnet, findings: readonly Finding[], { client }: Site): Step[] {
-  const { cidr, vrf, ranges, forNewVms, needsLimit } = subnet;
-  const isRefused = (each: Finding) => each.subnet === subnet && each.ip !== undefined && !isInRanges(ranges, each.ip);
-  const isNeeded = needsLimit || (ranges.length > 0 && findings.some(isRefused));
-  return isNeeded ? [keptPoolsStep(client, cidr, vrf, forNewVms)] : [];
+/** Applies `--range` to a network that has no ranges yet. */
+export function rangeSteps({ cidr, vrf, forNewVms, needsLimit }: Subnet, { client }: Site): Step[] {
+  const text = `Give new VMs only ${forNewVms.join(', ')}, and keep the rest of ${cidr} for existing addresses`;
+  return needsLimit ? [{ text, run: () => limitRanges(client, { network: cidr, vrf }, forNewVms) }] : [];
 }
 
 /** Records the address of a NIC with its MAC, by which the service recognizes the VM. @param all none has a conflict */
@@ -36,7 +33,7 @@ export function allocationSteps(finding: Finding, all: readonly Finding[], { cli
     const nic = reservation?.vm_id ? reservation.nic : await nicName(client, vm_id, mac);
     if (reservation?.vm_id === null) await client.networks.unreserve(network, reservation.id, { vrf });
     const request = { network, vrf, ip, vm_id, mac, hostname, ...(nic !== '' && { nic }), ...(isHere && { host }) };
-    await client.allocations.create({ ...request, ...(holder && { claim: true }) });
+    await recordAddress(client, { ...request, ...(holder && { claim: true }) });
   };
   return [{ text: `Allocate ${ip} to ${vm.name}, which has it`, run }];
 }

@@ -1,6 +1,6 @@
 import type { Reservation } from '../../../api/schemas/reservations.ts';
 import type { Client, Network, NetworkAllocation, NetworkRequest } from '../../../client/client.ts';
-import { rangesForNewVms } from '../kept-pools.ts';
+import { rangesOf } from '../../../pool/ranges.ts';
 import { findNetwork, isInRanges } from '../networks.ts';
 import { ifPermitted } from '../service.ts';
 
@@ -17,8 +17,6 @@ export class Subnet {
   readonly vrf: string;
   readonly gateway: string | null | undefined;
   readonly excluded: readonly string[];
-  /** The network refuses all other addresses; empty: it refuses none. */
-  readonly ranges: readonly string[];
   /** Empty: the whole network. */
   readonly forNewVms: readonly string[];
   /** Whether `--range` limits a network that has no limit yet, such as one from an import. */
@@ -31,12 +29,11 @@ export class Subnet {
 
   constructor(request: NetworkRequest, vrf: string, networks: readonly Network[]) {
     const network = findNetwork(networks, request.cidr, vrf);
-    const limit = network ? rangesForNewVms(network) : [];
+    const limit = network ? rangesOf(network) : [];
     this.cidr = request.cidr;
     this.vrf = vrf;
     this.gateway = (network ?? request).gateway;
     this.excluded = [...(network?.excluded ?? []), ...(request.excluded ?? [])];
-    this.ranges = (network ?? request).ranges ?? [];
     this.forNewVms = limit.length > 0 ? limit : (request.ranges ?? []);
     this.needsLimit = network !== undefined && limit.length === 0 && this.forNewVms.length > 0;
     this.#exists = network !== undefined;

@@ -7,7 +7,7 @@ import { packageVersion } from '../../../host/version.ts';
 import { DEFAULT_VRF } from '../../../net/vrf.ts';
 import { shellWord } from '../../../shell-quote.ts';
 import { textOf, writeFile } from '../files.ts';
-import { findNetwork, withCurrentCidrs } from '../networks.ts';
+import { findNetwork, STICKY_DAYS, withCurrentCidrs } from '../networks.ts';
 import { labelOf, type Segment } from '../record.ts';
 import { refusal, type Step } from '../steps.ts';
 import { locate, type Location } from './locate.ts';
@@ -180,7 +180,8 @@ export class Join {
 
 /** Includes the ranges, because guests with a static configuration may use the other addresses. */
 function creationOf({ cidr, vrf, gateway, ranges, domain, dns_servers }: Segment['networks'][number]): string {
-  const values = { vrf, gateway, range: ranges?.join(), domain, 'dns-servers': dns_servers?.join() };
+  const sticky = `${STICKY_DAYS}d`;
+  const values = { vrf, gateway, range: ranges?.join(), domain, 'dns-servers': dns_servers?.join(), sticky };
   const flags = Object.entries(values).flatMap(([name, value]) => (value ? [`--${name}`, value] : []));
   return ['ippool', 'network', 'add', cidr, ...flags].map(shellWord).join(' ');
 }

@@ -6,7 +6,7 @@ import { placedOn } from '../../holds/serving-hosts.ts';
 import { type Edit, forget } from './edits.ts';
 import type { SightingOptions } from './options.ts';
 import { Room } from './room.ts';
-import { findSpot, isExpected, type Spot } from './spot.ts';
+import { awaitsReturn, findSpot, isExpected, type Spot } from './spot.ts';
 
 /** How many expected MACs, and how many others, are stored for one address. */
 const MAX_MACS = 4;
@@ -98,7 +98,9 @@ export class Intake {
   gone({ vrf, ip, mac }: Device): void {
     const known = this.#options.observed.sightedAt(vrf, ip).find(({ resource }) => resource.mac === mac);
     const tags = known?.resource.tags;
-    if (known && tags?.host === this.#witness.host && tags.expected === 'no') this.edits.push(forget(known));
+    if (!known || tags?.host !== this.#witness.host || tags.expected !== 'no') return;
+    const spot = findSpot(this.#options.pool, vrf, ip);
+    if (!spot || !awaitsReturn(spot)) this.edits.push(forget(known));
   }
 
   /** @param network one that the host serves */

@@ -9,7 +9,7 @@ import type { Scope } from '../../core/scope.ts';
 import { eventsOf, forget } from './edits.ts';
 import { type Device, type Guest, Intake, type Seen, type Witness } from './intake.ts';
 import type { SightingOptions } from './options.ts';
-import { findSpot, isManaged } from './spot.ts';
+import { awaitsReturn, findSpot, isManaged } from './spot.ts';
 
 const SELF: Scope = { actor: 'ippool', requestId: 'sightings' };
 const SPEC = { provider: AGENTS, provider_type: PUSH, settings: {} } as const;
@@ -70,7 +70,8 @@ export class SightingReports {
     const old: Sighting[] = [];
     for (const { sightings } of observed.sources.get(AGENTS)?.listings.values() ?? []) {
       await new TimeSlicer().each([...sightings.values()], (each) => {
-        if (now - each.seen_at >= (each.resource.tags?.expected === 'yes' ? FORGET_MS : LAPSE_MS)) old.push(each);
+        const isOld = now - each.seen_at >= (each.resource.tags?.expected === 'yes' ? FORGET_MS : LAPSE_MS);
+        if (isOld && !this.#isStillNeeded(each)) old.push(each);
       });
     }
     while (old.length > 0) {
@@ -79,6 +80,11 @@ export class SightingReports {
         eventsOf(batch.filter((each) => observed.find(each.key) === each).map(forget), at),
       );
     }
+  }
+
+  #isStillNeeded({ region, resource }: Sighting): boolean {
+    const spot = resource.kind === 'address' ? findSpot(this.#options.pool, region, resource.ip) : undefined;
+    return spot !== undefined && awaitsReturn(spot);
   }
 
   /** @returns see {@link Intake.unsure} */

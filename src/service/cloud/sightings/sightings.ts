@@ -5,6 +5,7 @@ import type { AgentSighting } from '../../../drift/observed/observed.ts';
 import type { Allocation } from '../../../pool/allocation.ts';
 import type { Network } from '../../../pool/network.ts';
 import { describeVm, vmWithMac } from '../../core/vm-words.ts';
+import { isLeftToRouter } from '../../holds/idle-addresses.ts';
 import { type Contradiction, findDoubted } from './doubt.ts';
 import type { SightingOptions } from './options.ts';
 import { findSpot, isManaged, spotAt } from './spot.ts';
@@ -55,12 +56,13 @@ export class Sightings implements WireState {
 
   /** The strangers and conflicts that count now. @param network undefined: in all networks */
   contradictions(network?: Network): Contradiction[] {
-    const { pool, observed, now } = this.#options;
+    const { pool, hosts, observed, now } = this.#options;
     const lapsed = now() - LAPSE_MS;
     return [...observed.unexpected].flatMap((observation) => {
       const { region, resource, seen_at } = observation;
       const spot = seen_at > lapsed ? findSpot(pool, region, resource.ip) : undefined;
       if (spot?.tenure !== resource.tags.tenure || spot.network !== (network ?? spot.network)) return [];
+      if (spot.allocation && isLeftToRouter(hosts, spot.network, spot.allocation)) return [];
       return isManaged(spot) ? [{ observation, spot }] : [];
     });
   }

@@ -5,6 +5,8 @@ import type { Network } from '../../../pool/network.ts';
 
 /** The tenure of an address that nobody has. */
 export const UNOWNED = 'none';
+/** The tenure of an address that is held for a host, or is its own. */
+export const KEPT_FOR_HOST = 'host';
 
 /** An address, with what ippool knows about its use. */
 export interface Spot {
@@ -31,7 +33,7 @@ export function spotAt(network: Network, offset: bigint): Spot {
   }
   const reservation = network.assignable.reservedAt(offset)?.reservation;
   const isKeptForHost = reservation?.kind === 'hold' || reservation?.kind === 'host';
-  return { network, offset, allocation, tenure: isKeptForHost ? 'host' : UNOWNED };
+  return { network, offset, allocation, tenure: isKeptForHost ? KEPT_FOR_HOST : UNOWNED };
 }
 
 /** Whether ippool's records explain that an address answers with a MAC. */
@@ -46,4 +48,10 @@ export function isExpected(pool: AddressSpace, { allocation, tenure }: Spot, mac
 /** Whether an address is allocated, or could be given out. Any device may use an excluded or reserved one. */
 export function isManaged({ network, offset, allocation }: Spot): boolean {
   return allocation !== undefined || spanAt(network.assignable.spans, offset) !== undefined;
+}
+
+/** Whether an address outside the ranges waits for its previous owner. The sightings of other devices there must last as long. */
+export function awaitsReturn({ network, offset }: Spot): boolean {
+  const span = { first: offset, last: offset };
+  return network.released?.sticky.endIn(span) !== undefined && !network.assignable.isInRanges(span);
 }

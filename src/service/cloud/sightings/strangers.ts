@@ -10,7 +10,7 @@ import type { Strangers } from '../../../pool/strangers.ts';
 import { type Contradiction, findDoubted } from './doubt.ts';
 import type { SightingOptions } from './options.ts';
 import type { Sightings } from './sightings.ts';
-import { isManaged, spotAt, UNOWNED } from './spot.ts';
+import { isManaged, KEPT_FOR_HOST, spotAt, UNOWNED } from './spot.ts';
 
 /** For how long a {@link Memo} lasts, because links, rules, and pools change without a sighting; milliseconds. */
 const MEMO_MS = 30_000;
@@ -58,6 +58,13 @@ export class ObservedStrangers implements Strangers {
 
   hasOtherMac(network: Network, offset: bigint, mac: string): boolean {
     return this.#credibleAt(network, offset).some(({ resource }) => (resource.mac ?? mac) !== mac);
+  }
+
+  hasSeenOther(network: Network, offset: bigint, mac: string | undefined): boolean {
+    // While an address is held, any MAC counts as expected.
+    const sighted = this.#options.observed.sightedAt(network.vrf, network.ipAt(offset));
+    const whileHeld = sighted.filter(({ resource }) => resource.tags.tenure === KEPT_FOR_HOST);
+    return [...this.#at(network, offset), ...whileHeld].some(({ resource }) => (resource.mac ?? mac) !== mac);
   }
 
   /** The warning for an allocation whose address another device was using while it was free. */

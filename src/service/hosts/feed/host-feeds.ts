@@ -16,6 +16,7 @@ import { placedOn } from '../../holds/serving-hosts.ts';
 import type { Transactions } from '../../core/transactions.ts';
 import { requireRegistered } from '../access.ts';
 import type { GuardedRanges } from '../filter/guarded-ranges.ts';
+import { keepsDhcp } from '../../holds/idle-addresses.ts';
 import { LocalVms, type LocalVmsOptions } from '../local-vm.ts';
 import { Directories } from './directories.ts';
 import type { FeedSink } from './message.ts';
@@ -70,6 +71,8 @@ export class HostFeeds {
   readonly #guarded: GuardedRanges;
   /** The ranges that the port filters of agents know, by the ID of their network. */
   readonly #knownRanges = new Map<string, readonly string[]>();
+  /** The same for their idle addresses, as text, in networks that have another DHCP server. */
+  readonly #knownIdle = new Map<string, string>();
   /** Both exist while there are feeds. */
   #subscription: Subscription | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
@@ -108,8 +111,11 @@ export class HostFeeds {
     this.#readers.set(reader, new Premises(this.#options, scope, host, local));
     this.#byHost.add(name, reader);
     for (const network of local.served.all) this.#edits.follow(network, renumberings.all.get(network.id));
-    for (const network of local.hasFilter ? local.served.all : [])
+    for (const network of local.hasFilter ? local.served.all : []) {
       if (!this.#knownRanges.has(network.id)) this.#knownRanges.set(network.id, this.#guarded.of(network));
+      if (keepsDhcp(hosts, name, network) && !this.#knownIdle.has(network.id))
+        this.#knownIdle.set(network.id, this.#guarded.idleIn(network).join());
+    }
     signal.addEventListener('abort', () => this.#end(reader), { once: true });
   }
 
@@ -137,6 +143,7 @@ export class HostFeeds {
     clearInterval(this.#heartbeat);
     this.#edits.clear();
     this.#knownRanges.clear();
+    this.#knownIdle.clear();
   }
 
   *#route(events: readonly DomainEvent[]): Steps {
@@ -150,6 +157,8 @@ export class HostFeeds {
       if (this.#hasNewRanges(network)) yield* this.#endOutdated((premises) => premises.filters(network));
       yield ROUTE;
     }
+    if (events.some((event) => event.type === 'guests_reported' || event.type === 'host_declared_dead'))
+      for (const id of this.#withNewIdle()) yield* this.#endOutdated((premises) => premises.filtersBesideRouter(id));
     if (events.some((event) => isHostEvent(event) || event.type === 'reservation_removed'))
       for (const [reader, id] of this.#shared.watches.contested()) reader.noteVm(id);
   }
@@ -173,7 +182,18 @@ export class HostFeeds {
     if (!network) return false;
     const ranges = this.#guarded.of(network);
     this.#knownRanges.set(id, ranges);
+    if (ranges !== known && this.#knownIdle.has(id)) this.#knownIdle.set(id, this.#guarded.idleIn(network).join());
     return ranges !== known;
+  }
+
+  /** The IDs of the networks in which a guest with an address outside the ranges has started or stopped. */
+  #withNewIdle(): string[] {
+    return [...this.#knownIdle].flatMap(([id, known]) => {
+      const network = this.#options.pool.find(id);
+      const idle = network ? this.#guarded.idleIn(network).join() : known;
+      this.#knownIdle.set(id, idle);
+      return idle === known ? [] : id;
+    });
   }
 
   #noteExemption(vmId: string): void {

@@ -2,6 +2,7 @@ import type { HostEvent } from '../../../system/hosts/events.ts';
 import type { Host } from '../../../system/hosts/table.ts';
 import type { Scope } from '../../core/scope.ts';
 import { disputesIn } from '../../holds/disputed-addresses.ts';
+import { keepsDhcp } from '../../holds/idle-addresses.ts';
 import { hasUniqueMacs } from '../bindings.ts';
 import type { LocalVms, LocalVmsOptions } from '../local-vm.ts';
 
@@ -33,6 +34,11 @@ export class Premises {
   /** Whether the host's port filter guards a network. */
   filters(network: string): boolean {
     return this.#local.hasFilter && this.#networks.includes(network);
+  }
+
+  /** Whether it does so beside another DHCP server, and therefore must know which addresses are idle. */
+  filtersBesideRouter(id: string): boolean {
+    return this.filters(id) && keepsDhcp(this.#options.hosts, this.#local.name, { id });
   }
 
   areInvalidatedByHost(event: HostEvent): boolean {

@@ -1,8 +1,12 @@
+import { subtractSpans } from '../../../collections/span.ts';
 import { lastAddress } from '../../../net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../../net/range.ts';
 import type { Allocation } from '../../../pool/allocation.ts';
 import type { Network } from '../../../pool/network.ts';
+import { rangesOf } from '../../../pool/ranges.ts';
 import { factsOf, type RecordPredicate } from '../../../pool/table/record-cursor.ts';
+import type { HostTable } from '../../../system/hosts/table.ts';
+import { isIdle } from '../../holds/idle-addresses.ts';
 
 /** Only the first /96 of an IPv6 network is guarded, because guests choose addresses in the rest with SLAAC. */
 const MAX_SIZE = 2n ** 32n;
@@ -15,29 +19,58 @@ interface Followed {
   /** The last offset of each floating address, range, and prefix, by its first one. */
   readonly gaps: Map<bigint, bigint>;
   readonly changed: Set<bigint>;
-  result?: { readonly shape: string; readonly ranges: readonly string[] } | undefined;
+  result?: Result;
+}
+
+interface Result {
+  readonly shape: string;
+  readonly ranges: readonly string[];
+  /** The offsets of those ranges that are a single address outside the ranges of the network. */
+  readonly recorded: readonly bigint[];
 }
 
 /** Finds the addresses of a network that a guest may use only if its VM has them. */
 export class GuardedRanges {
   readonly #followed = new WeakMap<Network, Followed>();
+  readonly #hosts: HostTable;
+
+  constructor(hosts: HostTable) {
+    this.#hosts = hosts;
+  }
 
   /** It returns the same array for as long as nothing relevant changes. */
   of(network: Network): readonly string[] {
+    return this.#resultOf(network).ranges;
+  }
+
+  /** The guarded addresses outside the ranges of a network whose guests do not run. */
+  idleIn(network: Network): string[] {
+    return this.#resultOf(network).recorded.flatMap((offset) => {
+      const allocation = network.byOffset(offset);
+      return allocation && isIdle(this.#hosts, network, allocation) ? network.ipAt(offset) : [];
+    });
+  }
+
+  #resultOf(network: Network): Result {
     const followed = this.#followed.get(network) ?? this.#follow(network);
-    const { gaps, changed } = followed;
+    const { gaps, changed, result: before } = followed;
+    let isOutdated = false;
     for (const offset of changed) {
       const allocation = network.byOffset(offset);
       const last = allocation?.offset === offset && isGap(allocation) ? allocation.last : undefined;
-      if (last !== gaps.get(offset)) followed.result = undefined;
+      isOutdated ||= last !== gaps.get(offset) || !network.assignable.isInRanges({ first: offset, last: offset });
       if (last === undefined) gaps.delete(offset);
       else gaps.set(offset, last);
     }
     changed.clear();
     const { cidrText, gatewayText, settings } = network;
-    const shape = JSON.stringify([cidrText, gatewayText, settings.ranges, settings.excluded]);
-    if (followed.result?.shape !== shape) followed.result = { shape, ranges: rangesOf(network, gaps) };
-    return followed.result.ranges;
+    const shape = JSON.stringify([cidrText, gatewayText, settings.ranges, settings.pools, settings.excluded]);
+    if (before?.shape === shape && !isOutdated) return before;
+    const managed = managedIn(network, gaps);
+    const recorded = recordedIn(network, MAX_RANGES - managed.length);
+    const ranges = [...managed, ...recorded.map((offset) => network.ipAt(offset))];
+    followed.result = { shape, recorded, ranges: before?.ranges.join() === ranges.join() ? before.ranges : ranges };
+    return followed.result;
   }
 
   #follow(network: Network): Followed {
@@ -60,14 +93,25 @@ function isGap({ size, attributes }: Allocation): boolean {
   return size > 1n || attributes.floating === true;
 }
 
-/** The addresses outside the ranges of a network belong to another DHCP server or to hosts, so only the gateway is guarded there. */
-function rangesOf({ cidr, origin, gatewayText, settings }: Network, allocated: Followed['gaps']): string[] {
+/** The rest of the subnet belongs to another DHCP server or to hosts, so only what ippool has recorded is guarded there. */
+function recordedIn(network: Network, limit: number): bigint[] {
+  const { assignable } = network;
+  const offsets: bigint[] = [];
+  for (const allocation of network.touching(subtractSpans([assignable.space], assignable.rangeSpans))) {
+    if (offsets.length >= limit) break;
+    const isExcluded = assignable.unassignableAt(allocation.offset) === 'excluded';
+    if (!isGap(allocation) && !isExcluded) offsets.push(allocation.offset);
+  }
+  return offsets;
+}
+
+/** The ranges of a network and its gateway, without the gaps. */
+function managedIn({ cidr, cidrText, origin, gatewayText, settings }: Network, allocated: Followed['gaps']): string[] {
   const { family, base } = cidr;
   const parse = (texts: readonly string[]) => texts.flatMap((text) => parseRange(text) ?? []);
   const end = lastAddress(cidr);
-  const managed = settings.ranges?.length
-    ? parse([...settings.ranges, gatewayText ?? ''])
-    : [{ family, first: base, last: end }];
+  const ranges = rangesOf({ ...settings, cidr: cidrText });
+  const managed = ranges.length > 0 ? parse([...ranges, gatewayText ?? '']) : [{ family, first: base, last: end }];
   const limit = end - base < MAX_SIZE ? end + 1n : base + MAX_SIZE;
   const gaps = normalizeRanges([
     ...parse(settings.excluded),

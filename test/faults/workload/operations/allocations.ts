@@ -18,6 +18,7 @@ function allocation(draw: Draw, network = draw.network()) {
     ip: floating && draw.chance(0.8) ? draw.lastIp(network) : ip,
     nic: floating ? draw.pick(['vip', 'vip', 'vip2']) : vm_id && draw.maybe('nic', 'eth1'),
     floating,
+    outside_ranges: ip && draw.world.profile.hasRanges,
     ttl: vm_id || draw.chance(0.2) ? draw.ttl() : undefined,
     mac: draw.maybe('mac', draw.pick(['auto', draw.mac(vm_id)])),
     host: vm_id && draw.maybe('host', draw.host()),

@@ -15,6 +15,10 @@ function settings(draw: Draw, cidr: string) {
     { gateway: draw.ip(draw.anyNetwork(), draw.pick([1, draw.offset()])), gateway_on_link: draw.chance(0.9) },
     { fixed_macs: Object.fromEntries(draw.some(2, () => [draw.ip({ cidr }), draw.mac()])) },
     { point_to_point: draw.chance(0.5), fixed_macs: null },
+    {
+      ranges: draw.maybe(0.7, [`${draw.ip({ cidr })}-${draw.ip({ cidr }, 7)}`]) ?? [],
+      keep_allocations: draw.chance(0.7),
+    },
     { excluded: draw.maybe(0.5, [draw.ip({ cidr })]) ?? [] },
     { pools: draw.maybe(0.6, [{ name: 'small', range: draw.range({ cidr }), ttl: draw.ttl() }]) ?? null },
   ]);

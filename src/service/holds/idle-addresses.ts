@@ -1,0 +1,26 @@
+import type { Allocation } from '../../pool/allocation.ts';
+import type { Network } from '../../pool/network.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import { placedOn } from './serving-hosts.ts';
+
+/** Whether a host works beside another DHCP server in a network. */
+export function keepsDhcp(hosts: HostTable, name: string, { id }: Pick<Network, 'id'>): boolean {
+  return hosts.all.get(name)?.report.settings?.some(({ network, keep_dhcp }) => network === id && keep_dhcp) === true;
+}
+
+/** Whether no host reports that a guest runs with an address. Outside the ranges, a router may then lease it to another device. */
+export function isIdle(hosts: HostTable, network: Network, { offset, attributes }: Allocation): boolean {
+  const place = { vrf: network.vrf, ip: network.ipAt(offset) };
+  const names = attributes.host === undefined ? hosts.namesServing(network.id) : placedOn(attributes);
+  return !names.some((name) => {
+    const guest = hosts.isDead(name) ? undefined : hosts.guests.get(name)?.at(place)?.guest;
+    return guest === 'booting' || guest === 'running';
+  });
+}
+
+/** Whether another device may use an allocated address, because it belongs to a router and its guest does not run. */
+export function isLeftToRouter(hosts: HostTable, network: Network, allocation: Allocation): boolean {
+  if (network.assignable.isInRanges({ first: allocation.offset, last: allocation.last })) return false;
+  const names = hosts.namesServing(network.id);
+  return names.some((name) => keepsDhcp(hosts, name, network)) && isIdle(hosts, network, allocation);
+}

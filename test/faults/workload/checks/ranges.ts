@@ -1,0 +1,40 @@
+import { AddressSpace } from '../../../../src/pool/address-space.ts';
+import { isSameVm } from '../../../../src/pool/normalize.ts';
+import { isPoolEvent } from '../../../../src/pool/reducer.ts';
+import type { Failure } from '../failure.ts';
+import type { Exchange } from '../history.ts';
+import type { Stored } from './stored.ts';
+
+/** The requests that record addresses without naming them. */
+const RESTORES = /restore|renumbering/;
+
+/**
+ * An address outside the ranges goes to a VM only if the request names it, or if that VM has had it last. This holds for a single server,
+ * where the log shows the ranges that each decision has seen.
+ */
+export function checkRanges(exchanges: readonly Exchange[], { commits }: Stored): Failure[] {
+  const pool = new AddressSpace();
+  const requests = new Map(exchanges.map((exchange) => [exchange.id, exchange]));
+  const lastOwners = new Map<string, string[]>();
+  for (const event of commits.flat().filter(isPoolEvent)) {
+    const key = `${event.vrf} ${event.ip}`;
+    if (event.type === 'ip_released') lastOwners.set(key, [event.vm_id, event.linked_uuid ?? event.vm_id]);
+    const network = event.type === 'ip_allocated' ? pool.find(event.network) : undefined;
+    const request = requests.get(event.request_id);
+    if (
+      network &&
+      request &&
+      !RESTORES.test(request.url) &&
+      !JSON.stringify(request.requestBody ?? {}).includes(`"${event.ip}"`)
+    ) {
+      const offset = network.offsetOf(event.ip)!;
+      const isOwn = lastOwners.get(key)?.some((id) => isSameVm(id, event.vm_id));
+      if (!isOwn && !network.requestable.isInRanges({ first: offset, last: offset })) {
+        const problem = `${event.ip} is outside the ranges, and goes to ${event.vm_id}, which has neither named nor had it`;
+        return [{ kind: 'out of range', problem, ip: event.ip, requests: [event.request_id], at: event.at }];
+      }
+    }
+    pool.apply(event);
+  }
+  return [];
+}
