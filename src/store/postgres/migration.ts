@@ -3,6 +3,7 @@ import { PoolError } from '../../errors.ts';
 import { DOCUMENTS } from './documents.sql.ts';
 import { HISTORY } from './history.sql.ts';
 import { RULE } from './rule.sql.ts';
+import { SUBNETS } from './subnets.sql.ts';
 import { TABLES } from './tables.sql.ts';
 import { TREE } from './tree.sql.ts';
 import type { Session } from './connection.ts';
@@ -20,7 +21,8 @@ interface Migration {
 /** Only the newest step contains the rule, which replaces that of all steps before it. */
 const MIGRATIONS: readonly Migration[] = [
   { sql: DOCUMENTS + HISTORY + TABLES, minimum: 1, checksum: 'cb98397444f296ed' },
-  { sql: TREE + RULE, minimum: 1 },
+  { sql: TREE, minimum: 1, checksum: 'a0313c69666203e4' },
+  { sql: SUBNETS + RULE, minimum: 1 },
 ];
 
 /** The version of the schema that this build makes. */

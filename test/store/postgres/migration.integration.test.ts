@@ -93,6 +93,7 @@ describe('a database with step 1 of the schema', { skip: missingPostgres() }, ()
     assert.deepEqual(await rows('SELECT checksum FROM ippool.schema_info ORDER BY version'), [
       'cb98397444f296ed',
       'a0313c69666203e4',
+      'e14194a5b554ed3c',
     ]);
   });
 });

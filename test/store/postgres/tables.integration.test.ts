@@ -87,6 +87,22 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
     assert.deepEqual(usage, { size: 256, allocations: 2, addresses: 9 });
   });
 
+  it('show the subnet of each VM, and count all of its addresses as allocated', async (t) => {
+    const { store, sql } = await started(t);
+    const micro = { ...NETWORK, network: 'm', name: 'micro', cidr: '10.2.0.0/28', subnet_length: 29 };
+    await store.commit([micro]);
+    await store.commit([{ ...micro, type: 'network_updated', subnet_length: 30 } as PoolEvent]);
+    await store.commit([{ ...allocated('10.2.0.6', 'vm3'), network: 'm' } as PoolEvent]);
+    assert.deepEqual(await sql('SELECT ip, subnet FROM v_address WHERE ip = end_ip ORDER BY ip'), [
+      { ip: '10.0.0.1', subnet: null },
+      { ip: '10.2.0.6', subnet: '10.2.0.4/30' },
+    ]);
+    const usage = "SELECT size::int, allocations::int, addresses::int, subnet_length FROM v_network_usage WHERE network = 'm'";
+    assert.deepEqual(await sql(usage), [{ size: 16, allocations: 1, addresses: 4, subnet_length: 30 }]);
+    const withGateway = "SET ippool.writes = 'on'; UPDATE network SET gateway = '10.2.0.1' WHERE id = 'm'";
+    await assert.rejects(sql(withGateway), { code: '23514' });
+  });
+
   it('show the metadata of networks and allocations, and accounts', async (t) => {
     const { store, sql } = await started(t);
     const meta = { account: 'aws:1', labels: { team: 'web' }, vlan: 7 };
