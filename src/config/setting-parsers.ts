@@ -4,9 +4,9 @@ import { readSettingsText } from './input-file.ts';
 import { DURATION_RULE, parseDuration } from './duration.ts';
 import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../net/cidr.ts';
 import { parseRange, type Range } from '../net/range.ts';
+import { SUBNET_LENGTHS } from '../net/subnets.ts';
 import { PREFIX_LENGTHS } from '../pool/decide/network-validation.ts';
 import { STRATEGY_NAMES, type StrategyName } from '../pool/space/strategy.ts';
-import { SUBNET_LENGTHS } from '../pool/space/subnets.ts';
 
 // Parsers of settings. Each returns undefined (or NaN, for a number) for a text that it refuses.
 

@@ -20,7 +20,7 @@ export interface NetworkSettings extends Lifecycle {
   readonly strategy: StrategyName;
   /** Addresses are allocated only from these ranges; absent: from the whole network. */
   readonly ranges?: readonly string[];
-  /** Each VM gets a subnet with this prefix length; see space/subnets.ts. Absent: VMs share the network. */
+  /** Each VM gets a subnet with this prefix length; see net/subnets.ts. Absent: VMs share the network. */
   readonly subnet_length?: number;
   readonly name?: string;
   readonly description?: string;

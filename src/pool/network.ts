@@ -20,11 +20,11 @@ import type { Reservation } from './reservation.ts';
 import { SearchCursor } from './space/search-cursor.ts';
 import type { Span } from '../collections/span.ts';
 import type { Steps } from '../collections/steps.ts';
+import type { Subnets } from '../net/subnets.ts';
 import { FreeSpace } from './space/free-space.ts';
 import { type NetworkPools, poolsOf } from './space/network-pools.ts';
 import { isExistingPool, rangesOf } from './ranges.ts';
 import { RetiredAddresses } from './space/retired.ts';
-import type { Subnets } from './space/subnets.ts';
 
 /** The cost of discarding an allocation; see {@link Steps}. */
 const DISCARD = 10;

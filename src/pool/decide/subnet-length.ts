@@ -1,8 +1,8 @@
 import { PoolError } from '../../errors.ts';
 import { formatCidr } from '../../net/cidr.ts';
+import { SUBNET_LENGTHS, type Subnets } from '../../net/subnets.ts';
 import type { Network } from '../network.ts';
 import type { NetworkShape } from '../network-shape.ts';
-import { SUBNET_LENGTHS, type Subnets } from '../space/subnets.ts';
 import { inUseError } from './in-use.ts';
 
 /** The field that keeps a network from giving each VM a subnet, and why. */

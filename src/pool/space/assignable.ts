@@ -7,7 +7,7 @@ import type { NetworkSettings } from '../network-settings.ts';
 import { type Reservation, type ReservedSpan, reservedSpansOf } from '../reservation.ts';
 import { SetMap } from '../../collections/set-map.ts';
 import { clipSpans, joinSpans, replaceSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
-import { type Subnets, subnetsOf } from './subnets.ts';
+import { type Subnets, subnetsOf } from '../../net/subnets.ts';
 
 /** Why an address is not assignable to every owner, whether or not it is allocated. */
 export type Unassignable =

@@ -1,7 +1,7 @@
 import { makeOffsets, resizeOffsets } from '../../collections/make-offsets.ts';
 import type { Offsets } from '../../collections/offsets.ts';
 import type { Span } from '../../collections/span.ts';
-import type { Subnets } from './subnets.ts';
+import type { Subnets } from '../../net/subnets.ts';
 
 /** A set whose only possible members are the offsets of VMs, with one entry for each subnet. Its runs consist of whole subnets. */
 export class SubnetOffsets implements Offsets {

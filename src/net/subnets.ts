@@ -1,4 +1,7 @@
-import type { Span } from '../../collections/span.ts';
+import type { Range } from './range.ts';
+
+/** Offsets from the origin of a network, inclusive. */
+type Span = Pick<Range, 'first' | 'last'>;
 
 /** The prefix lengths that a VM's subnet may have. */
 export const SUBNET_LENGTHS = { shortest: 24, longest: 31 } as const;
