@@ -58,7 +58,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
 
   http       allocations over HTTP, beside a raw node:http server
   durable    latency percentiles, and latency against how full a network is
-  scale      a pool alone with its last address, and a large IPv6 network
+  scale      a pool alone with its last address or with a subnet for each VM, and a large IPv6 network
   restart    time until ready with many allocations, and idle
   footprint  idle memory, and CPU time of a start and a command, beside bare programs; needs npm run test:setup
   memory     resident memory of a server and of an agent, with more and more VMs; needs npm run test:setup

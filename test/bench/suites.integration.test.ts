@@ -114,6 +114,7 @@ const USUAL: Readonly<Record<string, readonly Expected[]>> = {
       rows: ['/16 empty', '/16, the last of 65,533', '/8 empty', '/8, the last of 16,777,213'],
       columns: 2,
     },
+    { heading: 'A subnet for each VM', rows: ['/15 with 10,000 addresses', '/13 with 10,000 subnets'], columns: 3 },
   ],
   restart: [
     { heading: 'Start and idle memory', rows: ['bare Koa app', 'ippool', 'ippool ÷ Koa'], columns: 5 },

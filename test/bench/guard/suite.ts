@@ -3,7 +3,7 @@ import { measureSizes } from '../bulk/suite.ts';
 import { CONNECTIONS } from '../instructions/count.ts';
 import { countRound, RELEASE } from '../instructions/suite.ts';
 import type { Options } from '../options.ts';
-import { measurePool } from '../scale/pool.ts';
+import { measurePool, measureSubnets } from '../scale/pool.ts';
 import { formatNumber } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
 import { type Figure, isWithin, lowest, ratioOf } from './figure.ts';
@@ -25,6 +25,7 @@ export const guard: Suite<readonly Figure[]> = {
       ...(await plainStart(progress)),
       ...(await lowest(() => request(options, progress))),
       ...(await lowest(() => lastAddress({ ...options, batches: 100, realInLarge: 200_000 }, progress))),
+      ...(await lowest(() => subnet({ ...options, batches: 100, realInLarge: 100_000 }, progress))),
       ...(await lowest(() => addressOfBulk({ ...options, rounds: 3 }, progress))),
     ];
     if (!figures.every(isWithin)) process.exitCode = 1;
@@ -83,6 +84,14 @@ function lastAddress(options: Options, progress: Progress): Figure[] {
     beside: empty?.allocate.min ?? Number.NaN,
     limit: 2,
   }));
+}
+
+/** Time of an allocation in a network with a subnet for each VM, relative to an ordinary one with as many VMs. */
+function subnet(options: Options, progress: Progress): Figure[] {
+  progress('allocating subnets');
+  const [ordinary, own] = measureSubnets(options);
+  const what = `an allocation in ${own?.name ?? ''}, to ${ordinary?.name ?? ''}`;
+  return [{ what, cost: own?.allocate.min ?? Number.NaN, beside: ordinary?.allocate.min ?? Number.NaN, limit: 2 }];
 }
 
 /** CPU time per address in a bulk request, relative to parsing and writing the same JSON. */

@@ -1,8 +1,11 @@
+import { Views } from '../../../src/http/views/view.ts';
 import { type Cidr, enclosingNetwork, firstHost, sizeOf } from '../../../src/net/cidr.ts';
 import type { Range } from '../../../src/net/range.ts';
+import type { Allocation } from '../../../src/pool/allocation.ts';
 import { decideAllocate } from '../../../src/pool/decide/allocate.ts';
 import { decideAddNetwork } from '../../../src/pool/decide/network.ts';
 import { decideRelease } from '../../../src/pool/decide/release.ts';
+import type { LocatedAllocation } from '../../../src/pool/located-allocation.ts';
 import type { Network } from '../../../src/pool/network.ts';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { roundRobin } from '../../../src/pool/space/strategy.ts';
@@ -14,11 +17,14 @@ import type { Table } from '../table.ts';
 const BATCH = 250;
 /** Ends earlier than after all batches, should an allocation be slow. */
 const LIMIT_MS = 20_000;
+const SUBNETS = 100_000;
 const ORIGIN = { at: 1_767_225_600_000, actor: 'bench', request_id: 'bench' };
 interface Case {
   readonly name: string;
   readonly pool: AddressSpace;
   readonly network: Network;
+  /** Timed with each allocation. */
+  readonly respond?: (located: LocatedAllocation) => string;
 }
 
 export interface PoolFigures {
@@ -29,12 +35,29 @@ export interface PoolFigures {
 
 /** Allocating in an empty pool and allocating the last free address, in turn. */
 export function measurePool({ batches, realInLarge }: Options): PoolFigures[] {
-  const cases = [
+  return measureInTurn(batches, [
     { name: '/16 empty', ...makePool('10.0.0.0/16', []) },
     lastCase('/16, the last of 65,533', '10.0.0.0/16', Number.POSITIVE_INFINITY),
     { name: '/8 empty', ...makePool('10.0.0.0/8', []) },
     lastCase('/8, the last of 16,777,213', '10.0.0.0/8', realInLarge),
-  ].map((prepared) => ({ ...prepared, times: [] as number[] }));
+  ]);
+}
+
+/** Allocating beside many VMs, with the body of the response: in an ordinary network, and in one that gives each VM a /30. */
+export function measureSubnets({ batches, realInLarge }: Options): PoolFigures[] {
+  const { sidecar } = new Views();
+  const respond = (located: LocatedAllocation) => JSON.stringify(sidecar(located));
+  const vms = Math.min(SUBNETS, realInLarge);
+  const cases = [
+    { name: `/15 with ${formatNumber(vms, 0)} addresses`, ...makePool('10.0.0.0/15', []), respond },
+    { name: `/13 with ${formatNumber(vms, 0)} subnets`, ...makePool('10.0.0.0/13', [], 30), respond },
+  ];
+  for (const prepared of cases) for (let vm = 0; vm < vms; vm++) allocate(prepared, `vm-${vm}`);
+  return measureInTurn(batches, cases);
+}
+
+function measureInTurn(batches: number, all: readonly Case[]): PoolFigures[] {
+  const cases = all.map((prepared) => ({ ...prepared, times: [] as number[] }));
   const end = performance.now() + LIMIT_MS;
   const warmUp = Math.ceil(batches / 10);
   for (let batch = -warmUp; batch < batches && performance.now() < end; batch++) {
@@ -59,10 +82,11 @@ function lastCase(name: string, text: string, real: number): Case {
   return { name, ...made };
 }
 
-function makePool(text: string, excluded: readonly Range[]) {
+function makePool(text: string, excluded: readonly Range[], subnet_length?: number) {
   const pool = new AddressSpace();
   const cidr = cidrOf(text);
-  const request = { cidr, gateway: { family: cidr.family, value: firstHost(cidr) }, excluded };
+  const gateway = subnet_length ? undefined : { family: cidr.family, value: firstHost(cidr) };
+  const request = { cidr, gateway, excluded, subnet_length };
   for (const event of decideAddNetwork(pool, 'bench', request, ORIGIN)) pool.apply(event);
   return { pool, network: pool.network('bench') };
 }
@@ -73,12 +97,13 @@ function makePool(text: string, excluded: readonly Range[]) {
  *
  * @param first number of the first VM
  */
-function timeBatch({ pool, network }: Case, first: number): number {
+function timeBatch({ pool, network, respond }: Case, first: number): number {
   let milliseconds = 0;
   for (let vm = first; vm < first + BATCH; vm++) {
     const owner = `new-${vm}`;
     const began = performance.now();
     allocate({ pool, network }, owner);
+    respond?.({ network, allocation: allocationOf(network, owner) });
     milliseconds += performance.now() - began;
     release({ pool, network }, owner);
   }
@@ -91,15 +116,34 @@ function allocate({ pool, network }: Pick<Case, 'pool' | 'network'>, vm_id: stri
 }
 
 function release({ pool, network }: Pick<Case, 'pool' | 'network'>, vm_id: string): void {
+  for (const event of decideRelease(network, allocationOf(network, vm_id), 'released', ORIGIN)) pool.apply(event);
+}
+
+function allocationOf(network: Network, vm_id: string): Allocation {
   const allocation = network.byOwner({ vm_id, nic: '' });
   if (!allocation) throw new Error(`${vm_id} has no address in ${network.cidrText}`);
-  for (const event of decideRelease(network, allocation, 'released', ORIGIN)) pool.apply(event);
+  return allocation;
 }
 
 function cidrOf(text: string): Cidr {
   const cidr = enclosingNetwork(text);
   if (!cidr) throw new Error(`${text} is no network`);
   return cidr;
+}
+
+/** The table of {@link measureSubnets}. */
+export function subnetsTable(figures: readonly PoolFigures[]): Table {
+  const ordinary = figures[0]?.allocate.median ?? Number.NaN;
+  return {
+    title: 'A subnet for each VM: decide, apply, and write the response, without HTTP and disk',
+    head: ['network', 'ns/allocation', '÷ ordinary'],
+    rows: figures.map(({ name, allocate }) => [
+      name,
+      formatSpread(allocate, 0),
+      formatNumber(allocate.median / ordinary, 2),
+    ]),
+    notes: [],
+  };
 }
 
 /** The table of {@link measurePool}. */
