@@ -8,6 +8,7 @@ import type { AddressSpace } from '../pool/address-space.ts';
 import { type Allocation, ownerOf } from '../pool/allocation.ts';
 import type { IpAdopted, IpAllocated, IpReleased, IpUpdated } from '../pool/events.ts';
 import type { Network } from '../pool/network.ts';
+import { isForDhcp } from '../pool/network-settings.ts';
 import { storedOwner } from '../pool/normalize.ts';
 import { networkIdsOf } from '../service/core/network-events.ts';
 import { Visibility } from '../service/core/visibility.ts';
@@ -91,7 +92,7 @@ export class DnsmasqEntries {
   }
 
   #isToServe(network: Network | undefined): boolean {
-    return network?.vrf === this.#options.vrf && network.settings.unique_mac === true;
+    return network?.vrf === this.#options.vrf && isForDhcp(network);
   }
 
   #rebuild(): void {

@@ -43,8 +43,9 @@ export function findGaps(
   return [...ofNetworks, ...ofMacs];
 }
 
-function unservedTargetText(source: Network, { id, cidrText }: Network): string {
+function unservedTargetText(source: Network, { id, cidrText, subnets }: Network): string {
   const cause = `${source.cidrText} is renumbered to ${cidrText}, which dnsmasq does not serve, so a VM that moves loses DHCP and DNS`;
+  if (subnets) return `${cause}. Each VM there gets its own subnet, so configure it with ippool vm config`;
   return `${cause}. Give the bridge an address in ${cidrText}, run ippool network update ${id} --unique-mac, and restart dnsmasq`;
 }
 

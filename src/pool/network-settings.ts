@@ -72,6 +72,11 @@ const SETTINGS = [
   'meta',
 ] as const satisfies readonly (keyof NetworkSettings)[];
 
+/** Whether DHCP may serve a network: it finds a guest by its MAC, and gives all guests one netmask and gateway. */
+export function isForDhcp({ settings }: { readonly settings: NetworkSettings }): boolean {
+  return settings.unique_mac === true && settings.subnet_length === undefined;
+}
+
 /** Only the settings of an event. */
 export function settingsOf(event: NetworkSettings): NetworkSettings {
   const settings: Record<string, unknown> = {};

@@ -6,6 +6,7 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { isUnderWay } from '../../plan/renumbering/events.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
 import type { Network } from '../../pool/network.ts';
+import { isForDhcp } from '../../pool/network-settings.ts';
 import type { Host } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
@@ -46,7 +47,7 @@ export function resolveBinding(
 ): ResolvedBinding {
   const problems: string[] = [];
   const namedByCidr: string[] = [];
-  const wanted = new Set(texts ? [] : visibility.networks(scope, vrf).filter(hasUniqueMacs));
+  const wanted = new Set(texts ? [] : visibility.networks(scope, vrf).filter(isForDhcp));
   if (!texts && wanted.size === 0)
     problems.push(`No network of the VRF ${vrf} enforces unique MACs: run ippool network update NETWORK --unique-mac`);
   for (const text of texts ?? []) {
@@ -59,14 +60,14 @@ export function resolveBinding(
   for (const { id, cidrText } of wanted) {
     const renumbering = renumberings.all.get(id);
     const target = renumbering && visibility.find(scope, renumbering.target);
-    if (target?.vrf === vrf && (renumbering?.status !== 'aborted' || hasUniqueMacs(target))) wanted.add(target);
+    if (target?.vrf === vrf && (renumbering?.status !== 'aborted' || isForDhcp(target))) wanted.add(target);
     if (renumbering && isUnderWay(renumbering) && !target)
       problems.push(
         `${cidrText} is being renumbered into a network that this host cannot see: give it a token for both`,
       );
   }
-  for (const network of wanted) if (!hasUniqueMacs(network)) problems.push(sharedMacsError(network).message);
-  const networks = [...wanted].filter(hasUniqueMacs);
+  for (const network of wanted) if (!isForDhcp(network)) problems.push(notForDhcpError(network).message);
+  const networks = [...wanted].filter(isForDhcp);
   const tenants = networks.map((network) => realms.tenantOf(network));
   const zones = networks.map(({ settings }, index) => {
     const domain = dnsName(settings.meta?.domain);
@@ -107,8 +108,11 @@ export function hasUniqueMacs({ settings }: Network): boolean {
   return settings.unique_mac === true;
 }
 
-export function sharedMacsError({ id, cidrText }: Network): PoolError {
-  const text = `${cidrText} cannot be served by DHCP, because it does not enforce unique MACs: run ippool network update ${id} --unique-mac`;
+export function notForDhcpError({ id, cidrText, subnets }: Network): PoolError {
+  const reason = subnets
+    ? 'each of its VMs gets its own subnet: serve another network, and configure these guests with ippool vm config'
+    : `it does not enforce unique MACs: run ippool network update ${id} --unique-mac`;
+  const text = `${cidrText} cannot be served by DHCP, because ${reason}`;
   return new PoolError('invalid_request', text, { field: 'networks', network: id });
 }
 

@@ -1,8 +1,9 @@
 import { outlivesDomain } from '../../pool/link.ts';
+import { isForDhcp } from '../../pool/network-settings.ts';
 import type { Scope } from '../core/scope.ts';
 import { isConfiguredFor } from '../holds/static-addresses.ts';
 import type { Declaration } from '../vms/declaration.ts';
-import { hasUniqueMacs, sharedMacsError } from './bindings.ts';
+import { notForDhcpError } from './bindings.ts';
 import { type Domain, type LocalRequest, networksOfNics } from './domain.ts';
 import { type DomainVm, vmOf } from './domain-vm.ts';
 import { nameNics } from './nic-names.ts';
@@ -29,8 +30,8 @@ export function declarationFor(
   request: LocalRequest,
 ): Declaration {
   const { hostname, reason } = request;
-  const lax = networksOfNics(domain.nics).find((network) => !hasUniqueMacs(network));
-  if (lax) throw sharedMacsError(lax);
+  const unserved = networksOfNics(domain.nics).find((network) => !isForDhcp(network));
+  if (unserved) throw notForDhcpError(unserved);
   if (reason !== 'recover' && !request.force) refuseAwaited(options.hosts, domain);
   if (reason === 'link') return declarationOfLink(domain, vmOf(options, scope, domain));
   const situation = situationOf(options, scope, domain, request);

@@ -4,6 +4,7 @@ import { describeNic } from '../../guest/guest.ts';
 import { conflictsOf, defaultNicOf, hasFamily, isPrimary, offersDefault, settingsOf } from '../../guest/settings.ts';
 import type { IpAllocated, IpUpdated, PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
+import { isForDhcp } from '../../pool/network-settings.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Decision } from '../core/decision.ts';
@@ -94,7 +95,7 @@ export class GuestWarnings {
     if (mac === undefined || vmId === '') return false;
     const { visibility, finder } = this.#options;
     const stored = visibility.find(scope, network);
-    if (stored && !stored.settings.unique_mac) return false;
+    if (stored && !isForDhcp(stored)) return false;
     return all.length > 1 || finder.visible(scope, { vmId }).some((other) => other.network !== stored);
   }
 
@@ -141,7 +142,7 @@ export class GuestWarnings {
 
   #ofNetwork(scope: Scope, network: Network): string[] {
     const texts = networkWarningsOf(network);
-    if (!network.settings.unique_mac) return texts;
+    if (!isForDhcp(network)) return texts;
     const newer = newerSettingsIn(guestNetworkOf(network)).join(', ');
     const old = newer ? [...this.#options.hosts.all.keys()].filter((name) => this.#hasOldAgent(name, network)) : [];
     if (old.length === 0) return texts;
@@ -188,7 +189,7 @@ export class GuestWarnings {
   /** On a host without an agent, `serve --dnsmasq` may serve any network with unique MACs. */
   #hasDhcp(host: string, network: Network): boolean {
     const { hosts } = this.#options;
-    if (!network.settings.unique_mac || obstacleOf(network) !== undefined) return false;
+    if (!isForDhcp(network) || obstacleOf(network) !== undefined) return false;
     return !hosts.all.has(host) || hosts.serves(host, network.id);
   }
 
@@ -203,7 +204,7 @@ function problemsOf({ addresses, mac }: VmNic): string[] {
   const nic = guestNicOf({ addresses: fixed });
   const texts = conflictsOf(nic);
   for (const family of mac === undefined ? [] : [4, 6]) {
-    if (fixed.filter(({ network }) => network.settings.unique_mac && network.cidr.family === family).length > 1)
+    if (fixed.filter(({ network }) => isForDhcp(network) && network.cidr.family === family).length > 1)
       texts.push(`DHCP gives it only one of its IPv${family} addresses: configure the others in the guest`);
   }
   for (const { network } of mac === undefined ? [] : fixed) {
@@ -221,7 +222,7 @@ function isFixed({ allocation, replacedBy }: VmAddress): boolean {
 
 /** Why a network that is meant for DHCP gets none. */
 function obstacleOf(network: Network): string | undefined {
-  return network.settings.unique_mac ? dhcpObstacleOf(guestNetworkOf(network)) : undefined;
+  return isForDhcp(network) ? dhcpObstacleOf(guestNetworkOf(network)) : undefined;
 }
 
 /** What an old agent does not send. */

@@ -1,6 +1,6 @@
 import { dhcp4SettingsOf, dhcp6SettingsOf, nicIn } from '../../guest/dhcp.ts';
 import { conflictsOf } from '../../guest/settings.ts';
-import type { NetworkSettings } from '../../pool/network-settings.ts';
+import { isForDhcp, type NetworkSettings } from '../../pool/network-settings.ts';
 import type { Network } from '../../pool/network.ts';
 import { guestNetworkOf } from './guest-settings.ts';
 
@@ -11,12 +11,13 @@ export function networkWarningsOf(network: Network): string[] {
   if (!network.settings.unique_mac && !network.settings.meta) return [];
   const settings = guestNetworkOf(network);
   const texts = conflictsOf(nicIn(settings));
-  if (network.settings.unique_mac) {
+  if (isForDhcp(network)) {
     (network.cidr.family === 4 ? dhcp4SettingsOf : dhcp6SettingsOf)(settings, (text) => texts.push(text));
     return [...texts, ...leaseWarningsOf(network.settings)];
   }
   const unserved = DHCP_ONLY.filter((field) => settings[field]).join(', ');
-  if (unserved) texts.push(`Only DHCP sends ${unserved}, and it does not serve this network: set unique_mac`);
+  const remedy = network.subnets ? 'it has subnet_length, so configure the guests statically' : 'set unique_mac';
+  if (unserved) texts.push(`Only DHCP sends ${unserved}, and it does not serve this network: ${remedy}`);
   return texts;
 }
 

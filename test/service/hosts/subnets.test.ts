@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { nicOf, startSite } from './site.ts';
+
+const MICRO = { cidr: '10.200.0.0/24', name: 'micro', unique_mac: true };
+
+describe('an agent and a network with a subnet for each VM', () => {
+  it('does not serve it, whether a binding names it or takes all networks', async (t) => {
+    const { admin, agentOf } = await startSite(t);
+    await admin.networks.add({ ...MICRO, subnet_length: 30 });
+    const agent = await agentOf('hv1', { networks: ['lan', 'micro'] });
+    const [named] = (await agent.report()).bindings;
+    assert.equal(named?.networks.length, 1);
+    assert.match(
+      named.problems.join(),
+      /10\.200\.0\.0\/24 cannot be served by DHCP, because each of its VMs gets its own subnet/,
+    );
+    const [all] = (await agent.report({ bindings: [{}] })).bindings;
+    assert.deepEqual([all?.networks, all?.problems], [named.networks, []]);
+    await assert.rejects(agent.declare(1, { nics: [nicOf(1, 'micro')] }), { message: /own subnet/ });
+  });
+});
