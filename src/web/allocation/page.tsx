@@ -78,6 +78,7 @@ function Facts({ allocation }: { readonly allocation: NetworkAllocation }) {
     ],
     ['VRF', vrf],
     ['Pool', pool],
+    ['Subnet', allocation.subnet !== undefined && <span class="address">{allocation.subnet}</span>],
     ['Gateway', gateway !== null && <span class="address">{gateway}</span>],
     ['Description', description],
     ['Tags', tags.join(', ')],

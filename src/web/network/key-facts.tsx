@@ -5,10 +5,12 @@ import { amount, isPlenty, percent, UseBar } from '../parts.tsx';
 
 /** What one most often wants to know of a network or a container, above everything else. */
 export function KeyFacts({ network, stats }: { readonly network: Network; readonly stats: NetworkStats | undefined }) {
-  const { vrf, gateway, vlan, site, domain, dns_servers = [] } = network;
+  const { vrf, gateway, subnet_length, vlan, site, domain, dns_servers = [] } = network;
   const hasPlenty = stats && isPlenty(stats.available_ips);
   const facts: readonly Fact[] = [
-    ['Gateway', stats && (gateway === null ? 'none' : <span class="address">{gateway}</span>)],
+    subnet_length === undefined
+      ? ['Gateway', stats && (gateway === null ? 'none' : <span class="address">{gateway}</span>)]
+      : ['Subnets', `a /${subnet_length} for each VM`],
     ['VRF', vrf],
     ['VLAN', vlan],
     ['Site', site],

@@ -1,5 +1,8 @@
 import { useMemo } from 'preact/hooks';
 import type { AuditEntry, Network, NetworkMap } from '../../client/client.ts';
+import { formatAddress } from '../../net/address.ts';
+import { parseRange } from '../../net/range.ts';
+import { subnetsOf } from '../../net/subnets.ts';
 import { AddressMap } from '../map/address-map.tsx';
 import { byLastChange } from '../map/last-changes.ts';
 import type { PageProps } from '../page.ts';
@@ -54,6 +57,7 @@ export function MapSection(props: SectionProps) {
   );
   const view = Object.entries(viewIn(route.query));
   const query = new URLSearchParams(view.map(([name, value]) => [name, String(value)])).toString();
+  const most = subnetsOf(network.subnet_length, 0n)?.size ?? 65_536n;
   return (
     <section>
       <AddressMap
@@ -74,7 +78,7 @@ export function MapSection(props: SectionProps) {
             <>
               <button onClick={() => onOpen('reserve', addresses)}>Reserve this</button>
               <button onClick={() => onOpen('exclude', addresses)}>Exclude this</button>
-              <button onClick={() => onOpen('allocate', addresses)} disabled={count > 65_536n}>
+              <button onClick={() => onOpen('allocate', toAllocate(network, addresses))} disabled={count > most}>
                 Allocate this
               </button>
             </>
@@ -87,6 +91,12 @@ export function MapSection(props: SectionProps) {
       <Command path={`/api/v1/networks/${id}/map${query === '' ? '' : `?${query}`}`} />
     </section>
   );
+}
+
+/** A cell may be a whole subnet, which is allocated by the address of its VM. */
+function toAllocate({ subnet_length }: Network, addresses: string): string {
+  const [subnets, range] = [subnetsOf(subnet_length, 0n), parseRange(addresses)];
+  return subnets && range ? formatAddress(4, subnets.vmAt(range.first)) : addresses;
 }
 
 interface SubjectProps {

@@ -95,7 +95,7 @@ export function Carve({ client, network: container, onClose }: FormProps) {
 /** Splits a network into smaller ones, after a look at the result. */
 export function Split({ client, network, onClose }: FormProps) {
   const [length, setLength] = useState(lengthOf(network.cidr) + 1);
-  const body = { prefix_length: length, gateway: 'first' as const };
+  const body = { prefix_length: length, ...(network.subnet_length === undefined && { gateway: 'first' as const }) };
   const preview = useLoaded<Reshaped>(undefined, () => client.networks.split(network.id, { ...body, dry_run: true }), [
     client,
     network.id,

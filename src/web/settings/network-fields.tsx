@@ -39,8 +39,10 @@ export function useNetworkFields(client: Client, network?: Network) {
   const applies = ({ name }: Setting) =>
     (!network || !ONLY_WHEN_NEW.includes(name)) && (!isContainer || OF_CONTAINERS.includes(name));
   const settings = SETTINGS.filter(applies);
+  const hasGateway = !isContainer && (texts.subnet_length ?? '').trim() === '';
   const request: Readonly<Record<string, unknown>> = {
     ...(network ? changeOf(settings, typed) : creationOf(settings, texts)),
+    ...(!hasGateway && !isContainer && 'subnet_length' in typed && { gateway: 'none' }),
     ...(isContainer && !network && { kind: 'container' }),
     // The service asks for it again with each new CIDR.
     ...(typed.cidr !== undefined && texts.special === 'true' && !isContainer && { special: true }),
@@ -63,7 +65,7 @@ export function useNetworkFields(client: Client, network?: Network) {
     <div class="network-fields">
       <div class="pairs">
         {[MAIN.cidr, MAIN.name].map(fieldOf)}
-        {!isContainer && (
+        {hasGateway && (
           <GatewayField
             cidr={parseCidr(texts.cidr?.trim() ?? '')}
             text={texts.gateway}

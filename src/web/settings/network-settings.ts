@@ -84,6 +84,19 @@ export const SECTIONS: readonly Section[] = [
     ],
   },
   {
+    title: 'A subnet for each VM',
+    summary: 'for microVMs',
+    settings: [
+      {
+        name: 'subnet_length',
+        label: 'Prefix length of each subnet',
+        kind: 'number',
+        example: '24 to 31, such as 30',
+        hint: 'Each VM gets its own gateway, and no DHCP. Empty: VMs share the network.',
+      },
+    ],
+  },
+  {
     title: 'Usable addresses',
     summary: 'ranges, exclusions',
     settings: [
