@@ -16,12 +16,16 @@ const SETTINGS: Readonly<Record<string, Kind>> = {
   ...{ cooldown_seconds: 'whole', cooldown_policy: 'text', sticky_seconds: 'whole' },
   ...{ max_addresses: 'whole', max_prefixes: 'whole', special: 'flag' },
 };
+/** The column of `subnet_length`. In other programs' files, that heading would mean the length of the network's own prefix. */
+const SUBNET_LENGTH = 'vm_subnet_length';
 const METADATA: Readonly<Record<string, MetadataField>> = METADATA_FIELDS;
 
-export const NETWORK_COLUMNS: readonly string[] = [...Object.keys(SETTINGS), ...Object.keys(METADATA)];
+export const NETWORK_COLUMNS: readonly string[] = [...Object.keys(SETTINGS), ...Object.keys(METADATA), SUBNET_LENGTH];
 
 export function cellsOfNetwork(network: ListedNetwork): string[] {
-  const values = { ...network, gateway: network.gateway ?? 'none' } as Readonly<Record<string, unknown>>;
+  const values = { ...network, gateway: network.gateway ?? 'none', [SUBNET_LENGTH]: network.subnet_length } as Readonly<
+    Record<string, unknown>
+  >;
   return NETWORK_COLUMNS.map((name) => {
     const value = values[name];
     const field = METADATA[name];
@@ -36,9 +40,10 @@ export function cellsOfNetwork(network: ListedNetwork): string[] {
 
 /** What a row asks for; the service checks it. What is not of its kind goes on as it is, and is refused with the rule. */
 export function networkOf(cells: Fields): Readonly<Record<string, unknown>> {
-  const values = NETWORK_COLUMNS.flatMap((name) => {
+  const values = NETWORK_COLUMNS.flatMap((name): (readonly [string, unknown])[] => {
     const text = cells[name];
     if (text === undefined) return [];
+    if (name === SUBNET_LENGTH) return [['subnet_length', wholeOf(text) ?? text] as const];
     const field = METADATA[name];
     const kind = field?.kind === 'whole' || field?.kind === 'flag' ? field.kind : SETTINGS[name];
     const value = field && !kind ? parseMetadata(field, text) : parse(kind, text);

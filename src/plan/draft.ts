@@ -2,6 +2,7 @@ import { mapStepwise, type Steps } from '../collections/steps.ts';
 import { PoolError } from '../errors.ts';
 import { type Cidr, sizeOf } from '../net/cidr.ts';
 import { decideAddContainer } from '../pool/decide/container.ts';
+import { gatewayOrDefault } from '../pool/decide/default-gateway.ts';
 import { decideAddNetwork } from '../pool/decide/network.ts';
 import type { ContainerChanged, NetworkAdded, Origin } from '../pool/events.ts';
 import type { ExistingBlock } from './existing.ts';
@@ -61,7 +62,7 @@ export function* draft(options: DraftOptions): Steps<Draft> {
     const isSized = minHosts !== undefined && (requirement.cidr ?? requirement.prefixLength) === undefined;
     if (name !== undefined && names.has(name)) throw duplicateError(ref, name);
     if (name !== undefined) names.add(name);
-    const gateway = settings.gateway === undefined && sizeOf(cidr) > 2n ? defaultGateway : settings.gateway;
+    const gateway = gatewayOrDefault(settings, sizeOf(cidr), defaultGateway);
     const spec = { ...settings, ...(kind === 'network' && { gateway }), cidr, name, vrf };
     const [event] = (kind === 'container' ? decideAddContainer : decideAddNetwork)(pool, newId(), spec, NOBODY);
     const { at: _, actor: __, request_id: ___, ...added } = event as NetworkAdded | ContainerChanged;

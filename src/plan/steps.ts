@@ -93,7 +93,8 @@ function carve(container: string, cidr: string, like: Network): PlanStep {
   const { routes: _, ...forGuests } = guestMetadataOf(like.settings.meta);
   const meta = { site, role, environment, region, account, labels, vlan, ...forGuests };
   const gateway = innerGateway(like) === undefined ? (like.gatewayText ?? 'none') : 'first';
-  return post(`Add the network ${cidr}`, container, 'children', { cidr, gateway, ...meta });
+  const { subnet_length } = like.settings;
+  return post(`Add the network ${cidr}`, container, 'children', { cidr, gateway, subnet_length, ...meta });
 }
 
 function post(description: string, network: string, action: string, body: object): PlanStep {

@@ -65,6 +65,7 @@ export const CarveRequest = Type.Object(
         'first (the first host address of each network), last (the last), or none',
       ),
     ),
+    subnet_length: SETTINGS.subnet_length,
     status: Type.Optional(nullable(SETTINGS.status)),
     expires_at: ExpiresAt,
     drain: Type.Optional(nullable(SETTINGS.drain)),

@@ -64,6 +64,7 @@ export const NetworkRecord = record(
     excluded: Texts,
     strategy: Strategy,
     ranges: Type.Optional(Texts),
+    subnet_length: Type.Optional(Type.Integer({ description: 'a prefix length from 24 to 31, or absent' })),
     name: Type.Optional(Name),
     description: Type.Optional(Text),
     tags: Type.Optional(Texts),

@@ -8,7 +8,7 @@ import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { METADATA_FLAGS, metadataIn } from '../metadata.ts';
 import { STATUS_FLAGS, statusIn } from '../network-status.ts';
-import { NEW_NETWORK_FLAGS, newNetworkIn } from '../new-network.ts';
+import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../new-network.ts';
 import { confirm, REALIZATION_FLAGS, realizationIn } from '../realization.ts';
 import { TREE } from './tree.ts';
 
@@ -44,6 +44,7 @@ export const networkCarve: Command = {
       choices: ['first', 'last', 'none'],
       help: 'Gateway of each network: first, last, or none',
     },
+    SUBNET_LENGTH_FLAG,
     { name: 'description', short: 'd', kind: 'text', help: 'Description' },
     { name: 'tags', short: 't', kind: 'list', help: 'Tags, separated by commas' },
     ...STATUS_FLAGS,
@@ -70,6 +71,7 @@ export const networkCarve: Command = {
       name: input.text('name'),
       strategy: input.oneOf('strategy', STRATEGIES),
       gateway: input.oneOf('gateway', ['first', 'last', 'none']),
+      subnet_length: subnetLengthIn(input),
       description: input.text('description'),
       tags: input.list('tags'),
       ...statusIn(input),

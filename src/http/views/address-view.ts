@@ -9,7 +9,7 @@ export function viewRun(view: Views, { network, run }: ListedRun): Partial<Recor
   return {
     ip: network.ipAt(first),
     end_ip: last === first ? undefined : network.ipAt(last),
-    count: countOf(last - first + 1n),
+    count: countOf(network.assignable.sizeOf(run)),
     state,
     allocation: allocation && view.allocation({ network, allocation }),
     reservation: reservation && view.reservation({ network, reservation }),

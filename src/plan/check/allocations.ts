@@ -93,7 +93,7 @@ export class AllocationCheck {
   /** Finds a network that could be at most half as large with all that is in it. */
   #checkSize(now: number): Finding | undefined {
     const network = this.#network;
-    const { cidr, created_at, allocated, origin, reservations, cidrText, settings } = network;
+    const { cidr, created_at, allocated, origin, reservations, cidrText, settings, subnets } = network;
     if (settings.meta?.point_to_point) return undefined; // its CIDR only covers the addresses that a provider has assigned
     const gateway = innerGateway(network);
     if (cidr.family === 6 || now - created_at < GROWN_DAYS * DAY_MS) return undefined;
@@ -101,12 +101,13 @@ export class AllocationCheck {
     if (!lowest) return undefined;
     const inUse = [lowest.offset, ...[...reservations.values()].flatMap(({ first, last }) => [first, last])];
     const addresses = [...inUse.map((offset) => origin + offset), ...(gateway === undefined ? [] : [gateway])];
+    const needed = subnets ? allocated * ROOM * subnets.size : allocated * ROOM + 2n;
     let { prefixLength } = cidr;
     const isEnough = (length: number) => {
       const host = BigInt(BITS[cidr.family] - length);
       const [first = 0n, ...others] = addresses.map((address) => address >> host);
       const behind = { first: ((first + 1n) << host) - origin, last: network.assignable.space.last };
-      return 1n << host >= allocated * ROOM + 2n && others.every((other) => other === first) && !network.within(behind);
+      return 1n << host >= needed && others.every((other) => other === first) && !network.within(behind);
     };
     while (prefixLength < 29 && isEnough(prefixLength + 1)) prefixLength++;
     if (prefixLength === cidr.prefixLength) return undefined;

@@ -9,6 +9,7 @@ import { refuseInactive } from '../network-status.ts';
 import type { AddressSpace } from '../address-space.ts';
 import type { Block } from '../tree/tree.ts';
 import { decideAddContainer } from './container.ts';
+import { gatewayOrDefault } from './default-gateway.ts';
 import { decideAddNetwork, type NetworkSpec } from './network.ts';
 
 /** Blocks to carve from a container. */
@@ -76,7 +77,7 @@ export interface Ends {
 }
 
 /** What takes addresses of a new network away from its VMs. */
-export interface Overhead extends Pick<NetworkSpec, 'gateway' | 'reserve_first' | 'reserve_last'> {
+export interface Overhead extends Pick<NetworkSpec, 'gateway' | 'subnet_length' | 'reserve_first' | 'reserve_last'> {
   /** Of a network that has more than two addresses and does not set `gateway`. */
   readonly defaultGateway?: 'first' | 'last' | undefined;
   /** What its provider keeps; undefined: it has none. */
@@ -85,7 +86,13 @@ export interface Overhead extends Pick<NetworkSpec, 'gateway' | 'reserve_first' 
 
 /** How many addresses a new network has for VMs; negative if it cannot even hold its overhead. */
 function hostsIn(cidr: Cidr, { defaultGateway, provider, ...spec }: Overhead): bigint {
-  const own = spec.gateway === undefined && sizeOf(cidr) > 2n ? defaultGateway : spec.gateway;
+  if (spec.subnet_length && cidr.family === 4) {
+    // The excluded addresses begin behind the network address, and end before the broadcast address.
+    const size = 2 ** (32 - spec.subnet_length);
+    const lost = [spec.reserve_first, spec.reserve_last].map((count) => (count ? Math.floor(count / size) + 1 : 0));
+    return lost.reduce((rest, count) => rest - BigInt(count), sizeOf(cidr) / BigInt(size));
+  }
+  const own = gatewayOrDefault(spec, sizeOf(cidr), defaultGateway);
   const gateway = own ?? (provider && 'first'); // every subnet has a router
   // All of these are counted from the same end, so they overlap.
   const first = Math.max(spec.reserve_first ?? 0, provider?.first ?? 0, gateway === 'first' ? 1 : 0);

@@ -17,6 +17,7 @@ import { inUseError, NAMED } from './in-use.ts';
 import { PREFIX_LENGTHS } from './network-validation.ts';
 import { type Gateway, gatewayIn } from './network.ts';
 import { MAX_PARTS } from './split.ts';
+import { refuseSubnetConflict } from './subnet-length.ts';
 
 export interface MergeSpec {
   readonly prefixLength: number;
@@ -68,6 +69,7 @@ export function draftMerge(pool: AddressSpace, network: Network, spec: MergeSpec
   const kept = [network, ...others].find((each) => each.gateway !== undefined)?.gateway;
   const current = kept === undefined ? undefined : { family: cidr.family, value: kept };
   const gateway = gatewayIn(block, spec.gateway === undefined ? current : (spec.gateway ?? undefined), settings.meta);
+  refuseSubnetConflict({ cidr: block, gateway, settings });
   for (const each of networks) {
     const misplaced = misplacedIn(each, [{ cidr: block, gateway }], NAMED);
     const what = `has allocations that would become the network, broadcast, or gateway address of ${formatCidr(block)}`;

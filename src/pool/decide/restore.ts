@@ -158,7 +158,9 @@ export function restoreAllocation(
     });
   }
   if (!network.assignable.isForHosts(span, spec.prefix_length !== undefined)) {
-    const text = `ip ${spec.ip} is or includes the network, broadcast, or gateway address of ${network.cidrText}`;
+    const text = network.subnets
+      ? `ip ${spec.ip} is not exactly the VM's address of a /${network.subnets.length} in ${network.cidrText}`
+      : `ip ${spec.ip} is or includes the network, broadcast, or gateway address of ${network.cidrText}`;
     throw new PoolError('invalid_address', text, { field: 'ip', ip: spec.ip });
   }
   const { prefix_length, linked_uuid } = spec;

@@ -13,6 +13,7 @@ import { refuseInvalidFixedMacs } from './fixed-macs.ts';
 import { inUseError, NAMED } from './in-use.ts';
 import { PREFIX_LENGTHS } from './network-validation.ts';
 import { gatewayIn } from './network.ts';
+import { refuseSubnetConflict } from './subnet-length.ts';
 
 /** A record of a shared store has all of them, with their settings. */
 export const MAX_PARTS = 256;
@@ -47,6 +48,7 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
   }
   refuseDivided(network, size);
   const parts = cidrs.map((part): Part => ({ cidr: part, gateway: gatewayOf(network, part, spec) }));
+  for (const part of parts) refuseSubnetConflict({ ...part, settings });
   const misplaced = misplacedIn(network, parts, NAMED);
   if (misplaced.length > 0) {
     const what = `has allocations that would become the network, broadcast, or gateway address of a /${spec.prefixLength}, or would span two networks`;
@@ -69,8 +71,8 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
 
 const movedOf = (moved: number) => (moved === 0 ? {} : { moved });
 
-function refuseLength({ cidr, cidrText }: Network, length: number): void {
-  const longest = Math.min(PREFIX_LENGTHS[cidr.family][1], cidr.prefixLength + Math.log2(MAX_PARTS));
+function refuseLength({ cidr, cidrText, subnets }: Network, length: number): void {
+  const longest = Math.min(subnets?.length ?? PREFIX_LENGTHS[cidr.family][1], cidr.prefixLength + Math.log2(MAX_PARTS));
   const shortest = Math.max(PREFIX_LENGTHS[cidr.family][0], cidr.prefixLength + 1);
   if (length >= shortest && length <= longest) return;
   const rule = longest === cidr.prefixLength ? 'cannot be split' : `can be split into /${shortest} to /${longest}`;

@@ -1,6 +1,7 @@
 import { PoolError } from '../../errors.ts';
+import { parseAddress } from '../../net/address.ts';
 import { formatCidr } from '../../net/cidr.ts';
-import { SUBNET_LENGTHS, type Subnets } from '../../net/subnets.ts';
+import { SUBNET_LENGTHS, Subnets } from '../../net/subnets.ts';
 import type { Network } from '../network.ts';
 import type { NetworkShape } from '../network-shape.ts';
 import { inUseError } from './in-use.ts';
@@ -25,6 +26,12 @@ export function findSubnetConflict({ cidr, gateway, settings }: NetworkShape): [
     ];
   const reason = `because each VM in ${network} gets a /${length} subnet with its own gateway`;
   if (gateway !== undefined) return ['gateway', `The network cannot have a gateway, ${reason}: leave it without one`];
+  const subnets = new Subnets(length, 0n);
+  const stray = Object.keys(meta?.fixed_macs ?? {}).find((ip) => {
+    const value = parseAddress(ip)?.value ?? 0n;
+    return value !== subnets.vmAt(value);
+  });
+  if (stray) return ['fixed_macs', `No VM can get ${stray}, ${reason}: tie the MAC to the VM's address in that subnet`];
   const field = (['gateway_on_link', 'point_to_point'] as const).find((name) => meta?.[name]);
   return field && [field, `The network cannot have ${field}, ${reason}: turn ${field} off`];
 }

@@ -94,5 +94,6 @@ function changesOf(pool: AddressSpace, events: readonly PoolEvent[]): Map<string
 
 /** Reservations and announced addresses do not count, because a VM can still get those. */
 function withholds({ cidr, gateway, settings }: Shape, address: bigint): boolean {
-  return new Assignable(cidr, gateway, { ...settings, meta: {} }, [], 0n).unassignableAt(address) !== undefined;
+  const assignable = new Assignable(cidr, gateway, { ...settings, meta: {} }, [], 0n);
+  return assignable.unassignableAt(assignable.subnets?.vmAt(address) ?? address) !== undefined;
 }

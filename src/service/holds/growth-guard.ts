@@ -106,12 +106,12 @@ export class GrowthGuard {
     return [...reserve(REASONS.added_range, added), ...reserve(REASONS.former_end, ends)];
   }
 
-  /** The former ends of a served network are left out, because they are reserved or excluded. */
+  /** The former ends of a served network are left out, because they are reserved or excluded. Guests with their own subnets never knew them. */
   #retire<After extends NetworkUpdated | NetworkPart>(before: readonly Network[], after: After, { at }: Origin): After {
     const cidr = parseCidr(after.cidr ?? '');
     if (!cidr || !supports(this.#options.store, 'kinds')) return after;
     const ends = before
-      .filter((network) => network.cidrText !== after.cidr && this.#namesOf(network).length === 0)
+      .filter((network) => network.cidrText !== after.cidr && !network.subnets && this.#namesOf(network).length === 0)
       .flatMap((network) => [...clipSpans(endsOf(network.cidr), firstHost(cidr), lastHost(cidr))])
       .map(({ first }) => formatAddress(cidr.family, first));
     return withRetired(after, { before, cidr, ends, at });

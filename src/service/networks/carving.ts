@@ -14,6 +14,7 @@ import {
   refuseTooSmall,
   refuseLength,
 } from '../../pool/decide/carve.ts';
+import { gatewayOrDefault } from '../../pool/decide/default-gateway.ts';
 import { AddressSpace } from '../../pool/address-space.ts';
 import type { Origin } from '../../pool/events.ts';
 import type { Block } from '../../pool/tree/tree.ts';
@@ -23,7 +24,6 @@ import type { ContainersOptions } from './containers.ts';
 import type { Decision } from '../core/decision.ts';
 import { newId } from '../core/id.ts';
 import type { FindOccupied, Occupancy } from '../core/occupied.ts';
-import { gatewayOf } from './networks.ts';
 import { findFree } from './free-space.ts';
 import type { Scope } from '../core/scope.ts';
 
@@ -123,7 +123,7 @@ export class Carving {
     const prefixLength = prefixLengthOf(request, container, overhead);
     if (request.hosts !== undefined) refuseTooSmall({ ...container.cidr, prefixLength }, request.hosts, overhead);
     const size = sizeOf({ ...container.cidr, prefixLength });
-    const gateway = gatewayOf(request.settings, size, defaultGateway);
+    const gateway = gatewayOrDefault(request.settings, size, defaultGateway);
     const spec = { ...request, prefixLength, settings: { ...request.settings, gateway } };
     const children = childrenOf(request, random);
     const known = yield* mapStepwise(children, FIND, (child) => this.#existing(scope, container, spec, child));

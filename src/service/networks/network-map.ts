@@ -56,7 +56,8 @@ export function mapOf(network: Network, view: MapView, now: number): NetworkMap 
   const { by = 'use', cells } = view;
   const prefix = view.prefix ?? partInUse(network, cells);
   const total = BITS[prefix.family];
-  const cellLength = Math.min(total, prefix.prefixLength + Math.floor(Math.log2(cells)));
+  const longest = Math.max(network.subnets?.length ?? total, prefix.prefixLength);
+  const cellLength = Math.min(longest, prefix.prefixLength + Math.floor(Math.log2(cells)));
   const size = 1n << BigInt(total - cellLength);
   const start = prefix.base - network.origin;
   const valueOf = by === 'use' ? undefined : reader(by, now);
@@ -65,7 +66,7 @@ export function mapOf(network: Network, view: MapView, now: number): NetworkMap 
   // From one address that is not free to the next: most cells of a large network are free, and need no look.
   for (let at = nextTaken(network, start); at < end;) {
     const index = (at - start) / size;
-    const cell = { first: start + index * size, last: start + (index + 1n) * size - 1n };
+    const cell = network.assignable.around({ first: start + index * size, last: start + (index + 1n) * size - 1n });
     const lowest = network.within(cell);
     found[Number(index)] =
       valueOf && lowest ? { value: commonest(network, cell, lowest, valueOf) } : markOf(network, cell, !!lowest);

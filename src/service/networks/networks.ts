@@ -6,6 +6,7 @@ import {
   isExpired,
   type NetworkSpec,
 } from '../../pool/decide/network.ts';
+import { gatewayOrDefault } from '../../pool/decide/default-gateway.ts';
 import { decideUnreserve } from '../../pool/decide/reservation.ts';
 import { type ErrorCode, PoolError } from '../../errors.ts';
 import { blocksOf, isScattered } from '../../pool/scattered.ts';
@@ -104,7 +105,7 @@ export class Networks {
 
   /** The decision of {@link add}, for a commit that does more. */
   addition(scope: Scope, spec: NetworkSpec & { readonly cidr: Cidr }, id = newId('net', this.#random)) {
-    const gateway = gatewayOf(spec, sizeOf(spec.cidr), this.#defaultGateway);
+    const gateway = gatewayOrDefault(spec, sizeOf(spec.cidr), this.#defaultGateway);
     return (origin: Origin): Decision<Network> => {
       this.#visibility.requireVrf(scope, spec.vrf);
       const events = decideAddNetwork(this.#pool, id, { ...spec, gateway }, origin);
@@ -259,18 +260,10 @@ export class Networks {
   }
 }
 
-/** The gateway of a new network. One or two addresses are a host or a link between routers, and have no default one. */
-export function gatewayOf(
-  { gateway, subnet_length }: NetworkSpec,
-  size: bigint,
-  byDefault: 'first' | 'last' | undefined,
-): NetworkSpec['gateway'] {
-  return gateway === undefined && size > 2n && !subnet_length ? byDefault : gateway;
-}
-
-function rangesOf({ origin, cidr: { family } }: Network, spans: Iterable<Span>, limit: number): Range[] {
+function rangesOf({ origin, cidr: { family }, assignable }: Network, spans: Iterable<Span>, limit: number): Range[] {
   const ranges: Range[] = [];
-  for (const { first, last } of spans) {
+  for (const span of spans) {
+    const { first, last } = assignable.around(span);
     if (ranges.push({ family, first: origin + first, last: origin + last }) >= limit) break;
   }
   return ranges;

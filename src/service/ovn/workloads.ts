@@ -41,7 +41,9 @@ export class Workloads {
     const { pool, transactions, forwarding, random } = this.#options;
     await transactions.latest();
     const affected = () => {
-      const requests = requestsFor(this.#resolve(scope, request), request);
+      const networks = this.#resolve(scope, request);
+      for (const network of networks) refuseSubnets(network);
+      const requests = requestsFor(networks, request);
       const parts = partsOf(forwarding, scope, requests, 'requested_ips');
       return { networks: parts.map(({ network }) => network), owners: lockKeysOf(parts), parts };
     };
@@ -90,6 +92,12 @@ export class Workloads {
       `The cluster ${cluster} has not registered the network ${name}: register it first`,
     );
   }
+}
+
+function refuseSubnets({ id, cidrText, subnets }: Network): void {
+  if (!subnets) return;
+  const text = `OVN's workloads share one subnet, but ${cidrText} gives each VM its own: run ippool network update ${id} --subnet-length none`;
+  throw new PoolError('invalid_request', text, { network: id });
 }
 
 function allocationsOf(networks: readonly Network[], { cluster, workload }: OvnReference): LocatedAllocation[] {

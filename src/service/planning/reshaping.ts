@@ -75,7 +75,8 @@ export class Reshaping {
       // One or two addresses are a host or a link between routers.
       const isLink = spec.prefixLength >= BITS[network.cidr.family] - 1;
       const isShared = network.gateway !== undefined && network.settings.meta?.gateway_on_link;
-      const gateway = spec.gateway === undefined && !isLink && !isShared ? this.#options.defaultGateway : spec.gateway;
+      const needsGateway = !isLink && !isShared && !network.subnets;
+      const gateway = spec.gateway === undefined && needsGateway ? this.#options.defaultGateway : spec.gateway;
       return decideSplit(network, { ...spec, gateway }, this.#idsOf(network), origin);
     });
   }

@@ -145,7 +145,7 @@ class Count {
 
   add(network: Network, parent: Container | undefined): void {
     const { family } = network.cidr;
-    const total = sizeOf(network.cidr);
+    const total = network.assignable.sizeOf(network.assignable.space);
     const { allocated, available } = network;
     const cooling = network.released?.cooling ?? 0n;
     let all = this.#families.get(family);
@@ -160,7 +160,7 @@ class Count {
     const use = capacity === 0n ? 0 : Number(allocated) / Number(capacity);
     this.#fullest.add(use, network);
     for (const level of this.#levels) if (use * 100 >= level.percent) level.networks++;
-    if (parent) this.#addTo(parent, total, allocated);
+    if (parent) this.#addTo(parent, sizeOf(network.cidr), allocated * (network.subnets?.size ?? 1n));
     if (allocated === 0n) return;
     if (this.#expiring < MAX_EXPIRING) {
       this.#expiring += network.leases.countUntil(this.#until, MAX_EXPIRING - this.#expiring);

@@ -10,7 +10,7 @@ import { readMac, readPartOfAddress, readPartOfMac } from '../core/search-text.t
 import { type Keyed, type SortedPage, type SortKey, sortList } from '../core/sorted-list.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
-import { type AddressRun, type Runs, runsIn, runsMentioning, singlingOut } from './address-runs.ts';
+import { type AddressRun, ofVmsOnly, type Runs, runsIn, runsMentioning, singlingOut } from './address-runs.ts';
 
 /** What the runs can be sorted by. */
 const VALUES = {
@@ -81,7 +81,7 @@ export class AddressList {
     const valueOf = VALUES[sort.replace('-', '') as Field];
     const slicer = new TimeSlicer(scope.isAbandoned);
     const runsFrom = (first: bigint) =>
-      singlingOut(this.#strangersIn(network), this.#find(scope, network, first, query.text));
+      ofVmsOnly(network, singlingOut(this.#strangersIn(network), this.#find(scope, network, first, query.text)));
     const pool = this.#transactions.local();
     async function* slicesFrom(first: bigint): AsyncGenerator<Keyed<ListedRun>[]> {
       refuseReplaced(pool, network);
@@ -135,7 +135,8 @@ function spansNamed({ cidr, origin, assignable }: Network, text: string): Span[]
   const range = parseRange(text);
   return (range ? [range] : readPartOfAddress(text))
     .filter(({ family }) => family === cidr.family)
-    .flatMap(({ first, last }) => [...clipSpans([assignable.space], first - origin, last - origin)]);
+    .flatMap(({ first, last }) => [...clipSpans([assignable.space], first - origin, last - origin)])
+    .map((span) => assignable.around(span));
 }
 
 /** A network is emptied once it has left the pool, so all its addresses would look free. @throws PoolError `conflict` */

@@ -63,6 +63,10 @@ function stateAt(network: Network, offset: bigint): State {
   }
   const unassignable = network.assignable.unassignableAt(offset);
   if (unassignable === undefined) return { state: 'free', reason: undefined };
+  if (unassignable === 'part of a subnet') {
+    const own = network.ipAt(network.subnets?.vmAt(offset) ?? offset);
+    return { state: 'excluded', reason: `it belongs to the subnet ${network.subnetAt(offset)}, whose VM gets ${own}` };
+  }
   if (typeof unassignable !== 'object') return { state: 'excluded', reason: REASONS[unassignable] };
   return { state: 'reserved', reason: `it is reserved: ${unassignable.reason}`, reservation: unassignable };
 }
@@ -71,7 +75,6 @@ const REASONS = {
   'network address': 'it is the network address',
   'broadcast address': 'it is the broadcast address',
   gateway: 'it is the gateway',
-  'part of a subnet': "it belongs to a VM's subnet",
   'outside the ranges': 'it is outside the ranges of the network',
   excluded: 'the network excludes it',
   announced: 'it is a router or DNS server of the network, and is allocated only if requested explicitly',

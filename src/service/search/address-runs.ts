@@ -69,6 +69,18 @@ export function* singlingOut(offsets: readonly bigint[], runs: Runs): Runs {
   }
 }
 
+/** Narrows each run to the first and last address of a VM in it, and drops the runs that have none. */
+export function* ofVmsOnly({ subnets }: Network, runs: Runs): Runs {
+  for (const run of runs) {
+    if (typeof run === 'number' || !subnets) {
+      yield run;
+      continue;
+    }
+    const [first, last] = [subnets.nextVm(run.first), subnets.nextVm(run.last + 1n) - subnets.size];
+    yield first <= last ? { ...run, first, last } : 1;
+  }
+}
+
 /** The allocations of a scan, and what lies between them. */
 function* withGaps(scan: Iterable<Allocation | number>, span: Span, fill: (gap: Span) => Iterable<AddressRun>): Runs {
   let first = span.first;
@@ -98,7 +110,7 @@ function unallocatedAt({ assignable, released }: Network, first: bigint): Addres
   if (cooling && cooling.offset <= first) return { first, last: cooling.last, state: 'cooling', cooling };
   const end = spanAt(assignable.spans, first)?.last ?? assignable.lastAlike(first);
   const span = { first, last: cooling ? lower(end, cooling.offset - 1n) : end };
-  const reason = assignable.unassignableAt(first);
+  const reason = assignable.unassignableAt(assignable.subnets?.vmAt(first) ?? first);
   if (reason === undefined) return { ...span, state: 'free' };
   if (typeof reason === 'string') return { ...span, state: 'excluded', exclusion: reason };
   return { ...span, state: 'reserved', reservation: reason };

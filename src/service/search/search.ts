@@ -135,7 +135,8 @@ export class SearchService {
     if (named) {
       const ip = formatAddress(named.family, named.value);
       for (const network of this.#visibility.containing(scope, ip)) {
-        const allocation = network.byOffset(named.value - network.origin);
+        const offset = named.value - network.origin;
+        const allocation = network.byOffset(network.subnets?.vmAt(offset) ?? offset);
         if (allocation) yield { network, allocation };
       }
       return;

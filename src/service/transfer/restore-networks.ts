@@ -124,9 +124,15 @@ export class RestoreNetworks {
     this.#refusePurge(spec.id, replaced);
     // The rules for new networks, among those of this import. Running services may hold exclusions that are outside.
     const [cidr, gateway] = [parseCidr(spec.cidr), spec.gateway === undefined ? undefined : parseAddress(spec.gateway)];
-    const { id, vrf, name, meta } = spec;
+    const { id, vrf, name, subnet_length, meta } = spec;
     const ranges = meta?.point_to_point ? spec.ranges?.flatMap((text) => parseRange(text) ?? []) : undefined;
-    if (cidr) decideAddNetwork(this.#added, id, { cidr, gateway, vrf, name, meta, ranges, special: true }, origin);
+    if (cidr)
+      decideAddNetwork(
+        this.#added,
+        id,
+        { cidr, gateway, vrf, name, subnet_length, meta, ranges, special: true },
+        origin,
+      );
     const added = restoreNetwork(spec, spec.vrf === DEFAULT_VRF ? {} : { vrf: spec.vrf }, origin);
     const problem = violation(this.#added, added);
     if (problem !== undefined) throw new PoolError('invalid_request', problem, { field: 'networks' });

@@ -89,7 +89,8 @@ export class SlotMatcher {
       const network = this.#visibility.resolveNetwork(scope, text, networks[0]?.vrf);
       if (!networks.includes(network))
         throw invalid(`${field}.primary_networks`, `${text} is not one of the NIC's networks`);
-      if (network.gateway === undefined) throw invalid(`${field}.primary_networks`, `${text} has no gateway`);
+      if (network.gateway === undefined && !network.subnets)
+        throw invalid(`${field}.primary_networks`, `${text} has no gateway`);
       return network;
     });
     if (pool !== undefined && !networks.some(({ pools }) => pools?.named(pool)))

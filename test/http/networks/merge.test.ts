@@ -33,7 +33,7 @@ describe('networks that merge', () => {
     assert.equal(allocations, 2);
     const where = { network_id: low.id, network: '10.0.0.0/24', gateway: '10.0.0.1', prefix_length: 24 };
     assert.deepEqual((await get(`/allocations/${one.id}`)).body, { ...one, ...where });
-    assert.deepEqual((await get(`/allocations/${two.id}`)).body, { ...two, ...where });
+    assert.deepEqual((await get(`/allocations/${two.id}`)).body, { ...two, ...where, index: 130 });
     assertError(await get('/networks/more'), 404, 'network_not_found');
     const again = await change('merge', { prefix_length: 24 });
     assert.deepEqual([again.status, again.body.before], [200, []]);

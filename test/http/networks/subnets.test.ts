@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Allocation, Stats } from '../../../src/api/schema.ts';
-import type { Network } from '../../../src/api/schemas/networks.ts';
+import type { Network, NetworkStats } from '../../../src/api/schemas/networks.ts';
+import type { NetworkMap } from '../../../src/api/schemas/map.ts';
+import type { Reshaped } from '../../../src/api/schemas/reshaping.ts';
+import type { ListedAddress } from '../../../src/api/schemas/search.ts';
+import type { Vm } from '../../../src/api/schemas/vms.ts';
 import { assertError } from '../../support/error-response.ts';
 import { startSite } from '../../support/site.ts';
 
 async function start(settings: object = {}, cidr = '10.200.0.0/27') {
-  const site = await startSite();
+  const site = await startSite({ defaultGateway: 'first' });
   const network = await site.add(cidr, { name: 'micro', subnet_length: 30, ...settings });
   const allocate = (vm_id: string, more: object = {}) =>
     site.post('/allocations', { network: 'micro', vm_id, ...more });
@@ -115,6 +119,200 @@ describe('a network with a subnet for each VM', () => {
     pass(60_000);
     assert.equal((await patch<Network>('/networks/micro', { subnet_length: 29 })).body.subnet_length, 29);
     assert.deepEqual(await fill(), [2, 10, 18, 26]);
+  });
+});
+
+describe('the features of a network with a subnet for each VM', () => {
+  it('keep a released subnet for its VM, and from others while it cools', async () => {
+    const { allocate, remove, pass, fill, get } = await start(
+      { cooldown_seconds: 60, sticky_seconds: 600 },
+      '10.200.0.0/28',
+    );
+    for (const vm_id of ['a', 'b']) await allocate(vm_id);
+    for (const vm_id of ['a', 'b']) await remove(`/ip/release/${vm_id}?network=micro`);
+    const { body } = await get<NetworkStats>('/networks/micro/stats?free_ranges=true');
+    assert.deepEqual([body.cooling_ips, body.available_ips, body.free_ranges], [2, 2, ['10.200.0.8-10.200.0.15']]);
+    assert.deepEqual(body.cooling_ranges, ['10.200.0.0-10.200.0.3', '10.200.0.4-10.200.0.7']);
+    pass(60_000);
+    assert.equal((await allocate('b')).body.ip, '10.200.0.6');
+    assert.deepEqual(await fill(), [10, 14, 2]);
+  });
+
+  it('reserve a whole subnet, whichever of its addresses is named', async () => {
+    const { allocate, post, remove, fill } = await start({}, '10.200.0.0/28');
+    const reserve = (range: string, more: object = {}) =>
+      post('/networks/micro/reservations', { range, reason: 'test', ...more });
+    await reserve('10.200.0.0/30', { vm_id: 'a' });
+    await reserve('10.200.0.9', { vm_id: 'b' });
+    const { id } = (await reserve('10.200.0.15')).body;
+    assertError(await reserve('10.200.0.11'), 409, 'reservation_overlap', 'range');
+    assertError(await allocate('c', { ip: '10.200.0.14' }), 409, 'address_reserved', 'ip');
+    assert.deepEqual(await fill(), [6]);
+    assertError(await reserve('10.200.0.5'), 409, 'address_taken', 'range');
+    assert.deepEqual([(await allocate('a')).body.ip, (await allocate('b')).body.ip], ['10.200.0.2', '10.200.0.10']);
+    await remove(`/networks/micro/reservations/${id}`);
+    assert.equal((await allocate('c')).body.ip, '10.200.0.14');
+  });
+
+  it('count the subnets of each pool', async () => {
+    const { allocate, stats } = await start({ pools: [{ name: 'top', range: '10.200.0.20-10.200.0.31' }] });
+    assert.equal((await allocate('a', { pool: 'top' })).body.ip, '10.200.0.22');
+    const counts = (await stats('micro')).pools?.map((pool) => [
+      pool.total_ips,
+      pool.allocated_ips,
+      pool.available_ips,
+    ]);
+    assert.deepEqual(counts, [
+      [3, 1, 2],
+      [5, 0, 5],
+    ]);
+  });
+
+  it("tie a fixed MAC only to a VM's address", async () => {
+    const mac = '52:54:00:00:00:07';
+    const { allocate, patch } = await start({ fixed_macs: { '10.200.0.10': mac } });
+    assert.equal((await allocate('a', { mac })).body.ip, '10.200.0.10');
+    assertError(
+      await patch('/networks/micro', { fixed_macs: { '10.200.0.9': mac } }),
+      400,
+      'invalid_request',
+      'fixed_macs',
+    );
+  });
+
+  it('find a VM by any address of its subnet, and list and draw subnets', async () => {
+    const { allocate, get, post } = await start({ excluded: ['10.200.0.21'], cooldown_seconds: 60 });
+    await allocate('a', { ip: '10.200.0.6' });
+    await post(`/allocations/${(await allocate('b', { ip: '10.200.0.10' })).body.id}/release`);
+    for (const text of ['10.200.0.6', '10.200.0.5', '10.200.0.4/30']) {
+      const { body } = await get<{ allocations: Allocation[] }>(`/search?q=${text}`);
+      assert.deepEqual(
+        body.allocations.map(({ vm_id }) => vm_id),
+        ['a'],
+        text,
+      );
+    }
+    const list = async (query: string) =>
+      (await get<ListedAddress[]>(`/networks/micro/addresses${query}`)).body.map(
+        ({ ip, end_ip = ip, count, state }) => `${ip} ${end_ip} ${count} ${state}`,
+      );
+    assert.deepEqual(await list(''), [
+      '10.200.0.2 10.200.0.2 1 free',
+      '10.200.0.6 10.200.0.6 1 allocated',
+      '10.200.0.10 10.200.0.10 1 cooling',
+      '10.200.0.14 10.200.0.18 2 free',
+      '10.200.0.22 10.200.0.22 1 excluded',
+      '10.200.0.26 10.200.0.30 2 free',
+    ]);
+    assert.deepEqual(await list('?q=10.200.0.7'), ['10.200.0.6 10.200.0.6 1 allocated']);
+    const { body: report } = await get<{ reason: string }>('/networks/micro/addresses/10.200.0.5');
+    assert.equal(report.reason, 'it belongs to the subnet 10.200.0.4/30, whose VM gets 10.200.0.6');
+    const { body: map } = await get<NetworkMap>('/networks/micro/map');
+    assert.deepEqual([map.cell_prefix_length, map.marks], [30, '.9c..x..']);
+    assert.equal((await get<NetworkMap>('/networks/micro/map?cells=2')).body.marks, '5.');
+    assert.equal((await get<NetworkMap>('/networks/micro/map?prefix=10.200.0.4/31')).body.marks, '9');
+  });
+
+  it("have the VM's address and subnet in the history", async () => {
+    const { allocate, get, remove } = await start();
+    const { body } = await allocate('a', { ip: '10.200.0.6' });
+    assertError(await remove('/ip/release-by-ip/10.200.0.5'), 404, 'allocation_not_found');
+    await remove('/ip/release-by-ip/10.200.0.6');
+    const history = await get<Allocation[]>('/history?ip=10.200.0.6');
+    assert.deepEqual(
+      history.body.map(({ vm_id, ip }) => [vm_id, ip]),
+      [['a', '10.200.0.6']],
+    );
+    assert.deepEqual((await get<Allocation[]>('/allocations?status=released')).body.map(placeOf), [placeOf(body)]);
+  });
+
+  it('give a declared VM its own gateway, also after a replacement, without warnings about DHCP', async () => {
+    const { api, post, get } = await start({ unique_mac: true });
+    const nic = { name: 'eth0', mac: 'auto', networks: ['micro'], primary: true, primary_networks: ['micro'] };
+    const declared = await api.put('/api/v1/vms/a').send({ nics: [nic] });
+    assert.deepEqual([declared.status, declared.get('Warning')], [201, undefined], declared.text);
+    const addresses = async () =>
+      (await get<Vm>('/vms/a')).body.nics[0]?.addresses.map(
+        (each) => `${each.ip}/${each.prefix_length} ${each.gateway}`,
+      );
+    assert.deepEqual(await addresses(), ['10.200.0.2/30 10.200.0.1']);
+    const replaced = await post('/vms/a/replace-addresses', { ips: ['10.200.0.6'] });
+    assert.equal(replaced.status, 200, replaced.text);
+    assert.deepEqual(await addresses(), ['10.200.0.6/30 10.200.0.5']);
+  });
+
+  it('resize it without losing a subnet at its former ends', async () => {
+    const { allocate, post, get, fill, stats } = await start({}, '10.200.0.16/29');
+    await allocate('a');
+    assert.equal((await post('/networks/micro/resize', { cidr: '10.200.0.0/27' })).status, 200);
+    assert.deepEqual(placeOf((await get<Allocation>('/ip/a?network=micro')).body), [
+      '10.200.0.18',
+      '10.200.0.17',
+      30,
+      '10.200.0.16/30',
+      4,
+    ]);
+    assertError(
+      await post('/networks/micro/resize', { cidr: '10.200.0.16/31' }),
+      400,
+      'invalid_request',
+      'subnet_length',
+    );
+    assertError(await post('/networks/micro/resize', { cidr: '10.200.0.0/28' }), 409, 'network_in_use');
+    assert.deepEqual(await fill(), [22, 26, 30, 2, 6, 10, 14]);
+    assert.equal((await stats('micro')).total_ips, 8);
+  });
+
+  it('split and merge it, and no part gets a gateway', async () => {
+    const { allocate, post, patch, stats, fill } = await start({ subnet_length: 31 }, '10.200.0.0/29');
+    await allocate('a', { ip: '10.200.0.3' });
+    const split = (body: object) => post<Reshaped>('/networks/micro/split', body);
+    assertError(await split({ prefix_length: 32 }), 400, 'invalid_request', 'prefix_length');
+    assertError(await split({ prefix_length: 30, gateway: 'first' }), 400, 'invalid_request', 'gateway');
+    const { after } = (await split({ prefix_length: 30 })).body;
+    assert.deepEqual(
+      after.map((part) => [part.subnet_length, part.gateway, part.allocations]),
+      [
+        [31, null, 1],
+        [31, null, 0],
+      ],
+    );
+    const merge = (more: object = {}) => post('/networks/micro/merge', { prefix_length: 29, ...more });
+    await patch(`/networks/${after[1]?.id}`, { subnet_length: 30 });
+    assertError(await merge(), 409, 'network_in_use');
+    await patch(`/networks/${after[1]?.id}`, { subnet_length: 31 });
+    assertError(await merge({ gateway: 'first' }), 400, 'invalid_request', 'gateway');
+    assert.equal((await merge()).status, 200);
+    assert.equal((await stats('micro')).available_ips, 3);
+    assert.deepEqual(await fill(), [1, 5, 7]);
+  });
+
+  it('restore it after a deletion', async () => {
+    const { network, remove, post, allocate } = await start();
+    await remove('/networks/micro');
+    assert.equal((await post(`/networks/${network.id}/restore`)).status, 200);
+    assert.equal((await allocate('a')).body.subnet, '10.200.0.0/30');
+  });
+
+  it('carve one that has room for a number of VMs', async () => {
+    const { add, post, stats } = await start();
+    await add('10.9.0.0/16', { kind: 'container', name: 'site' });
+    const carve = async (more: object) =>
+      (await post<Network[]>('/networks/site/children', { hosts: 64, subnet_length: 30, ...more })).body[0];
+    const exact = await carve({});
+    assert.deepEqual(
+      [exact?.cidr, exact?.gateway, (await stats('10.9.0.0/24')).available_ips],
+      ['10.9.0.0/24', null, 64],
+    );
+    assert.equal((await carve({ reserve_first: 1 }))?.cidr, '10.9.2.0/23');
+  });
+
+  it("keep another network's on-link gateway out of every subnet", async () => {
+    const { post, patch } = await start();
+    const routed = { cidr: '10.9.0.0/24', gateway: '10.200.0.5', gateway_on_link: true };
+    assertError(await post('/networks', routed), 409, 'network_overlap', 'gateway');
+    await patch('/networks/micro', { excluded: ['10.200.0.5'] });
+    assert.equal((await post('/networks', routed)).status, 201);
   });
 });
 

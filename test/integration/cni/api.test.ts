@@ -37,6 +37,14 @@ async function start(options: AppOptions = {}) {
   return { ...site, addNetwork: site.add, call, add, allocated: () => site.ips('') };
 }
 
+it('gives a container its own subnet and gateway in a network with subnet_length', async () => {
+  const { addNetwork, call } = await start();
+  await addNetwork('10.200.0.0/24', { name: 'micro', subnet_length: 30 });
+  const ipsOf = async (id: string) => (await call('ADD', { id, ipam: { network: 'micro' } })).ips;
+  assert.deepEqual(await ipsOf('c1'), [{ address: '10.200.0.2/30', gateway: '10.200.0.1' }]);
+  assert.deepEqual(await ipsOf('c2'), [{ address: '10.200.0.6/30', gateway: '10.200.0.5' }]);
+});
+
 const launcher = (id: string, host: string, mac = MAC, guest = 'web'): Caller => ({
   id,
   host,

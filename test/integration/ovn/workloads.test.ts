@@ -13,6 +13,14 @@ const VM = { owner: 'vm/shop/db' };
 const countOf = ({ networks }: AddressSpace) => [...networks].reduce((sum, { count }) => sum + count, 0);
 
 describe('a workload of OVN-Kubernetes', () => {
+  it('is refused in a network that gives each VM its own subnet', async () => {
+    const { east, patch } = await startBlue();
+    assert.equal((await patch('/networks/blue-ipv4?vrf=ovn-blue', { subnet_length: 30 })).status, 200);
+    const { status, body } = await east.allocate('shop/web/1');
+    assert.equal(status, 400);
+    assert.match(body.detail, /--subnet-length none/);
+  });
+
   it('gets an address of each family, and the same again', async () => {
     const { east, west } = await startBlue();
     const first = await east.allocate('shop/web/1', { metadata: { node: 'n1' } });

@@ -169,7 +169,8 @@ class World implements RandomState {
     const dice = this.#dice;
     const cidr = parseCidr(dice.pick(CIDRS))!;
     const id = this.pool.find('default') ? `net-${++this.#count}` : 'default';
-    const spec = { ...this.#settings(cidr), cidr, vrf: dice.pick(VRFS), special: true };
+    const subnets = cidr.family === 4 && this.#count % 4 === 1 && { subnet_length: 30, gateway: undefined };
+    const spec = { ...this.#settings(cidr), ...subnets, cidr, vrf: dice.pick(VRFS), special: true };
     this.#do(() => decideAddNetwork(this.pool, id, spec, this.#origin()));
   }
 

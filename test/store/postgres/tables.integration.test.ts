@@ -97,7 +97,8 @@ describe('the tables in PostgreSQL', { skip: missingPostgres() }, () => {
       { ip: '10.0.0.1', subnet: null },
       { ip: '10.2.0.6', subnet: '10.2.0.4/30' },
     ]);
-    const usage = "SELECT size::int, allocations::int, addresses::int, subnet_length FROM v_network_usage WHERE network = 'm'";
+    const usage =
+      "SELECT size::int, allocations::int, addresses::int, subnet_length FROM v_network_usage WHERE network = 'm'";
     assert.deepEqual(await sql(usage), [{ size: 16, allocations: 1, addresses: 4, subnet_length: 30 }]);
     const withGateway = "SET ippool.writes = 'on'; UPDATE network SET gateway = '10.2.0.1' WHERE id = 'm'";
     await assert.rejects(sql(withGateway), { code: '23514' });

@@ -24,6 +24,7 @@ import {
   relink,
   reservedIn,
   statusFor,
+  toRange,
   unlink,
 } from './decide-link.ts';
 import type { DriftOptions } from './options.ts';
@@ -160,11 +161,11 @@ export class BlockRemedies {
       });
       const isInside =
         block.gateway !== undefined && block.gateway >= firstHost(cidr) && block.gateway <= lastHost(cidr);
-      const gateway = observed ?? (isInside ? undefined : null);
-      return {
-        events: decideUpdateNetwork(pool, block, { cidr, gateway, excluded: [...inside, ...reserved] }, origin),
-        result,
-      };
+      const change =
+        block.subnets && observed
+          ? { cidr, excluded: [...inside, ...reserved, toRange(observed)] }
+          : { cidr, gateway: observed ?? (isInside ? undefined : null), excluded: [...inside, ...reserved] };
+      return { events: decideUpdateNetwork(pool, block, change, origin), result };
     }
     // The CIDR of a container never changes, so another one takes its place, with all of its settings.
     const id = newId('net', random);

@@ -89,6 +89,11 @@ function decideSubnet(
 ): NetworkSpec {
   if (request.provider === undefined) throw missing('provider', 'see ippool provider list');
   const { id: block, cidr, cidrText, gatewayText, settings } = network;
+  if (network.subnets)
+    throw invalid(
+      'realize',
+      "a provider's subnet has one gateway for all VMs, but this network has subnet_length: omit one of them",
+    );
   const { writer, destinations } = batch.provider(request.provider);
   const destination = destinations.resolve(network, request, !writer.isParentless);
   const tags = writer.actions.includes('tag_subnet') ? tagsOf(network) : [];

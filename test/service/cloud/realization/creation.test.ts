@@ -12,6 +12,11 @@ const WEB = { cidr: '10.0.1.0/24', name: 'web', labels: { team: 'shop' } };
 const reservedIn = () => ({ gateway: '10.0.1.1', reserved: [0, 1, 2, 3, 255].map((last) => `10.0.1.${last}`) });
 
 describe('a network that is realized', () => {
+  it('cannot give each VM its own subnet', async () => {
+    const lab = await startLab();
+    await refused(lab.post('/networks', { ...WEB, ...REALIZE, subnet_length: 30 }), 'invalid_request', /subnet_length/);
+  });
+
   it('is a dry run with the confirmation, unless the request says otherwise', async () => {
     const lab = await startLab();
     await lab.require('one');
