@@ -24,8 +24,16 @@ export interface Strangers {
   readonly configured?: {
     /** @returns the offset of one in a span */
     find(network: Network, span: Span): bigint | undefined;
+    /** @returns their offsets, possibly repeated */
+    all(network: Network): bigint[];
     isFor(network: Network, offset: bigint, mac: string | undefined): boolean;
   };
+}
+
+/** The offsets that are free in the pool, but that guests use as static addresses. Statistics count them as allocated. */
+export function occupiedIn(network: Network, strangers: Strangers | undefined): bigint[] {
+  const offsets = strangers?.configured?.all(network) ?? [];
+  return offsets.length === 0 ? offsets : [...new Set(offsets)].filter((offset) => network.free.has(offset));
 }
 
 /** The free offsets that can be suggested to a client, because nothing was seen at them. */

@@ -277,7 +277,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     keepDeletedMs,
   });
   const usage = new Usage({ history: store.history, position, transactions, visibility, tenants: tokens.tenants });
-  const reports = new Reports({ transactions, visibility, tenants: tokens.tenants });
+  const reports = new Reports({ pool, transactions, visibility, tenants: tokens.tenants });
   const verification = new Verification({ transactions, visibility, history: store.history, replicas });
   const destructions = new Destructions({ table, transactions, changes, random });
   const deleted = new DeletedNetworks({
@@ -378,7 +378,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     history: new HistoryService({ pool, history: store.history, listing, transactions, visibility }),
     usage,
     forecasts: new CapacityForecasts({ usage, tenants: tokens.tenants, now: () => transactions.now() }),
-    summaries: new Summaries({ containers, tenants: tokens.tenants, now: () => transactions.now() }),
+    summaries: new Summaries({ pool, containers, tenants: tokens.tenants, now: () => transactions.now() }),
     vmCounts: new VmCounts({
       pool,
       visibility,
@@ -404,7 +404,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     exports: new Exports({ reducers, transactions, visibility }),
     backups: new Backups({ reducers, store, position, transactions }),
     tokens: new Tokens({ tokens, store, transactions, changes, visibility, random }),
-    addressCounts: new AddressCounts({ visibility, tenants: tokens.tenants }),
+    addressCounts: new AddressCounts({ pool, visibility, tenants: tokens.tenants }),
     counters,
     events,
     accounts: new Accounts({ system, changes, visibility }),

@@ -16,11 +16,24 @@ export interface PoolStats {
   readonly isDefault: boolean;
 }
 
-/** The pools of a network in their order, followed by {@link statsOutsidePools}. */
-export function poolStatsOf(network: Network): PoolStats[] {
-  const pools = (network.pools?.all ?? []).map((pool) => statsOfPool(network, pool));
+/** The pools of a network in their order, followed by {@link statsOutsidePools}. @param occupied free offsets that count as allocated */
+export function poolStatsOf(network: Network, occupied: readonly bigint[] = []): PoolStats[] {
+  const countIn = ({ first, last }: Span) => occupied.filter((offset) => first <= offset && offset <= last).length;
+  const all = network.pools?.all ?? [];
+  const pools = all.map((pool) => withOccupied(statsOfPool(network, pool), countIn(pool)));
   const outside = statsOutsidePools(network);
-  return outside ? [...pools, outside] : pools;
+  if (!outside) return pools;
+  return [
+    ...pools,
+    withOccupied(
+      outside,
+      all.reduce((rest, pool) => rest - countIn(pool), occupied.length),
+    ),
+  ];
+}
+
+function withOccupied(stats: PoolStats, count: number): PoolStats {
+  return { ...stats, allocated: stats.allocated + BigInt(count), available: stats.available - BigInt(count) };
 }
 
 /** The addresses outside all pools, as a pool of their own; undefined: the network has no pools, or they cover it. */

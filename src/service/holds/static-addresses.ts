@@ -83,6 +83,8 @@ export function avoidingStatic(strangers: Strangers, hosts: HostTable): Stranger
       ),
     configured: {
       find: findStatic,
+      all: (network) =>
+        staticUsesIn(hosts, network, network.assignable.space).map(({ value }) => value - network.origin),
       isFor: (network, offset, mac) => isConfiguredFor(hosts, network, offset, mac),
     },
   };

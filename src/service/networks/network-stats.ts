@@ -1,11 +1,13 @@
 import type { Network } from '../../pool/network.ts';
 import { type PoolStats, poolStatsOf } from '../../pool/space/pool-stats.ts';
+import { occupiedIn, type Strangers } from '../../pool/strangers.ts';
 
 /** How full a network is. */
 export interface NetworkStats {
   readonly network: Network;
   /** All addresses of the CIDR, or all of its subnets if each VM gets one. The four others add up to it. */
   readonly total: bigint;
+  /** Including the static addresses of guests. */
   readonly allocated: bigint;
   readonly available: bigint;
   readonly cooling: bigint;
@@ -19,11 +21,13 @@ export interface NetworkStats {
 }
 
 /** Counts the addresses of a network as it is now, with leases that have expired and are not released yet. */
-export function statsOf(network: Network): NetworkStats {
-  const { allocated, available, assignable, cursor } = network;
+export function statsOf(network: Network, strangers: Strangers | undefined): NetworkStats {
+  const { assignable, cursor } = network;
+  const occupied = occupiedIn(network, strangers);
+  const { allocated, available } = countsOf(network, occupied);
   const total = assignable.sizeOf(assignable.space);
   const cooling = network.released?.cooling ?? 0n;
-  const { lowest } = network.freeSpace;
+  const lowest = occupied.length === 0 ? network.freeSpace.lowest : lowestBesides(network, new Set(occupied));
   return {
     network,
     total,
@@ -31,8 +35,23 @@ export function statsOf(network: Network): NetworkStats {
     available,
     cooling,
     reserved: total - allocated - available - cooling,
-    pools: poolStatsOf(network),
+    pools: poolStatsOf(network, occupied),
     first_available: lowest === undefined ? undefined : network.ipAt(lowest),
     last_allocated: cursor.last === undefined ? undefined : network.ipAt(cursor.last),
   };
+}
+
+/** @param occupied from {@link occupiedIn} */
+export function countsOf(
+  { allocated, available }: Network,
+  occupied: readonly bigint[],
+): Pick<NetworkStats, 'allocated' | 'available'> {
+  const count = BigInt(occupied.length);
+  return { allocated: allocated + count, available: available - count };
+}
+
+function lowestBesides({ free, assignable }: Network, occupied: ReadonlySet<bigint>): bigint | undefined {
+  let offset = free.next(assignable.space.first);
+  while (offset !== undefined && occupied.has(offset)) offset = free.next(offset + 1n);
+  return offset;
 }

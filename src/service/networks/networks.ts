@@ -176,7 +176,7 @@ export class Networks {
   async stats(scope: Scope, text: string, vrf?: string): Promise<NetworkStats> {
     await this.#transactions.settle(await this.#transactions.resolveNetwork(scope, text, vrf));
     this.#transactions.local();
-    return statsOf(this.#visibility.resolveNetwork(scope, text, vrf));
+    return statsOf(this.#visibility.resolveNetwork(scope, text, vrf), this.#pool.strangers);
   }
 
   /**
@@ -192,7 +192,7 @@ export class Networks {
     const now = this.#transactions.now();
     const expired = this.#visibility.expiring(scope, now, vrf).filter((each) => each.leases.hasExpired(now));
     await Promise.all(expired.map((network) => this.#transactions.settle(network)));
-    return statsOf;
+    return (network) => statsOf(network, this.#pool.strangers);
   }
 
   /** What is free in a network, as ranges in order. @param limit how many at most */

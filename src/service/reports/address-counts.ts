@@ -1,9 +1,12 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Network } from '../../pool/network.ts';
 import { type PoolStats, poolStatsOf } from '../../pool/space/pool-stats.ts';
+import { occupiedIn } from '../../pool/strangers.ts';
 import type { Scope } from '../core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
 import type { Visibility } from '../core/visibility.ts';
+import { countsOf } from '../networks/network-stats.ts';
 
 /** The addresses of a network, or of several that are counted together, by their state. */
 export interface AddressCount {
@@ -27,12 +30,20 @@ export const MAX_GROUPS = 1000;
 /** Steps that it takes to count a network. */
 const COUNT = 16;
 
+interface AddressCountsOptions {
+  readonly pool: AddressSpace;
+  readonly visibility: Visibility;
+  readonly tenants: TenantTable;
+}
+
 /** The use case that counts all addresses that a scope may see at one moment, for the metrics. */
 export class AddressCounts {
+  readonly #pool: AddressSpace;
   readonly #visibility: Visibility;
   readonly #tenants: TenantTable;
 
-  constructor({ visibility, tenants }: { readonly visibility: Visibility; readonly tenants: TenantTable }) {
+  constructor({ pool, visibility, tenants }: AddressCountsOptions) {
+    this.#pool = pool;
     this.#visibility = visibility;
     this.#tenants = tenants;
   }
@@ -40,11 +51,14 @@ export class AddressCounts {
   /** By network; with more than {@link MAX_GROUPS}, by tenant. */
   async count(scope: Scope): Promise<AddressCount[]> {
     const groupOf = this.#visibility.ordered(scope).length > MAX_GROUPS ? this.#byTenant() : undefined;
-    const capture = (network: Network): AddressCount => ({
-      family: network.cidr.family,
-      ...(groupOf ? { tenant: groupOf(network) } : { network, pools: poolStatsOf(network) }),
-      ...statesOf(network),
-    });
+    const capture = (network: Network): AddressCount => {
+      const occupied = occupiedIn(network, this.#pool.strangers);
+      return {
+        family: network.cidr.family,
+        ...(groupOf ? { tenant: groupOf(network) } : { network, pools: poolStatsOf(network, occupied) }),
+        ...statesOf(network, occupied),
+      };
+    };
     const counts = new Map<string, AddressCount>();
     const slicer = new TimeSlicer(scope.isAbandoned);
     const add = (count: AddressCount) => {
@@ -65,7 +79,9 @@ export class AddressCounts {
   }
 }
 
-function statesOf({ allocated, available, released, assignable }: Network): Record<(typeof STATES)[number], number> {
+function statesOf(network: Network, occupied: readonly bigint[]): Record<(typeof STATES)[number], number> {
+  const { released, assignable } = network;
+  const { allocated, available } = countsOf(network, occupied);
   const cooling = released?.cooling ?? 0n;
   return {
     allocated: Number(allocated),

@@ -1,5 +1,6 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import { isPlaced, type Placement, rangeOf } from '../../net/placement.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import type { Network } from '../../pool/network.ts';
 import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
@@ -18,6 +19,7 @@ export interface NetworkReport extends NetworkStats {
 }
 
 export interface ReportsOptions {
+  readonly pool: AddressSpace;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
   readonly tenants: TenantTable;
@@ -36,13 +38,17 @@ export class Reports {
   }
 
   async *utilization(scope: Scope, placement: Placement = {}): AsyncGenerator<NetworkReport> {
-    const { transactions, visibility, tenants } = this.#options;
+    const { pool, transactions, visibility, tenants } = this.#options;
     const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     transactions.local();
     const capture = (network: Network) =>
       isPlaced(rangeOf(network.cidr), placement)
-        ? { stats: statsOf(network), tenant: tenants.nameOf(network), allocations: network.snapshotView() }
+        ? {
+            stats: statsOf(network, pool.strangers),
+            tenant: tenants.nameOf(network),
+            allocations: network.snapshotView(),
+          }
         : undefined;
     for (const captured of await slicer.run(visibility.view(scope, capture))) {
       if (slicer.isDue(COUNT)) await slicer.pause();

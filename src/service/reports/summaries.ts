@@ -1,11 +1,13 @@
 import type { TenantTable } from '../../access/tenant-table.ts';
 import { TopK } from '../../collections/top-k.ts';
 import { sizeOf } from '../../net/cidr.ts';
+import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import { hasMetadata } from '../../pool/metadata.ts';
 import type { Network } from '../../pool/network.ts';
+import { occupiedIn, type Strangers } from '../../pool/strangers.ts';
 import type { Containers } from '../networks/containers.ts';
-import { type NetworkStats, statsOf } from '../networks/network-stats.ts';
+import { countsOf, type NetworkStats, statsOf } from '../networks/network-stats.ts';
 import type { Scope } from '../core/scope.ts';
 
 /** Selects networks that match all members. */
@@ -65,6 +67,7 @@ const MAX_EXPIRING = 1000;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 export interface SummariesOptions {
+  readonly pool: AddressSpace;
   readonly containers: Pick<Containers, 'tree'>;
   readonly tenants: TenantTable;
   /** Milliseconds since 1970. */
@@ -80,8 +83,8 @@ export class Summaries {
   }
 
   async of(scope: Scope, filter: SummaryFilter): Promise<Summary> {
-    const { containers, tenants, now } = this.#options;
-    const count = new Count(now() + DAY_MS);
+    const { pool, containers, tenants, now } = this.#options;
+    const count = new Count(now() + DAY_MS, pool.strangers);
     const groups = { vrf: new Groups(), tenant: new Groups(), account: new Groups(), label: new Groups() };
     for await (const entries of containers.tree(scope, {})) {
       for (const { block, parent } of entries) {
@@ -130,6 +133,7 @@ class Groups {
 /** Counts the selected networks. */
 class Count {
   readonly #until: number;
+  readonly #strangers: Strangers | undefined;
   readonly #families = new Map<4 | 6, FamilyUse>();
   readonly #containers = new Map<Container, ContainerUse>();
   readonly #levels = LEVELS.map((percent) => ({ percent, networks: 0 }));
@@ -139,14 +143,15 @@ class Count {
   #missing = 0n;
 
   /** @param until what expires later is not counted; milliseconds since 1970 */
-  constructor(until: number) {
+  constructor(until: number, strangers: Strangers | undefined) {
+    this.#strangers = strangers;
     this.#until = until;
   }
 
   add(network: Network, parent: Container | undefined): void {
     const { family } = network.cidr;
     const total = network.assignable.sizeOf(network.assignable.space);
-    const { allocated, available } = network;
+    const { allocated, available } = countsOf(network, occupiedIn(network, this.#strangers));
     const cooling = network.released?.cooling ?? 0n;
     let all = this.#families.get(family);
     if (!all) this.#families.set(family, (all = { family, networks: 0, ...NOTHING }));
@@ -182,7 +187,7 @@ class Count {
       networks: addresses.reduce((sum, { networks }) => sum + networks, 0),
       addresses,
       levels: this.#levels,
-      fullest: this.#fullest.sorted().map(statsOf),
+      fullest: this.#fullest.sorted().map((network) => statsOf(network, this.#strangers)),
       containers: largest(this.#containers.values(), ({ allocated }) => allocated, MAX_CONTAINERS),
       expiring: this.#expiring,
       missing: Number(this.#missing),

@@ -76,6 +76,7 @@ async function start(t: TestContext, { all_guests = true, networks = ['lan'] } =
   const pve2 = await nodeOf('pve2', pve1.root);
   const get = (vmid: number) => admin.vms.getByVmid(String(vmid));
   return {
+    url,
     admin,
     pve1,
     pve2,
@@ -121,6 +122,33 @@ describe('with the hookscript alone', () => {
     assert.deepEqual(inventory.problems, []);
     inventory.update({ ...cluster, vms: vms.map(({ vmid }) => ({ ...vms[3000], vmid })) });
     assert.match(inventory.problems.join(), /from VMID \d+ on are not protected/);
+  });
+
+  it('static addresses count as used, once each', async (t) => {
+    const { url, admin, pve1, pve2, roots } = await start(t, { all_guests: false });
+    await admin.networks.update('lan', { pools: [{ name: 'web', range: '10.9.0.5-10.9.0.6' }] });
+    await admin.allocations.create({ network: 'lan', vm_id: '203', ip: '10.9.0.3' });
+    const define = async (...numbers: number[]) => {
+      for (const root of roots)
+        for (const each of numbers) root.defineContainer(200 + each, veth(each, `ip=10.9.0.${each}/29`), 'pve1');
+      for (const node of [pve1, pve2]) await node.pass();
+      return admin.networks.stats('lan');
+    };
+    const some = await define(1, 2, 3, 5);
+    assert.deepEqual([some.allocated_ips, some.available_ips, some.first_available], [3, 2, '10.9.0.4']);
+    assert.deepEqual(
+      some.pools.map(({ allocated_ips, available_ips }) => [allocated_ips, available_ips]),
+      [
+        [1, 1],
+        [2, 1],
+      ],
+    );
+    const all = await define(4, 6);
+    assert.deepEqual([all.available_ips, all.utilization_percent, all.first_available], [0, 100, null]);
+    assert.equal((await admin.summary()).levels.at(-1).networks, 1);
+    const { secret } = await admin.tokens.create({ name: 'monitor', role: 'viewer' });
+    const metrics = await fetch(`${url}/metrics`, { headers: { Authorization: `Bearer ${secret}` } });
+    assert.match(await metrics.text(), /cidr="10\.9\.0\.0\/29",family="4",state="free"} 0$/m);
   });
 
   it('an older service is told which static address it does not protect', async (t) => {
