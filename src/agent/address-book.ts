@@ -173,9 +173,11 @@ export class AddressBook {
     const rank = dhcp.findIndex((each) => keyOf(each) === key);
     const entry = dhcp[rank];
     if (!entry) return undefined;
-    const defaultRoute = view && defaultRouteOf(view.vm.nics, place);
     // The record of a VM that has just started is ahead of the feed.
-    return { mac: entry.mac, name: entry.name ?? undefined, isTemporary: entry.temporary, rank, vm, defaultRoute };
+    const name = entry.name ?? undefined;
+    if (this.segments.some((segment) => segment.isLeftToRouter(dhcp, entry))) return { name };
+    const defaultRoute = view && defaultRouteOf(view.vm.nics, place);
+    return { mac: entry.mac, name, isTemporary: entry.temporary, rank, vm, defaultRoute };
   }
 }
 

@@ -6,6 +6,7 @@ import { sleep } from '../retry.ts';
 import { AddressBook } from './address-book.ts';
 import { PortFilter } from './filter/filter.ts';
 import { FilterMonitor } from './filter/monitor.ts';
+import type { Nft } from './filter/nft.ts';
 import type { Table } from './filter/nftables.ts';
 import { restartDnsmasqCommand } from './commands.ts';
 import { Follower } from './follower.ts';
@@ -22,6 +23,7 @@ import { Records } from './records.ts';
 import { Reporter } from './reporter.ts';
 import { type DhcpServer, Segment } from './segment.ts';
 import type { AgentSettings, Binding } from './settings.ts';
+import { ReplyFilter } from './shared-dhcp/reply-filter.ts';
 import { Starts } from './starts.ts';
 import { type Folder, StateFolder } from './state-folder.ts';
 import { type AgentStatus, Status } from './status.ts';
@@ -46,6 +48,8 @@ interface AgentOptions {
   readonly machine?: readonly string[];
   /** Where the port filter keeps its rules. Undefined if no binding has a filter. */
   readonly table?: Table | undefined;
+  /** For the agent's other tables. */
+  readonly nft?: Nft | undefined;
   /** For a simulation: instead of the real folder, dnsmasq, and network interfaces. */
   readonly folder?: Folder;
   readonly dnsmasqOf?: (binding: Binding) => DhcpServer;
@@ -79,6 +83,7 @@ export class Agent {
   readonly guests: GuestReporter;
   readonly filter: PortFilter | undefined;
   readonly #monitor: FilterMonitor | undefined;
+  readonly #replies: ReplyFilter | undefined;
   readonly #folder: Folder;
   readonly #follower: Follower;
   readonly #status: Status;
@@ -91,7 +96,10 @@ export class Agent {
   private constructor(settings: AgentSettings, options: AgentOptions, parts: Parts) {
     const { folder, book } = parts;
     const filter = options.table && new PortFilter(options.table, book.segments, options.log);
-    const records = new Records({ ...options, ...parts, filter });
+    const { nft } = options;
+    const keepsDhcp = nft && settings.bindings.some(({ keep_dhcp }) => keep_dhcp);
+    const replies = keepsDhcp ? new ReplyFilter({ ...options, nft, book, records: () => this.records }) : undefined;
+    const records = new Records({ ...options, ...parts, filter, replies });
     const hosts = options.client.hosts.as({ version: packageVersion(), machine: options.machine ?? [] });
     const shared = {
       ...options,
@@ -131,8 +139,9 @@ export class Agent {
     this.#folder = folder;
     this.#follower = follower;
     this.filter = filter;
+    this.#replies = replies;
     this.#monitor = filter && new FilterMonitor(filter, all);
-    this.#status = new Status({ ...all, settings, monitor: this.#monitor, vms: this.vms });
+    this.#status = new Status({ ...all, settings, monitor: this.#monitor, replies, vms: this.vms });
     this.#upkeep = new Upkeep(all);
     this.#observer = new Observer({ ...shared, segments: book.segments.filter(({ binding }) => binding.observe) });
   }
@@ -203,6 +212,7 @@ export class Agent {
     this.#keepingUp = Promise.all([
       this.#upkeep.run(signal),
       this.#monitor?.run(signal),
+      this.#replies?.run(signal),
       this.guests.run(() => this.#follower.isConnected, signal),
       this.#observer.run(() => this.#follower.isConnected, signal),
     ]);

@@ -76,6 +76,6 @@ function offeredBy(record: VmRecord): readonly DhcpEntry[] {
 }
 
 /** DHCP gives a NIC one address of each family. */
-function competes(a: DhcpEntry, b: DhcpEntry): boolean {
+export function competes(a: DhcpEntry, b: DhcpEntry): boolean {
   return a.mac === b.mac && a.vrf === b.vrf && a.ip.includes(':') === b.ip.includes(':');
 }

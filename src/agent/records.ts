@@ -5,12 +5,14 @@ import { onlyGuarded, withEntries } from './entries.ts';
 import type { PortFilter } from './filter/filter.ts';
 import { withMemory } from './memory.ts';
 import { isEmpty, isLive, newRecord, type VmRecord } from './record.ts';
+import type { ReplyFilter } from './shared-dhcp/reply-filter.ts';
 import type { Folder } from './state-folder.ts';
 
 interface RecordsOptions {
   readonly folder: Folder;
   readonly book: AddressBook;
   readonly filter?: PortFilter | undefined;
+  readonly replies?: ReplyFilter | undefined;
   /** Whether a hypervisor reports the VMs of this host. */
   readonly hasHypervisor: boolean;
   /** Milliseconds since 1970. */
@@ -26,15 +28,17 @@ export class Records {
   readonly #folder: Folder;
   readonly #book: AddressBook;
   readonly #filter: PortFilter | undefined;
+  readonly #replies: ReplyFilter | undefined;
   readonly #hasHypervisor: boolean;
   /** Whether they were compared with the hypervisor since the agent started. Until then, nothing is confirmed or released. */
   areChecked: boolean;
   #changes = 0;
 
-  constructor({ folder, book, filter, hasHypervisor, now }: RecordsOptions) {
+  constructor({ folder, book, filter, replies, hasHypervisor, now }: RecordsOptions) {
     this.#folder = folder;
     this.#book = book;
     this.#filter = filter;
+    this.#replies = replies;
     this.#hasHypervisor = hasHypervisor;
     this.areChecked = !hasHypervisor;
     for (const saved of folder.readVms()) {
@@ -87,7 +91,7 @@ export class Records {
   }
 
   /**
-   * Makes a record durable, and then hands it to the port filter and to dnsmasq. Call it with the VM's lock.
+   * Makes a record durable, and then hands it to the rules in nftables and to dnsmasq. Call it with the VM's lock.
    *
    * @param from the record that was changed, if that is not the stored one
    * @returns the record as it was stored; see {@link follow}
@@ -104,6 +108,7 @@ export class Records {
     if (after) this.#records.set(record.id, after);
     else this.#records.delete(record.id);
     if (isChanged) this.#publish(before, record);
+    if (isChanged && this.#replies) await this.#replies.admit(record);
     return record;
   }
 

@@ -6,8 +6,10 @@ import { type Fault, faultsOf } from '../dnsmasq/faults.ts';
 import { Keeper, type Log, unreachedText } from '../dnsmasq/keeper.ts';
 import type { NameFault } from '../dnsmasq/name-claims.ts';
 import { overlaps, parseCidr } from '../net/cidr.ts';
+import { isInRanges } from '../net/range.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { waitWhile, within } from '../retry.ts';
+import { competes } from './entries.ts';
 import { keyOf, type Place } from './record.ts';
 import type { Binding } from './settings.ts';
 
@@ -26,6 +28,8 @@ const SLOW =
 /** What is served at an address. */
 export type Content = Omit<Entry, 'ip' | 'subnet'>;
 
+type ServedSubnet = Subnet & Pick<ServedNetwork, 'ranges'>;
+
 /** What the agent needs of a dnsmasq. */
 export type DhcpServer = Omit<Pick<Dnsmasq, keyof Dnsmasq>, 'files'> & {
   readonly files: Pick<Dnsmasq['files'], 'set' | 'replace' | 'nameFaultAt'>;
@@ -38,9 +42,9 @@ export class Segment {
   readonly keeper: Keeper;
   readonly #dnsmasq: DhcpServer;
   #networks: readonly ServedNetwork[] = [];
-  #subnets: readonly Subnet[] = [];
+  #subnets: readonly ServedSubnet[] = [];
   /** The subnets of other segments whose names this one serves too. */
-  #siblings: readonly Subnet[] = [];
+  #siblings: readonly ServedSubnet[] = [];
   /** Why the service does not give us some networks of the binding. */
   #unresolved: readonly string[] = [];
 
@@ -65,6 +69,12 @@ export class Segment {
     return this.#dnsmasq.coverage;
   }
 
+  /** The CIDRs of the networks in which a running dnsmasq can answer. */
+  get answered(): string[] {
+    const { isRunning, unreached } = this.#dnsmasq;
+    return isRunning ? this.#networks.flatMap(({ cidr }) => (unreached.includes(cidr) ? [] : cidr)) : [];
+  }
+
   /** Whether no files were ever written. */
   get isNew(): boolean {
     return this.#dnsmasq.isNew;
@@ -86,6 +96,7 @@ export class Segment {
 
   /** Waits until dnsmasq serves the entries. @param entries those of a NIC @returns why DHCP will not give it its address */
   async confirm(entries: readonly DhcpEntry[]): Promise<string | undefined> {
+    if (entries.length > 0 && entries.every((entry) => this.isLeftToRouter(entries, entry))) return undefined;
     const problem = await within(
       START_WAIT_MS,
       (isLate) => this.#answered(isLate),
@@ -124,6 +135,24 @@ export class Segment {
 
   includes(place: Place): boolean {
     return this.#subnetOf(place) !== undefined;
+  }
+
+  /** Whether ippool chooses addresses there. Undefined for an address of another segment, and if the service is too old to say. */
+  isInRanges(place: Place): boolean | undefined {
+    const ranges = this.#subnetOf(place)?.ranges;
+    return ranges && isInRanges(ranges, place.ip);
+  }
+
+  /**
+   * Whether dnsmasq must leave an entry to the other DHCP server. That server owns the addresses outside the ranges. If a NIC has such an
+   * address first, its other ones are not offered either, because its guest would change its address.
+   *
+   * @param entries those of its VM, in their order
+   */
+  isLeftToRouter(entries: readonly DhcpEntry[], entry: DhcpEntry): boolean {
+    if (!this.binding.keep_dhcp || !this.includes(entry)) return false;
+    const first = entries.find((each) => competes(each, entry) && this.includes(each)) ?? entry;
+    return this.isInRanges(entry) === false || this.isInRanges(first) === false;
   }
 
   /**
@@ -183,12 +212,12 @@ export class Segment {
     return sibling && { ip, subnet: sibling, name: content.name, aliases: content.aliases };
   }
 
-  #subnetOf({ vrf, ip }: Place, subnets = this.#subnets): Subnet | undefined {
+  #subnetOf({ vrf, ip }: Place, subnets = this.#subnets): ServedSubnet | undefined {
     return vrf === this.vrf ? subnets.find(({ cidr }) => isIn(cidr, ip)) : undefined;
   }
 }
 
-function subnetOf({ cidr: text, ...settings }: ServedNetwork): Subnet[] {
+function subnetOf({ cidr: text, ...settings }: ServedNetwork): ServedSubnet[] {
   const cidr = parseCidr(text);
   return cidr ? [{ ...settings, cidr }] : [];
 }

@@ -16,6 +16,7 @@ import type { VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import type { HostState } from './reporter.ts';
 import { type AgentSettings, isFiltered } from './settings.ts';
+import type { ReplyFilter, ReplyFilterStatus } from './shared-dhcp/reply-filter.ts';
 import type { UnservedNics } from './unserved-nics.ts';
 
 export interface AgentStatus {
@@ -39,6 +40,8 @@ export interface AgentStatus {
     readonly problem: string | null;
     /** Absent if the port filter is off. */
     readonly filter?: FilterStatus;
+    /** Absent without that setting. */
+    readonly keep_dhcp?: ReplyFilterStatus;
   }[];
 }
 
@@ -53,6 +56,7 @@ interface StatusOptions {
   readonly forced: ForcedReporter;
   readonly guests: GuestReporter;
   readonly monitor: FilterMonitor | undefined;
+  readonly replies: ReplyFilter | undefined;
   readonly unservedNics: UnservedNics;
   readonly peers: () => Peers | undefined;
   readonly ownAddresses?: () => readonly string[];
@@ -68,7 +72,7 @@ export class Status {
 
   /** What the socket of the agent shows to `ippool doctor` and `ippool setup`. */
   local(): AgentStatus {
-    const { settings, client, records, book, follower, reconciler, forced, monitor } = this.#options;
+    const { settings, client, records, book, follower, reconciler, forced, monitor, replies } = this.#options;
     const { isConnected, problem } = follower;
     const { server } = settings;
     return {
@@ -89,6 +93,7 @@ export class Status {
           networks: networks.map(({ cidr }) => cidr),
           problem: problems.length === 0 ? null : problems.join('. '),
           ...(monitor && isFiltered(binding) && { filter: monitor.statusOf(segment) }),
+          ...(replies && binding.keep_dhcp && { keep_dhcp: replies.statusOf(segment) }),
         };
       }),
     };

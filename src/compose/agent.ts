@@ -1,5 +1,6 @@
 import { Agent } from '../agent/agent.ts';
 import { clientOf } from '../agent/connect.ts';
+import { nftIn } from '../agent/filter/nft.ts';
 import { openTable } from '../agent/filter/open-table.ts';
 import { listDhcpServers } from '../agent/hooks/dhcp-servers.ts';
 import { startLibvirt } from '../agent/libvirt/libvirt.ts';
@@ -30,6 +31,7 @@ export async function startAgent(settings: AgentSettings, environment: AgentEnvi
     hasHypervisor: hasHook,
     machine: readMachine(),
     table: await openTable(settings, environment.PATH, log),
+    nft: nftIn(environment.PATH),
   });
   if (hasHook) listDhcpServers(settings, log);
   const startHooks = settings.hypervisor === 'proxmox' ? startProxmox : startLibvirt;

@@ -185,6 +185,11 @@ export class Dnsmasq {
     return this.#isServing;
   }
 
+  /** Whether its process exists now. */
+  get isRunning(): boolean {
+    return findDnsmasq(this.#pidFile) !== undefined;
+  }
+
   /** Whether the last {@link sync} has failed only because dnsmasq did not answer in time. */
   get isSilent(): boolean {
     return this.#isSilent;

@@ -28,6 +28,14 @@ export function formatRange({ family, first, last }: Range): string {
     : `${formatAddress(family, first)}-${formatAddress(family, last)}`;
 }
 
+/** Whether an address lies in one of some ranges, all given as text. */
+export function isInRanges(ranges: readonly string[], ip: string): boolean {
+  const address = parseAddress(ip);
+  return ranges
+    .flatMap((text) => parseRange(text) ?? [])
+    .some(({ family, first, last }) => family === address?.family && first <= address.value && address.value <= last);
+}
+
 /** Sorts ranges and merges those that overlap or touch, so that equal sets have equal text. */
 export function normalizeRanges(ranges: readonly Range[]): Range[] {
   const joined: Range[] = [];

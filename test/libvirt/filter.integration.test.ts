@@ -28,6 +28,8 @@ it('sets up, checks, and removes the port filter and --keep-dhcp', { skip: missi
     host.run('jq -c "[.bindings[].keep_dhcp]" /etc/ippool/agent.json; jq .version /etc/ippool/setup.json');
   await host.run('ippool setup libvirt --filter off');
   assert.equal(await settings(), '[null,true]\n3\n');
+  assert.match(await traces(), /table bridge ippool_dhcp/);
+  assert.match(await host.run('ippool doctor | grep DHCP'), /br0: the replies of other servers are dropped for 0 NICs/);
   await host.run('ippool setup libvirt --no-keep-dhcp');
   assert.equal(await settings(), '[null,null]\n1\n');
   assert.equal(await traces(), 'table bridge other\n');
@@ -44,4 +46,6 @@ it('sets up, checks, and removes the port filter and --keep-dhcp', { skip: missi
   await host.define({ name: 'vm1', nics: nicXml('network', 'ippool', mac(1)) });
   await host.run('virsh start --paused vm1');
   assert.deepEqual(await brokenLinks(host), []);
+  assert.match(await host.run(`ippool setup libvirt ${SHARED}`), /can still answer .* Install the package nftables/);
+  assert.match((await brokenLinks(host)).join(), /other DHCP servers can answer the VMs: nft is not installed/);
 });

@@ -16,7 +16,9 @@ case $1 in
     ;;
 esac
 
-# An agent that was set up by hand leaves the rules of its port filter behind.
+# An agent that was set up by hand leaves its tables in nftables behind.
 if [ "$1" = remove ] && command -v nft >/dev/null; then
-  nft delete table bridge ippool 2>/dev/null || true
+  for table in ippool ippool_dhcp; do
+    nft delete table bridge "$table" 2>/dev/null || true
+  done
 fi

@@ -37,6 +37,8 @@ export class Nftables {
       vrf: '',
       isEnforced: false,
       ranges: [],
+      routerIps: new Set<string>(),
+      routerMacs: new Set<string>(),
       macs: new Set<string>(),
       runningIps: new Set<string>(),
     };

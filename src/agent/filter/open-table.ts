@@ -2,31 +2,43 @@ import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Log } from '../../dnsmasq/keeper.ts';
-import { type AgentSettings, isFiltered } from '../settings.ts';
+import { type AgentSettings, type Binding, isFiltered, usesNftables } from '../settings.ts';
+import { DHCP_TABLE } from '../shared-dhcp/ruleset.ts';
 import { STATE_FILES } from '../state-folder.ts';
+import { nftIn, removalOf } from './nft.ts';
 import { Nftables, type Table } from './nftables.ts';
 import { TABLE } from './ruleset.ts';
 
+/** The agent's tables in nftables. scripts/package/debian/postrm.sh lists them too. */
+export const TABLES: readonly { readonly name: string; readonly isNeededBy: (binding: Binding) => boolean }[] = [
+  { name: TABLE, isNeededBy: isFiltered },
+  { name: DHCP_TABLE, isNeededBy: ({ keep_dhcp }) => keep_dhcp === true },
+];
+
 /**
- * Returns the table if a binding has a filter, and otherwise removes the rules of an earlier run. An empty file in the state folder
- * marks such a run, so an agent that has never had a filter never calls nft.
+ * Removes the tables of an earlier run that no binding needs any more, and returns that of the port filter if a binding has one. An empty
+ * file in the state folder marks a run with tables, so an agent that has never had one never calls nft.
  */
 export async function openTable(
   { bindings, state_dir }: AgentSettings,
   PATH: string | undefined,
   log: Log,
 ): Promise<Table | undefined> {
-  const [table, marker] = [new Nftables(PATH), join(state_dir, STATE_FILES.filter)];
-  if (bindings.some(isFiltered)) {
+  const marker = join(state_dir, STATE_FILES.filter);
+  const needless = TABLES.flatMap(({ name, isNeededBy }) => (bindings.some(isNeededBy) ? [] : name));
+  const removeNeedless = () => nftIn(PATH)(needless.map(removalOf).join(''));
+  if (bindings.some(usesNftables)) {
+    // The parts that need nft report its failure.
+    if (needless.length > 0 && existsSync(marker)) await removeNeedless().catch(() => undefined);
     // The agent reports an unusable state folder when it opens it.
     await mkdir(state_dir, { recursive: true, mode: 0o700 })
       .then(() => writeFile(marker, ''))
       .catch(() => undefined);
-    return table;
+    return bindings.some(isFiltered) ? new Nftables(PATH) : undefined;
   }
   if (!existsSync(marker)) return undefined;
   try {
-    await table.remove();
+    await removeNeedless();
     await rm(marker);
   } catch (error) {
     log.warn(

@@ -1,7 +1,6 @@
 // Decides what each guest may send. Everything here is pure: nftables.ts puts the result into the kernel.
 import type { FilterFinding } from '../../api/schemas/filter.ts';
-import { parseAddress } from '../../net/address.ts';
-import { parseRange } from '../../net/range.ts';
+import { isInRanges } from '../../net/range.ts';
 import { needlessHolds } from '../memory.ts';
 import { includes, isLive, type ServedEntry, type VmRecord } from '../record.ts';
 import type { Segment } from '../segment.ts';
@@ -28,6 +27,10 @@ export interface Zone {
   readonly vrf: string;
   readonly isEnforced: boolean;
   readonly ranges: readonly string[];
+  /** The guarded IPv4 addresses that belong to another DHCP server. They are not in `ranges`. */
+  readonly routerIps: ReadonlySet<string>;
+  /** The MACs of the NICs that get their IPv4 addresses from that server. */
+  readonly routerMacs: ReadonlySet<string>;
   readonly macs: ReadonlySet<string>;
   /** The addresses whose owners are known to run on this host. */
   readonly runningIps: ReadonlySet<string>;
@@ -37,6 +40,8 @@ export interface Zone {
 export interface PortRules extends Port {
   readonly ips: readonly string[];
   readonly macs: readonly string[];
+  /** Whether it may use any of {@link Zone.routerIps}, because the other DHCP server may have leased it any of them. */
+  readonly isLeftToRouter?: true;
 }
 
 export interface Rules {
@@ -52,7 +57,7 @@ export interface Use extends Pick<FilterFinding, 'kind' | 'mac' | 'ip'> {
 }
 
 export function zoneOf(id: string, segment: Segment, records: readonly VmRecord[]): Zone {
-  const { vrf, binding, networks } = segment;
+  const { vrf, binding } = segment;
   // A VM that the hypervisor has never reported may be about to be linked to the domain that has its MAC.
   const owners = records.filter(({ state, view }) => state !== 'unknown' && view.filter && !view.awaited);
   const running = owners.filter((record) => doubtOf(record) === undefined);
@@ -61,10 +66,33 @@ export function zoneOf(id: string, segment: Segment, records: readonly VmRecord[
     id,
     vrf,
     isEnforced: binding.filter === 'enforce',
-    ranges: networks.flatMap(({ guarded = [] }) => guarded),
+    ...guardedIn(segment, owners),
     macs: new Set(owners.flatMap(entriesOf).map(({ mac }) => mac)),
     runningIps: new Set(running.flatMap(entriesOf).map(({ ip }) => ip)),
   };
+}
+
+/**
+ * Another DHCP server may give the address of a stopped guest to any device, so that address is guarded only while the guest runs. The
+ * service says which guests run, but this host knows its own sooner, and also while the service is away.
+ */
+function guardedIn(segment: Segment, owners: readonly VmRecord[]): Pick<Zone, 'ranges' | 'routerIps' | 'routerMacs'> {
+  const { vrf, binding, networks } = segment;
+  const all = networks.flatMap(({ guarded = [] }) => guarded);
+  if (!binding.keep_dhcp) return { ranges: all, routerIps: new Set(), routerMacs: new Set() };
+  const idle = new Set(networks.flatMap((network) => network.idle ?? []));
+  const routerMacs = new Set<string>();
+  for (const record of owners)
+    for (const entry of record.dhcp.filter((each) => segment.isLeftToRouter(record.dhcp, each))) {
+      if (!entry.ip.includes(':')) routerMacs.add(entry.mac);
+      if (isLive(record)) idle.delete(entry.ip);
+      else if (segment.isInRanges(entry) === false) idle.add(entry.ip);
+    }
+  const guarded = all.filter((text) => !idle.has(text));
+  const isRouters = (ip: string) =>
+    !ip.includes(':') && segment.isInRanges({ vrf, ip }) === false && !networks.some(({ gateway }) => gateway === ip);
+  const routerIps = new Set(guarded.filter(isRouters));
+  return { ranges: guarded.filter((text) => !routerIps.has(text)), routerIps, routerMacs };
 }
 
 /** Leaves out floating addresses, whose virtual MACs move with them. */
@@ -96,7 +124,12 @@ export function rulesOf(port: Port, zone: Zone, record: VmRecord): PortRules | u
   const ips = [...(view.filter?.addresses ?? []), ...dhcp, ...held].flatMap(({ vrf, ip }) =>
     vrf === zone.vrf ? ip : [],
   );
-  return { ...port, ips: [...new Set([...ips, ...(port.undecidedIps ?? [])])], macs: [...new Set(macs)] };
+  return {
+    ...port,
+    ips: [...new Set([...ips, ...(port.undecidedIps ?? [])])],
+    macs: [...new Set(macs)],
+    ...(zone.routerMacs.has(port.mac) && { isLeftToRouter: true }),
+  };
 }
 
 /** Whether the rules object to a use. ruleset.ts makes the same decision for each packet. */
@@ -105,12 +138,6 @@ export function isWrong({ zones, ports }: Rules, { port: name, kind, mac, ip = '
   const zone = port && zones.get(port.zone);
   if (!zone) return false;
   if (kind === 'mac') return zone.macs.has(mac) && !port.macs.includes(mac);
-  return kind === 'server' || (!port.ips.includes(ip) && isInRanges(zone.ranges, ip));
-}
-
-function isInRanges(ranges: readonly string[], ip: string): boolean {
-  const address = parseAddress(ip);
-  return ranges
-    .flatMap((text) => parseRange(text) ?? [])
-    .some(({ family, first, last }) => family === address?.family && first <= address.value && address.value <= last);
+  const isGuarded = zone.routerIps.has(ip) ? !port.isLeftToRouter : isInRanges(zone.ranges, ip);
+  return kind === 'server' || (isGuarded && !port.ips.includes(ip));
 }

@@ -54,6 +54,7 @@ export function replacementOf(rules: Rules): string {
   return `${removalOf(TABLE)}table ${TABLE} {
     map ports { type ifname : verdict; }
     set enforced { type ifname; }
+    set left_to_router { type ifname; }
     set news { type ifname; flags dynamic; size 65535; }
     set own_macs { type ifname . ether_addr; }
     set own4 { type ifname . ipv4_addr; }
@@ -100,6 +101,7 @@ export function parseUses(listing: string, kind: Use['kind']): Use[] {
 function zoneText({ id }: Zone): string {
   return `set ${id}_macs { type ether_addr; }
     set ${id}_4 { type ipv4_addr; flags interval; }
+    set ${id}_router { type ipv4_addr; }
     set ${id}_6 { type ipv6_addr; flags interval; }
     set ${id}_targets { typeof ${TARGET}; flags interval; }
     chain ${id} {
@@ -110,7 +112,10 @@ function zoneText({ id }: Zone): string {
       udp sport 67 udp dport 68 goto server
       iifname . ip saddr @own4 accept
       ip saddr @${id}_4 goto wrong4
-      meta protocol arp iifname . arp saddr ip != @own4 arp saddr ip @${id}_4 goto wrong_arp
+      ip saddr @${id}_router iifname != @left_to_router goto wrong4
+      meta protocol arp iifname . arp saddr ip @own4 accept
+      meta protocol arp arp saddr ip @${id}_4 goto wrong_arp
+      meta protocol arp arp saddr ip @${id}_router iifname != @left_to_router goto wrong_arp
       meta protocol != ip6 accept
       meta protocol ip6 frag frag-off != 0 accept
       udp sport 547 udp dport 546 goto server
@@ -130,21 +135,27 @@ function differenceOf(before: Rules, after: Rules): string {
 /** The elements of the zones and ports that two states do not share, by their text. */
 function elementsNotIn({ zones, ports }: Rules, other: Rules): Map<string, Element> {
   const elements: Element[] = [];
-  for (const zone of zones.values())
-    if (other.zones.get(zone.id) !== zone)
-      for (const key of zone.macs) if (MAC.test(key)) elements.push({ set: `${zone.id}_macs`, key });
+  for (const zone of zones.values()) if (other.zones.get(zone.id) !== zone) elements.push(...zoneElementsOf(zone));
   for (const port of ports.values())
     if (other.ports.get(port.name) !== port) elements.push(...portElementsOf(port, zones.get(port.zone)));
   return new Map(elements.map((each) => [[each.set, each.key, each.rest].join(), each]));
 }
 
-function portElementsOf({ name, vmId, mac, zone: id, macs, ips }: PortRules, zone?: Zone): Element[] {
+function zoneElementsOf({ id, macs, routerIps }: Zone): Element[] {
+  return [
+    ...[...macs].filter((key) => MAC.test(key)).map((key) => ({ set: `${id}_macs`, key })),
+    ...[...routerIps].filter((key) => parseAddress(key)).map((key) => ({ set: `${id}_router`, key })),
+  ];
+}
+
+function portElementsOf({ name, vmId, mac, zone: id, macs, ips, isLeftToRouter }: PortRules, zone?: Zone): Element[] {
   const key = `"${name}"`;
   const pair = (set: string, value: string) => ({ set, key: `${key} . ${value}` });
   const addresses = ips.flatMap((ip) => parseAddress(ip) ?? []);
   return [
     { set: 'ports', key, rest: ` comment "${vmId} ${mac}" : goto ${id}` },
     ...(zone?.isEnforced ? [{ set: 'enforced', key }] : []),
+    ...(isLeftToRouter ? [{ set: 'left_to_router', key }] : []),
     ...macs.filter((each) => MAC.test(each)).map((each) => pair('own_macs', each)),
     ...addresses.map(({ family, value }) => pair(`own${family}`, formatAddress(family, value))),
     ...addresses.flatMap(({ family, value }) => (family === 6 ? pair('own_targets', hexOf(value)) : [])),

@@ -380,6 +380,9 @@ export const HostVm = Type.Object({
     Type.Integer({ description: 'rises with each start and move of the VM; 0 if it has never started' }),
   ),
   filter: Type.Optional(VmFilter),
+  exempt: Type.Optional(
+    Type.Boolean({ description: 'true if the VM is exempt from the port filter, even on a host without one' }),
+  ),
   awaited: Type.Optional(
     Type.Enum(['this_host', 'other_hosts'], {
       description: "after a restore, which agents of this host's networks have yet to register their VMs",

@@ -16,6 +16,7 @@ import { type Diagnosis, offer, ok, problem, unknown, warning } from './diagnosi
 import { checkFilter, checkLeftoverFilter } from './filter.ts';
 import { checkFirewallOf } from './firewall/binding.ts';
 import { checkChecksums, checkConfinement, checkOffer, checkPorts } from './guests.ts';
+import { checkKeepDhcp } from './keep-dhcp.ts';
 import { checkLibvirt } from './libvirt.ts';
 import { checkProxmox } from './proxmox.ts';
 import { checkUnit } from './units.ts';
@@ -50,6 +51,7 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
       finding,
       ...(finding.level === 'ok' ? await checkOffer(binding, programs) : []),
     );
+    dnsmasqs.push(...(await checkKeepDhcp(binding, status, programs, repair)));
     const served = status?.agent.bindings.find(({ dnsmasq }) => dnsmasq === binding.dnsmasq);
     if (served && finding.level === 'ok') dnsmasqs.push(...(await checkFirewallOf(served, programs)));
     if (withholdsHostNames(binding)) {

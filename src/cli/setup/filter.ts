@@ -3,7 +3,7 @@ import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { FILTER_MODES } from '../../agent/filter/modes.ts';
 import { Nftables } from '../../agent/filter/nftables.ts';
-import { TABLE } from '../../agent/filter/ruleset.ts';
+import { TABLES } from '../../agent/filter/open-table.ts';
 import { type AgentSettings, type Binding, usesNftables } from '../../agent/settings.ts';
 import { STATE_FILES } from '../../agent/state-folder.ts';
 import type { Input } from '../parse/input.ts';
@@ -75,9 +75,10 @@ export function filterSteps(settings: AgentSettings, agent: Unit, programs: Prog
 /** They must run while the agent is stopped. */
 export function filterRemovalSteps({ state_dir }: AgentSettings, programs: Programs): Step[] {
   const marker = join(state_dir, STATE_FILES.filter);
-  const removeTable = async () => {
+  const removeTables = async () => {
     const { stdout = '' } = programs.find('nft') ? await programs.attempt('nft', 'list', 'tables') : {};
-    if (stdout.includes(`table ${TABLE}\n`)) await programs.run('nft', `delete table ${TABLE}`);
+    for (const { name } of TABLES)
+      if (stdout.includes(`table ${name}\n`)) await programs.run('nft', `delete table ${name}`);
     rmSync(marker);
   };
   const removeDropIn = () => {
@@ -86,13 +87,13 @@ export function filterRemovalSteps({ state_dir }: AgentSettings, programs: Progr
     return programs.run('systemctl', 'daemon-reload');
   };
   return [
-    ...(existsSync(marker) ? [{ text: `Delete the nftables table ${TABLE}`, run: removeTable }] : []),
+    ...(existsSync(marker) ? [{ text: "Delete the agent's tables from nftables", run: removeTables }] : []),
     ...(existsSync(DROP_IN_PATH) ? [{ text: `Remove ${DROP_IN_PATH}`, run: removeDropIn }] : []),
   ];
 }
 
 /** Why the agent's rules cannot work, with the remedy. */
-export async function obstacleOn({ bridge }: Segment, programs: Programs): Promise<string | undefined> {
+export async function obstacleOn({ bridge }: Pick<Segment, 'bridge'>, programs: Programs): Promise<string | undefined> {
   if (programs.find('nft') === undefined) return 'nft is not installed. Install the package nftables';
   if ((await readLinks(programs)).some(({ name, isOpenVswitch }) => name === bridge && isOpenVswitch))
     return 'Open vSwitch bypasses nftables. Use a Linux bridge';

@@ -76,7 +76,7 @@ export function viewBinding(
 export class HostVmViews {
   readonly #vms = new VmViews();
 
-  readonly vm = ({ vm, dhcp, held, epoch, awaited, filter }: LocalVm): HostVm => ({
+  readonly vm = ({ vm, dhcp, held, epoch, awaited, filter, isExempt }: LocalVm): HostVm => ({
     vm: this.#vms.vm(vm),
     dhcp: dhcp.map(({ network, allocation, ip, mac, name, isTemporary, isGuarded, renewAt }) => ({
       vrf: network.vrf,
@@ -94,6 +94,7 @@ export class HostVmViews {
     ...(epoch !== undefined && { epoch }),
     ...(awaited && { awaited }),
     ...(filter && { filter }),
+    ...(isExempt && { exempt: true }),
   });
 
   readonly message = ({ names, vms, stale, isComplete }: FeedMessage): HostFeedMessage => ({

@@ -14,6 +14,7 @@ import type { Visibility } from '../core/visibility.ts';
 import type { Realms } from '../vms/realms.ts';
 import { epochOf, type Vm, type VmFinder } from '../vms/vm.ts';
 import { guardedNetworksOf, networksOf } from './bindings.ts';
+import { exemptIdsOf } from './filter/exemptions.ts';
 import { type Permissions, permissionsOf } from './filter/permissions.ts';
 import { formerHostsOf } from './holds.ts';
 import { type ServedAddress, ServedNetworks } from './served.ts';
@@ -41,6 +42,8 @@ export interface LocalVm {
   readonly awaited: Awaited | undefined;
   /** Undefined unless the host has a port filter, and an address or a hold of the VM. */
   readonly filter: Permissions | undefined;
+  /** A host that keeps another DHCP server needs it even without a filter. */
+  readonly isExempt: boolean;
 }
 
 export interface LocalVmsOptions {
@@ -128,6 +131,7 @@ export class LocalVms {
       epoch: this.#epochAmong(vmId, all, allocations),
       awaited: this.awaitedFor(vmId),
       filter: isFiltered ? permissionsOf(hosts, this, vmId, all) : undefined,
+      isExempt: allocations.length > 0 && exemptIdsOf(hosts, vmId, all).length > 0,
     };
   }
 

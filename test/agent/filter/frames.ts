@@ -14,6 +14,19 @@ export function ipv4(ip: string, from = 1000, to = 1000, fragmentOffset = 0): st
   return `08004500001c0000${hex(fragmentOffset, 2)}40110000${ipHex(ip)}ffffffff${udp(from, to)}`;
 }
 
+/** A broadcast reply of the DHCP server 10.1.0.1. @param options in hexadecimal */
+export function dhcpReply(
+  mac: string,
+  offered: string,
+  options: string,
+  { port = 67, fragmentOffset = 0 } = {},
+): string {
+  const message = `02010600${hex(0, 12)}${ipHex(offered)}${hex(0, 8)}${mac.replaceAll(':', '')}${hex(0, 202)}63825363${options}ff`;
+  const length = 8 + message.length / 2;
+  const header = `4500${hex(20 + length, 2)}0000${hex(fragmentOffset, 2)}40110000${ipHex('10.1.0.1')}ffffffff`;
+  return `0800${header}${hex(port, 2)}${hex(68, 2)}${hex(length, 2)}0000${message}`;
+}
+
 function packet6(ip: string, protocol: number, body: string): string {
   return `86dd60000000${hex(body.length / 2, 2)}${hex(protocol, 1)}ff${ipHex(ip)}${ipHex('ff02::1')}${body}`;
 }

@@ -5,7 +5,14 @@ import { isExpressible, replacementOf } from '../../../src/agent/filter/ruleset.
 it('keeps malformed names, MACs, and addresses out of the script for nft', () => {
   const bad = 'x" }; oops';
   const port = { name: 'vnet1', vmId: 'web', mac: '52:54:00:00:00:01', zone: 'lan' };
-  const zone = { id: 'lan', vrf: bad, isEnforced: true, ranges: [bad], macs: new Set([bad, port.mac]) };
+  const zone = {
+    id: 'lan',
+    vrf: bad,
+    isEnforced: true,
+    ranges: [bad],
+    routerIps: new Set([bad]),
+    macs: new Set([bad, port.mac]),
+  };
   const ports = new Map([[port.name, { ...port, ips: [bad], macs: [bad] }]]);
   assert.doesNotMatch(replacementOf({ zones: new Map([[zone.id, zone]]), ports }), /oops/);
   assert.ok(isExpressible(port));

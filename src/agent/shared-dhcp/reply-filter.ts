@@ -1,0 +1,128 @@
+import { Mutex } from 'async-mutex';
+import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import type { Log } from '../../dnsmasq/keeper.ts';
+import { sleep, within } from '../../retry.ts';
+import type { AddressBook } from '../address-book.ts';
+import { type Nft, removalOf } from '../filter/nft.ts';
+import { mayBeLive, type ServedEntry, type VmRecord } from '../record.ts';
+import type { Records } from '../records.ts';
+import type { Segment } from '../segment.ts';
+import { DHCP_TABLE, renewalOf } from './ruleset.ts';
+
+/** How often the rules are compared with the guests and with dnsmasq; milliseconds. */
+const ROUND_MS = 2000;
+/** Several renewals fit into the lifetime in ruleset.ts. */
+const ROUNDS_PER_RENEWAL = 4;
+/** How long a start waits for nft; milliseconds. */
+const PATIENCE_MS = 3000;
+
+/** What `ippool doctor` learns about a binding with `keep_dhcp`. */
+export interface ReplyFilterStatus {
+  /** Why the replies of other servers pass. */
+  readonly problem: string | null;
+  /** How many NICs get only the replies of this host. */
+  readonly nics: number;
+}
+
+interface ReplyFilterOptions {
+  readonly nft: Nft;
+  readonly book: AddressBook;
+  readonly records: () => Pick<Records, 'all' | 'changes'>;
+  readonly log: Log;
+  readonly ownAddresses?: () => readonly string[];
+}
+
+/**
+ * Keeps the replies of other DHCP servers from the NICs that this host serves, on the bindings with `keep_dhcp`. The rules expire unless
+ * they are renewed, so a host that cannot answer never keeps its guests from a server that can. No method throws.
+ */
+export class ReplyFilter {
+  readonly #options: ReplyFilterOptions;
+  readonly #segments: readonly Segment[];
+  readonly #mutex = new Mutex();
+  /** The MACs in the kernel. */
+  #written: ReadonlySet<string> = new Set();
+  #nextWrite: Promise<void> | undefined;
+  #problem: string | undefined;
+
+  constructor(options: ReplyFilterOptions) {
+    this.#options = options;
+    this.#segments = options.book.segments.filter(({ binding }) => binding.keep_dhcp);
+  }
+
+  /** Resolves when the signal is aborted and no nft is running. The rules stay, so they outlast a restart of the agent. */
+  async run(signal: AbortSignal): Promise<void> {
+    let known: string | undefined;
+    for (let round = 0; !signal.aborted; round++) {
+      const state = JSON.stringify([this.#options.records().changes, this.#segments.map(({ answered }) => answered)]);
+      if (state !== known || round % ROUNDS_PER_RENEWAL === 0) await this.#write();
+      known = state;
+      await sleep(ROUND_MS, signal);
+    }
+    await this.#mutex.waitForUnlock();
+  }
+
+  /** Resolves when the rules cover the NICs of a changed VM, whose guest may be about to ask for its address. */
+  async admit(record: VmRecord): Promise<void> {
+    const entries = this.#segments.flatMap((segment) => this.#entriesOf([record], segment));
+    // A write that is under way may be removing one of these NICs.
+    if (entries.every(({ mac }) => this.#written.has(mac) && !this.#mutex.isLocked())) return;
+    await within(
+      PATIENCE_MS,
+      () => this.#write(),
+      () => undefined,
+    );
+  }
+
+  statusOf(segment: Segment): ReplyFilterStatus {
+    const isOutdated = segment.networks.some(({ ranges }) => ranges === undefined);
+    const outdated = isOutdated ? 'the service is too old to tell the agent the range. Upgrade the service' : null;
+    const macs = this.#entriesOf(this.#options.records().all, segment).map(({ mac }) => mac);
+    return {
+      problem: this.#problem ?? outdated,
+      nics: new Set(macs.filter((mac) => this.#written.has(mac))).size,
+    };
+  }
+
+  /** A stopped VM is left out unless it can start without a hook, because a copy with its MAC may be running on another bridge. */
+  #entriesOf(records: readonly VmRecord[], segment: Segment): ServedEntry[] {
+    const { book } = this.#options;
+    const entries = records
+      .filter((record) => mayBeLive(record) && !record.view.exempt)
+      .flatMap(({ id, dhcp }) =>
+        dhcp.filter(
+          (entry) =>
+            !entry.ip.includes(':') &&
+            segment.isInRanges(entry) === true &&
+            !segment.isLeftToRouter(dhcp, entry) &&
+            book.userOf(entry)?.id === id,
+        ),
+      );
+    const answered = entries.length > 0 ? segment.answered : [];
+    return entries.filter(({ network }) => answered.includes(network));
+  }
+
+  /** Calls that arrive during one write share the next. */
+  #write(): Promise<void> {
+    return (this.#nextWrite ??= this.#mutex.runExclusive(async () => {
+      this.#nextWrite = undefined;
+      const problem = await this.#renew().then(
+        () => undefined,
+        (error: unknown) => (error as Error).message,
+      );
+      if (problem !== undefined && problem !== this.#problem)
+        this.#options.log.warn(`Other DHCP servers can answer the guests: ${problem}`);
+      if (problem !== undefined) this.#written = new Set();
+      this.#problem = problem;
+    }));
+  }
+
+  async #renew(): Promise<void> {
+    const { nft, records, ownAddresses } = this.#options;
+    const nics = this.#segments.flatMap((segment) => this.#entriesOf(records().all, segment));
+    const script = renewalOf(nics, ownAddresses?.() ?? readOwnAddresses().map(({ ip }) => ip));
+    // The table of another release, or one that somebody has edited, may have other types.
+    await nft(script).catch(() => nft(removalOf(DHCP_TABLE) + script));
+    this.#written = new Set(nics.map(({ mac }) => mac));
+  }
+}
