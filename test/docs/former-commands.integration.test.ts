@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { ClusterStatus } from '../../src/api/schemas/cluster.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { Machine, missingMachine, quoted } from '../support/programs/machine.ts';
-import { tableRows } from '../support/page.ts';
+import { pageText, tableRows } from '../support/page.ts';
 import { GuideCommands } from './guide-commands.ts';
 
 // The commands in test/docs/guides, word for word, on machines that have only ippool.
@@ -27,10 +27,12 @@ describe('the guides of other products', { skip: missingEtcd() || missingMachine
   });
 
   it('get the address of a VM in a hook, and release it', async (t) => {
-    const { run, start } = await make(t);
+    const { run } = await make(t);
     await run('cp bin/ippool .');
-    await start(`RUST_LOG=debug ${guides.find('./ippool --network 172.16.0')} wait`, 8080);
-    assert.equal(await run(`VM_ID=srv-1; ${guides.find('VM_IP=')}; echo $VM_IP`), '172.16.0.2\n');
+    const [flags] = /--retry [^`]+/.exec(pageText('docs/migrate/rust-ippool.md')) ?? assert.fail('no --retry');
+    const serve = `{ RUST_LOG=debug ${guides.find('./ippool --network 172.16.0')} } > 8080.log 2>&1`;
+    const allocate = guides.find('VM_IP=').replace('curl', `curl ${flags}`);
+    assert.equal(await run(`${serve}; VM_ID=srv-1; ${allocate}; echo $VM_IP`), '172.16.0.2\n');
     assert.match(await run(`VM_ID=srv-1; ${guides.find('release/$VM_ID')}`), /IP released successfully/);
     assert.match(await run('cat 8080.log'), /"DELETE"/);
   });
