@@ -18,8 +18,9 @@ export class Host {
     this.machine = machine;
   }
 
-  static async make(): Promise<Host> {
-    const host = new Host(await Machine.make());
+  /** The parameters are those of {@link Machine.make}. */
+  static async make(programs: readonly string[] = [], packages: readonly string[] = []): Promise<Host> {
+    const host = new Host(await Machine.make(programs, packages));
     const root = cached('dnsmasq');
     host.install('dnsmasq', `${withLibrariesOf(root)} ${quoted(join(root, 'usr/sbin/dnsmasq'))}`);
     host.install('dhclient', quoted(join(root, 'sbin/dhclient')));

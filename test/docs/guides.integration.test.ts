@@ -20,6 +20,7 @@ const PAGES = [
 const TESTED_ELSEWHERE = [
   'docs/start/sidecar.md',
   'docs/guides/everyday-tasks.md',
+  'docs/guides/microvms.md',
   'docs/guides/netbox-api.md',
   'docs/guides/terraform.md',
 ];

@@ -9,6 +9,7 @@ import {
   readFileSync,
   readlinkSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
@@ -124,6 +125,11 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
     assert.equal(ofNode.toString(), 'The license of Node.js\n');
     assert.match(read('lib/ippool/dist/LICENSES.txt'), /^koa 3.*\n\n.*MIT License/m);
     assert.match(read('lib/ippool/dist/LICENSES.txt'), /^preact /m);
+  });
+
+  it('have the scripts for hypervisors, ready to run', () => {
+    for (const name of ['vm-hook.sh', 'vm-run.sh'])
+      assert.ok(statSync(join(prefix, 'lib/ippool/config', name)).mode & 0o100, name);
   });
 
   it('have the pages of the manual that messages and alerts name', () => {

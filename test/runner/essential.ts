@@ -36,6 +36,7 @@ export const ESSENTIAL: readonly string[] = [
   'test/agent/restore.',
   'test/compose/dnsmasq.',
   'test/config-files/vm-hook.',
+  'test/config-files/vm-run.',
   'test/dnsmasq/dhcp.',
   'test/dnsmasq/load.',
   'test/libvirt/changes.',

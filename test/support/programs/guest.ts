@@ -28,6 +28,8 @@ ip link set eth0 up
 nc -ll -p 23 -e /command &
 if [ -n "$ip" ]; then
   ifconfig eth0 $(echo $ip | cut -d: -f1) netmask $(echo $ip | cut -d: -f4)
+  gateway=$(echo $ip | cut -d: -f3)
+  [ -z "$gateway" ] || ip route add default via $gateway
   wait
 fi
 udhcpc -f -T 20 -i eth0 -s /configure > /dhcp.log 2>&1

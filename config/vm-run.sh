@@ -1,0 +1,364 @@
+#!/bin/sh
+# Runs a VMM, such as Firecracker or QEMU, with a tap and an address from ippool, and releases both when the VM ends.
+#
+#   vm-run.sh run ID [--bridge BRIDGE] [--keep] [--take-over] -- COMMAND…
+#   vm-run.sh reap      cleans up after the VMs of this host that have ended unnoticed; run it at boot and from a timer
+#
+# --bridge     the tap joins this bridge. Without it, the network must have a subnet for each VM, and the tap gets the gateway.
+# --keep       the address stays allocated, for a VM that will resume
+# --take-over  start the VM even if its allocation names another host
+#
+# COMMAND gets VM_TAP, VM_MAC, VM_IP, VM_PREFIX_LENGTH, VM_GATEWAY, VM_INDEX, and VM_KERNEL_IP (the kernel parameter ip=…).
+#
+# IPPOOL_URL      URL of ippool, default http://127.0.0.1:8080
+# IPPOOL_CACERT   PEM file with the authority of an https URL; default: those of the system
+# IPPOOL_TOKEN    secret of a token, if ippool requires one; the role allocator suffices. COMMAND does not get it.
+# IPPOOL_SECONDS  how long to retry while ippool restarts or its pool is exhausted; default 15
+# IPPOOL_RELEASE  never has the effect of --keep
+# IPPOOL_NETWORK  one network by id, name, or CIDR; default: default
+# IPPOOL_MAC      MAC address of the guest; the default, auto, derives one from the address
+# IPPOOL_HOST     name of this hypervisor, default its host name. It must be unique: reap releases what that host does not run.
+#
+# Requires root, iproute2, flock, and curl 7.71 or later. `run` passes on signals and the exit code of COMMAND, and exits with 125
+# if it cannot set up the VM. `reap` exits with 1 if it cannot finish. Invalid usage is 2.
+
+# A VM is alive while its lock is held, or its tap is open. The tap of a dead VM is deleted before its address is released, so a
+# wrong guess cuts a guest off, but never lets two guests share an address.
+set -eu
+
+url=${IPPOOL_URL:-http://127.0.0.1:8080}
+seconds=${IPPOOL_SECONDS:-15}
+host=${IPPOOL_HOST:-$(uname -n)}
+locks=/run/ippool-vm-run
+open_seconds=60   # how long a detached VMM may take to open its tap
+reopen_seconds=10 # how long it may close its tap while its guest reboots
+failure=1
+
+say() {
+  printf 'ippool: %s\n' "$1" >&2
+}
+
+fail() {
+  say "$1"
+  exit "${2:-$failure}"
+}
+
+usage() {
+  [ $# -eq 0 ] || say "$1"
+  fail 'usage: vm-run.sh run ID [--bridge BRIDGE] [--keep] [--take-over] -- COMMAND... | vm-run.sh reap' 2
+}
+
+# The service
+
+# request PATH [FLAG…]: sets $status and $body. It calls curl as vm-hook.sh does, where the flags are explained.
+request() {
+  path=$1
+  shift
+  [ -z "${IPPOOL_CACERT:-}" ] || set -- --cacert "$IPPOOL_CACERT" "$@"
+  response=$(mktemp)
+  status=$(printf %s "${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}" | curl --disable --silent --show-error --noproxy '*' --globoff \
+    --max-time 5 --retry 10 --retry-connrefused --retry-all-errors --retry-max-time "$seconds" \
+    --header @- --output "$response" --write-out '%{http_code}' "$@" "${url%/}/api/v1/$path") || status=''
+  body=$(cat "$response")
+  rm -f "$response"
+  [ -n "$status" ] || fail "no response from $url"
+}
+
+# member NAME JSON: prints the first member NAME, a number or a text without escapes; nothing if it is absent or null.
+member() {
+  case $2 in *"\"$1\":"*) set -- "${2#*"\"$1\":"}" ;; *) return 0 ;; esac
+  case $1 in
+    null*) ;;
+    \"*) set -- "${1#\"}" && printf %s "${1%%\"*}" ;;
+    *) printf %s "${1%%[!0-9]*}" ;;
+  esac
+}
+
+# texts NAME: prints the text, or each text of the list, that is the member NAME of $body.
+texts() {
+  text='"([^"\\]|\\.)*"'
+  printf '%s\n' "$body" | sed -En "s/.*\"$1\":($text|\\[$text(,$text)*\\]).*/\\1/p" | grep -Eo "$text" | sed -E 's/^"|"$//g; s/\\(.)/\1/g'
+}
+
+refused() {
+  reason=$(texts error)
+  fail "${reason:-status $status from $url}${1:+. $1}"
+}
+
+json() {
+  printf '%s' "$1" | sed 's/[\\"]/\\&/g'
+}
+
+# list [FLAG…]: sets $body to the allocations that this host must release, one on each line.
+list() {
+  request allocations --get --header 'Accept: application/x-ndjson' --data-urlencode "host=$host" --data lifetime=run "$@"
+  [ "$status" != 200 ] || return 0
+  case $body in *'"field":"host"'*) refused 'Check IPPOOL_HOST, and that the service is ippool 0.4.0 or later' ;; *) refused ;; esac
+}
+
+# Releases $ip, unless the allocation has changed its address, host, or lifetime meanwhile.
+release() {
+  request "ip/release/$id" --get --request DELETE --data-urlencode "network=$network" --data-urlencode "host=$host" \
+    --data-urlencode "ip=$ip" ${lifetime:+--data "if_lifetime=$lifetime"}
+  case $status:$(member code "$body") in
+    200:*) printf 'Released %s of %s\n' "$ip" "$id" ;;
+    404:allocation_not_found | 409:address_mismatch | 409:host_mismatch | 409:lifetime_mismatch) ;;
+    *) refused ;;
+  esac
+}
+
+# The lock and the tap
+
+prepare() {
+  for program in curl flock ip sha256sum; do
+    command -v $program >/dev/null || fail "$program is not on the PATH: install it"
+  done
+  ip -json link show dev lo >/dev/null 2>&1 || fail 'this ip command has no -json: install iproute2'
+  (umask 077 && mkdir -p $locks) 2>/dev/null || true
+  [ -w $locks ] || fail "cannot write to $locks: run vm-run.sh as root"
+}
+
+# An interface's name has at most 15 characters, so the name of the tap is a hash of the ID.
+tap_of() {
+  printf 'vm-%.12s' "$(printf %s "$1" | sha256sum)"
+}
+
+# lock [wait]: locks $tap exclusively as file 9, or fails. A running VM holds its lock shared. Only a cleanup holds it exclusively,
+# and `wait` waits for that to end.
+lock() {
+  while :; do
+    exec 9>>"$locks/$tap"
+    [ $# -eq 0 ] || flock -s 9
+    flock -n 9 || return 1
+    # A cleanup may have deleted the file since it was opened.
+    # shellcheck disable=SC3013 # dash and bash have -ef
+    if [ /proc/self/fd/9 -ef "$locks/$tap" ]; then return; fi
+  done
+}
+
+# Sets $state to absent, open, unopened (the VMM may still come), or closed, and $mark to a text that changes whenever the tap is
+# opened or closed.
+look() {
+  state=absent mark=''
+  link=$(ip -json -stats -stats link show dev "$tap" 2>/dev/null) || return 0
+  state=closed mark=$(member ifindex "$link").$(member carrier_changes "$link")
+  read -r unopened deadline <"$locks/$tap" || true
+  if [ "$mark" = "$unopened" ] && [ "$(seconds_since_boot)" -lt "$deadline" ]; then state=unopened; fi
+  case $link in *'"LOWER_UP"'*) state=open ;; esac
+}
+
+# Notes that the tap has not been opened yet, and starts the time that the VMM has for it.
+expect_vmm() {
+  echo "$mark $(($(seconds_since_boot) + open_seconds))" >"$locks/$tap"
+}
+
+seconds_since_boot() {
+  cut -d . -f 1 /proc/uptime
+}
+
+# Succeeds if the tap is gone afterwards. Unlike `ip link delete`, this cannot delete a tap that a VMM has opened since the last look.
+delete_tap() {
+  error=$(ip tuntap del dev "$tap" mode tap 2>&1) && return
+  case $error in *busy*) return 1 ;; *) fail "cannot delete the tap $tap: $error" ;; esac
+}
+
+# Cleans up after a dead VM, whose lock is held. $ip is the address to release, if there is one.
+clean_up() {
+  delete_tap || return 0
+  [ -z "$ip" ] || release
+  rm -f "$locks/$tap"
+}
+
+# run
+
+allocate() {
+  # An earlier release would ignore take_over and lifetime, but it refuses this query.
+  list --data-urlencode "vm_id=$id"
+  request ip/allocate --header 'Content-Type: application/json' --data-binary "{\"vm_id\":\"$id\",\"host\":\"$(json "$host")\",
+    \"network\":\"$(json "$network")\",\"mac\":\"$(json "${IPPOOL_MAC:-auto}")\",\"lifetime\":\"$wanted\",\"take_over\":$take_over}"
+  case $status:$(member code "$body") in
+    20[01]:*) ;;
+    409:host_mismatch) fail "$id runs on host $(member host "$body"): use another ID, or add --take-over once it has stopped there" ;;
+    *) refused ;;
+  esac
+  texts warnings | while read -r warning; do say "warning: $warning"; done
+  VM_TAP=$tap VM_MAC=$(member mac "$body") VM_IP=$(member ip "$body") VM_INDEX=$(member index "$body")
+  VM_GATEWAY=$(member gateway "$body") VM_PREFIX_LENGTH=$(member prefix_length "$body")
+  subnet=$(member subnet "$body") lifetime=$(member lifetime "$body")
+  case $VM_IP in '' | *[!0-9a-f.:]*) fail "the response from $url is not from ippool" ;; esac
+  if [ "$status" = 201 ] || [ "$lifetime" = run ]; then ip=$VM_IP; fi
+  [ -n "$VM_MAC" ] || fail "ippool has stored no MAC for $id: check IPPOOL_MAC, and that the service is ippool 0.4.0 or later"
+}
+
+# The service adds the host name and the DNS servers, but it has no such parameter for a VM with several NICs or addresses.
+kernel_ip() {
+  case $VM_IP in *:*) return ;; esac
+  request "vms/$id/config?format=kernel-ip&family=4"
+  case $status:$body in "200:ip=$VM_IP:"*) printf %s "$body" && return ;; esac
+  say "warning: VM_KERNEL_IP has no DNS servers, because ippool cannot tell them for $id. See: ippool vm show $id"
+  mask=$((0xffffffff << (32 - VM_PREFIX_LENGTH)))
+  printf 'ip=%s::%s:%d.%d.%d.%d:::off' "$VM_IP" "$VM_GATEWAY" \
+    $((mask >> 24 & 255)) $((mask >> 16 & 255)) $((mask >> 8 & 255)) $((mask & 255))
+}
+
+make_tap() {
+  # A shared network's gateway is on a bridge or a router, so a tap must not take that address.
+  [ -n "$subnet$bridge" ] || fail "the VMs of the network $network share one subnet: add --bridge, or use a network with --subnet-length"
+  [ -z "$subnet" ] || [ -z "$bridge" ] || fail "the network $network has a subnet for each VM: omit --bridge"
+  # A bridge without a MAC of its own takes the lowest of its ports, so the tap's is high. It stays the same for a VM that resumes.
+  tap_mac=$(printf %.10s "${tap#vm-}" | sed 's/../:&/g; s/^/fe/')
+  ip tuntap add dev "$tap" mode tap || fail "cannot create the tap $tap"
+  ip link set dev "$tap" address "$tap_mac" alias "$id" ${bridge:+mtu "$mtu" master "$bridge"} up || fail "cannot set up the tap $tap"
+  [ -n "$bridge" ] || ip address add "$VM_GATEWAY/$VM_PREFIX_LENGTH" dev "$tap" || fail "cannot add $VM_GATEWAY to the tap $tap"
+  look
+  expect_vmm
+}
+
+# forward SIGNAL EXIT_CODE
+forward() {
+  if [ -z "${!:-}" ]; then # the command has not started
+    rm -f "${response:-}"
+    exit "$2"
+  fi
+  kill -s "$1" $! 2>/dev/null || true
+  interrupted=true
+}
+
+# Becomes the command. It runs in the background, because a shell handles no signal while it waits for a command in the foreground.
+start() {
+  # The shell makes a background command ignore these signals, and read from /dev/null.
+  if env --default-signal=INT true 2>/dev/null; then set -- env --default-signal=INT,QUIT -- "$@"; fi
+  export VM_TAP VM_MAC VM_IP VM_PREFIX_LENGTH VM_GATEWAY VM_INDEX VM_KERNEL_IP
+  unset IPPOOL_TOKEN
+  exec "$@" <&8 8<&-
+}
+
+# finish EXIT_CODE: cleans up, unless the command has left a VMM behind.
+finish() {
+  lock wait || return 0
+  look
+  case $state:$1 in
+    open:*) ;;
+    unopened:0)
+      expect_vmm
+      say "$id has not opened its tap yet. Unless it does within $open_seconds seconds, vm-run.sh reap cleans up"
+      ;;
+    *) clean_up >/dev/null ;;
+  esac
+}
+
+run() {
+  failure=125 bridge='' wanted=run take_over=false network=${IPPOOL_NETWORK:-default} ip='' lifetime=''
+  [ "${IPPOOL_RELEASE:-}" != never ] || wanted=kept
+  id=${1:-}
+  case $id in
+    '' | -*) usage 'the ID of the VM is missing' ;;
+    *[!A-Za-z0-9._:@+~{}-]*) fail "the ID \"$id\" is invalid: it must consist of letters, digits, and ._:@-+~{}" 2 ;;
+  esac
+  while shift; do
+    case ${1---} in
+      --bridge) case ${2:-} in '' | -*) usage '--bridge needs the name of a bridge' ;; *) bridge=$2 && shift ;; esac ;;
+      --bridge=?*) bridge=${1#*=} ;;
+      --keep) wanted=kept ;;
+      --take-over) take_over=true ;;
+      --) break ;;
+      -*) usage "unknown option $1" ;;
+      *) usage "write -- before the command $1" ;;
+    esac
+  done
+  [ $# -gt 1 ] || usage 'the command is missing'
+  shift
+  case $network in *,*) fail "IPPOOL_NETWORK is $network: vm-run.sh takes only one network" 2 ;; esac
+  [ -z "${IPPOOL_NIC:-}" ] || fail "IPPOOL_NIC is $IPPOOL_NIC: unset it, because vm-run.sh gives a VM only one NIC" 2
+  prepare
+  if [ -n "$bridge" ]; then
+    link=$(ip -json -details link show dev "$bridge" 2>/dev/null) || true
+    [ "$(member info_kind "$link")" = bridge ] || fail "$bridge is not a Linux bridge of this host: create it first"
+    mtu=$(member mtu "$link")
+  fi
+
+  tap=$(tap_of "$id")
+  lock wait || fail "$id is already running on this host"
+  look
+  [ "$state" != unopened ] || fail "$id may still be starting: its VMM has $open_seconds seconds to open the tap. If it has failed, run: ip link delete $tap"
+  if [ "$state" = open ] || ! delete_tap; then fail "$id is already running on this host: its tap $tap is open"; fi
+  flock -s 9
+
+  # Closing file 9 gives up this process's share of the lock. A VMM that has inherited the file still holds it.
+  trap 'code=$?; exec 9>&-; (finish $code) || say "the cleanup of $id is left to vm-run.sh reap"; exit $code' EXIT
+  trap 'forward HUP 129' HUP
+  trap 'forward INT 130' INT
+  trap 'forward QUIT 131' QUIT
+  trap 'forward USR1 138' USR1
+  trap 'forward USR2 140' USR2
+  trap 'forward TERM 143' TERM
+  allocate
+  VM_KERNEL_IP=$(kernel_ip)
+  make_tap
+  [ "$wanted" = run ] || ip=''
+  { command exec 8<&0; } 2>/dev/null || exec 8</dev/null
+  start "$@" &
+  interrupted=true
+  while $interrupted; do
+    interrupted=false code=0
+    wait $! 2>/dev/null || code=$?
+  done
+  exit "$code"
+}
+
+# reap
+
+# reap_one TAP ID IP NETWORK [MARK]: cleans up if the VM is dead. Prints the arguments for a second look to file 3 if the tap is
+# closed, because its VMM may be about to reopen it.
+reap_one() (
+  tap=$1 id=$2 ip=${3#-} network=$4 lifetime=run
+  lock || exit 0
+  look
+  case $state:${5:-} in
+    absent:* | "closed:$mark") clean_up ;;
+    closed:) echo "$* $mark" >&3 ;;
+  esac
+)
+
+# Reads the arguments of reap_one from each line. A failure for one VM does not keep the others from being cleaned up.
+reap_each() {
+  code=0
+  while read -r tap id ip network mark; do
+    reap_one "$tap" "$id" "$ip" "$network" ${mark:+"$mark"} </dev/null || code=1
+  done
+  return $code
+}
+
+# Prints a line for each allocation in $body, and then for each lock, because a VM that keeps its address leaves a tap behind too.
+candidates() {
+  printf '%s\n' "$body" | while read -r line; do
+    [ "$(member lifetime "$line")" = run ] || continue
+    id=$(member vm_id "$line")
+    echo "$(tap_of "$id") $id $(member ip "$line") $(member network_id "$line")"
+  done
+  for file in "$locks"/vm-*; do
+    [ ! -e "$file" ] || echo "${file##*/} - - -"
+  done
+}
+
+reap() {
+  prepare
+  list
+  code=0
+  { closed=$(candidates | reap_each 3>&1 >&4) || code=1; } 4>&1
+  if [ -n "$closed" ]; then
+    sleep $reopen_seconds
+    printf '%s\n' "$closed" | reap_each || code=1
+  fi
+  exit $code
+}
+
+case $seconds in '' | 0* | *[!0-9]*) fail "IPPOOL_SECONDS is $seconds: it must be a positive number of seconds" 2 ;; esac
+case ${IPPOOL_RELEASE:-destroy} in destroy | stop | never) ;; *) fail "IPPOOL_RELEASE is $IPPOOL_RELEASE: it must be destroy, stop, or never" 2 ;; esac
+case $host in *[[:space:][:cntrl:]]*) fail "the host name \"$host\" has a space or a control character: set IPPOOL_HOST to another" 2 ;; esac
+case ${1:-}:$# in
+  run:*) shift && run "$@" ;;
+  reap:1) reap ;;
+  --help:1 | -h:1) sed -n '/^$/q; 2,$s/^# \{0,1\}//p' "$0" ;;
+  *) usage ;;
+esac

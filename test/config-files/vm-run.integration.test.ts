@@ -1,0 +1,354 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, afterEach, before, describe, it } from 'node:test';
+import { Host } from '../dnsmasq/host.ts';
+import { installQemu, missingQemu } from '../dnsmasq/qemu.ts';
+import { cached } from '../support/programs/cache.ts';
+import { quoted } from '../support/programs/machine.ts';
+import { missingProgram } from '../support/programs/tools.ts';
+import { installVmRun, VM_RUN } from './vm-run.ts';
+
+const API = 'http://127.0.0.1:8080/api/v1';
+/** 32 subnets. */
+const SERVE = 'ippool serve --network 10.200.0.0/25 --subnet-length 30';
+const NETDEV = 'tap,id=net,ifname=$VM_TAP,script=no,downscript=no';
+/** A paused QEMU without a machine, which only opens the tap. */
+const VMM = `exec qemu-system-x86_64 -S -machine none -nodefaults -display none -netdev ${NETDEV} "$@"`;
+/** Detaches itself and closes the lock that it has inherited, as Firecracker's jailer does. */
+const DETACHED = 'sh -c \'exec vmm -daemonize -pidfile qemu.pid "$@" 9>&-\' sh';
+/** Ends at once, after it has opened the tap. */
+const BRIEF = "sh -c 'echo quit | vmm -monitor stdio > /dev/null 2>&1'";
+
+const skip = missingQemu() || missingProgram(() => cached('release-82748a21'));
+
+describe('config/vm-run.sh', { skip }, () => {
+  let host: Host;
+  const run = async (lines: string) => (await host.run(lines)).trim();
+  const until = (line: string) => host.machine.until(line);
+  const write = (name: string, text: string) => writeFileSync(join(host.machine.folder, name), text);
+  const api = (method: string, path: string, body?: object) =>
+    run(
+      `curl -sS --fail-with-body -X ${method} ${body ? `--json ${quoted(JSON.stringify(body))}` : ''} '${API}/${path}'`,
+    );
+
+  /** A member of each allocation, sorted. */
+  const allocated = async (member = 'vm_id') =>
+    (JSON.parse(await api('GET', 'allocations')) as Record<string, string>[]).map((each) => each[member]).sort();
+  /** The IDs that the taps carry. */
+  const taps = async () =>
+    (JSON.parse(await run('ip -json link show type tun')) as { ifalias?: string }[]).flatMap(
+      ({ ifalias }) => ifalias ?? [],
+    );
+  const assertRunning = async (id: string) => assert.deepEqual([await allocated(), await taps()], [[id], [id]]);
+  const assertNothingLeft = async () =>
+    assert.deepEqual(
+      [await allocated(), await taps(), await run('find /run/ippool-vm-run tmp -name "vm-*" -o -name "tmp.*"')],
+      [[], [], ''],
+    );
+  const assertRefused = async (line: string, code: number, message: RegExp) => {
+    const result = await host.machine.run(line);
+    assert.match(result.stderr, message);
+    assert.equal(result.code, code);
+  };
+
+  /** Starts the script in the background, and waits until its QEMU has opened the tap. */
+  const start = async (words: string, variables = '') => {
+    const script = `sh -c 'echo $$ > script.pid; exec "$@"' sh vm-run.sh run ${words} -- vmm -pidfile qemu.pid`;
+    await run('rm -f exit');
+    await host.machine.start(`env ${variables} sh -c ${quoted(`${script}; echo $? > exit`)}`, 'run.log');
+    await until('ip link show type tun | grep LOWER_UP');
+  };
+  const exitCode = async () => {
+    await until('test -s exit');
+    return Number(await run('cat exit'));
+  };
+  const kill = async (name: 'qemu' | 'script') => {
+    await run(`kill -9 $(cat ${name}.pid)`);
+    await until(`! kill -0 $(cat ${name}.pid)`);
+  };
+  /** Ends the script before QEMU, so that it cannot clean up, and removes the taps and the locks. */
+  const reboot = async () => {
+    await kill('script');
+    await kill('qemu');
+    await run(
+      `rm -r /run/ippool-vm-run; ip -json link show type tun | jq -r '.[].ifname // empty' | xargs -n 1 ip link delete`,
+    );
+  };
+  /** Runs a line as it would run 61 seconds from now. */
+  const aMinuteLater = (line: string) =>
+    run(`awk '{ printf "%.2f 0\\n", $1 + 61 }' /proc/uptime > uptime
+      unshare --mount sh -c ${quoted(`mount --bind uptime /proc/uptime && ${line}`)}`);
+
+  before(async () => {
+    host = await Host.make();
+    await installQemu(host);
+    installVmRun(host);
+    host.install('vmm', `sh -c ${quoted(VMM)} vmm`);
+    await host.serve(SERVE);
+    await api('POST', 'networks', {
+      name: 'shared',
+      cidr: '10.1.0.0/24',
+      gateway: '10.1.0.1',
+      dns_servers: ['10.1.0.53'],
+    });
+    await run('ip link add br0 up type bridge; ip link set br0 mtu 1400');
+  });
+  after(() => host.machine.stop());
+  afterEach(async () => {
+    await run('rm -f pause; kill -9 $(pgrep qemu-system) 2> /dev/null || true');
+    await until('! pgrep "qemu-system|vm-run"');
+    await aMinuteLater('vm-run.sh reap');
+    for (const id of new Set(await allocated())) await api('DELETE', `vms/${id}`);
+  });
+
+  it('gives the command a tap with the gateway, and releases at once after kill -9 of QEMU', async () => {
+    await start('a', 'IPPOOL_TOKEN=secret');
+    const { ip, mac, gateway, index, host: name } = JSON.parse(await api('GET', 'allocations'))[0];
+    const tap = await run(`ip -json address show to ${gateway}/32 | jq -r '.[].ifname // empty'`);
+    assert.deepEqual(
+      (await run('tr "\\0" "\\n" < /proc/$(cat qemu.pid)/environ | grep -E "^(VM|IPPOOL)_" | sort')).split('\n'),
+      [
+        `VM_GATEWAY=${gateway}`,
+        `VM_INDEX=${index}`,
+        `VM_IP=${ip}`,
+        `VM_KERNEL_IP=ip=${ip}::${gateway}:255.255.255.252:::off`,
+        `VM_MAC=${mac}`,
+        'VM_PREFIX_LENGTH=30',
+        `VM_TAP=${tap}`,
+      ],
+    );
+    assert.equal(name, await run('uname -n'));
+    await assertRunning('a');
+    await kill('qemu');
+    assert.equal(await exitCode(), 137);
+    await assertNothingLeft();
+  });
+
+  it('keeps the address after kill -9 of the script while QEMU lives, and reaps it afterward', async () => {
+    await start('a');
+    await kill('script');
+    await run('vm-run.sh reap');
+    await assertRunning('a');
+    await assertRefused('vm-run.sh run a -- true', 125, /a is already running on this host/);
+    await kill('qemu');
+    assert.match(await run('vm-run.sh reap'), /^Released 10\.200\.0\.\d+ of a$/);
+    await assertNothingLeft();
+  });
+
+  it('keeps the address of a detached QEMU, and refuses a second run until it has ended', async () => {
+    await run(`vm-run.sh run a -- ${DETACHED}`);
+    await aMinuteLater('vm-run.sh reap');
+    await assertRefused('vm-run.sh run a -- true', 125, /a is already running on this host/);
+    await assertRunning('a');
+
+    // A tap that is switched off has no carrier.
+    await run(`ip link set $(ls /run/ippool-vm-run) down; vm-run.sh reap`);
+    await assertRefused('vm-run.sh run a -- true', 125, /a is already running on this host/);
+    await assertRunning('a');
+
+    const before = await allocated('ip');
+    await kill('qemu');
+    await run(`vm-run.sh run a -- ${DETACHED}`);
+    assert.deepEqual(await allocated('ip'), before);
+    await kill('qemu');
+    await run('vm-run.sh reap');
+    await assertNothingLeft();
+  });
+
+  it('keeps the address of a detached QEMU that opens its tap late', async () => {
+    await run(`vm-run.sh run a -- sh -c 'echo $VM_TAP > tap'; vm-run.sh reap`);
+    await assertRefused('vm-run.sh run a -- true', 125, /a may still be starting/);
+    await run(`VM_TAP=$(cat tap) ${DETACHED}`);
+    await aMinuteLater('vm-run.sh reap');
+    await assertRunning('a');
+  });
+
+  it('reaps a tap that was never opened after a minute, or at once if the command has failed', async () => {
+    await run('vm-run.sh run a -- true');
+    await aMinuteLater('vm-run.sh reap');
+    await assertNothingLeft();
+    await assertRefused('vm-run.sh run a -- vmm -no-such-flag', 1, /invalid option/);
+    await assertRefused('vm-run.sh run a -- no-such-vmm', 127, /no-such-vmm/);
+    await assertNothingLeft();
+  });
+
+  it('does not cut off a detached QEMU that reopens its tap, even if it is closed at both looks', async () => {
+    await run(`vm-run.sh run a -- ${DETACHED} -monitor tcp:127.0.0.1:4444,server=on,wait=off`);
+    const tap = await run('ls /run/ippool-vm-run');
+    const tell = (command: string, flag: string) =>
+      `echo ${command} | busybox nc 127.0.0.1 4444; until ip link show ${tap} | grep -q ${flag}; do sleep 0.1; done`;
+    const close = tell('netdev_del net', 'NO-CARRIER');
+    const open = tell(`netdev_add ${NETDEV.replace('$VM_TAP', tap)}`, 'LOWER_UP');
+    await run(close);
+    for (const pause of [`${open}; ${close}`, open]) {
+      write('pause', `${pause}; rm pause`);
+      await run('vm-run.sh reap; test ! -e pause');
+      await assertRunning('a');
+    }
+  });
+
+  it('deletes the tap if the service is down when the VM ends, and reaps the address later', async () => {
+    await start('a', 'IPPOOL_SECONDS=1');
+    await host.crash();
+    try {
+      await run('kill $(cat script.pid)');
+      assert.ok([0, 143].includes(await exitCode()), "QEMU's code, not that of the cleanup");
+      assert.match(await run('cat run.log'), /no response from .*\n.*left to vm-run.sh reap/);
+      assert.deepEqual(await taps(), []);
+      await assertRefused('IPPOOL_SECONDS=1 vm-run.sh reap', 1, /no response from/);
+    } finally {
+      await host.serve(SERVE);
+    }
+    assert.deepEqual(await allocated(), ['a']);
+    await run('vm-run.sh reap');
+    await assertNothingLeft();
+  });
+
+  it('reaps after a reboot, but not the VMs of other hosts, nor those that others have allocated', async () => {
+    await api('POST', 'ip/allocate', { vm_id: 'elsewhere', host: 'h2', lifetime: 'run' });
+    await api('POST', 'ip/allocate', { vm_id: 'hooked', host: await run('uname -n') });
+    await start("'a+{b}' --bridge br0", 'IPPOOL_NETWORK=shared');
+    await reboot();
+    await run('vm-run.sh reap');
+    assert.deepEqual(await allocated(), ['elsewhere', 'hooked']);
+  });
+
+  it('keeps an address with --keep, across a reboot, until a run without it', async () => {
+    await run(`vm-run.sh run a --keep -- ${BRIEF}`);
+    const kept = await allocated('id');
+    assert.deepEqual([kept.length, await taps()], [1, []]);
+    await start('a', 'IPPOOL_RELEASE=never');
+    await reboot();
+    await run('vm-run.sh reap');
+    await run(`vm-run.sh run a --keep -- ${DETACHED}`);
+    await kill('qemu');
+    await run('vm-run.sh reap');
+    assert.deepEqual([await allocated('id'), await taps()], [kept, []]);
+    await run(`vm-run.sh run a -- ${BRIEF}`);
+    await assertNothingLeft();
+  });
+
+  it('keeps the address of a VM that is declared before or while it runs', async () => {
+    await run('ippool vm set before --network default');
+    const declared = await allocated('ip');
+    assert.deepEqual([await run(`vm-run.sh run before -- sh -c 'echo $VM_IP; exec "$@"' sh ${BRIEF}`)], declared);
+    await start('during');
+    await run('ippool vm set during --network default');
+    await kill('qemu');
+    await exitCode();
+    await run('vm-run.sh reap');
+    assert.deepEqual([await allocated(), await taps()], [['before', 'during'], []]);
+  });
+
+  it('keeps an address that another caller allocates too while the VM runs', async () => {
+    await start('a');
+    await api('POST', 'ip/allocate', { vm_id: 'a' });
+    await kill('qemu');
+    await exitCode();
+    assert.deepEqual([await allocated(), await taps()], [['a'], []]);
+  });
+
+  it('refuses an ID that another host has, unless it takes the VM over, which the first host then leaves alone', async () => {
+    // h2 has its own interfaces and locks. Only its curl enters the network of the service.
+    await run(
+      `mkdir -p h2; printf '#!/bin/sh\\nexec nsenter -t 1 -n /usr/bin/curl "$@"\\n' > h2/curl; chmod +x h2/curl`,
+    );
+    const onH2 = (line: string) =>
+      `IPPOOL_HOST=h2 PATH=$PWD/h2:$PATH unshare --net --mount sh -c ${quoted(`mount -t tmpfs none /run && ${line}`)}`;
+    await start('a', 'IPPOOL_HOST=h1');
+    const ips = await allocated('ip');
+    await assertRefused(onH2('vm-run.sh run a -- touch started'), 125, /h1.*--take-over/);
+    await run(`test ! -e started; ${onH2('vm-run.sh reap')}`);
+    assert.deepEqual(await allocated('host'), ['h1']);
+
+    await run(onH2(`vm-run.sh run a --take-over -- vmm -daemonize`));
+    await kill('qemu');
+    await exitCode();
+    await run('IPPOOL_HOST=h1 vm-run.sh reap');
+    assert.deepEqual([await allocated('host'), await allocated('ip'), await taps()], [['h2'], ips, []]);
+  });
+
+  it("joins a bridge with the bridge's MTU, and passes on the DNS servers", async () => {
+    const show = `sh -c 'echo $VM_KERNEL_IP; ip -brief address show $VM_TAP; ip link show $VM_TAP; exec "$@"' sh ${BRIEF}`;
+    const line = `IPPOOL_NETWORK=shared vm-run.sh run a --bridge br0 -- ${show}`;
+    const shown = await run(line);
+    assert.match(
+      shown,
+      /^ip=10\.1\.0\.\d+::10\.1\.0\.1:255\.255\.255\.0:::off:10\.1\.0\.53\nvm-\w+ +DOWN *\n.* mtu 1400 .* master br0 /,
+    );
+    await assertNothingLeft();
+
+    // The service has no kernel parameter for a VM with two addresses.
+    await api('POST', 'ip/allocate', { vm_id: 'a' });
+    assert.match(await run(line), /^ip=10\.1\.0\.\d+::10\.1\.0\.1:255\.255\.255\.0:::off\n/);
+  });
+
+  for (const shell of ['sh', 'bash']) {
+    it(`passes on input, signals, and the exit code under ${shell}`, async () => {
+      const script = `${shell} ${quoted(VM_RUN)} run a --`;
+      await assertRefused(`echo 7 | ${script} sh -c 'read -r code; exit $code'`, 7, /^$/);
+      for (const signal of ['HUP', 'INT', 'QUIT', 'TERM', 'USR1']) {
+        const command = `trap 'echo got ${signal} >&2; exit 3' ${signal}; kill -s ${signal} $PPID; while sleep 0.1; do :; done`;
+        await assertRefused(`${script} sh -c ${quoted(command)}`, 3, new RegExp(`^got ${signal}\n$`));
+      }
+      await assertNothingLeft();
+    });
+  }
+
+  it('explains what is wrong, and leaves nothing behind', async () => {
+    for (const [line, code, message] of [
+      ['vm-run.sh', 2, /usage/],
+      ['vm-run.sh run -- true', 2, /ID of the VM is missing/],
+      ['vm-run.sh run a', 2, /command is missing/],
+      ['vm-run.sh run a true', 2, /write -- before/],
+      ['vm-run.sh run a --kep -- true', 2, /unknown option --kep/],
+      ['vm-run.sh run a --bridge -- true', 2, /--bridge needs/],
+      ["vm-run.sh run 'a\"b' -- true", 2, /"a"b" is invalid/],
+      ['IPPOOL_NETWORK=a,b vm-run.sh run a -- true', 2, /only one network/],
+      ["IPPOOL_HOST='a b' vm-run.sh reap", 2, /set IPPOOL_HOST/],
+      ['IPPOOL_NIC=eth1 vm-run.sh run a -- true', 2, /IPPOOL_NIC/],
+      [`busybox sh ${quoted(VM_RUN)} reap`, 1, /install iproute2/], // that shell prefers its own ip
+      ['vm-run.sh run stats -- true', 125, /vm_id/],
+      ['vm-run.sh run a --bridge lo -- true', 125, /lo is not a Linux bridge/],
+      ['vm-run.sh run a --bridge br0 -- true', 125, /omit --bridge/],
+      ['IPPOOL_NETWORK=shared vm-run.sh run a --keep -- true', 125, /add --bridge/],
+      ["IPPOOL_NETWORK='no\"ne' vm-run.sh run a -- true", 125, /no"ne/],
+      ['IPPOOL_MAC=none vm-run.sh run a -- true', 125, /warning: mac was ignored: "none" is[^]*check IPPOOL_MAC/],
+    ] as const) {
+      await assertRefused(line, code, message);
+    }
+    await assertNothingLeft();
+  });
+
+  it("changes nothing on a service of an earlier release, which would move another host's VM", async () => {
+    const url = 'http://127.0.0.1:8081';
+    await host.machine.start(`node ${quoted(cached('release-82748a21'))}/dist/main.js --memory --port 8081`, 'old.log');
+    await until(`curl -sf ${url}/readyz`);
+    await assertRefused(`IPPOOL_URL=${url} vm-run.sh run a -- true`, 125, /0\.4\.0 or later/);
+    await assertRefused(`IPPOOL_URL=${url} vm-run.sh reap`, 1, /0\.4\.0 or later/);
+    assert.equal(await run(`curl -s ${url}/api/v1/allocations`), '[]');
+  });
+
+  it('shares, loses, and leaves nothing when 60 VMs run, 10 at a time, beside a loop of reap', async () => {
+    write(
+      'job',
+      `mkdir "used/$VM_IP"
+      ${BRIEF}
+      curl -sf ${API}/ip/$1 | grep -qF "\\"ip\\":\\"$VM_IP\\""
+      ip address show dev "$VM_TAP" | grep -qF "inet $VM_GATEWAY/30"
+      rmdir "used/$VM_IP"`,
+    );
+    write(
+      'jobs',
+      `mkdir used
+      (until [ -e done ]; do vm-run.sh reap; sleep 0.5; done) > /dev/null &
+      seq 60 | xargs -P 10 -I @ sh -c 'vm-run.sh run vm@ -- sh -e job vm@; echo $? >> codes'
+      touch done; wait $!; echo $? >> codes`,
+    );
+    await host.machine.start('sh -e jobs', 'jobs.log');
+    for (let count = 1; count <= 61; count += 20) await until(`[ $(wc -l < codes) -ge ${count} ]`);
+    assert.deepEqual([await run('sort -u codes'), await run('cat jobs.log')], ['0', '']);
+    await assertNothingLeft();
+  });
+});
