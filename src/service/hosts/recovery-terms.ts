@@ -5,6 +5,7 @@ import { latestStartOf } from '../../pool/epoch.ts';
 import { addedRangeAdvice } from '../../pool/growth.ts';
 import { guestIdOf } from '../../pool/link.ts';
 import { isSameVm } from '../../pool/normalize.ts';
+import { shellWord } from '../../shell-quote.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Scope } from '../core/scope.ts';
 import { heldAt, isReservedByUser } from '../holds/held-addresses.ts';
@@ -52,7 +53,7 @@ function refuseRegistered(hosts: HostTable, restoredAt: number, { local: { name 
     if (allocated_at < restoredAt) continue;
     const text =
       `Host ${host} has also registered ${vm_id} after the restore. If the VM runs there, stop it on ${name}; ` +
-      `otherwise run ippool vm move ${vm_id} --to ${name} --force`;
+      `otherwise run ippool vm move ${shellWord(vm_id)} --to ${shellWord(name)} --force`;
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host });
   }
 }
