@@ -96,6 +96,7 @@ export const LAYERS = {
       ...['store/backup/write.ts', 'store/store.ts', 'store/delivered.ts', 'store/reducers.ts', 'store/history.ts'],
       ...['store/position.ts', 'store/membership.ts', 'store/backlog.ts', 'claim.ts', 'retry.ts', 'time-slicer.ts'],
       ...['api/fields.ts', 'api/limits.ts', 'api/machine.ts', 'api/name-blocks.ts', 'api/edit-distance.ts', 'guest/'],
+      'api/hidden-vm.ts',
       'store/formats.ts',
       'shell-quote.ts',
       'marks.ts',

@@ -2,6 +2,7 @@ import type { Context } from 'koa';
 import type { Outcome } from '../service/allocations/allocations.ts';
 import type { LocatedAllocation } from '../pool/located-allocation.ts';
 import { findSameMac } from '../pool/decide/mac.ts';
+import { scopeOf } from './access.ts';
 import type { Log } from './error-handler.ts';
 import { addWarnings } from './warning.ts';
 
@@ -30,7 +31,8 @@ export class SameMacs {
 
   /** Adds the header, if there is something to report. */
   report(ctx: Context): void {
-    if (this.#texts.length > 0) addWarnings(ctx, this.#texts.join('; '));
+    // A join secret must not learn the IDs of other hosts' VMs.
+    if (this.#texts.length > 0 && !scopeOf(ctx).join) addWarnings(ctx, this.#texts.join('; '));
   }
 
   #check({ network, allocation }: LocatedAllocation): void {

@@ -13,7 +13,7 @@ import { refuseForeignDomains } from './core/tenant-domains.ts';
 import type { Visibility } from './core/visibility.ts';
 import type { AgentGuard } from './holds/agent-guard.ts';
 import type { GrowthGuard } from './holds/growth-guard.ts';
-import { refuseBeyondAdoption } from './holds/join-limits.ts';
+import { JoinLimits } from './holds/join-limits.ts';
 import { refuseForeignVms } from './holds/vm-ownership.ts';
 import type { MissedRenewals } from './hosts/missed-renewals.ts';
 import type { RenumberingMirror } from './planning/renumbering-mirror.ts';
@@ -38,9 +38,11 @@ export interface PoliciesOptions {
 /** The checks of all features, in the order in which every decision about the pool passes them. */
 export class Policies implements DecisionChecks {
   readonly #options: PoliciesOptions;
+  readonly #joinLimits: JoinLimits;
 
   constructor(options: PoliciesOptions) {
     this.#options = options;
+    this.#joinLimits = new JoinLimits(options);
   }
 
   /** Adds the locks that the policies need: the same owners in the other network of a renumbering, and each quota. */
@@ -61,7 +63,7 @@ export class Policies implements DecisionChecks {
     if (!hasEvents(decided)) return decided;
     const { pool, guard, mirror, agents, growth, visibility, quotas, heapShare } = this.#options;
     refuseForeignVms(this.#options, scope, decided);
-    refuseBeyondAdoption(this.#options, scope, decided);
+    this.#joinLimits.check(scope, decided);
     refuseForeignDomains(this.#options, scope, decided.events);
     refuseExposedGateways(this.#options, scope, decided.events);
     const decision = guard.permit(scope, decided);

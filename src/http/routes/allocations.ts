@@ -60,6 +60,8 @@ export function allocationHandlers(
 ): Handlers<typeof ALLOCATION_OPERATIONS> {
   const { allocations, dryAllocations, bulk, listing, history, networkPicker, waitQueue, strangers } = services;
   const view = new Views(services.sightings);
+  /** A sighting has the MAC of the address's owner. */
+  const viewForJoining = new Views();
   const allocationsFor = ({ dry_run }: { readonly dry_run?: boolean | undefined }) =>
     dry_run ? dryAllocations : allocations;
 
@@ -95,9 +97,10 @@ export function allocationHandlers(
     cursor: Position | undefined,
     statuses: ReadonlySet<string>,
   ): AsyncGenerator<Entry[]> {
+    const { allocation } = scope.join ? viewForJoining : view;
     if (statuses.has('allocated') && cursor?.record === undefined) {
       for await (const slice of listing.list(scope, { ...filter, after: cursor?.allocation })) {
-        yield slice.map((located) => ({ body: view.allocation(located), position: formatListPosition(located) }));
+        yield slice.map((located) => ({ body: allocation(located), position: formatListPosition(located) }));
       }
     }
     if (!statuses.has('released') && !statuses.has('expired')) return;
@@ -113,6 +116,7 @@ export function allocationHandlers(
       const { select } = body;
       const wait = waitOf(ctx.res, body.wait);
       if (select) {
+        refuseJoinSecret(scope, 'select a network');
         const request = selectedRequestOf(body, keyOf(ctx));
         const allocate = () => networkPicker.allocate(scope, select, request);
         const result = await waitQueue.allocate(scope, [request], select, wait, allocate);
@@ -122,6 +126,7 @@ export function allocationHandlers(
         return;
       }
       const requests = requestsOf(body, keyOf(ctx));
+      if (requests.length > 1) refuseJoinSecret(scope, 'ask for several addresses');
       const allocate = () => allocateTogether(scope, requests);
       const results = await waitQueue.allocate(scope, requests, undefined, wait, allocate);
       new SameMacs(log).add(results).report(ctx);
@@ -153,6 +158,7 @@ export function allocationHandlers(
     'GET /api/v1/allocations': async (ctx, { query }) => {
       const scope = scopeOf(ctx);
       const cursor = parseCursor(query.cursor, (text) => parsePosition(text, (id) => callerIds.read(scope, id)));
+      if ([...statusesOf(query)].join() !== 'allocated') refuseJoinSecret(scope, 'read the history');
       const found = entries(scope, filterOf(query), cursor, statusesOf(query));
       const selection = pageRequestOf(ctx, query.limit);
       await respondList(
@@ -212,6 +218,11 @@ export function allocationHandlers(
       respondJson(ctx, 200, view.allocation({ ...renewed, limitedTtl: limited }));
     },
   };
+}
+
+/** For the variants of a call that setup does not use. @throws PoolError `forbidden` */
+function refuseJoinSecret({ join }: Scope, action: string): void {
+  if (join) throw new PoolError('forbidden', `A join secret cannot ${action}: use a token`);
 }
 
 /** @throws PoolError `invalid_request` if a change names another place than the allocation has */

@@ -1,5 +1,6 @@
 import { finish, type Steps } from '../../collections/steps.ts';
 import { nextSlice } from '../../time-slicer.ts';
+import { PoolError } from '../../errors.ts';
 import { macFor } from '../../pool/decide/allocate.ts';
 import { fixedMacsFirst } from '../../pool/decide/fixed-macs.ts';
 import { decideAdopt } from '../../pool/decide/adopt.ts';
@@ -104,6 +105,9 @@ export class Allocations {
       const result = await this.#transactions.commit(scope, affected, (origin, _earmark, { part }) =>
         decidePart(this.#pool, part, undefined, this.#random, origin),
       );
+      // A request that changes nothing has passed no policy.
+      if (!result.created && this.#visibility.hidesOwner(scope, result.allocation))
+        throw new PoolError('forbidden', 'A join secret cannot ask for the address of a VM of another host');
       if (result.created) this.counters.created++;
       else this.counters.existing++;
       return result;

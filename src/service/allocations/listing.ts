@@ -12,6 +12,7 @@ import type { NetworkReference } from './allocation-request.ts';
 import { type AllocationsOptions, invalidAddressError, notFoundError } from './allocations.ts';
 import { mentions } from '../core/mentions.ts';
 import type { Forwarding } from './forwarding.ts';
+import { listedWithoutOwner } from './hidden-owners.ts';
 import { ownerForHook } from '../../pool/declared-owner.ts';
 import { isOfGuest } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
@@ -142,8 +143,10 @@ export class Listing {
         for (const step of indexed(network, span, filter, now) ?? network.scan(predicate, span)) {
           if (typeof step !== 'number') {
             const isInSpan = step.offset <= span.last && step.last >= span.first && !isBehind(network, step, from);
-            if (isInSpan && isPlacedIn(network, step, filter) && this.#matches(scope, step, filter))
-              slice.push((last = { network, allocation: step }));
+            if (isInSpan && isPlacedIn(network, step, filter) && this.#matches(scope, step, filter)) {
+              const allocation = this.#visibility.hidesOwner(scope, step) ? listedWithoutOwner(step, filter) : step;
+              if (allocation) slice.push((last = { network, allocation }));
+            }
           }
           if (!slicer.isDue(typeof step === 'number' ? step / 2 : READ)) continue;
           yield* pause();

@@ -17,6 +17,7 @@ import { decideIf, type Precondition } from '../core/precondition.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
+import { reservedWithoutOwner } from './hidden-owners.ts';
 
 export type { Reservation };
 
@@ -58,7 +59,17 @@ export class Reservations {
   async list(scope: Scope, text: string, vrf?: string): Promise<LocatedReservation[]> {
     await this.#transactions.latest();
     const network = this.#visibility.resolveNetwork(scope, text, vrf);
-    return [...network.reservations.values()].map((reservation) => ({ network, reservation }));
+    return [...network.reservations.values()].map((each) => ({
+      network,
+      reservation: this.#hidesOwner(scope, each) ? reservedWithoutOwner(each) : each,
+    }));
+  }
+
+  /** A hold or a dispute may be all that the pool has of a VM that runs on another host. */
+  #hidesOwner(scope: Scope, { kind, owner, held_for }: Reservation): boolean {
+    if (!scope.join || !owner) return false;
+    const isElsewhere = kind === 'dispute' || held_for?.includes(scope.join.host) === false;
+    return isElsewhere || this.#visibility.hidesOwner(scope, owner);
   }
 
   /** @throws PoolError `reservation_not_found`, and as {@link list} */

@@ -38,6 +38,16 @@ const TAKEN: Readonly<Partial<Record<ErrorCode, string>>> = {
   mac_taken: 'mac is in use: choose another',
 };
 
+/** The errors that name the owner of an address or a MAC, or tell which address a VM has. */
+const ABOUT_OWNERS: ReadonlySet<ErrorCode> = new Set([
+  'address_mismatch',
+  'address_reserved',
+  'address_taken',
+  'host_mismatch',
+  'mac_taken',
+  'network_in_use',
+]);
+
 /** Finds networks or containers; see {@link ../../pool/address-space.ts}. */
 interface BlockIndex<T> {
   find(id: string): T | undefined;
@@ -94,6 +104,23 @@ export class Visibility {
   /** Whether a scope may see an allocation, or an event of one, in a network that it may see. */
   canSeeAllocation({ host }: Pick<Scope, 'host'>, attributes: Attributes): boolean {
     return host === undefined || isOnHost(attributes, host);
+  }
+
+  /**
+   * Whether a join secret must not learn who has an address: with the ID and a MAC of a VM, its host could take that VM over. An
+   * address that names no host is hidden if its VM has another one on another host.
+   */
+  hidesOwner(
+    scope: Scope,
+    { vm_id, attributes = {} }: { readonly vm_id: string; readonly attributes?: Attributes },
+  ): boolean {
+    if (!scope.join) return false;
+    const { host } = scope.join;
+    const isElsewhere = (place: Attributes) => place.host !== undefined && !isOnHost(place, host);
+    if (attributes.host !== undefined || vm_id === '') return isElsewhere(attributes);
+    return this.#pool
+      .ofVm(vm_id)
+      .some(({ network, allocation }) => this.canSee(scope, network) && isElsewhere(allocation.attributes));
   }
 
   /** Whether a scope may see an event. A limited one sees none that belongs to no network. */
@@ -259,10 +286,14 @@ export class Visibility {
     return onlyNetwork(this.containing(scope, ip, vrf), ip);
   }
 
-  /** The allocation with an id; undefined when it has ended or never existed. */
+  /** The allocation with an id; undefined when it has ended or never existed. @throws PoolError `forbidden`; see {@link hidesOwner} */
   findAllocation(scope: Scope, id: string): LocatedAllocation | undefined {
     const found = findById(this.#pool, id);
     if (!found || !this.canSee(scope, found.network)) return undefined;
+    if (this.hidesOwner(scope, found.allocation))
+      throw new PoolError('forbidden', "A join secret cannot change the address of another host's VM", {
+        host: scope.join?.host,
+      });
     return this.canSeeAllocation(scope, found.allocation.attributes) ? found : undefined;
   }
 
@@ -283,6 +314,11 @@ export class Visibility {
   conceal(scope: Scope, error: unknown): unknown {
     if (!(error instanceof PoolError)) return error;
     const { network, field, index } = error.details;
+    if (scope.join && (ABOUT_OWNERS.has(error.code) || error.details.vm_id !== undefined)) {
+      const text =
+        'The address, the MAC, or the VM is already in use, and a join secret may not learn by whom. An admin can find out with ippool search';
+      return new PoolError(error.code, text, { field });
+    }
     // The refusal of a link already omits what the token of a host must not learn.
     const held = scope.host === undefined || error.details.link_refused ? undefined : TAKEN[error.code];
     if (held !== undefined) return new PoolError(error.code, held, { field, ...(index !== undefined && { index }) });

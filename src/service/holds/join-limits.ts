@@ -1,11 +1,14 @@
+import { type Span, subtractSpans } from '../../collections/span.ts';
 import { PoolError } from '../../errors.ts';
 import { changeLabels } from '../../marks.ts';
-import { normalizeRanges, parseRange } from '../../net/range.ts';
+import { normalizeRanges, parseRange, type Range } from '../../net/range.ts';
 import { allocationAt } from '../../pool/event-records.ts';
 import type { IpAdopted, IpAllocated, IpUpdated, NetworkUpdated, PoolEvent } from '../../pool/events.ts';
 import { outlivesDomain } from '../../pool/link.ts';
 import type { NetworkSettings } from '../../pool/network-settings.ts';
 import type { Network } from '../../pool/network.ts';
+import type { PoolSettings } from '../../pool/pool-settings.ts';
+import { isExistingPool } from '../../pool/ranges.ts';
 import { isOneAddress } from '../../pool/reservation-kind.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 import type { Decision } from '../core/decision.ts';
@@ -16,20 +19,51 @@ interface Options extends VmOwnershipOptions {
   readonly hosts: HostTable;
 }
 
-/**
- * A join token sees everything in its networks, because setup must find imported VMs and conflicts. It may change only what is needed
- * to adopt the VMs of its own host.
- *
- * @throws PoolError `forbidden`
- */
-export function refuseBeyondAdoption(options: Options, scope: Scope, { events, also }: Decision<unknown>): void {
-  if (!scope.join) return;
-  const { host } = scope.join;
-  const refused = events.find((event) => !isAdoption(options, scope, host, event));
-  if (!refused && !also?.length) return;
-  const subject = refused && 'ip' in refused ? refused.ip : 'the network';
-  const text = `A join secret can only adopt the VMs of ${host}, so it cannot make this change to ${subject}`;
-  throw new PoolError('forbidden', text, { host });
+/** How many addresses a host may exclude as its own. The service cannot check them, because the host's agent has not reported yet. */
+const MAX_OWN_ADDRESSES = 4n;
+
+/** A join token may change only what is needed to adopt the VMs of its own host. Visibility limits what it sees. */
+export class JoinLimits {
+  readonly #options: Options;
+  /** What each token has excluded in each shared network, as far as this node has seen since its start. A token lasts an hour. */
+  readonly #excluded = new Map<string, Range[]>();
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** @throws PoolError `forbidden` */
+  check(scope: Scope, { events, also }: Decision<unknown>): void {
+    if (!scope.join) return;
+    const { host, token } = scope.join;
+    const refused = events.find((event) => !isAdoption(this.#options, scope, host, event));
+    if (refused || also?.length) {
+      const subject = refused && 'ip' in refused ? refused.ip : 'the network';
+      const text = `A join secret can only adopt the VMs of ${host}, so it cannot make this change to ${subject}`;
+      throw new PoolError('forbidden', text, { host });
+    }
+    for (const event of events) if (event.type === 'network_updated') this.#refuseNarrowing(host, token, event);
+  }
+
+  /** The new VMs of other hosts must still get every address that they could get before. */
+  #refuseNarrowing(host: string, token: string, after: NetworkUpdated): void {
+    const network = this.#options.pool.network(after.network);
+    const { id, cidrText, settings: before } = network;
+    if (!isShared(this.#options.hosts, host, network)) return;
+    const key = `${token} ${id}`;
+    const added = subtractSpans(parse(after.excluded), parse(before.excluded));
+    const excluded = normalizeRanges([
+      ...(this.#excluded.get(key) ?? []),
+      ...added.map((span) => ({ ...span, family: network.cidr.family })),
+    ]);
+    const count = excluded.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
+    if (count <= MAX_OWN_ADDRESSES && covers(offeredBy(after, cidrText), offeredBy(before, cidrText))) {
+      this.#excluded.set(key, excluded);
+      return;
+    }
+    const text = `Another host serves ${cidrText}, so a join secret cannot narrow it. Omit --range, or have an admin change it with ippool network update`;
+    throw new PoolError('forbidden', text, { host, network: id });
+  }
 }
 
 function isAdoption(options: Options, scope: Scope, host: string, event: PoolEvent): boolean {
@@ -67,30 +101,39 @@ function onlyFillsIn({ before = {} }: IpUpdated): boolean {
 
 /** Whether an update only prepares a network for DHCP on the host. New VMs must get no address that they could not get before. */
 function onlyPrepares(hosts: HostTable, host: string, network: Network, after: NetworkUpdated): boolean {
-  const { id, cidrText, settings: before } = network;
+  const { cidrText, settings: before } = network;
   const isSame = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
-  const rangesOf = ({ ranges }: NetworkSettings) => (ranges?.length ? ranges : [cidrText]);
   const { pools = [] } = after;
   const added = pools.filter((pool) => !before.pools?.some((each) => isSame(each, pool)));
-  const isShared = [...hosts.all.values()].some(({ report }) => report.name !== host && report.networks.includes(id));
+  const labels = changeLabels(before.meta, { marks: { localTo: host } });
   const allowed: Readonly<Record<string, boolean>> = {
     unique_mac: after.unique_mac === true,
-    excluded: covers(after.excluded, before.excluded),
-    pools: pools.length - added.length === (before.pools?.length ?? 0) && added.every(hasNoSettings),
-    // A new VM gets an address outside all pools.
-    ranges: covers([...rangesOf(before), ...pools.map(({ range }) => range)], rangesOf(after)),
-    labels: !isShared && isSame(after.meta?.labels, changeLabels(before.meta, { marks: { localTo: host } })),
+    excluded: covers(parse(after.excluded), parse(before.excluded)),
+    pools: pools.length - added.length === (before.pools?.length ?? 0) && added.every(isPoolOfSetup),
+    ranges: covers(offeredBy(before, cidrText), offeredBy(after, cidrText)),
+    labels: !isShared(hosts, host, network) && isSame(after.meta?.labels, labels),
   };
   return after.changed?.every((name) => allowed[name] === true) === true;
 }
 
-/** A setting such as `max_ttl` would apply to the VMs of other hosts too. */
-function hasNoSettings(pool: object): boolean {
-  return Object.keys(pool).every((name) => ['name', 'range', 'purpose'].includes(name));
+function isShared(hosts: HostTable, host: string, { id }: Network): boolean {
+  return [...hosts.all.values()].some(({ report }) => report.name !== host && report.networks.includes(id));
 }
 
-function covers(outer: readonly string[], inner: readonly string[]): boolean {
-  const parse = (texts: readonly string[]) => normalizeRanges(texts.flatMap((text) => parseRange(text) ?? []));
-  const covering = parse(outer);
-  return parse(inner).every(({ first, last }) => covering.some((each) => each.first <= first && last <= each.last));
+/** Setups before 0.4.0 add pools around the ranges. A setting such as `max_ttl` would apply to the VMs of other hosts too. */
+function isPoolOfSetup(pool: PoolSettings): boolean {
+  return isExistingPool(pool) && Object.keys(pool).every((name) => ['name', 'range', 'purpose'].includes(name));
+}
+
+/** The addresses that a new VM may get, unless they are excluded: those in the ranges, and outside all pools. */
+function offeredBy({ ranges, pools = [] }: Pick<NetworkSettings, 'ranges' | 'pools'>, cidr: string): Span[] {
+  return subtractSpans(parse(ranges?.length ? ranges : [cidr]), parse(pools.map(({ range }) => range)));
+}
+
+function covers(outer: readonly Span[], inner: readonly Span[]): boolean {
+  return subtractSpans(inner, outer).length === 0;
+}
+
+function parse(texts: readonly string[]): Range[] {
+  return normalizeRanges(texts.flatMap((text) => parseRange(text) ?? []));
 }

@@ -57,6 +57,7 @@ export function withTokenAdvice(step: Step): Step {
       await step.run?.();
     } catch (cause) {
       if (!(cause instanceof ApiError) || ![403, 409].includes(cause.status)) throw cause;
+      if (cause.code === 'forbidden' && cause.details.network !== undefined) throw cause;
       if (cause.code === 'forbidden' && cause.details.host !== undefined)
         throw new Error(`${cause.message}. If the VM belongs to another host, leave it out with --skip`, { cause });
       throw new Error(`${cause.message}. If setup has only this host's token, set IPPOOL_TOKEN to an admin token`, {

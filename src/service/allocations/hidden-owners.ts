@@ -1,0 +1,33 @@
+// What a join secret sees of the addresses of other hosts' VMs: that they are taken, but not by whom. See Visibility.hidesOwner.
+import { HIDDEN_VM } from '../../api/hidden-vm.ts';
+import { Allocation } from '../../pool/allocation.ts';
+import type { Reservation } from '../../pool/reservation.ts';
+import type { ListFilter } from './listing.ts';
+
+const HIDDEN_OWNER = { vm_id: HIDDEN_VM, nic: '' };
+
+/**
+ * An allocation that matches a filter, as a list shows it. A filter must not reveal the owner either, so only those for addresses
+ * find it. The exception is a caller that already knows both the ID and the MAC, as setup does for the leftover of a migration.
+ */
+export function listedWithoutOwner(allocation: Allocation, filter: ListFilter): Allocation | undefined {
+  const { offset, last, allocated_at, attributes } = allocation;
+  const { vmId, mac } = filter;
+  const given = Object.entries(filter).flatMap(([name, value]) => (value === undefined ? [] : name));
+  const others = given.filter(
+    (name) => !['network', 'vrf', 'after', 'ip', 'cidr', 'within', 'containing'].includes(name),
+  );
+  const { floating, prefix_length, host } = attributes;
+  const shape = { ...(floating && { floating }), ...(prefix_length !== undefined && { prefix_length }) };
+  if (others.length === 0) return new Allocation(HIDDEN_OWNER, offset, last, allocated_at, shape);
+  if (others.length > 2 || vmId === undefined || mac === undefined) return undefined;
+  return new Allocation({ vm_id: vmId, nic: '' }, offset, last, allocated_at, {
+    ...shape,
+    mac,
+    ...(host !== undefined && { host }),
+  });
+}
+
+export function reservedWithoutOwner(reservation: Reservation): Reservation {
+  return { ...reservation, owner: HIDDEN_OWNER, reason: '', responsible: undefined };
+}
