@@ -1,13 +1,14 @@
 // Joins hosts to a service with its own CA. Each test continues from the one before.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
+import { Hypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { assertFails, makeNode, reconciled } from '../proxmox/node.ts';
 import { domainOf, macOf } from './site.ts';
+import { folderOf, missingUpgrade } from './upgrade.ts';
 
 const FILES = 'find /etc/ippool /etc/systemd/system -type f -exec cksum {} + 2>/dev/null | sort';
 
-describe('ippool setup --join', { skip: missingHypervisor() }, () => {
+describe('ippool setup --join', { skip: missingUpgrade() }, () => {
   /** It also runs the service. */
   let pve1: Hypervisor;
   let hv2: Hypervisor;
@@ -33,7 +34,10 @@ describe('ippool setup --join', { skip: missingHypervisor() }, () => {
     await serve();
     await admin('network add 10.50.0.0/24 --name lan --gateway 10.50.0.1 --range 10.50.0.100-10.50.0.199');
     await hv2.define(domainOf(1));
-    await hv2.run(`virsh start vm1; ip neighbor add 10.50.0.20 lladdr ${macOf(1)} dev br0 nud stale`);
+    // The domain has no system, so a namespace answers in its place. hv2 has never talked to it.
+    await hv2.run(`virsh start vm1; ip netns add guest
+      ip link add guest up master br0 type veth peer name eth0 address ${macOf(1)} netns guest
+      ip -n guest link set eth0 up; ip -n guest address add 10.50.0.20/24 dev eth0`);
     hv2.write('leases', `0 ${macOf(9)} 10.50.0.100 * *\n`);
     line = `${await admin('host add hv2 --network lan')} --leases leases`;
   });
@@ -41,6 +45,7 @@ describe('ippool setup --join', { skip: missingHypervisor() }, () => {
 
   it('changes nothing for a dry run, or for a network that the secret does not cover', async () => {
     const files = await hv2.run(FILES);
+    assert.match(await hv2.run(`${line} --dry-run --no-sweep`), /vm1 .*nothing found/);
     assert.match(
       await hv2.run(`${line} --dry-run`),
       /Join https:\/\/10\.50\.0\.11:8080 as hv2[^]*Allocate 10\.50\.0\.20 to vm1/,
@@ -53,7 +58,7 @@ describe('ippool setup --join', { skip: missingHypervisor() }, () => {
   it('continues after a failure, refuses a second machine, and keeps the address of a running VM', async () => {
     await assertFails(hv2, `mkdir -p /etc/ippool/.agent.token.tmp; ${line}`, /repeat the command/);
     await assertFails(pve1, line.replace('libvirt', 'proxmox'), /has already been used/);
-    await hv2.run(`rmdir /etc/ippool/.agent.token.tmp; ${line}`);
+    await hv2.run(`rmdir /etc/ippool/.agent.token.tmp; ${line}; ip link delete guest`);
     assert.equal(await hv2.lease('br0', macOf(1)), '10.50.0.20');
     assert.deepEqual(
       JSON.parse(await admin('token list --json')).map(({ name }) => name),
@@ -126,5 +131,17 @@ describe('ippool setup --join', { skip: missingHypervisor() }, () => {
   it('leaves no file when it is undone', async () => {
     await hv2.run('ippool setup libvirt --undo --force');
     assert.equal(await hv2.run('ls -A /etc/ippool'), '');
+  });
+
+  it('lets the setup of 0.3.0 join a network that another host serves', async () => {
+    await admin('host declare-dead hv2 --force');
+    await admin('network update lan --range 10.50.0.12-10.50.0.20,10.50.0.30,10.50.0.100-10.50.0.199');
+    await hv2.install(folderOf('latest'));
+    await hv2.define(domainOf(7));
+    hv2.write('leases', `0 ${macOf(7)} 10.50.0.70 * *\n`);
+    assert.match(
+      await hv2.run(`${await admin('host add hv2 --network lan')} --leases leases`),
+      /Exclude this host's own address[^]*Give new VMs only[^]*Allocate 10\.50\.0\.70 to vm7[^]*Revoke the join secret/,
+    );
   });
 });

@@ -14,7 +14,7 @@ import { allocationSteps, rangeSteps, reservationSteps, withTokenAdvice } from '
 import { withConflicts } from './conflicts.ts';
 import { type Clue, type ExistingVm, fileClues, lastLeaseNotes, neighborClues } from './evidence.ts';
 import { findAddresses, type Finding } from './findings.ts';
-import { sweepBridge } from './neighbors.ts';
+import { type Neighbor, sweepBridge, sweepUnasked, withSilentNeighbors } from './neighbors.ts';
 import {
   type AdoptionRow,
   conflictError,
@@ -34,6 +34,10 @@ const PARALLEL_GUESTS = 8;
 interface Survey {
   readonly vms: readonly ExistingVm[];
   readonly clues: readonly Clue[];
+  /** Whether the neighbors have just been asked. */
+  readonly isSwept: boolean;
+  /** Why a host that joins could not ask them, with the remedy. */
+  readonly obstacle?: string;
   /** The user's answer about the matches by name; undefined: not asked yet. */
   acceptsNames?: boolean;
 }
@@ -41,7 +45,9 @@ interface Survey {
 /** The ways to look at a bridge. */
 interface Host {
   readonly vms: Hypervisor['existingVms'];
-  readonly neighbors: (segment: Segment) => Promise<readonly { readonly ip: string; readonly mac: string }[]>;
+  readonly neighbors: (segment: Segment) => Promise<readonly Neighbor[]>;
+  /** Present if setup looks for running VMs without being told to. */
+  readonly sweep?: typeof sweepUnasked;
 }
 
 /** Lets the VMs that are already on a plain bridge keep their addresses. */
@@ -58,7 +64,10 @@ export class Adoption {
   }
 
   static onThisHost(context: Context, hypervisor: Hypervisor, programs: Programs): Adoption {
+    const { flags } = context.input;
+    const sweepsUnasked = (flags.join ?? flags['join-file']) !== undefined && flags.sweep === undefined;
     return new Adoption(context, {
+      ...(sweepsUnasked && { sweep: sweepUnasked }),
       vms: (segment) => hypervisor.existingVms(segment),
       neighbors: (segment) =>
         context.input.on('sweep') ? sweepBridge(segment) : readNeighbors(programs, segment.bridge),
@@ -86,9 +95,9 @@ export class Adoption {
     this.#surveys.set(bridge, survey);
     const { vms, clues } = survey;
     const subnets = networks.map((request) => new Subnet(request, vrf, site.networks));
-    if (vms.length + clues.length > 0) for (const subnet of subnets) await subnet.load(site.client);
+    if (vms.length + clues.length > 0) for (const subnet of subnets) await subnet.load(site.client, vms);
     const found = subnets.flatMap((subnet) => findAddresses(vms, subnet, clues));
-    const findings = withConflicts(found, clues, site.host, input.on('sweep'));
+    const findings = withConflicts(found, clues, site.host, survey.isSwept);
     this.#rows.set(bridge, findings.map(rowOf));
 
     if (survey.acceptsNames === undefined) {
@@ -103,6 +112,13 @@ export class Adoption {
     if (unconfirmed.length > 0 && !isServed && !input.on('dry-run'))
       throw refusal(
         `Only the name connects these VMs to their addresses: ${namesOf(unconfirmed)}. Accept that with --match-names, or leave them out with --skip`,
+      );
+    const lost = findings.filter(
+      ({ vm, ip, subnet }) => vm.isRunning && ip === undefined && !subnet.cidr.includes(':'),
+    );
+    if (survey.obstacle !== undefined && lost.length > 0 && !isServed)
+      throw refusal(
+        `Setup has not found the addresses of these running VMs: ${namesOf(lost)}. ${survey.obstacle}. You can also pass the DHCP server's files with --leases, or add --no-sweep to give these VMs new addresses`,
       );
 
     const kept = accepted.filter(({ conflict }) => conflict === undefined);
@@ -143,12 +159,26 @@ export class Adoption {
     });
     const vms = all.filter((vm) => !skipped.includes(vm));
     vms.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-    const answers: Clue[][] = vms.length === 0 ? [] : [neighborClues(await this.#host.neighbors(segment))];
+    const { neighbors, ...sweep } = await this.#neighborsOf(segment, vms);
+    const answers: Clue[][] = [neighborClues(neighbors)];
     for (let start = 0; start < vms.length; start += PARALLEL_GUESTS)
       answers.push(...(await Promise.all(vms.slice(start, start + PARALLEL_GUESTS).map((vm) => vm.clues()))));
     const found = [clues, ...answers].flat();
     for (const note of lastLeaseNotes(vms, expired, found)) out.warn(note);
-    return { vms, clues: found };
+    return { vms, clues: found, ...sweep };
+  }
+
+  async #neighborsOf(
+    segment: Segment,
+    vms: readonly ExistingVm[],
+  ): Promise<Pick<Survey, 'isSwept' | 'obstacle'> & { readonly neighbors: readonly Neighbor[] }> {
+    const neighbors = vms.length === 0 ? [] : await this.#host.neighbors(segment);
+    const running = vms.filter(({ isRunning }) => isRunning);
+    const answers = running.length > 0 ? await this.#host.sweep?.(segment) : undefined;
+    if (answers === undefined) return { neighbors, isSwept: this.#context.input.on('sweep') };
+    if (typeof answers === 'string') return { neighbors, isSwept: false, obstacle: answers };
+    const own = neighbors.filter(({ mac }) => running.some(({ macs }) => macs.includes(mac)));
+    return { neighbors: withSilentNeighbors(answers, own), isSwept: true };
   }
 
   async #confirmNames(matches: readonly Finding[]): Promise<boolean> {

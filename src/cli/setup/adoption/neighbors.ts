@@ -1,16 +1,44 @@
 import { sweep } from '../../../agent/wire/sweep.ts';
-import { parseCidr } from '../../../net/cidr.ts';
+import { type Cidr, formatCidr, parseCidr } from '../../../net/cidr.ts';
 import type { Segment } from '../record.ts';
 import { refusal } from '../steps.ts';
 
+/** A /20 takes less than three minutes. A /16 would use up most of the hour that a join secret lasts. */
+const SHORTEST_UNASKED_PREFIX = 20;
+
+export interface Neighbor {
+  readonly ip: string;
+  readonly mac: string;
+}
+
 /** Asks every IPv4 address of a bridge who has it. A host rarely talks to its guests, so its neighbor table lacks most of them. */
-export async function sweepBridge({ bridge, networks }: Segment): Promise<{ ip: string; mac: string }[]> {
-  const answers = [];
+export async function sweepBridge(segment: Segment): Promise<Neighbor[]> {
   try {
-    for (const cidr of networks.map((network) => parseCidr(network.cidr)))
-      if (cidr?.family === 4) answers.push(await sweep(cidr, { device: bridge }));
+    return await sweepSubnets(segment);
   } catch (error) {
     throw refusal(`${(error as Error).message}, or omit --sweep`);
   }
+}
+
+/** As {@link sweepBridge}, for a user who has not asked for it. @returns the answers, or why there are none, with the remedy */
+export async function sweepUnasked(segment: Segment): Promise<Neighbor[] | string> {
+  const large = subnetsOf(segment).find(({ prefixLength }) => prefixLength < SHORTEST_UNASKED_PREFIX);
+  if (large) return `Probing ${formatCidr(large)} takes long: add --sweep to do it anyway`;
+  return sweepSubnets(segment).catch((error: unknown) => (error as Error).message);
+}
+
+/** A paused guest does not answer, so its last entry in the neighbor table counts unless an answer contradicts it. */
+export function withSilentNeighbors(answers: readonly Neighbor[], remembered: readonly Neighbor[]): Neighbor[] {
+  const answered = new Set(answers.flatMap(({ ip, mac }) => [ip, mac]));
+  return [...answers, ...remembered.filter(({ ip, mac }) => !answered.has(ip) && !answered.has(mac))];
+}
+
+async function sweepSubnets(segment: Segment): Promise<Neighbor[]> {
+  const answers = [];
+  for (const cidr of subnetsOf(segment)) answers.push(await sweep(cidr, { device: segment.bridge }));
   return answers.flat();
+}
+
+function subnetsOf({ networks }: Segment): Cidr[] {
+  return networks.flatMap(({ cidr }) => parseCidr(cidr) ?? []).filter(({ family }) => family === 4);
 }

@@ -1,8 +1,11 @@
+import { HIDDEN_VM } from '../../../api/hidden-vm.ts';
 import type { Reservation } from '../../../api/schemas/reservations.ts';
+import { VM_ID } from '../../../api/vm-id.ts';
 import type { Client, Network, NetworkAllocation, NetworkRequest } from '../../../client/client.ts';
 import { rangesOf } from '../../../pool/ranges.ts';
 import { findNetwork, isInRanges } from '../networks.ts';
 import { ifPermitted } from '../service.ts';
+import type { ExistingVm } from './evidence.ts';
 
 export interface Site {
   readonly client: Client;
@@ -39,8 +42,8 @@ export class Subnet {
     this.#exists = network !== undefined;
   }
 
-  /** Reads the allocations and reservations. */
-  async load(client: Client): Promise<void> {
+  /** Reads the allocations and reservations. @param vms those of this host */
+  async load(client: Client, vms: readonly ExistingVm[]): Promise<void> {
     if (!this.#exists) return;
     const { cidr: network, vrf } = this;
     for await (const allocation of client.allocations.list({ network, vrf })) {
@@ -48,6 +51,18 @@ export class Subnet {
       else this.#blocks.push(allocation);
     }
     this.#reservations = (await ifPermitted(client.networks.reservations(network, { vrf }))) ?? [];
+    if (this.fixed.some(({ vm_id }) => vm_id === HIDDEN_VM)) await this.#findHidden(client, vms);
+  }
+
+  /** A join secret sees a VM of another host only by its ID and its MAC. This host knows both if it has a definition of that VM. */
+  async #findHidden(client: Client, vms: readonly ExistingVm[]): Promise<void> {
+    const { cidr: network, vrf } = this;
+    for (const { id, name, macs } of vms)
+      for (const mac of macs)
+        for (const vm_id of [name, id].filter((each) => VM_ID.test(each)))
+          for await (const allocation of client.allocations.list({ network, vrf, vm_id, mac }))
+            if (this.#allocations.get(allocation.ip)?.vm_id === HIDDEN_VM)
+              this.#allocations.set(allocation.ip, allocation);
   }
 
   /** The allocations that can be the address of a NIC: single addresses that do not float. */
