@@ -3,7 +3,8 @@
 # from a lifecycle hook of your hypervisor, with an id that is never reused, such as the UUID of the VM:
 #
 #   vm-hook.sh start VM_ID [HOSTNAME]   prints IP, GATEWAY, PREFIX_LENGTH, and NETWORK as shell variables. The same
-#                                       VM always gets the same address. Exit 1: do not start the VM.
+#                                       VM always gets the same address. Exit 1: do not start the VM. If the network
+#                                       ties a MAC to the address, it also prints FIXED_MAC, which the NIC must have.
 #   vm-hook.sh stop VM_ID [IP]          keeps the address, unless IPPOOL_RELEASE is stop
 #   vm-hook.sh destroy VM_ID [IP]       releases all addresses of the VM; succeeds if there are none. With the IP that
 #                                       `start` printed, a late call cannot release a newer address of the VM.
@@ -166,6 +167,9 @@ NETWORK$suffix='$network'
       output="${output}MAC$suffix='$(after mac "$one" | tr -cd '0-9a-f:')'
 "
     fi
+    fixed=$(after fixed_mac "${one%%'"description":'*}" | tr -cd '0-9a-f:') # labels come later, and may have any name
+    [ -z "$fixed" ] || output="${output}FIXED_MAC$suffix='$fixed'
+"
     count=$((count + 1)) suffix=_$((count))
   done
   [ -n "$output" ] || fail "the response from $url is not from ippool"

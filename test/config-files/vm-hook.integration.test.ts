@@ -4,6 +4,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
+import { Client } from '../../src/client/client.ts';
 import { runCli } from '../support/cli.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { missingTools } from '../support/programs/tools.ts';
@@ -151,6 +152,37 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
       assert.deepEqual(stdout.match(/^MAC.*/gm), [`MAC='${stored[0]?.mac}'`, `MAC_2='${stored[1]?.mac}'`]);
     }
     await hook('destroy', 'vm-auto');
+  });
+
+  it('prints FIXED_MAC only for an address that the network ties to a MAC', async (t) => {
+    const own = await startServer({ args: ['--memory'] });
+    t.after(() => own.kill('SIGKILL'));
+    const client = new Client({ server: own.url });
+    await client.networks.add({
+      name: 'rented',
+      cidr: '10.7.0.0/29',
+      fixed_macs: { '10.7.0.1': '00:50:56:00:00:01' },
+    });
+    await client.allocations.create({ network: 'default', vm_id: 'labeled', labels: { fixed_mac: 'aa' } });
+    const start = async (vm: string, IPPOOL_NETWORK: string) =>
+      (await runHook({ folder, url: own.url, env: { IPPOOL_NETWORK } }, ['start', vm])).stdout.match(/^.*MAC.*$/gm);
+    assert.deepEqual(await start('a', 'rented'), ["FIXED_MAC='00:50:56:00:00:01'"]);
+    assert.deepEqual(await start('a', 'default,rented'), ["FIXED_MAC_2='00:50:56:00:00:01'"]);
+    assert.equal(await start('b', 'rented'), null);
+    assert.equal(await start('labeled', 'default'), null);
+  });
+
+  it("names its host, so that one host's cleanup leaves the VMs of another", async (t) => {
+    const own = await startServer({ args: ['--memory'] });
+    t.after(() => own.kill('SIGKILL'));
+    for (const [vm, IPPOOL_HOST] of Object.entries({ kept: 'h1', gone: 'h1', other: 'h2' }))
+      await runHook({ folder, url: own.url, env: { IPPOOL_HOST } }, ['start', vm]);
+    const client = new Client({ server: own.url });
+    for (let run = 0; run < 2; run++)
+      await client.reconcile({ host: 'h1', live: ['kept'], grace_seconds: 0, dry_run: false });
+    const left = [];
+    for await (const { vm_id } of client.allocations.list()) left.push(vm_id);
+    assert.deepEqual(left, ['kept', 'other']);
   });
 
   it('shows an invalid ID, and what is wrong with it', async () => {

@@ -210,6 +210,7 @@ export const NetworkAllocation = Type.Object({
   nic: Type.String(),
   hostname: Type.String(),
   mac: Type.Union([Type.String(), Type.Null()]),
+  fixed_mac: Type.Optional(Type.String({ description: 'the MAC that the network ties to this address, if any' })),
   description: Type.String(),
   tags: Type.Array(Type.String()),
   lifetime: Type.Optional(Lifetime),

@@ -18,6 +18,7 @@ import type { Block, TreeEntry } from '../../service/networks/containers.ts';
 import type { DeletedBlock } from '../../service/networks/deleted-networks.ts';
 import {
   blocksOf,
+  fixedMacAt,
   guestMetadataOf,
   guestPrefixLength,
   type Network,
@@ -122,6 +123,7 @@ export class Views {
       nic,
       hostname,
       mac,
+      fixed_mac: fixedMacAt(network, offset),
       description,
       tags: [...tags],
       lifetime: attributes.lifetime,

@@ -15,6 +15,7 @@ import { changeMetadata, guestMetadataOf, type MetadataChange } from '../../pool
 import type { Network } from '../../pool/network.ts';
 import { lifecycleOf, statusOf } from '../../pool/network-status.ts';
 
+export { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
 export { addedRangeAdvice } from '../../pool/growth.ts';
 export {
   blocksOf,
