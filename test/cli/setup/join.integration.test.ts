@@ -17,12 +17,17 @@ import { startLan } from '../../agent/service.ts';
 import { eventually } from '../../agent/site.ts';
 import { freePort } from '../../config-files/hook-run.ts';
 import { FakeMembership, UNPROBED } from '../../support/fake-membership.ts';
+import { cached } from '../../support/programs/cache.ts';
 import { type Certificates, makeCertificates, makeChain } from '../../support/programs/certificates.ts';
 import { startEtcd } from '../../support/programs/etcd.ts';
 import { missingNginx, startNginx } from '../../support/programs/nginx.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
+import { missingProgram } from '../../support/programs/tools.ts';
+import { startServer } from '../../support/server.ts';
 import { ippool, startService } from '../in-process.ts';
+
+const earlier = () => cached('release-82748a21');
 
 function folderFor(t: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'ippool-join-'));
@@ -188,6 +193,20 @@ describe('joining', () => {
     const { secret } = await start(t, makeCertificates(folderFor(t), { names }));
     const hosts = secret.nodes.flat().map((url) => new URL(url).hostname);
     assert.deepEqual([hosts.length, ...hosts.slice(0, 2)], [8, '172.16.0.11', 'hv1']);
+  });
+
+  it('takes no settings from a service of 0.3.0, which has none', { skip: missingProgram(earlier) }, async (t) => {
+    const server = await startServer({
+      command: [process.execPath, join(earlier(), 'dist/main.js')],
+      args: ['--memory'],
+    });
+    t.after(() => server.stop());
+    const run = async (words: string, env = {}) =>
+      (await ippool([...words.split(' '), '--quiet', '--server', server.url], { env })).stdout.trim();
+    const IPPOOL_TOKEN = await run('token create root --role admin');
+    const secret = parseJoinSecret(await run(`host add hv2 --network default --url ${server.url}`, { IPPOOL_TOKEN }));
+    const joining = await Join.open(secret, { tls: {}, machine: [], keyPath: join(folderFor(t), 'join.key') });
+    assert.deepEqual(joining.others, []);
   });
 
   it('explains bad input, and keeps the earlier secret', async (t) => {
