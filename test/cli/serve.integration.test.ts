@@ -25,6 +25,9 @@ async function refused(args: readonly string[], env: Readonly<Record<string, str
   return stderr;
 }
 
+/** Leaves out the warning that depends on the addresses of the machine that runs the test. */
+const isWarning = (line: string) => line.includes('"level":40') && !line.includes('this machine uses');
+
 describe('ippool', () => {
   it('prints the version of package.json', async () => {
     const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
@@ -133,10 +136,7 @@ describe('ippool serve', () => {
   it('warns that --memory stores nothing, and stores nothing', async (t) => {
     const server = await startServer({ args: ['--memory'], cwd: dir });
     t.after(() => server.kill('SIGKILL'));
-    const warnings = server
-      .stdout()
-      .split('\n')
-      .filter((line) => line.includes('"level":40'));
+    const warnings = server.stdout().split('\n').filter(isWarning);
     assert.equal(warnings.length, 1);
     assert.match(warnings[0] ?? '', /--memory/);
     await server.stop();
@@ -147,10 +147,7 @@ describe('ippool serve', () => {
     const known = { IPPOOL_STRATEGY: 'lowest', IPPOOL_URL: 'http://hook', IPPOOL_PORT_8080_TCP: 'tcp://10.0.0.1:8080' };
     const server = await startServer({ args: ['--memory'], env: { ...known, IPPOOL_EXCLUDES: '172.16.0.5' } });
     t.after(() => server.kill('SIGKILL'));
-    const warnings = server
-      .stdout()
-      .split('\n')
-      .filter((line) => line.includes('"level":40'));
+    const warnings = server.stdout().split('\n').filter(isWarning);
     assert.equal(warnings.filter((line) => !line.includes('--memory')).length, 1, warnings.join('\n'));
     assert.match(warnings.join('\n'), /IPPOOL_EXCLUDES/);
     assert.deepEqual(await server.stop(), { code: 0, signal: null });
