@@ -32,6 +32,8 @@ export interface Profile {
   readonly hasAgents?: boolean;
   /** Whether the addresses that requests name lie outside the ranges of the first networks, and are sticky. */
   readonly hasRanges?: boolean;
+  /** Whether the first two networks give each VM a subnet. */
+  readonly hasSubnets?: boolean;
   /** The probability that a request has each feature. */
   readonly odds: Readonly<Record<Feature, number>>;
   /** Routes that are drawn much more often than usual. */
@@ -81,6 +83,14 @@ const THEMES: readonly Theme[] = [
     hasRanges: true,
     odds: { ip: 0.6, floating: 0, lease: 0.1, ownerless: 0, token: 0 },
     favorites: /(?:PUT|DELETE) .*vms|replace-addresses|v1\/allocations$/,
+  },
+  // VMs get their own subnets, while their networks are emptied, reshaped, and given another subnet length.
+  {
+    hasSubnets: true,
+    addresses: 6,
+    vms: VMS.slice(0, 3),
+    odds: { ip: 0.3, range: 0.05, token: 0 },
+    favorites: /v1\/allocations$|ip\/(?:allocate|release)|reservations|resize|split|merge|PATCH .*\{network\}$/,
   },
   // Imports meet changes of their networks, and reserved networks expire.
   { favorites: /import|split|merge|move|restore|(?:DELETE|PATCH) .*\{network\}$|v1\/networks$/ },

@@ -12,6 +12,7 @@ import { checkRetired } from './checks/retired.ts';
 import { checkRouted } from './checks/routed.ts';
 import { checkStatic } from './checks/static.ts';
 import { checkClaims, checkContinues, checkReplay, readStored, type Stored } from './checks/stored.ts';
+import { checkSubnets } from './checks/subnets.ts';
 import { Client } from './client.ts';
 import type { World } from './draw.ts';
 import type { Failure } from './failure.ts';
@@ -107,7 +108,7 @@ class Run {
     const stored = this.#stored!;
     this.#failures.push(...checkPromises(this.#history.exchanges, stored));
     this.#failures.push(...new Holds(stored.log).failures, ...checkClaims(stored), ...checkRouted(stored));
-    this.#failures.push(...checkGrowth(stored.log));
+    this.#failures.push(...checkGrowth(stored.log), ...checkSubnets(stored.log));
     if (this.#nodes.length === 1) {
       const { exchanges } = this.#history;
       this.#failures.push(...checkRetired(stored), ...checkStatic(exchanges, stored.log));

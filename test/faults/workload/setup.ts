@@ -23,6 +23,7 @@ export async function setUp(node: Node, history: History, random: Random, profil
       cooldown_seconds: random.pick([0, 0, 0, 1]),
       unique_mac: random.next() < 0.85, // agents serve only such networks
       ...(profile.hasRanges && { sticky_seconds: 60, ranges: [rangeIn(cidr)] }),
+      ...(profile.hasSubnets && index < 2 && { gateway: null, subnet_length: 30 + index }),
     };
     ids.push((await post('/networks', { cidr, gateway: cidr.replace(/0?\/\d+$/, '1'), ...settings })).id);
   }

@@ -6,6 +6,7 @@ function settings(draw: Draw, cidr: string) {
     { strategy: draw.pick(['lowest', 'random', 'round-robin']) },
     { cooldown_seconds: draw.below(2), cooldown_policy: draw.pick(['refuse', 'oldest']) },
     { sticky_seconds: draw.below(3) },
+    { subnet_length: draw.pick([29, 30, 31, null]), gateway: null },
     { unique_mac: draw.chance(0.5) },
     { max_addresses: draw.pick([4, null]) },
     { drain: draw.chance(0.5) },
