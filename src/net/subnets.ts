@@ -1,6 +1,6 @@
 import type { Range } from './range.ts';
 
-/** Offsets from the origin of a network, inclusive. */
+/** Offsets from the origin of a network, inclusive. With the origin 0, they are addresses. */
 type Span = Pick<Range, 'first' | 'last'>;
 
 /** The prefix lengths that a VM's subnet may have. */

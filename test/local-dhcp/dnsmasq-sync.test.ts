@@ -92,6 +92,13 @@ describe('DnsmasqSync', () => {
     assert.equal(await isWithheld(primary('ip_released', 'eth0'), primary('ip_allocated', 'eth1')), false);
   });
 
+  it('does not serve a network that gives each VM its own subnet', async (t) => {
+    const { sync, commit } = await open(t);
+    await sync.start();
+    const allocated = address('ip_allocated', '10.200.0.2', { network: 'micro', mac: A });
+    assert.deepEqual(await commit(added('micro', '10.200.0.0/24', { subnet_length: 30 }), allocated), []);
+  });
+
   it('touches no file until the pool is loaded', async (t) => {
     const { dir, sync } = await open(t);
     await sync.served(REQUEST);

@@ -78,6 +78,14 @@ function setUp({ meta = { domain: 'vm.test' } as { domain?: string }, vrf = 'def
 }
 
 describe('SiteDns', () => {
+  it('publishes the address of a VM that has its own subnet', async () => {
+    const { dns, state, apply } = setUp();
+    apply({ ...networkAdded('micro', '10.200.0.0/24', { domain: 'vm.test' }), subnet_length: 30 } as PoolEvent);
+    apply({ ...allocated(1), network: 'micro', ip: '10.200.0.6' } as PoolEvent);
+    await dns.sync();
+    assert.deepEqual(state.changes, ['+10.200.0.6']);
+  });
+
   it('lets other work run during a comparison, and removes nothing that it has not reached yet', async () => {
     const { dns, state, apply } = setUp();
     const indexes = Array.from({ length: 400 }, (_, index) => index + 1);

@@ -75,6 +75,20 @@ describe('the form of a network', () => {
     assert.deepEqual(await added('10.150.1.7/32'), [null, 86_400]);
   });
 
+  it('adds a network with a subnet for each VM, which has no gateway', async () => {
+    const { client, open } = await consoleSite();
+    const { page } = await open('#/networks?add=1');
+    const { form, visit } = networksPage(page);
+    await form.submit('Add', { CIDR: '10.159.0.0/24', 'Prefix length of each subnet': '30' });
+    const { id, gateway, subnet_length } = await client.networks.get('10.159.0.0/24');
+    assert.deepEqual([gateway, subnet_length], [null, 30]);
+    await visit(`#/networks/${id}`);
+    await page.getByText('a /30 for each VM').waitFor();
+    const allocation = await client.allocations.create({ network: id, vm_id: 'micro' });
+    await visit(`#/allocations/${allocation.id}`);
+    await page.getByText('10.159.0.0/30').waitFor();
+  });
+
   it('sends each kind of setting, changes it, and opens the field that is refused', async () => {
     const { client, open } = await consoleSite();
     const { page } = await open('#/networks?add=1');

@@ -7,7 +7,7 @@ import { IF_MATCH_FLAG, ifMatch, shownEtag } from '../etag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
 import { METADATA_FLAGS, metadataFacts, metadataIn } from '../metadata.ts';
 import { STATUS_FLAGS, STATUSES, statusIn } from '../network-status.ts';
-import { NEW_NETWORK_FLAGS, newNetworkIn } from '../new-network.ts';
+import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../new-network.ts';
 import { QUOTA_FLAGS, quotaOf, quotaText } from '../quota.ts';
 import { confirm, REALIZATION_FLAGS, realizationFacts, realizationIn } from '../realization.ts';
 import type { Listed } from '../output/table.ts';
@@ -21,7 +21,7 @@ const SETTINGS_FLAGS: readonly Flag[] = [
   { name: 'tags', short: 't', kind: 'list', allowsEmpty: true, help: 'Tags, separated by commas; none clears them' },
   { name: 'name', kind: 'text', help: 'Name by which other commands can refer to the network' },
   { name: 'gateway', short: 'g', kind: 'text', help: 'Gateway, never allocated: an address, first, last, or none' },
-  { name: 'subnet-length', kind: 'text', help: 'Give each VM its own subnet of this prefix length, from 24 to 31' },
+  SUBNET_LENGTH_FLAG,
   { name: 'strategy', kind: 'text', choices: STRATEGIES, help: `How an address is chosen: ${STRATEGIES.join(', ')}` },
   {
     name: 'range',
@@ -191,7 +191,7 @@ function settingsOf(input: Input): Omit<NetworkChange, 'cidr'> {
     tags: input.clearableList('tags'),
     name: input.clearable('name'),
     gateway: input.clearable('gateway'),
-    subnet_length: input.clearable('subnet-length') === null ? null : input.whole('subnet-length', 24, 31),
+    subnet_length: subnetLengthIn(input),
     strategy: input.oneOf('strategy', STRATEGIES),
     ranges: input.clearableList('range'),
     excluded: input.clearableList('exclude'),

@@ -157,8 +157,14 @@ async function checkAccess(settings: AgentSettings, server: string): Promise<Dia
 async function checkNetwork(client: Client, name: string, vrf: string, repair: string): Promise<Diagnosis> {
   const about = 'Addresses';
   try {
-    const { id, unique_mac, status } = await client.networks.get(name, { vrf });
+    const { id, unique_mac, subnet_length, status } = await client.networks.get(name, { vrf });
     const update = `ippool network update ${id}`;
+    if (subnet_length !== undefined)
+      return problem(
+        about,
+        `${name} is not served, because each of its VMs gets its own subnet`,
+        `${update} --subnet-length none`,
+      );
     if (!unique_mac)
       return problem(about, `${name} is not served, because it allows duplicate MACs`, `${update} --unique-mac`);
     if (status !== 'active')

@@ -85,6 +85,11 @@ export function networkSteps(segment: Segment, existing: readonly Network[], cli
     const network = findNetwork(existing, request.cidr, vrf);
     const sticky_seconds = STICKY_DAYS * 86_400;
     if (!network) return [{ text: `Create ${title}`, run: () => client.networks.add({ ...request, sticky_seconds }) }];
+    if (network.subnet_length !== undefined)
+      throw new PoolError(
+        'usage',
+        `${network.cidr} cannot be served by DHCP, because each of its VMs gets its own subnet: use another network or VRF`,
+      );
 
     const update = (text: string, change: Parameters<Client['networks']['update']>[1]) => {
       return { text, run: () => client.networks.update(network.id, change) };

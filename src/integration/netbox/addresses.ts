@@ -16,7 +16,7 @@ import type { AddressQuery } from './filters.ts';
 import { nextOffsetFor } from './ids.ts';
 import type { Page } from './page.ts';
 import { impliedOf, type IpRange, isPosted, type Prefixes, refuseOtherVrf } from './prefixes.ts';
-import { type AddressBody, type Host, hostField, vrfIdOf } from './requests.ts';
+import { type AddressBody, hasLengthOf, type Host, hostField, vrfIdOf } from './requests.ts';
 
 /** The start of the VM IDs that this API makes. */
 const VM_PREFIX = 'netbox:';
@@ -118,8 +118,8 @@ export class Addresses {
     const { network, offset } = address;
     refuseOtherVrf(network, body);
     if (body.address !== undefined) {
-      const { value, prefixLength = network.cidr.prefixLength } = hostField('address', body.address);
-      if (value !== network.origin + offset || prefixLength !== network.cidr.prefixLength)
+      const host = hostField('address', body.address);
+      if (host.value !== network.origin + offset || !hasLengthOf(network, host))
         throw invalid('address', 'it cannot be changed: add the new address, and delete this one');
     }
     const mac = macOf(body);

@@ -10,7 +10,7 @@ import { PRESENTATION } from './fields.ts';
 import { prefixId, rangeId, vrfId } from './ids.ts';
 import { wholeField } from './page.ts';
 import { type IpRange, isPosted, type Prefix, prefixStatusOf } from './prefixes.ts';
-import { type Host, hostField, PREFIX_STATUSES, ROLES, STATUSES } from './requests.ts';
+import { hasLengthOf, type Host, hostField, PREFIX_STATUSES, ROLES, STATUSES } from './requests.ts';
 
 // The filters of lists. As in NetBox, a row must match every filter, and one of the values of a filter that is repeated.
 
@@ -99,8 +99,8 @@ const PREFIX_FILTERS: Filters<Test<Prefix>> = {
   },
 };
 
-const isAt = ({ cidr, origin }: Network, offset: bigint, { family, value, prefixLength = cidr.prefixLength }: Host) =>
-  family === cidr.family && value === origin + offset && prefixLength === cidr.prefixLength;
+const isAt = (network: Network, offset: bigint, host: Host) =>
+  host.family === network.cidr.family && host.value === network.origin + offset && hasLengthOf(network, host);
 
 const byEnd = (field: string, end: 'first' | 'last') => (text: string) => {
   const host = hostField(field, text);

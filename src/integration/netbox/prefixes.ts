@@ -13,7 +13,15 @@ import { innerGateway, type Network, type Networks, statusOf } from '../../servi
 import type { UseCases } from '../../service/use-cases.ts';
 import { only } from './errors.ts';
 import { prefixId, rangeId, vrfId } from './ids.ts';
-import { type Host, hostField, type PrefixBody, type PrefixChange, type RangeBody, vrfIdOf } from './requests.ts';
+import {
+  hasLengthOf,
+  type Host,
+  hostField,
+  type PrefixBody,
+  type PrefixChange,
+  type RangeBody,
+  vrfIdOf,
+} from './requests.ts';
 
 /** The start of the names of the pools that clients have posted. */
 const POOL_PREFIX = 'netbox-';
@@ -82,7 +90,7 @@ export class Prefixes {
     if (found.length === 0)
       throw invalid(field, `no prefix contains ${formatAddress(host.family, host.value)}: add one first`);
     const network = impliedOf(found);
-    if ((host.prefixLength ?? network.cidr.prefixLength) === network.cidr.prefixLength) return network;
+    if (hasLengthOf(network, host)) return network;
     throw invalid(field, `it must have the length of its prefix, ${network.cidrText}`);
   }
 

@@ -5,6 +5,7 @@ import { Description } from '../../api/schemas/networks.ts';
 import { type Checked, checker } from '../../api/validate.ts';
 import type { Address } from '../../net/address.ts';
 import { enclosingNetwork } from '../../net/cidr.ts';
+import type { Network } from '../../service/networks/networks.ts';
 import { vrfId } from './ids.ts';
 
 /** The choices of an address, with their labels. */
@@ -156,6 +157,11 @@ export function vrfIdOf({ vrf }: Pick<AddressBody, 'vrf'>): number | undefined {
 /** An address, with the prefix length that may follow it. */
 export interface Host extends Address {
   readonly prefixLength: number | undefined;
+}
+
+/** Whether an address has no prefix length, that of its network, or that of the network's subnets. */
+export function hasLengthOf({ cidr, subnets }: Network, { prefixLength = cidr.prefixLength }: Host): boolean {
+  return prefixLength === cidr.prefixLength || prefixLength === subnets?.length;
 }
 
 /** @throws PoolError `invalid_request` */

@@ -103,5 +103,5 @@ function choiceOf(labels: Readonly<Record<string, string>>, value: string): obje
 }
 
 function withLength(network: Network, offset: bigint): string {
-  return `${network.ipAt(offset)}/${network.cidr.prefixLength}`;
+  return `${network.ipAt(offset)}/${network.subnets?.length ?? network.cidr.prefixLength}`;
 }

@@ -181,8 +181,12 @@ export function leaseOf(
 }
 
 /** Refuses a number of addresses that a network can never have. @throws PoolError `invalid_request` */
-export function refuseTooMany({ id, cidr, cidrText }: Network, count: number, field = 'count'): void {
-  const most = lastHost(cidr) - firstHost(cidr) + 1n;
+export function refuseTooMany(
+  { id, cidr, cidrText, subnets, assignable }: Network,
+  count: number,
+  field = 'count',
+): void {
+  const most = subnets?.countIn(assignable.space) ?? lastHost(cidr) - firstHost(cidr) + 1n;
   if (BigInt(count) <= most) return;
   const text = `${field} is invalid: network ${cidrText} has at most ${most} ${most === 1n ? 'address' : 'addresses'}, but ${count} were requested`;
   throw new PoolError('invalid_request', text, { field, network: id });

@@ -1,5 +1,4 @@
 // The rules for addresses outside the ranges of a network; see ../ranges.ts.
-import { makeOffsets } from '../../collections/make-offsets.ts';
 import { clipSpans, type Span } from '../../collections/span.ts';
 import type { AddressSpace } from '../address-space.ts';
 import type { Owner } from '../events.ts';
@@ -7,6 +6,7 @@ import type { Network } from '../network.ts';
 import { isSameVm } from '../normalize.ts';
 import { isScattered } from '../scattered.ts';
 import type { Searchable } from '../space/strategy.ts';
+import { makeAddressSet } from '../space/subnet-offsets.ts';
 
 export interface Claimant {
   readonly space: AddressSpace;
@@ -43,7 +43,7 @@ export function obstacleOutsideRanges(network: Network, span: Span, claimant: Cl
 
 /** The free offsets of a pool `existing-N`, for a request that names it. The network does not count them as free. */
 export function freeInExistingPool(network: Network, { first, last }: Span): Searchable {
-  const free = makeOffsets(first, last - first + 1n);
+  const free = makeAddressSet(network.subnets, { first, last });
   for (const open of clipSpans(network.requestable.spans, first, last)) free.add(open.first, open.last);
   const { cooldown, freeSpace } = network;
   for (const claims of [network.allocations(first), cooldown.from(first), freeSpace.earmarksFrom(first)]) {

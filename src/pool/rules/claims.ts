@@ -2,6 +2,7 @@ import { type EncodedAddress, INTACT, type Requirement, type Requirements, spanC
 import { parseAddress } from '../../net/address.ts';
 import { lastAddress, parseCidr } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
+import { subnetsOf } from '../../net/subnets.ts';
 import { DEFAULT_VRF } from '../../net/vrf.ts';
 import { ownerKey } from '../allocation.ts';
 import { AllocationIds } from '../allocation-id.ts';
@@ -128,7 +129,8 @@ class Draft {
       case 'reservation_added': {
         this.#change(shapeOf(network));
         const range = parseRange(event.range);
-        if (range) this.#freeze(network, range);
+        const subnets = subnetsOf(this.#pool.find(network)?.settings.subnet_length, 0n);
+        if (range) this.#freeze(network, subnets?.around(range) ?? range);
         return;
       }
       case 'reservation_removed':

@@ -1,10 +1,10 @@
 import type { Assignable } from './assignable.ts';
-import { makeOffsets, resizeOffsets } from '../../collections/make-offsets.ts';
+import { resizeOffsets } from '../../collections/make-offsets.ts';
 import type { Offsets } from '../../collections/offsets.ts';
 import type { AllocationTable } from '../table/allocation-table.ts';
 import type { Cooldown } from './cooldown.ts';
 import { EarmarkTable } from './earmark-table.ts';
-import { SubnetOffsets } from './subnet-offsets.ts';
+import { makeAddressSet, SubnetOffsets } from './subnet-offsets.ts';
 import { clipSpans, joinSpans, type Span, spanAt, subtractSpans } from '../../collections/span.ts';
 
 /** Offsets that are not free. */
@@ -155,7 +155,7 @@ export class FreeSpace {
 
   #makeFree(): Offsets {
     const { space, spans, subnets } = this.#assignable;
-    const free = subnets ? new SubnetOffsets(subnets, space) : makeOffsets(space.first, space.last - space.first + 1n);
+    const free = makeAddressSet(subnets, space);
     for (const { first, last } of spans) free.add(first, last);
     return free;
   }

@@ -3,6 +3,13 @@ import type { Offsets } from '../../collections/offsets.ts';
 import type { Span } from '../../collections/span.ts';
 import type { Subnets } from '../../net/subnets.ts';
 
+/** An empty set for the addresses of a span that can be allocated. @param subnets undefined for an ordinary network */
+export function makeAddressSet(subnets: Subnets | undefined, span: Span): Offsets {
+  return subnets
+    ? new SubnetOffsets(subnets, subnets.around(span))
+    : makeOffsets(span.first, span.last - span.first + 1n);
+}
+
 /** A set whose only possible members are the offsets of VMs, with one entry for each subnet. Its runs consist of whole subnets. */
 export class SubnetOffsets implements Offsets {
   readonly #subnets: Subnets;

@@ -188,6 +188,8 @@ export class AgentGuard {
   #checkNetwork(network: Network, event: PoolEvent): void {
     if (event.type === 'network_updated' && !event.unique_mac && network.settings.unique_mac)
       this.#refuseServed(network, 'must enforce unique MACs', { field: 'unique_mac' });
+    if (event.type === 'network_updated' && event.subnet_length !== undefined && !network.subnets)
+      this.#refuseServed(network, 'cannot give each VM its own subnet', { field: 'subnet_length' });
     if (event.type === 'network_updated' && isResize(network, event)) this.#refuseNamedByCidr(network, event);
     if (event.type === 'network_removed') this.#refuseServed(network, 'cannot be deleted');
     if (event.type !== 'networks_reshaped') return;

@@ -104,10 +104,6 @@ export function guardedNetworksOf(visibility: Visibility, scope: Scope, { report
   return [...report.networks, ...(report.former_networks ?? [])].flatMap((id) => visibility.find(scope, id) ?? []);
 }
 
-export function hasUniqueMacs({ settings }: Network): boolean {
-  return settings.unique_mac === true;
-}
-
 export function notForDhcpError({ id, cidrText, subnets }: Network): PoolError {
   const reason = subnets
     ? 'each of its VMs gets its own subnet: serve another network, and configure these guests with ippool vm config'

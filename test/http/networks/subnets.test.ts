@@ -7,6 +7,7 @@ import type { Reshaped } from '../../../src/api/schemas/reshaping.ts';
 import type { ListedAddress } from '../../../src/api/schemas/search.ts';
 import type { Vm } from '../../../src/api/schemas/vms.ts';
 import { assertError } from '../../support/error-response.ts';
+import { startRenumberable } from '../../support/renumbering.ts';
 import { startSite } from '../../support/site.ts';
 
 async function start(settings: object = {}, cidr = '10.200.0.0/27') {
@@ -166,6 +167,28 @@ describe('the features of a network with a subnet for each VM', () => {
       [3, 1, 2],
       [5, 0, 5],
     ]);
+  });
+
+  it("give a VM's address from a pool that setup has made for existing guests", async () => {
+    const { allocate } = await start({ pools: [{ name: 'existing-1', range: '10.200.0.8-10.200.0.15' }] });
+    assert.equal((await allocate('a', { pool: 'existing-1' })).body.ip, '10.200.0.10');
+  });
+
+  it("grant the short call's wish only for the address of a VM", async () => {
+    const { post } = await start();
+    const wish = async (vm_id: string, ip: string) =>
+      (await post<Allocation>('/ip/allocate', { vm_id, ip, network: 'micro' })).body;
+    assert.equal((await wish('a', '10.200.0.14')).subnet, '10.200.0.12/30');
+    const { ip, warnings } = await wish('b', '10.200.0.13');
+    assert.equal(ip, '10.200.0.2');
+    assert.match(String(warnings), /not the VM's address/);
+  });
+
+  it('renumber the VMs of an ordinary network into it', async () => {
+    const { begin, confirm, ips } = await startRenumberable({ subnet_length: 30, gateway: 'none' });
+    await begin();
+    assert.equal((await confirm('vm-1', 'vm-2')).body.status, 'completed');
+    assert.deepEqual(await ips(''), ['10.2.0.2', '10.2.0.6']);
   });
 
   it("tie a fixed MAC only to a VM's address", async () => {

@@ -24,6 +24,20 @@ function turnMeter() {
 }
 
 describe('the NetBox API', () => {
+  it("gives an address the length of its VM's subnet, and accepts that length", async () => {
+    const { add, netbox } = await startNetbox();
+    await add('10.200.0.0/28', { subnet_length: 30 });
+    const available = `/prefixes/${await netbox.prefixId('10.200.0.0/28')}/available-ips/`;
+    const { id, address } = await netbox.create(available);
+    assert.equal(address, '10.200.0.2/30');
+    await netbox.expect(200, 'PATCH', `/ip-addresses/${id}/`, { address, description: 'web' });
+    await netbox.create('/ip-addresses/', { address: '10.200.0.10/30' });
+    await netbox.expect(400, 'POST', '/ip-addresses/', { address: '10.200.0.5/30' });
+    assert.deepEqual(await netbox.addresses('address=10.200.0.10/30'), ['10.200.0.10/30']);
+    const free = (await netbox.expect(200, 'GET', available)).map((each) => each.address);
+    assert.deepEqual(free, ['10.200.0.6/30', '10.200.0.14/30']);
+  });
+
   it("answers the requests of Terraform's netbox_available_ip_address", async () => {
     const { api, netbox } = await startNetbox();
     assert.match((await api.get('/netbox/api/status/')).body['netbox-version'], /^4\.\d+\.\d+$/);

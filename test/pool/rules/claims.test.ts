@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { PoolError } from '../../../src/errors.ts';
 import { parseCidr } from '../../../src/net/cidr.ts';
 import { decideAddNetwork, decideUpdateNetwork } from '../../../src/pool/decide/network.ts';
+import { decideReserve } from '../../../src/pool/decide/reservation.ts';
 import { decideUpdate } from '../../../src/pool/decide/update.ts';
 import type { PoolEvent } from '../../../src/pool/events.ts';
 import { PoolReducer } from '../../../src/pool/reducer.ts';
@@ -84,6 +85,32 @@ describe('the claims of routed addresses', () => {
         const units = race(pool).map((events) => log.unit(events));
         assert.deepEqual(
           order.map((index) => log.admit(units[index])),
+          [true, false],
+        );
+      }
+    });
+  }
+});
+
+describe('the claims of a network with a subnet for each VM', () => {
+  const origin = { at: EPOCH, actor: 'test', request_id: 'q' };
+  const gateway = { family: 4, first: 0x0a_00_00_05n, last: 0x0a_00_00_05n };
+  const RIVALS = {
+    'another subnet length': (pool) => decideUpdateNetwork(pool, pool.network('n'), { subnet_length: 29 }, origin),
+    'a reservation of its gateway': (pool) =>
+      decideReserve(pool.network('n'), 'r', { range: gateway, reason: '' }, origin),
+  };
+
+  for (const [name, rival] of Object.entries(RIVALS)) {
+    it(`admit only the first of an allocation and ${name}`, () => {
+      for (const isAllocationFirst of [true, false]) {
+        const log = new UnitLog();
+        const { pool } = log.reducer;
+        log.admit(log.unit(decideAddNetwork(pool, 'n', { cidr: parseCidr('10.0.0.0/24'), subnet_length: 30 }, origin)));
+        const allocated = { type: 'ip_allocated', network: 'n', ip: '10.0.0.6', vm_id: 'a', nic: '', ...origin };
+        const units = [log.unit([allocated]), log.unit(rival(pool))];
+        assert.deepEqual(
+          (isAllocationFirst ? units : units.reverse()).map((unit) => log.admit(unit)),
           [true, false],
         );
       }

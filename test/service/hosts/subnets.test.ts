@@ -19,4 +19,16 @@ describe('an agent and a network with a subnet for each VM', () => {
     assert.deepEqual([all?.networks, all?.problems], [named.networks, []]);
     await assert.rejects(agent.declare(1, { nics: [nicOf(1, 'micro')] }), { message: /own subnet/ });
   });
+
+  it('keeps a network from getting subnet_length while a guest may still use a released address', async (t) => {
+    const { admin, register } = await startSite(t);
+    await admin.networks.add({ ...MICRO, gateway: 'none' });
+    const agent = await register(1, { networks: ['micro'] });
+    await agent.declare(1, { nics: [nicOf(1, 'micro')] });
+    await admin.vms.delete('vm1');
+    await assert.rejects(admin.networks.update('micro', { subnet_length: 30 }), {
+      code: 'network_in_use',
+      message: /The agent on hv1 /,
+    });
+  });
 });

@@ -1,4 +1,3 @@
-import { spanAt } from '../../../collections/span.ts';
 import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Allocation } from '../../../pool/allocation.ts';
 import type { Network } from '../../../pool/network.ts';
@@ -47,7 +46,7 @@ export function isExpected(pool: AddressSpace, { allocation, tenure }: Spot, mac
 
 /** Whether an address is allocated, or could be given out. Any device may use an excluded or reserved one. */
 export function isManaged({ network, offset, allocation }: Spot): boolean {
-  return allocation !== undefined || spanAt(network.assignable.spans, offset) !== undefined;
+  return allocation !== undefined || network.assignable.unassignableAt(offset) === undefined;
 }
 
 /** Whether an address outside the ranges waits for its previous owner. The sightings of other devices there must last as long. */

@@ -1,9 +1,9 @@
+import { isForDhcp } from '../../../pool/network-settings.ts';
 import type { HostEvent } from '../../../system/hosts/events.ts';
 import type { Host } from '../../../system/hosts/table.ts';
 import type { Scope } from '../../core/scope.ts';
 import { disputesIn } from '../../holds/disputed-addresses.ts';
 import { keepsDhcp } from '../../holds/idle-addresses.ts';
-import { hasUniqueMacs } from '../bindings.ts';
 import type { LocalVms, LocalVmsOptions } from '../local-vm.ts';
 
 /** What was true when a feed began, and concerns all of its VMs. When that changes, the agent must report and connect again. */
@@ -52,7 +52,7 @@ export class Premises {
   areInvalidatedByNetworks(ids: readonly string[]): boolean {
     return ids.some((id) => {
       const network = this.#options.visibility.find(this.#scope, id);
-      return this.#networks.includes(id) || (network !== undefined && hasUniqueMacs(network));
+      return this.#networks.includes(id) || (network !== undefined && isForDhcp(network));
     });
   }
 
