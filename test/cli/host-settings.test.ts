@@ -4,6 +4,7 @@ import { parseJoinSecret } from '../../src/api/join-secret.ts';
 import type { HostSettings } from '../../src/api/schemas/hosts.ts';
 import { ApiError } from '../../src/client/errors.ts';
 import { HostsClient } from '../../src/client/hosts.ts';
+import { MemoryStore } from '../../src/store/memory.ts';
 import { startLan } from '../agent/service.ts';
 import { Hypervisor } from '../agent/site.ts';
 import { ippool } from './in-process.ts';
@@ -11,8 +12,8 @@ import { ippool } from './in-process.ts';
 const PLAIN: HostSettings = { filter: 'report', keep_dhcp: false };
 const STRICT: HostSettings = { filter: 'enforce', keep_dhcp: true };
 
-async function start(t: TestContext) {
-  const site = await startLan(t);
+async function start(t: TestContext, options = {}) {
+  const site = await startLan(t, options);
   const { secret } = await site.admin.tokens.create({ name: 'operator', role: 'admin' });
   const run = (words: string) => ippool(words.split(' '), { env: { IPPOOL_SERVER: site.url, IPPOOL_TOKEN: secret } });
   await site.admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/24', unique_mac: true });
@@ -44,6 +45,14 @@ describe('the settings of hosts', () => {
       throw new ApiError({ status: 400, details: {}, error: 'settings is unknown', code: 'invalid_request' });
     });
     assert.deepEqual(await settingsOf('hv2'), [undefined]);
+  });
+
+  it('are stored only once all nodes of a cluster know them', async (t) => {
+    const store = Object.assign(new MemoryStore(), { sharedFormat: 10 });
+    const { report } = await start(t, { store });
+    assert.equal((await report('hv1', { lan: STRICT })).networks[0].settings, undefined);
+    store.sharedFormat = 11;
+    assert.deepEqual((await report('hv1', { lan: STRICT })).networks[0].settings, STRICT);
   });
 
   it('are in host list -o wide, and in no other table', async (t) => {
