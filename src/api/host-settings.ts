@@ -1,7 +1,7 @@
 import type { Host, HostSettings } from './schemas/hosts.ts';
 
 /** A setting in which the hosts of one network differ. */
-export interface HostDifference {
+interface HostDifference {
   readonly network: { readonly id: string; readonly cidr: string; readonly vrf: string };
   readonly setting: keyof HostSettings;
   /** The names of the hosts, by the flag of `ippool setup` that gives their value. */

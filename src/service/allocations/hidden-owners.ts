@@ -2,21 +2,25 @@
 import { HIDDEN_VM } from '../../api/hidden-vm.ts';
 import { Allocation } from '../../pool/allocation.ts';
 import type { Reservation } from '../../pool/reservation.ts';
-import type { ListFilter } from './listing.ts';
 
+/** The filter of a list. It has further members. */
+interface Filter {
+  readonly vmId?: string | undefined;
+  readonly mac?: string | undefined;
+}
+
+const BY_ADDRESS = ['network', 'vrf', 'after', 'ip', 'cidr', 'within', 'containing'];
 const HIDDEN_OWNER = { vm_id: HIDDEN_VM, nic: '' };
 
 /**
  * An allocation that matches a filter, as a list shows it. A filter must not reveal the owner either, so only those for addresses
  * find it. The exception is a caller that already knows both the ID and the MAC, as setup does for the leftover of a migration.
  */
-export function listedWithoutOwner(allocation: Allocation, filter: ListFilter): Allocation | undefined {
+export function listedWithoutOwner(allocation: Allocation, filter: Filter): Allocation | undefined {
   const { offset, last, allocated_at, attributes } = allocation;
   const { vmId, mac } = filter;
   const given = Object.entries(filter).flatMap(([name, value]) => (value === undefined ? [] : name));
-  const others = given.filter(
-    (name) => !['network', 'vrf', 'after', 'ip', 'cidr', 'within', 'containing'].includes(name),
-  );
+  const others = given.filter((name) => !BY_ADDRESS.includes(name));
   const { floating, prefix_length, host } = attributes;
   const shape = { ...(floating && { floating }), ...(prefix_length !== undefined && { prefix_length }) };
   if (others.length === 0) return new Allocation(HIDDEN_OWNER, offset, last, allocated_at, shape);
