@@ -154,10 +154,10 @@ export class Reporter {
       ...withPeers,
       problems: withinLimits(problems),
       ...(inventory && { inventory }),
-      ...(filter && { filter }),
+      ...(filter && { filter: filter.map(({ past, ...finding }) => finding) }),
     };
     const versions = [
-      { ...withInventory, settings: reportedSettings(this.#options.settings) },
+      { ...withInventory, ...(filter && { filter }), settings: reportedSettings(this.#options.settings) },
       withInventory,
       withPeers,
       newest,

@@ -10,6 +10,8 @@ import type { Input } from './parse/input.ts';
 
 /** For more IDs, reading all VMs once is cheaper than a search for each. */
 const MAX_SEARCHES = 10;
+/** How many addresses of a VM are read to find a free name for its NIC. */
+const MAX_ADDRESSES = 100;
 /** After these commands, the separate VM has the address, so repeating them for the right VM would fail. */
 const GIVING: readonly string[] = ['allocate', 'allocation claim'];
 
@@ -34,21 +36,18 @@ export async function warnOfNamesakes(command: Command, { input, out }: Context,
 
 /** The command that makes the only address of one VM an additional address of another. Undefined if there is no such address. */
 async function handoverOf(client: Client, input: Input, from: string, to: string): Promise<string | undefined> {
-  const nicsOf = async (id: string) =>
-    (await client.vms.get(id, { vrf: input.text('vrf') }).catch(() => undefined))?.nics ?? [];
-  const [address, second] = (await nicsOf(from)).flatMap(({ addresses }) => addresses);
-  const nics = await nicsOf(to);
-  const nic = nics.find(({ addresses }) => addresses.some(({ network_id }) => network_id === address?.network_id));
-  if (!address || second || address.floating || !nic) return undefined;
-  const { vrf, ip } = address;
+  const allocationsOf = async (vm_id: string) =>
+    (await client.allocations.page({ vm_id, vrf: input.text('vrf') }, { limit: MAX_ADDRESSES }).catch(() => undefined))
+      ?.rows ?? [];
+  const [given, second] = await allocationsOf(from);
+  if (!given || second || given.floating) return undefined;
+  const { vrf, ip, network_id } = given;
+  const nics = (await allocationsOf(to)).flatMap((each) => (each.network_id === network_id ? (each.nic ?? '') : []));
+  if (nics.length === 0) return undefined;
   const connection = CONNECTION_FLAGS.map(({ name }) => [name, input.flags[name]] as const);
-  const name = additionalNicName(
-    nic.name,
-    nics.map((each) => each.name),
-  );
   const flags = {
     vm: to,
-    nic: name,
+    nic: additionalNicName(nics),
     force: true,
     ...(vrf !== DEFAULT_VRF && { vrf }),
     ...Object.fromEntries(connection),

@@ -9,6 +9,7 @@ import {
   type Summary,
 } from '../client/client.ts';
 import { shellWord } from '../shell-quote.ts';
+import { AdvisedNames } from './advised-names.ts';
 import type { Context } from './command.ts';
 import { targetOf } from './connect/target.ts';
 import { EXIT_TRY_AGAIN } from './exit.ts';
@@ -54,6 +55,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
         ...conflictAttention(summary),
         ...clusterAttention(summary),
         ...hostAttention(hosts),
+        ...hosts.flatMap(leaseAttention),
         ...hosts.flatMap(filterAttention),
         ...guestAttention(hosts),
         ...(await deadHostAttention(service, hosts)),
@@ -75,8 +77,11 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
   ]);
   if (summary && !out.isJson && (ready || attention.length > 0)) {
     await out.line(attention.length === 0 ? '\nNothing needs attention.' : '\nNeeds attention:');
+    const names = new AdvisedNames(service);
     for (const { problem, command } of attention)
-      await out.line(`  ${wrap(printable(problem), 2, out.columns)}\n    → ${command}`);
+      await out.line(
+        `  ${wrap(printable(problem), 2, out.columns)}\n    → ${isForPeople ? await names.apply(command) : command}`,
+      );
   }
   if (!ready) return EXIT_TRY_AGAIN;
   // A token of an auditor or of one hypervisor may not read the summary, which is no fault.
@@ -255,8 +260,19 @@ function guestAttention(hosts: readonly Host[]): Attention[] {
   }));
 }
 
-/** One line for each guest. */
-function filterAttention({ filter_findings = [] }: Host): Attention[] {
+function leaseAttention({ wrong_leases = [] }: Host): Attention[] {
+  return wrong_leases.map(({ vm_id, text }) => ({
+    kind: 'wrong_lease',
+    problem: text,
+    command: `ippool why ${shellWord(vm_id)}`,
+  }));
+}
+
+/** One line for each guest. A guest is not to blame for an address that a DHCP server gave it. */
+function filterAttention({ filter_findings: all = [], wrong_leases = [] }: Host): Attention[] {
+  const filter_findings = all.filter(
+    (finding) => !wrong_leases.some(({ ip, mac }) => ip === finding.ip && mac === finding.mac),
+  );
   const byVm = new Map(filter_findings.map(({ vm_id, text }) => [vm_id, text]));
   return Array.from(byVm, ([id, problem]) => ({
     kind: 'port_filter',

@@ -118,7 +118,7 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced |
     reports_guests: 'hosts',
     peers: 'kinds',
     settings: fields('subnets', 'network filter keep_dhcp all_guests'),
-    filter: fields('kinds', 'vm_id kind vrf mac ip blocked'),
+    filter: fields('kinds', 'vm_id kind vrf mac ip blocked', { past: 'subnets' }),
     inventory: fields('kinds', 'vm_id vmid kind name host left_out problem', {
       addresses: fields('kinds', 'vrf ip mac dormant'),
       skipped: 'subnets',
@@ -140,7 +140,11 @@ const HOSTS: Table<HostEvent | FencedGroupEvent | GuestsReported | StartForced |
   filter_exemption_removed: event('kinds', 'name'),
   start_forced: event('kinds', 'name vm_id hostname started_at addresses disputed other_host'),
   guests_reported: event('guests', 'name', {
-    addresses: fields('guests', 'vrf ip mac guest lease answer', { name_fault: fields('guests', 'name kind') }),
+    addresses: fields('guests', 'vrf ip mac guest lease answer', {
+      name_fault: fields('guests', 'name kind'),
+      other_lease: fields('subnets', 'server ip'),
+      external: 'subnets',
+    }),
     gone: fields('guests', 'vrf ip'),
     faults: fields('guests', 'vrf subjects text'),
     refusals: fields('guests', 'vm_id hostname macs text at'),

@@ -10,9 +10,9 @@ export function nicNumberOf(name: string): number | undefined {
   return /^eth\d\d?$/.test(name) ? Number(name.slice('eth'.length)) : undefined;
 }
 
-/** The name under which a NIC gets one more address in a network, such as `eth0#1`. */
-export function additionalNicName(nic: string, taken: readonly string[]): string {
-  const [base = ''] = nic.split('#');
+/** The name under which a VM gets one more address in a network, such as `eth0#1`. @param taken the NICs of its addresses there */
+export function additionalNicName(taken: readonly string[]): string {
+  const [base = ''] = (taken[0] ?? '').split('#');
   let number = 1;
   while (taken.includes(`${base}#${number}`)) number++;
   return `${base}#${number}`;

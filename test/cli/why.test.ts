@@ -76,8 +76,8 @@ describe('a second address', () => {
     const { admin, hv1, piped, follow } = await start(t);
     const boot = () => hv1.client.hosts.declareVm('hv1', UUID, { reason: 'start', hostname: 'web1', nics: [nicOf(1)] });
     await boot();
+    await follow(`run: ippool allocate --vm ${UUID} --nic eth0#1 --network lan`);
     await follow((await piped('allocate', '--vm', 'web1', '--network', 'lan')).stderr);
-    await follow(`run: ippool allocate --vm ${UUID} --nic eth0#2 --network lan`);
     await boot();
     assert.equal((await admin.vms.get(UUID)).nics.flatMap(({ addresses }) => addresses).length, 3);
     assert.equal((await admin.vms.why(UUID)).broken, null);

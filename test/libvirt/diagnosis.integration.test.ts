@@ -118,5 +118,28 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
       assert.equal(code, 1);
       await lan.run('laptop', 'ip address del 10.1.0.100/24 dev eth0');
     });
+
+    it("name the router that has given the guest another address, also after the agent's restart", async () => {
+      await lan.startDhcp(`--dhcp-host=${mac(2)},10.1.0.97`);
+      const dnsmasq = '$(cat /var/lib/ippool-dnsmasq/bridge-br0/pid)';
+      await host.run(`kill -STOP ${dnsmasq}`);
+      assert.equal(await lan.lease('web1').finally(() => host.run(`kill -CONT ${dnsmasq}`)), '10.1.0.97');
+      const cause = 'should have 10.1.0.100, but the DHCP server 10.1.0.1 gave it 10.1.0.97';
+      await host.machine.until(`sleep 1; ippool status | grep '${cause}. Run ippool setup libvirt --keep-dhcp'`);
+      assert.match((await why()).stdout, new RegExp(`broken +Lease +The guest ${cause}`));
+      await host.run('ippool setup libvirt --keep-dhcp');
+      await host.machine.until(`sleep 1; ippool status | grep '${cause}. hv1 has --keep-dhcp'`);
+      await host.run(
+        'nft list table bridge ippool_leases > saved; nft delete table bridge ippool_leases; nft -f saved',
+      );
+    });
+
+    it("find nothing wrong once the router's address is recorded", async () => {
+      const { vm_id } = JSON.parse(await host.run('ippool vm show web1 --json'));
+      await host.run(`ippool vm set ${vm_id} --ip 10.1.0.97 --replace`);
+      await host.machine.until(`sleep 1; ippool why web1 | grep 'The DHCP server 10.1.0.1 has leased 10.1.0.97'`);
+      await assertAnswers(/ok +dnsmasq +Leaves 10.1.0.97 to the other DHCP server.*ok +Guest +10.1.0.97 answers/s);
+      assert.doesNotMatch(await host.run('ippool status'), /10.1.0.97/);
+    });
   });
 });

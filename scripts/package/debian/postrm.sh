@@ -18,7 +18,7 @@ esac
 
 # An agent that was set up by hand leaves its tables in nftables behind.
 if [ "$1" = remove ] && command -v nft >/dev/null; then
-  for table in ippool ippool_dhcp; do
+  for table in ippool ippool_dhcp ippool_leases; do
     nft delete table bridge "$table" 2>/dev/null || true
   done
 fi

@@ -3,6 +3,8 @@ import { isWrong, type Rules, type Use } from './rules.ts';
 
 /** How long a finding outlasts its last packet; milliseconds. */
 const LIFETIME_MS = 600_000;
+/** When a finding becomes past. A guest that keeps an address answers the host's probes more often; milliseconds. */
+const CURRENT_MS = 90_000;
 /** A router that is not exempt uses many addresses, and must not hide the other guests. */
 const MAX_PER_PORT = 8;
 
@@ -30,9 +32,11 @@ export class Findings {
 
   /** Adds uses, and forgets those that are old or no longer wrong. @returns the new findings */
   update(rules: Rules, uses: readonly Use[], now: number): FilterFinding[] {
-    for (const [key, { use, finding, at }] of this.#entries) {
+    for (const [key, entry] of this.#entries) {
+      const { use, finding, at } = entry;
       const isCurrent = Math.abs(now - at) < LIFETIME_MS && rules.ports.get(use.port)?.vmId === finding.vm_id;
       if (!isCurrent || !isWrong(rules, use)) this.#entries.delete(key);
+      else if (now - at >= CURRENT_MS) this.#entries.set(key, { ...entry, finding: { ...finding, past: true } });
     }
     return uses.flatMap((use) => {
       const { port: name, ...sent } = use;

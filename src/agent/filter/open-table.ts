@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Log } from '../../dnsmasq/keeper.ts';
+import { ACK_TABLE } from '../guests/dhcp-acks.ts';
 import { type AgentSettings, type Binding, isFiltered, usesNftables } from '../settings.ts';
 import { DHCP_TABLE } from '../shared-dhcp/ruleset.ts';
 import { STATE_FILES } from '../state-folder.ts';
@@ -13,6 +14,7 @@ import { TABLE } from './ruleset.ts';
 export const TABLES: readonly { readonly name: string; readonly isNeededBy: (binding: Binding) => boolean }[] = [
   { name: TABLE, isNeededBy: isFiltered },
   { name: DHCP_TABLE, isNeededBy: ({ keep_dhcp }) => keep_dhcp === true },
+  { name: ACK_TABLE, isNeededBy: usesNftables },
 ];
 
 /**

@@ -40,7 +40,7 @@ export class Answers {
   }
 
   /**
-   * Adds the known answers, and sends the probes that are due. An address without a lease is left out until its first probe has ended.
+   * Adds the known answers, and sends the probes that are due. An address without any lease is left out until its first probe has ended.
    *
    * @param now milliseconds since 1970
    */
@@ -64,13 +64,14 @@ export class Answers {
       if (!question) return address;
       const { result } = question;
       if (address.lease === 'current' && (!result || result.answer === address.mac)) return address;
-      return result ? { ...address, ...result } : [];
+      return result || address.other_lease ? { ...address, ...result } : [];
     });
   }
 
   #questionOf(address: GuestAddress): Question | undefined {
     const known = this.#questions.get(keyOf(address));
-    if (known?.address.mac === address.mac && known.address.lease === address.lease) return known;
+    const isSame = known?.address.mac === address.mac && known.address.lease === address.lease;
+    if (isSame && known.address.other_lease?.ip === address.other_lease?.ip) return known;
     const segment = this.#segments.find((each) => each.includes(address));
     return segment && { address, segment, askedAt: 0 };
   }
@@ -98,7 +99,9 @@ function isInDoubt({ guest, lease, ip }: GuestAddress): boolean {
 }
 
 function isDue({ address, askedAt, devices, result }: Question, now: number): boolean {
-  return !devices && Math.abs(now - askedAt) >= (result?.answer === address.mac ? ROUTINE_MS : RETRY_MS);
+  // After another server has given the guest a different address, the first answer may come from the kernel's memory.
+  const isSettled = result?.answer === address.mac && (address.other_lease?.ip ?? address.ip) === address.ip;
+  return !devices && Math.abs(now - askedAt) >= (isSettled ? ROUTINE_MS : RETRY_MS);
 }
 
 /** Ends a probe that has been answered, or has timed out. */

@@ -1,15 +1,26 @@
 import { Mutex } from 'async-mutex';
-import { type DhcpFault, GUEST_LIMITS, type GuestAddress, type RefusedStart } from '../../api/schemas/guests.ts';
+import {
+  type DhcpFault,
+  GUEST_LIMITS,
+  type GuestAddress,
+  type GuestReport,
+  type RefusedStart,
+} from '../../api/schemas/guests.ts';
+import { ApiError } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
+import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
 import type { Log } from '../../dnsmasq/keeper.ts';
 import { nearestHostName } from '../../net/host-name.ts';
 import { backoffMs, sleep } from '../../retry.ts';
 import type { AddressBook } from '../address-book.ts';
+import type { Nft } from '../filter/nft.ts';
 import { IdleRounds } from '../idle-rounds.ts';
 import { keyOf } from '../record.ts';
 import type { Records } from '../records.ts';
+import { usesNftables } from '../settings.ts';
 import type { LocalVm } from '../starts.ts';
 import { Answers } from './answers.ts';
+import { DhcpAcks } from './dhcp-acks.ts';
 import { checkPorts, type Port, type PortReport, readPorts } from './ports.ts';
 import { GuestStates } from './states.ts';
 
@@ -28,6 +39,7 @@ interface GuestReporterOptions {
   readonly book: AddressBook;
   readonly records: Records;
   readonly log: Log;
+  readonly nft?: Nft | undefined;
   readonly ports?: () => readonly Port[];
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -39,6 +51,8 @@ export class GuestReporter {
   readonly #states = new GuestStates();
   readonly #rounds = new Mutex();
   readonly #answers: Answers;
+  /** Undefined if the agent has no right to use nftables. */
+  readonly #acks: DhcpAcks | undefined;
   #refusals: readonly (Omit<RefusedStart, 'age'> & { readonly at: number })[] = [];
   /** What the service knows, as JSON, and when it last got everything. */
   #sent: { readonly addresses: ReadonlyMap<string, string>; readonly faults: string; readonly at: number } | undefined;
@@ -49,7 +63,10 @@ export class GuestReporter {
 
   constructor(options: GuestReporterOptions) {
     this.#options = options;
-    this.#answers = new Answers(options.book.segments.filter(({ binding }) => binding.observe));
+    const { nft, book } = options;
+    this.#answers = new Answers(book.segments.filter(({ binding }) => binding.observe));
+    const mayUseNft = nft && book.segments.some(({ binding }) => usesNftables(binding));
+    this.#acks = mayUseNft ? new DhcpAcks(nft, () => readOwnAddresses().map(({ ip }) => ip)) : undefined;
   }
 
   /** Whether the service can rely on what it has been told. */
@@ -88,7 +105,9 @@ export class GuestReporter {
 
   /** Resolves when the signal is aborted and the last round has ended. */
   async run(isConnected: () => boolean, signal: AbortSignal): Promise<void> {
-    const { records } = this.#options;
+    const { records, now } = this.#options;
+    // The table must exist before the first guest asks for its lease.
+    if (this.#acks) await this.#acks.refresh(now(), true);
     const pause = (ms: number) => sleep(ms, signal).then(() => !signal.aborted);
     const backoff = () => (this.isWorking ? 0 : backoffMs(this.#failures, ROUND_MS, MAX_BACKOFF_MS));
     const idle = new IdleRounds(records);
@@ -114,8 +133,11 @@ export class GuestReporter {
       const { faults: latest } = this.checkPorts();
       const known = new Set(this.#portFaults.latest.flatMap(({ subjects }) => subjects));
       this.#portFaults = { latest, lasting: latest.filter(({ subjects }) => subjects.some((ip) => known.has(ip))) };
+      if (this.#acks) await this.#acks.refresh(now(), this.#states.expectsLease);
       const expiries = new Map(book.segments.flatMap((segment) => segment.expiries()));
-      const addresses = this.#states.read(records.all, expiries, now()).map((each) => withNameFault(book, each));
+      const addresses = this.#states
+        .read(records.all, expiries, now(), (mac) => this.#acks?.of(mac) ?? [])
+        .map((each) => withServedFacts(book, each));
       if (isConnected) await this.#report(await this.#answers.complete(addresses, now()));
       else this.#sent = undefined;
     } catch (error) {
@@ -127,7 +149,7 @@ export class GuestReporter {
   }
 
   async #report(all: readonly GuestAddress[]): Promise<void> {
-    const { hosts, host, book, now } = this.#options;
+    const { book, now } = this.#options;
     const sent = this.#sent && Math.abs(now() - this.#sent.at) < REPEAT_MS ? this.#sent : undefined;
     const ofDnsmasq = book.segments.flatMap(({ vrf, faults }) => faults.map((fault) => ({ vrf, ...fault })));
     const faults = reportedFaultsOf([...ofDnsmasq, ...this.#portFaults.lasting]).slice(0, GUEST_LIMITS.faults);
@@ -139,7 +161,7 @@ export class GuestReporter {
     const news = all.filter((each) => sent?.addresses.get(keyOf(each)) !== current.addresses.get(keyOf(each)));
     for (let isDue = current.faults !== sent?.faults; isDue || news.length + this.#refusals.length > 0; isDue = false) {
       const refusals = this.#refusals.slice(0, GUEST_LIMITS.refusals);
-      await hosts.reportGuests(host, {
+      await this.#send({
         addresses: news.splice(0, GUEST_LIMITS.addresses),
         faults,
         refusals: refusals.map(({ at, ...refusal }) => ({ ...refusal, age: Math.max(0, now() - at) / 1000 })),
@@ -149,14 +171,30 @@ export class GuestReporter {
     this.#sent = current;
     this.#failures = 0;
   }
+
+  /** A service before 0.4.0 refuses what a report says about other DHCP servers. */
+  async #send(report: Required<GuestReport>): Promise<void> {
+    const { hosts, host } = this.#options;
+    try {
+      await hosts.reportGuests(host, report);
+    } catch (error) {
+      const hasNewFields = report.addresses.some(({ other_lease, external }) => other_lease ?? external);
+      if (!(error instanceof ApiError) || error.status !== 400 || !hasNewFields) throw error;
+      const addresses = report.addresses.map(({ other_lease, external, ...address }) => address);
+      await hosts.reportGuests(host, { ...report, addresses });
+    }
+  }
 }
 
-function withNameFault(book: AddressBook, address: GuestAddress): GuestAddress {
+/** Adds what dnsmasq does with an address and its names. */
+function withServedFacts(book: AddressBook, address: GuestAddress): GuestAddress {
   const record = book.userOf(address);
   if (!record) return address;
   const own = [...record.dhcp, ...record.view.vm.nics.flatMap(({ addresses }) => addresses)].map(({ ip }) => ip);
   const [name_fault] = book.segments.flatMap((segment) => segment.nameFaultAt(address, own) ?? []);
-  return name_fault ? { ...address, name_fault } : address;
+  const entry = record.dhcp.find((each) => keyOf(each) === keyOf(address));
+  const external = entry && book.segments.some((segment) => segment.isLeftToRouter(record.dhcp, entry));
+  return { ...address, ...(external && { external }), ...(name_fault && { name_fault }) };
 }
 
 /** A fault with many subjects is split. */

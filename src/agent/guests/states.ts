@@ -1,8 +1,11 @@
 import type { GuestAddress } from '../../api/schemas/guests.ts';
-import { keyOf, type VmRecord } from '../record.ts';
+import { keyOf, type Place, type VmRecord } from '../record.ts';
+import { type Ack, otherLeaseOf } from './dhcp-acks.ts';
 
 /** How long a guest may take to ask for its lease; milliseconds. */
 export const BOOT_MS = 60_000;
+
+type State = Pick<GuestAddress, 'guest' | 'lease' | 'other_lease'>;
 
 /** A start that this process has served. */
 interface Boot {
@@ -36,13 +39,28 @@ export class GuestStates {
     this.#boots.set(id, { at, resumes, waiting: new Map(keys.map((key) => [key, this.#expiryOf(key)])) });
   }
 
-  /** The state of each served address. @param expiries those of the current leases, by {@link keyOf} */
-  read(records: readonly VmRecord[], expiries: ReadonlyMap<string, string>, now: number): GuestAddress[] {
+  /**
+   * The state of each served address.
+   *
+   * @param expiries those of the current leases, by {@link keyOf}
+   * @param acksOf what DHCP servers have acknowledged to a MAC, the latest first
+   */
+  read(
+    records: readonly VmRecord[],
+    expiries: ReadonlyMap<string, string>,
+    now: number,
+    acksOf: (mac: string) => readonly Ack[] = () => [],
+  ): GuestAddress[] {
     [this.#previous, this.#latest] = [this.#latest, expiries];
     const ids = new Set(records.map(({ id }) => id));
     for (const id of this.#boots.keys()) if (!ids.has(id)) this.#boots.delete(id);
     const all = records.flatMap((record) =>
-      record.dhcp.map(({ vrf, ip, mac }) => ({ vrf, ip, mac, ...this.#stateOf(record, keyOf({ vrf, ip }), now) })),
+      record.dhcp.map(({ vrf, ip, mac }) => ({
+        vrf,
+        ip,
+        mac,
+        ...this.#stateOf(record, { vrf, ip }, ip.includes(':') ? [] : acksOf(mac), now),
+      })),
     );
     const keys = all.filter(({ guest, lease }) => guest !== 'stopped' && lease !== 'current').map(keyOf);
     this.#unleased = new Map(keys.map((key) => [key, this.#unleased.get(key) ?? now]));
@@ -50,12 +68,17 @@ export class GuestStates {
     return all;
   }
 
-  #stateOf({ id, state }: VmRecord, key: string, now: number): Pick<GuestAddress, 'guest' | 'lease'> {
+  #stateOf({ id, state, dhcp }: VmRecord, place: Place, acks: readonly Ack[], now: number): State {
     if (state === 'stopped' || state === 'deleted') return { guest: 'stopped' };
+    if (state === 'incoming') return { guest: 'booting' };
     const boot = this.#boots.get(id);
-    const lease = this.#leaseOf(key, boot);
-    if (state === 'incoming' || (boot && lease !== 'current' && now - boot.at < BOOT_MS)) return { guest: 'booting' };
-    return { guest: state, lease };
+    const lease = this.#leaseOf(keyOf(place), boot);
+    const other_lease = state === 'running' ? otherLeaseOf(acks, place.ip, boot?.at ?? 0) : undefined;
+    if (other_lease?.ip === place.ip) return { guest: state, lease, other_lease };
+    // dnsmasq keeps the lease of a guest that has turned to another server. A NIC with several addresses leases only one.
+    if (other_lease && !dhcp.some(({ ip }) => ip === other_lease.ip))
+      return { guest: state, lease: lease === 'current' ? 'earlier' : lease, other_lease };
+    return boot && lease !== 'current' && now - boot.at < BOOT_MS ? { guest: 'booting' } : { guest: state, lease };
   }
 
   #leaseOf(key: string, boot: Boot | undefined): NonNullable<GuestAddress['lease']> {

@@ -17,6 +17,9 @@ const FilterFinding = Type.Object(
     mac: Type.String({ pattern: '^[0-9a-f]{2}(?::[0-9a-f]{2}){5}$', description: 'a MAC address in lower case' }),
     ip: Type.Optional(Type.String({ maxLength: 64, description: 'an IP address' })),
     blocked: Type.Boolean({ description: 'true or false' }),
+    past: Type.Optional(
+      Type.Literal(true, { description: 'true if the last such packet is more than 90 seconds old' }),
+    ),
   },
   { description: 'a JSON object with vm_id, kind, vrf, mac, and blocked' },
 );

@@ -21,10 +21,31 @@ const NameFault = Type.Object(
   { description: 'a JSON object with name and kind' },
 );
 
+const Ip = Type.String({ maxLength: 64, description: 'an IP address' });
+
+const OtherLease = Type.Object(
+  { server: Ip, ip: Ip },
+  { description: 'a JSON object with server and ip: the last lease of the NIC, if another DHCP server gave it' },
+);
+
+export const WrongLeases = Type.Array(
+  Type.Object({
+    vm_id: Type.String(),
+    mac: Type.String(),
+    server: Type.String(),
+    ip: Type.String({ description: 'the address that the server gave' }),
+    text: Type.String({ description: 'the cause and the remedy' }),
+  }),
+  {
+    description:
+      "up to 20 guests to which another DHCP server gave an address that is not theirs; absent if none, and for a host's token",
+  },
+);
+
 const GuestAddress = Type.Object(
   {
     vrf: Vrf,
-    ip: Type.String({ maxLength: 64, description: 'an IP address' }),
+    ip: Ip,
     mac: Mac,
     guest: Type.Enum(['booting', 'running', 'stopped', 'unknown'], {
       description: 'one of booting, running, stopped, unknown',
@@ -36,6 +57,10 @@ const GuestAddress = Type.Object(
     ),
     answer: Type.Optional(
       Type.Union([Mac, Type.Null()], { description: 'the MAC that answered a probe, or null if none did' }),
+    ),
+    other_lease: Type.Optional(OtherLease),
+    external: Type.Optional(
+      Type.Literal(true, { description: 'true if dnsmasq leaves the address to another DHCP server' }),
     ),
     name_fault: Type.Optional(NameFault),
   },

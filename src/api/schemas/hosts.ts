@@ -2,6 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { Hostname } from '../schema.ts';
 import { ExplainedFindings, FilterReport, VmFilter } from './filter.ts';
+import { WrongLeases } from './guests.ts';
 import { ConfiguredGuest, INVENTORY_LIMITS } from './inventory.ts';
 import { ALLOCATION_METADATA, GUEST_METADATA } from './metadata.ts';
 import { Time, Vrf } from './networks.ts';
@@ -119,6 +120,7 @@ export const Host = Type.Object({
     Type.Array(Type.String(), { description: 'those of the problems that concern single Proxmox guests' }),
   ),
   filter_findings: Type.Optional(ExplainedFindings),
+  wrong_leases: Type.Optional(WrongLeases),
   missing_vms: Type.Optional(
     Type.Array(MissingVm, { description: 'VMs that keep their addresses although the hypervisor lacks them' }),
   ),

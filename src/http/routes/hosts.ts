@@ -41,13 +41,14 @@ export function hostHandlers(
         subnets: body.subnets,
         peers: body.peers,
         settings: body.settings,
-        filter: body.filter?.map(({ vm_id, kind, vrf, mac, ip, blocked }, index) => ({
+        filter: body.filter?.map(({ vm_id, kind, vrf, mac, ip, blocked, past }, index) => ({
           vm_id,
           kind,
           vrf,
           mac,
           ...(kind === 'address' && { ip: ipField(`filter[${index}].ip`, ip ?? '') }),
           blocked,
+          ...(past && { past }),
         })),
         inventory: body.inventory?.map(guestOf),
         problems,

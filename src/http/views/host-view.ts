@@ -38,6 +38,7 @@ export function viewHost(host: HostStatus): Host {
       })),
     }),
     ...(host.filterFindings && { filter_findings: [...host.filterFindings] }),
+    ...(host.wrongLeases.length > 0 && { wrong_leases: [...host.wrongLeases] }),
     missing_vms: [...missing],
   };
 }

@@ -5,6 +5,7 @@ import { foldVm } from '../../pool/uuid.ts';
 import type { DhcpFault, GuestAddress, GuestsReported, RefusedStart } from '../../system/hosts/guests.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
+import type { AgentGuard } from '../holds/agent-guard.ts';
 import { requireRegistered } from './access.ts';
 import type { LocalRequest } from './domain.ts';
 import type { Agent, IdentityOptions } from './identity.ts';
@@ -33,6 +34,7 @@ interface Report {
 
 export interface GuestReportsOptions extends IdentityOptions {
   readonly visibility: Visibility;
+  readonly agents: AgentGuard;
   readonly warn?: ((facts: object, message: string) => void) | undefined;
 }
 
@@ -66,11 +68,13 @@ export class GuestReports {
   }
 
   #decide(scope: Scope, agent: Agent, report: Report, origin: Origin): GuestsReported[] {
-    const { hosts } = this.#options;
+    const { hosts, agents } = this.#options;
     const { name } = requireRegistered(hosts, scope, agent).report;
     const known = hosts.guests.get(name);
     const isServed = (address: GuestAddress) => this.#isServed(scope, name, address);
-    const addresses = (report.addresses ?? []).filter((each) => !isSame(each, known?.at(each)) && isServed(each));
+    const addresses = (report.addresses ?? [])
+      .map((each) => (agents.storesSettings ? each : forOlderNodes(each)))
+      .filter((each) => !isSame(each, known?.at(each)) && isServed(each));
     const gone = windowOf(known?.addresses ?? [], origin.at)
       .filter((each) => !isServed(each))
       .map(({ vrf, ip }) => ({ vrf, ip }));
@@ -107,9 +111,16 @@ function windowOf<T>(all: readonly T[], time: number): T[] {
   return all.slice(first, first + SWEEP);
 }
 
+function forOlderNodes({ other_lease, external, ...address }: GuestAddress): GuestAddress {
+  return address;
+}
+
 function isSame(a: GuestAddress, b: GuestAddress | undefined): boolean {
   if (a.name_fault?.name !== b?.name_fault?.name || a.name_fault?.kind !== b?.name_fault?.kind) return false;
-  return a.mac === b?.mac && a.guest === b.guest && a.lease === b.lease && a.answer === b.answer;
+  if (a.other_lease?.server !== b?.other_lease?.server || a.other_lease?.ip !== b?.other_lease?.ip) return false;
+  return (
+    a.mac === b?.mac && a.external === b.external && a.guest === b.guest && a.lease === b.lease && a.answer === b.answer
+  );
 }
 
 function contentOf(faults: readonly DhcpFault[]): string {

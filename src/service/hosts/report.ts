@@ -15,7 +15,7 @@ import type { FilterTriggered } from '../../system/hosts/filter.ts';
 import type { Host, HostTable } from '../../system/hosts/table.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
 import type { BindingRequest, ResolvedBinding } from './bindings.ts';
-import { decideTriggers } from './filter/findings.ts';
+import { decideTriggers, isCredible } from './filter/findings.ts';
 import { type Agent, refusedMachineOf } from './identity.ts';
 import { STORE_MS } from './status.ts';
 
@@ -124,6 +124,9 @@ export function decideReport(
     ? report.inventory
     : report.inventory?.map(({ skipped: _newer, ...guest }) => guest);
   const inventory = JSON.stringify(guests) === JSON.stringify(before?.inventory) ? undefined : guests;
+  const filter = report.filter
+    ?.filter((finding) => isCredible(finding, pool, name, networks))
+    .map(({ past, ...finding }) => ({ ...finding, ...(past && options.agents.storesSettings && { past }) }));
   const event: HostReported = {
     type: 'host_reported',
     name,
@@ -142,7 +145,7 @@ export function decideReport(
     ...(unserved.length > 0 && { unserved }),
     ...(peers && { peers }),
     ...(inventory && { inventory }),
-    ...(report.filter && options.agents.guardsUnserved && { filter: report.filter }),
+    ...(filter && options.agents.guardsUnserved && { filter }),
     ...(settings.length > 0 && options.agents.storesSettings && { settings }),
     ...(reportsGuests && { reports_guests: true }),
     ...origin,

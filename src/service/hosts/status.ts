@@ -11,6 +11,7 @@ import { guardedNetworksOf, networksOf } from './bindings.ts';
 import { explain, type ExplainedFinding } from './filter/findings.ts';
 import { guestProblemsOf } from './guest-problems.ts';
 import { conflictProblem, refusedMachineOf } from './identity.ts';
+import { type WrongLease, wrongLeasesOn } from './other-leases.ts';
 import { peerProblems } from './peers.ts';
 
 /** An agent reports every 30 s. Milliseconds. */
@@ -40,6 +41,8 @@ export interface HostStatus {
   /** Those holds, each with the reason if the agent has reported one. Undefined if the caller has asked for no list. */
   readonly holds: readonly (HeldAddress & { readonly kept: KeptHold | undefined })[] | undefined;
   readonly missing: readonly MissingVm[];
+  /** The token of a host gets none. */
+  readonly wrongLeases: readonly WrongLease[];
   /** Undefined if the port filter is off. They name other VMs, so the token of a host gets none. */
   readonly filterFindings: readonly ExplainedFinding[] | undefined;
 }
@@ -99,6 +102,10 @@ export function statusOf(
     holdCount: guarded.reduce((sum, { reservationIndex }) => sum + reservationIndex.countHoldsFor(name), 0),
     holds: listHolds ? guarded.flatMap(holdsIn) : undefined,
     missing: death ? [] : missing,
+    wrongLeases:
+      !death && isOnline && report.reports_guests && scope.host === undefined
+        ? wrongLeasesOn(hosts, name, networks)
+        : [],
     filterFindings:
       death || scope.host !== undefined ? undefined : findings?.map((each) => explain(each, report, networks)),
   };

@@ -12,6 +12,7 @@ import { filterLinks } from './filter.ts';
 import { ago, broken, type Finding, type Findings, type LinkName, LINKS, ok, unknown } from './finding.ts';
 import { nameLink } from './name.ts';
 import { withNamesake } from './namesakes.ts';
+import { withOtherAddress } from './other-address.ts';
 import { hostLink, macLink } from './placement.ts';
 import { latestRefusal, type Refusal, refusalNamed, refusedLink } from './refusals.ts';
 import { type Sources, type Subject, subjectsOf } from './subject.ts';
@@ -57,7 +58,7 @@ export class Chains {
     const vm = finder.assemble(reference.vmId, allocations);
     const refusal = latestRefusal(hosts, scope, vm);
     const configuration = configurationLink(this.#options, scope, vm);
-    const filtered = filterLinks(this.#options, scope, vm).map((seen): Findings => ({ seen }));
+    const filtered = (await filterLinks(this.#options, scope, vm)).map((seen): Findings => ({ seen }));
     if (allocations.length === 0) {
       const latest = refusal ?? refusalNamed(hosts, scope, vm.id);
       const allocation =
@@ -65,7 +66,7 @@ export class Chains {
       return { vmId: vm.id, links: linksOf([{ allocation }, ...filtered]), refusal: latest };
     }
     const subjects = subjectsOf(scope, vm, now);
-    const all = [...this.#followAll(subjects), ...filtered];
+    const all = [...(await this.#followAll(subjects)), ...filtered];
     if (subjects[0] && all[0]) all[0] = await withNamesake(this.#options.vmDirectory, subjects[0], all[0]);
     if (configuration) all.push({ allocation: configuration });
     const isRunning = all.some(({ start }) => start?.status === 'ok');
@@ -90,24 +91,25 @@ export class Chains {
     return [...new Set(texts)].slice(0, MAX_WARNINGS);
   }
 
-  #followAll(subjects: readonly Subject[]): Findings[] {
+  async #followAll(subjects: readonly Subject[]): Promise<Findings[]> {
     const options = this.#options;
     const leased = options.localDhcp?.leasedAddresses();
-    const all = subjects.slice(0, MAX_ADDRESSES).map((subject): Findings => {
+    const follow = (subject: Subject): Promise<Findings> => {
       const { ip, network } = subject;
       const delivery = followDelivery(options, subject, leased);
       const dns = nameLink(options, subject, delivery);
-      const seen = seenLink(options.sightings, subject);
+      const seen = seenLink(options, subject);
       const second = secondGuestLink(options, subject);
-      return {
+      return withOtherAddress(options, subject, {
         allocation: ok(`${ip} in ${network.cidrText}`),
         ...delivery,
         ...(second && { host: second }),
         ...(dns && { dns }),
         seen,
         ...staticLinks(options, subject, delivery),
-      };
-    });
+      });
+    };
+    const all = await Promise.all(subjects.slice(0, MAX_ADDRESSES).map(follow));
     const rest = subjects.length - all.length;
     return rest > 0 ? [...all, { allocation: unknown(`Further addresses that were not checked: ${rest}`) }] : all;
   }

@@ -1,26 +1,30 @@
 // The findings about two guests at one address.
 import type { AgentSighting } from '../../drift/observed/observed.ts';
-import type { Allocation } from '../../pool/allocation.ts';
 import { guestIdOf } from '../../pool/link.ts';
 import type { Network } from '../../pool/network.ts';
 import { foldVm } from '../../pool/uuid.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
 import { command } from '../core/remedy.ts';
 import { isLimited } from '../core/scope.ts';
 import { describeVm, vmWithMac } from '../core/vm-words.ts';
 import { heldAt } from '../holds/held-addresses.ts';
-import { ago, broken, brokenBy, type Finding, ok, unknown } from './finding.ts';
+import { isLeftToRouter } from '../holds/idle-addresses.ts';
+import { findWrongLease } from '../hosts/other-leases.ts';
+import { ago, broken, brokenBy, type Finding, ifUnrepaired, ok, skipped, unknown } from './finding.ts';
 import type { Sources, Subject } from './subject.ts';
 
 /** A sighting is renewed about once an hour; milliseconds. */
 const RECENT_MS = 2 * 3_600_000;
+/** While a conflict lasts, its sighting is renewed at least every 90 s; milliseconds. */
+const CURRENT_MS = 120_000;
 
 /** What agents have seen on their segments. */
 export interface SeenDevices {
   last(network: Network, offset: bigint): AgentSighting | undefined;
-  /** The MAC of another device that uses an address. */
-  conflictAt(network: Network, offset: bigint): string | undefined;
-  /** The allocations of others at which a MAC is seen. */
-  takenBy(network: Network, mac: string): Allocation[];
+  /** The last sighting of another device at an allocated address. */
+  rivalAt(network: Network, offset: bigint): AgentSighting | undefined;
+  /** The sightings of a MAC at addresses that are not its own, the latest first. */
+  straysOf(network: Network, mac: string): AgentSighting[];
 }
 
 /** Who has a MAC, as the subject of a sentence. A limited token learns nothing about other VMs. */
@@ -28,28 +32,80 @@ export function describeDevice({ scope, network }: Subject, mac: string): string
   return isLimited(scope) ? 'Another device' : `${vmWithMac(network, mac) ?? 'Another device'} (${mac})`;
 }
 
-export function seenLink(sightings: SeenDevices, subject: Subject): Finding {
-  const { scope, network, allocation, ip, now } = subject;
-  const { mac } = allocation.attributes;
-  const rival = sightings.conflictAt(network, allocation.offset);
-  if (rival !== undefined) {
-    const remedy =
-      isLimited(scope) || vmWithMac(network, rival) === undefined
-        ? 'Give that device or the VM another address, or correct the MAC of the VM: see ippool drift list'
-        : `Remove ${ip} from the network configuration inside that guest`;
-    return broken(`${describeDevice(subject, rival)} was seen at ${ip}`, remedy);
-  }
-  const [taken] = mac === undefined ? [] : sightings.takenBy(network, mac);
-  if (taken) {
-    const address = isLimited(scope)
-      ? 'an address of another owner'
-      : `${network.ipAt(taken.offset)}, which belongs to ${describeVm(taken)}`;
-    return broken(`The guest was seen at ${address}`, `Configure the guest to use DHCP, or its own address ${ip}`);
-  }
-  const last = sightings.last(network, allocation.offset);
+type SeenSources = Pick<Sources, 'hosts'> & { readonly sightings: SeenDevices };
+
+export function seenLink(sources: SeenSources, subject: Subject): Finding {
+  const { network, allocation, ip, now } = subject;
+  const conflicts = [rivalLink(sources, subject), trespassLink(sources, subject)].flatMap((each) => each ?? []);
+  const conflict = conflicts.find(({ status }) => status === 'broken') ?? conflicts[0];
+  if (conflict) return conflict;
+  const last = sources.sightings.last(network, allocation.offset);
   if (!last) return unknown(`No agent has reported a device at ${ip}`);
   const text = `${ip} was in use ${ago(last.seen_at, now)}`;
   return now - last.seen_at < RECENT_MS ? ok(text) : unknown(text);
+}
+
+/** Finds another device at the VM's address. */
+function rivalLink({ hosts, sightings }: SeenSources, subject: Subject): Finding | undefined {
+  const { scope, network, allocation, ip, now } = subject;
+  const sighting = sightings.rivalAt(network, allocation.offset);
+  if (!sighting) return undefined;
+  const { mac } = sighting.resource;
+  const text = `${describeDevice(subject, mac)} was seen at ${ip}`;
+  if (isLeftToRouter(hosts, network, allocation))
+    return skipped(
+      `${text} ${ago(sighting.seen_at, now)}. The other DHCP server may give it away while the VM is stopped`,
+    );
+  const isGuest = !isLimited(scope) && vmWithMac(network, mac) !== undefined;
+  const remedy = isGuest
+    ? (findWrongLease(hosts, network, mac, ip)?.remedy ??
+      `Remove ${ip} from the network configuration inside that guest`)
+    : 'Give that device or the VM another address, or correct the MAC of the VM: see ippool drift list';
+  return conflictLink(hosts, subject, sighting, text, remedy);
+}
+
+/** Finds the guest at the address of another owner. */
+function trespassLink({ hosts, sightings }: SeenSources, subject: Subject): Finding | undefined {
+  const { scope, network, allocation, ip } = subject;
+  const { mac } = allocation.attributes;
+  for (const sighting of mac === undefined ? [] : sightings.straysOf(network, mac)) {
+    const { resource } = sighting;
+    const offset = network.offsetOf(resource.ip);
+    const taken = offset === undefined ? undefined : network.byOffset(offset);
+    if (!taken || isLeftToRouter(hosts, network, taken)) continue;
+    const address = isLimited(scope)
+      ? 'an address of another owner'
+      : `${resource.ip}, which belongs to ${describeVm(taken)}`;
+    const remedy =
+      findWrongLease(hosts, network, resource.mac, resource.ip)?.remedy ??
+      `Configure the guest to use DHCP, or its own address ${ip}`;
+    return conflictLink(hosts, subject, sighting, `The guest was seen at ${address}`, remedy);
+  }
+  return undefined;
+}
+
+/** A sighting is kept for long after a repair, because a device may only be quiet. So a past conflict is unknown, and not fine. */
+function conflictLink(
+  hosts: HostTable,
+  { network, now }: Subject,
+  sighting: AgentSighting,
+  text: string,
+  remedy: string,
+): Finding {
+  const { seen_at, resource } = sighting;
+  const isStopped = network
+    .byMac(resource.mac)
+    .some(
+      ({ offset, attributes: { host = '' } }) =>
+        hosts.guests.get(host)?.at({ vrf: network.vrf, ip: network.ipAt(offset) })?.guest === 'stopped',
+    );
+  // The port filter also sees a guest that has lost the race for the host's neighbor table.
+  const isCaught = hosts.all
+    .get(resource.tags.host)
+    ?.report.filter?.some(({ ip, mac, past }) => ip === resource.ip && mac === resource.mac && !past);
+  if (!isStopped && (isCaught || now - seen_at < CURRENT_MS)) return broken(text, remedy);
+  const since = isStopped ? 'That guest has stopped since' : 'It has not been seen there since';
+  return unknown(`Past (${ago(seen_at, now)}): ${text}. ${since}`, ifUnrepaired(remedy));
 }
 
 /** Finds a guest of the VM on a former host, as after a forced start. */

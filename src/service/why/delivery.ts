@@ -6,6 +6,7 @@ import type { Host } from '../../system/hosts/table.ts';
 import { command } from '../core/remedy.ts';
 import type { LocalDhcp } from '../holds/dhcp-servers.ts';
 import { isLimited } from '../core/scope.ts';
+import { describeWrongLease, wrongLeaseOf, wrongLeaseRemedy } from '../hosts/other-leases.ts';
 import type { HostStatus } from '../hosts/status.ts';
 import { guestNetworkOf } from '../vms/guest-settings.ts';
 import { ago, ASK_OPERATOR, broken, brokenBy, type Finding, type Findings, ok, skipped, unknown } from './finding.ts';
@@ -77,7 +78,14 @@ function followAgent({ hosts, statuses }: Sources, subject: Subject, host: Host)
     const remedy = `Try again in a few seconds, and then see ${command('host show', name)}`;
     return { agent, dnsmasq: { ...pending, remedy }, start: pending, lease: pending };
   }
-  return { agent, dnsmasq: ok(`Offers ${ip}`), start: startLink(address), lease: leaseLink(subject, address) };
+  const dnsmasq = ok(
+    address.external ? `Leaves ${ip} to the other DHCP server, because of --keep-dhcp` : `Offers ${ip}`,
+  );
+  const wrong = wrongLeaseOf(address);
+  const lease = wrong
+    ? broken(describeWrongLease('The guest', ip, wrong), wrongLeaseRemedy(hosts, name, subject, wrong))
+    : leaseLink(subject, address);
+  return { agent, dnsmasq, start: startLink(address), lease };
 }
 
 function agentLink({ name, status, lastSeen, restoredAt }: HostStatus, now: number): Finding {

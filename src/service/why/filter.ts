@@ -1,49 +1,85 @@
+import type { Network } from '../../pool/network.ts';
+import { isSameHost } from '../../pool/normalize.ts';
 import { foldVm } from '../../pool/uuid.ts';
 import { shellWord } from '../../shell-quote.ts';
 import type { FilterFinding } from '../../system/hosts/filter.ts';
+import { command, vrfFlagOf } from '../core/remedy.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { networksOf } from '../hosts/bindings.ts';
 import { exemptIdsOf } from '../hosts/filter/exemptions.ts';
 import { deedOf, explain, outcomeOf, senderOf } from '../hosts/filter/findings.ts';
+import { findWrongLease } from '../hosts/other-leases.ts';
+import type { DeletionSource } from '../vms/last-deletion.ts';
 import type { Vm } from '../vms/vm.ts';
-import { ASK_OPERATOR, broken, type Finding, ok, skipped } from './finding.ts';
+import { ASK_OPERATOR, broken, type Finding, ifUnrepaired, ok, skipped, unknown } from './finding.ts';
+import { claimCommand } from './namesakes.ts';
+import { formerAddressRemedy } from './other-address.ts';
 import type { Sources } from './subject.ts';
 
 /** What the port filters have found about a VM: its guest uses what is not its own, or another guest uses its address or MAC. */
-export function filterLinks({ hosts, statuses, visibility }: Sources, scope: Scope, vm: Vm): Finding[] {
+export async function filterLinks(sources: Sources & DeletionSource, scope: Scope, vm: Vm): Promise<Finding[]> {
+  const { hosts, statuses, visibility } = sources;
   const addresses = vm.nics.flatMap((nic) => nic.addresses);
   // A limited token must not learn about another tenant's VM with the same ID.
   if (isLimited(scope) && addresses.length === 0) return [];
   const isSender = ({ vm_id, vrf }: FilterFinding) =>
     vm_id === foldVm(vm.linkedUuid ?? vm.id) &&
     (!isLimited(scope) || addresses.some(({ network }) => network.vrf === vrf));
-  const isOwner = ({ kind, vrf, mac, ip }: FilterFinding) =>
+  const isOwner = ({ kind, vrf, mac, ip }: FilterFinding, host: string) =>
     addresses.some(
       ({ network, allocation: { offset, attributes } }) =>
-        network.vrf === vrf && (kind === 'mac' ? attributes.mac === mac : network.ipAt(offset) === ip),
+        network.vrf === vrf &&
+        hosts.serves(host, network.id) &&
+        (kind === 'mac' ? attributes.mac === mac : network.ipAt(offset) === ip),
     );
 
   const links =
     exemptIdsOf(hosts, vm.id, addresses).length > 0 ? [skipped('The VM is exempt from the port filter')] : [];
   for (const host of hosts.all.values()) {
-    const findings = host.report.filter?.filter((finding) => isSender(finding) || isOwner(finding)) ?? [];
+    const findings =
+      host.report.filter?.filter((finding) => isSender(finding) || isOwner(finding, host.report.name)) ?? [];
     if (findings.length === 0 || statuses.statusOf(scope, host).status !== 'online') continue;
     for (const finding of findings) {
-      const hasSent = isSender(finding);
-      const text = isLimited(scope)
+      const [hasSent, networks] = [isSender(finding), networksOf(visibility, scope, host)];
+      const { vrf, mac, ip = '', blocked, past } = finding;
+      const network = networks.find((each) => each.vrf === vrf && each.offsetOf(ip) !== undefined);
+      const lease = network && (hasSent || !isLimited(scope)) ? findWrongLease(hosts, network, mac, ip) : undefined;
+      const deed = isLimited(scope)
         ? `${hasSent ? 'The' : 'Another'} guest ${deedOf(finding)}. ${outcomeOf(finding)}`
-        : explain(finding, host.report, networksOf(visibility, scope, host)).text;
+        : explain(finding, host.report, networks).text;
+      const text = lease ? `${deed}. The DHCP server ${lease.server} gave it ${ip}` : deed;
       const sender = senderOf(finding, host.report)?.vmid ?? finding.vm_id;
-      if (hasSent) links.push(broken(text, remedyOf(finding)));
-      else if (finding.blocked) links.push(ok(text));
-      else links.push(broken(text, isLimited(scope) ? ASK_OPERATOR : `Run ippool why ${shellWord(sender)}`));
+      const fault = (remedy: string) => (past ? unknown(`Past: ${text}`, ifUnrepaired(remedy)) : broken(text, remedy));
+      if (hasSent) links.push(fault(lease?.remedy ?? (await remedyOf(sources, scope, vm, finding, network))));
+      else if (blocked) links.push(ok(text));
+      else links.push(fault(isLimited(scope) ? ASK_OPERATOR : `Run ippool why ${shellWord(sender)}`));
     }
   }
   return links;
 }
 
-function remedyOf({ kind, vm_id }: FilterFinding): string {
+/** @param network that of the address in the finding */
+async function remedyOf(
+  sources: DeletionSource,
+  scope: Scope,
+  vm: Vm,
+  { kind, vm_id, ip = '' }: FilterFinding,
+  network: Network | undefined,
+): Promise<string> {
   if (kind === 'mac') return 'Give that NIC a MAC of its own';
-  const correction = kind === 'server' ? 'Stop that server in the guest' : 'Remove that address in the guest';
-  return `${correction}. If the VM is a router or a DHCP server, run ippool exemption add ${shellWord(vm_id)}`;
+  const exempt = `If the VM is a router or a DHCP server, run ${command('exemption add', vm_id)}`;
+  if (kind === 'server') return `Stop that server in the guest. ${exempt}`;
+  const remove = 'Remove that address in the guest';
+  if (!network || vm.nics.length === 0) return `${remove}. ${exempt}`;
+  const former = await formerAddressRemedy(sources, scope, vm, network, ip);
+  if (former !== undefined) return former;
+  const offset = network.offsetOf(ip);
+  const owner = isLimited(scope) || offset === undefined ? undefined : network.byOffset(offset);
+  if (owner && owner.attributes.mac === undefined && isSameHost(vm.hostname, owner.vm_id))
+    return `${ip} was allocated to the name of the guest instead of its ID. To give it to the guest, run: ${claimCommand(vm, network, ip)}`;
+  const allocate = (...flags: string[]) =>
+    command('allocate', '--network', network.cidrText, ...vrfFlagOf(network.vrf), ...flags);
+  const floating = allocate('--vm', vm.id, '--nic', 'vip', '--ip', ip, '--floating');
+  const range = allocate('--ip', 'FIRST', '--count', 'SIZE');
+  return `${remove}. If VMs share it, it must be floating: ${floating}. A pool, as for MetalLB, must be an allocated range: ${range}. ${exempt}`;
 }

@@ -31,6 +31,11 @@ export function brokenBy(scope: Scope, message: string, summary: string): Findin
   return rest.length > 0 ? broken(cause, rest.join('. ')) : broken(summary, message);
 }
 
+/** The remedy of a fault that was last seen a while ago. */
+export function ifUnrepaired(remedy: string): string {
+  return `Unless you have already repaired this: ${remedy}`;
+}
+
 /** Such as `12 s ago`. Both times are in milliseconds. */
 export function ago(time: number, now: number): string {
   const seconds = Math.max(0, Math.round((now - time) / 1000));

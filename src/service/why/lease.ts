@@ -15,9 +15,9 @@ export function startLink({ guest }: GuestAddress): Finding {
   return ok('The VM is running');
 }
 
-export function leaseLink(subject: Subject, state: Pick<GuestAddress, 'guest' | 'lease' | 'answer'>): Finding {
+export function leaseLink(subject: Subject, state: Omit<GuestAddress, 'vrf' | 'ip' | 'mac'>): Finding {
   const { vm, ip, allocation } = subject;
-  const { guest, lease, answer } = state;
+  const { guest, lease, answer, other_lease, external } = state;
   const { mac = '' } = allocation.attributes;
   const isIpv6 = ip.includes(':');
   if (guest === 'stopped') return skipped('A stopped VM needs no lease');
@@ -25,9 +25,16 @@ export function leaseLink(subject: Subject, state: Pick<GuestAddress, 'guest' | 
   // Linux answers for all its addresses on each of its NICs.
   if (typeof answer === 'string' && answer !== mac && !vm.nics.some((nic) => nic.mac === answer)) {
     const device = describeDevice(subject, answer);
+    if (external)
+      return broken(
+        `${device} answers at ${ip}`,
+        `Reserve ${ip} for ${mac} in the other DHCP server, or give the VM another address`,
+      );
     const effect = lease === 'current' ? '' : ', and the guest has no lease: it has probably declined the address';
     return broken(`${device} answers at ${ip}${effect}`, `Give that device or the VM another address. ${DECLINE}`);
   }
+  if (other_lease?.ip === ip) return ok(`The DHCP server ${other_lease.server} has leased ${ip} to the guest`);
+  if (external) return externalLink(ip, answer);
   if (lease === 'current' && answer !== null) return ok(`dnsmasq has leased ${ip} to the guest`);
   if (typeof answer === 'string')
     return ok(`The guest answers at ${ip}, with a static configuration or an earlier lease`);
@@ -46,4 +53,11 @@ export function leaseLink(subject: Subject, state: Pick<GuestAddress, 'guest' | 
   return lease === 'never'
     ? broken(`The guest has not leased ${ip} since it started`, unprobed)
     : unknown(`${ip} is not leased, but the guest may still use it, as after a migration or a rename`, unprobed);
+}
+
+/** ippool gives no lease for such an address, so a missing one breaks nothing. */
+function externalLink(ip: string, answer: GuestAddress['answer']): Finding {
+  if (typeof answer === 'string') return ok(`The guest answers at ${ip}`);
+  if (answer === undefined) return skipped(`${ip} needs no lease from ippool`);
+  return unknown(`The guest does not answer at ${ip}`, 'See which address the other DHCP server has given it');
 }

@@ -1,5 +1,7 @@
 // Explains a VM that a user has entered without a MAC, and whose guest has therefore become a second VM of the same name.
 import { hasStarted } from '../../pool/epoch.ts';
+import type { Network } from '../../pool/network.ts';
+import { additionalNicName } from '../../pool/nic-name.ts';
 import { command, vrfFlagOf } from '../core/remedy.ts';
 import type { VmDirectory } from '../vms/directory.ts';
 import type { Vm } from '../vms/vm.ts';
@@ -8,6 +10,14 @@ import type { Subject } from './subject.ts';
 
 const addressesOf = ({ nics }: Vm) => nics.flatMap(({ addresses }) => addresses);
 const lacksMac = ({ nics }: Vm) => nics.every(({ mac }) => mac === undefined);
+
+/** The command that takes an address from another VM, and adds it to those of a VM's NIC. */
+export function claimCommand(vm: Vm, network: Network, ip: string): string {
+  const name = additionalNicName(
+    addressesOf(vm).flatMap((each) => (each.network === network ? each.allocation.nic : [])),
+  );
+  return command('allocation claim', ip, '--vm', vm.id, '--nic', name, '--force', ...vrfFlagOf(network.vrf));
+}
 
 /** Improves a broken link that a namesake explains. It searches the network, so it does nothing for a healthy VM. */
 export async function withNamesake(directory: VmDirectory, subject: Subject, findings: Findings): Promise<Findings> {
@@ -25,7 +35,12 @@ export async function withNamesake(directory: VmDirectory, subject: Subject, fin
     const ips = addressesOf(entered).map((each) => each.network.ipAt(each.allocation.offset));
     const vrf = vrfFlagOf(network.vrf);
     const merge = `${command('vm delete', entered.id, ...vrf)} && ${command('vm set', started.id, '--ip', ips.join(), '--replace', ...vrf)}`;
-    const remedy = `${entered.id} was entered without a MAC, so its guest has become a second VM. If both are the same machine, run: ${merge}`;
+    const [only = '', another] = ips;
+    const add =
+      another === undefined
+        ? ` To make ${only} a second address of the guest, use ${claimCommand(started, network, only)}.`
+        : '';
+    const remedy = `${entered.id} was entered without a MAC, so its guest has become a second VM.${add} If both are the same machine, run: ${merge}`;
     return { ...findings, [link]: broken(text, remedy) };
   }
   return findings;

@@ -9,6 +9,8 @@ export interface FilterFinding {
   readonly mac: string;
   readonly ip?: string;
   readonly blocked: boolean;
+  /** Whether the guest has sent no such packet for a while. */
+  readonly past?: true;
 }
 
 /** A host has reported a new finding. The event changes no state: it is for the audit log. */

@@ -10,6 +10,12 @@ interface Place {
   readonly ip: string;
 }
 
+/** An address that a DHCP server other than the host's own has acknowledged to a guest. */
+export interface OtherLease {
+  readonly server: string;
+  readonly ip: string;
+}
+
 /** The state of an address that an agent serves. It has no times, so the renewal of a lease does not change it. */
 export interface GuestAddress extends Place {
   readonly mac: string;
@@ -19,6 +25,10 @@ export interface GuestAddress extends Place {
   readonly lease?: 'current' | 'earlier' | 'never' | 'none';
   /** The MAC that answered a probe; null if none did. Absent: not probed, or as the lease suggests. */
   readonly answer?: string | null;
+  /** The last lease of its NIC since the guest started, if another server gave it. That may be a lease of this very address. */
+  readonly other_lease?: OtherLease;
+  /** Whether dnsmasq leaves the address to another DHCP server. */
+  readonly external?: true;
   /** The first of its DNS names that dnsmasq withholds from it, or that is also the host name of another VM. */
   readonly name_fault?: { readonly name: string; readonly kind: 'withheld' | 'shared' };
 }

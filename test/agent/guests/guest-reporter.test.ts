@@ -2,25 +2,29 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { GuestReporter } from '../../../src/agent/guests/guest-reporter.ts';
+import { ApiError } from '../../../src/client/client.ts';
 
 /** A reporter with stopped VMs. Each round takes 10 s, and resolves with the reports that it has sent. */
 function startReporter(t: TestContext, count: number) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const entryOf = (n: number) => ({ vrf: 'default', ip: `10.9.${n >> 8}.${n & 255}`, mac: '52:54:00:00:00:01' });
   const all = Array.from({ length: count }, (_, n) => ({ id: `vm${n}`, state: 'stopped', dhcp: [entryOf(n)] }));
-  const [reports, service] = [[], { isDown: false, calls: 0 }];
+  const [reports, service] = [[], { isDown: false, isOld: false, calls: 0 }];
   const records = { all, changes: 0 };
   const expiries = [];
   const segment = { binding: {}, faults: [], includes: () => false, expiries: () => expiries };
+  const book = { segments: [segment], userOf: () => undefined };
   const reporter = new GuestReporter({
     hosts: {
       reportGuests: async (_, report) => {
         service.calls++;
         if (service.isDown) throw new Error('down');
+        if (service.isOld && report.addresses.some(({ external }) => external))
+          throw new ApiError({ status: 400, code: 'invalid_request', error: 'Unknown field', details: {} });
         reports.push(report);
       },
     },
-    book: { segments: [segment], userOf: () => undefined },
+    book,
     records,
     ports: () => [],
     log: { info: () => undefined, warn: () => undefined },
@@ -32,7 +36,7 @@ function startReporter(t: TestContext, count: number) {
     await nextTurn();
     return reports.splice(0);
   };
-  return { reporter, records, expiries, service, round };
+  return { reporter, book, records, expiries, service, round };
 }
 
 describe('the reports about guests', () => {
@@ -53,6 +57,17 @@ describe('the reports about guests', () => {
     service.isDown = true;
     for (let count = 0; count < 60; count++) await round();
     assert.ok(service.calls >= 10 && service.calls < 30, `${service.calls} calls`);
+  });
+
+  it('say that an address is left to a router, except to a service that refuses this', async (t) => {
+    const { book, records, service, round } = startReporter(t, 1);
+    book.userOf = () => ({ ...records.all[0], view: { vm: { nics: [] } } });
+    Object.assign(book.segments[0], { isLeftToRouter: () => true, nameFaultAt: () => undefined });
+    const sent = async () => (await round()).map(({ addresses: [{ guest, external }] }) => [guest, external]);
+    assert.deepEqual(await sent(), [['stopped', true]]);
+    service.isOld = true;
+    records.all[0].state = 'running';
+    assert.deepEqual(await sent(), [['running', undefined]]);
   });
 
   it('keep a refused start through an outage', async (t) => {

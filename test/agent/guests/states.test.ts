@@ -41,6 +41,22 @@ describe('the state of a guest', () => {
     assert.deepEqual([expects(BOOT_MS), expects(BOOT_MS, '100')], [true, false]);
   });
 
+  it("has another server's lease only if that is the last one since the start", () => {
+    const states = new GuestStates();
+    states.started(record, false, 100);
+    const router = { server: '10.9.0.1', ip: '10.9.0.6', isOwn: false, at: 200 };
+    const own = { server: '10.9.0.5', ip: entry.ip, isOwn: true, at: 200 };
+    const leaseAfter = (...latestFirst: object[]) =>
+      states.read([record], new Map(), 300, () => latestFirst)[0].other_lease?.ip;
+    assert.deepEqual([leaseAfter(router, own), leaseAfter(own, router)], [router.ip, undefined]);
+    assert.equal(leaseAfter({ ...router, at: 99 }), undefined);
+    // This host serves the same MAC on another bridge.
+    assert.deepEqual(
+      [leaseAfter({ ...own, ip: '10.8.0.2' }), leaseAfter({ ...own, ip: '10.8.0.2' }, router)],
+      [undefined, router.ip],
+    );
+  });
+
   it('expects no renewal from a guest that resumes', () => {
     const { states, read } = watch();
     read('100');

@@ -2,6 +2,7 @@ import { findGuest, guestId, type SightedAddress } from '../../../drift/observed
 import type { AgentSighting } from '../../../drift/observed/observed.ts';
 import { isSame, SEEN_MS } from '../../../drift/observed/reading.ts';
 import type { Network } from '../../../pool/network.ts';
+import { isLeftToRouter } from '../../holds/idle-addresses.ts';
 import { placedOn } from '../../holds/serving-hosts.ts';
 import { type Edit, forget } from './edits.ts';
 import type { SightingOptions } from './options.ts';
@@ -10,6 +11,8 @@ import { awaitsReturn, findSpot, isExpected, type Spot } from './spot.ts';
 
 /** How many expected MACs, and how many others, are stored for one address. */
 const MAX_MACS = 4;
+/** How often the sighting of a conflict is renewed, so that `ippool why` can tell whether it is past; milliseconds. */
+const CONFLICT_MS = 25_000;
 /** Covers the rounding of an age, and the way of a report to the service; milliseconds. */
 const TRANSIT_MS = 5000;
 
@@ -68,7 +71,11 @@ export class Intake {
     const peers = stored.filter(({ resource: { tags } }) => tags.tenure === tenure && tags.expected === expected);
     const known = peers.find(({ resource }) => resource.mac === mac);
     const isBack = spot.allocation?.attributes.floating && known !== peers.at(-1);
-    if (known && at - known.seen_at < SEEN_MS && !isBack) return;
+    const repeatMs =
+      spot.allocation && expected === 'no' && !isLeftToRouter(this.#options.hosts, spot.network, spot.allocation)
+        ? CONFLICT_MS
+        : SEEN_MS;
+    if (known && at - known.seen_at < repeatMs && !isBack) return;
     if (!known && this.#mayBeOutdated(seen, spot)) {
       this.unsure.push({ vrf, ip, mac });
       return;

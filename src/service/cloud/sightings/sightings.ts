@@ -2,7 +2,6 @@ import type { DesiredBlock } from '../../../drift/diff/desired.ts';
 import type { WireFinding, WireState } from '../../../drift/diff/drift.ts';
 import { hostOfGuest, LAPSE_MS } from '../../../drift/observed/agents.ts';
 import type { AgentSighting } from '../../../drift/observed/observed.ts';
-import type { Allocation } from '../../../pool/allocation.ts';
 import type { Network } from '../../../pool/network.ts';
 import { describeVm, vmWithMac } from '../../core/vm-words.ts';
 import { isLeftToRouter } from '../../holds/idle-addresses.ts';
@@ -31,17 +30,22 @@ export class Sightings implements WireState {
 
   /** The MAC of another device that uses an allocated address, even if its owner was seen more recently. */
   conflictAt(network: Network, offset: bigint): string | undefined {
-    const rival = this.#rivalsAt(network, offset).at(-1);
-    return rival !== undefined && network.byOffset(offset) ? rival : undefined;
+    return this.rivalAt(network, offset)?.resource.mac;
   }
 
-  /** The allocations of other owners at which a MAC is seen. */
-  takenBy(network: Network, mac: string): Allocation[] {
-    return [...this.#options.observed.unexpected].flatMap(({ region, resource }) => {
+  /** The last sighting of that device. */
+  rivalAt(network: Network, offset: bigint): AgentSighting | undefined {
+    const rival = this.#rivalsAt(network, offset).at(-1);
+    return rival && network.byOffset(offset) ? rival : undefined;
+  }
+
+  /** The sightings of a MAC at addresses that are free or belong to others, the latest first. */
+  straysOf(network: Network, mac: string): AgentSighting[] {
+    const all = [...this.#options.observed.unexpected].flatMap(({ region, resource }) => {
       const offset = resource.mac === mac && region === network.vrf ? network.offsetOf(resource.ip) : undefined;
-      const isRival = offset !== undefined && this.#rivalsAt(network, offset).includes(mac);
-      return isRival ? (network.byOffset(offset) ?? []) : [];
+      return offset === undefined ? [] : this.#rivalsAt(network, offset).filter((each) => each.resource.mac === mac);
     });
+    return all.sort((a, b) => b.seen_at - a.seen_at);
   }
 
   /** See {@link hostOfGuest}. */
@@ -87,12 +91,12 @@ export class Sightings implements WireState {
     }
   }
 
-  /** The MACs that the owner of an address does not explain, the oldest first. */
-  #rivalsAt(network: Network, offset: bigint): string[] {
+  /** The sightings that the owner of an address does not explain, the oldest first. */
+  #rivalsAt(network: Network, offset: bigint): AgentSighting[] {
     const { now } = this.#options;
-    return this.#sinceChange(network, offset)
-      .filter(({ resource, seen_at }) => resource.tags.expected === 'no' && seen_at > now() - LAPSE_MS)
-      .map(({ resource }) => resource.mac);
+    return this.#sinceChange(network, offset).filter(
+      ({ resource, seen_at }) => resource.tags.expected === 'no' && seen_at > now() - LAPSE_MS,
+    );
   }
 
   /** The oldest first. */

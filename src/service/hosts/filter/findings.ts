@@ -1,7 +1,10 @@
+import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Allocation } from '../../../pool/allocation.ts';
+import { isOnHost } from '../../../pool/decide/host.ts';
 import type { Origin } from '../../../pool/events.ts';
 import { isOfGuest } from '../../../pool/link.ts';
 import type { Network } from '../../../pool/network.ts';
+import { isSameHost } from '../../../pool/normalize.ts';
 import type { HostReported } from '../../../system/hosts/events.ts';
 import type { FilterFinding, FilterTriggered } from '../../../system/hosts/filter.ts';
 import type { ConfiguredGuest } from '../../../system/hosts/inventory.ts';
@@ -28,6 +31,7 @@ export function explain(finding: FilterFinding, host: Reporter, networks: readon
   const { owner, whose } = ownerOf(
     finding,
     networks.filter((network) => network.vrf === vrf),
+    own && nameOf(own),
   );
   const deed = kind === 'server' ? deedOf(finding) : `${deedOf(finding)}, which ${whose}`;
   const guest = own ? undefined : senderOf(finding, host);
@@ -43,8 +47,23 @@ export function deedOf({ kind, mac, ip = '' }: FilterFinding): string {
   return kind === 'mac' ? `used the MAC ${mac}` : `used ${ip}`;
 }
 
-export function outcomeOf({ blocked }: FilterFinding): string {
-  return blocked ? 'The port filter blocked it' : 'It was not blocked, because the port filter only reports';
+export function outcomeOf({ blocked, past }: FilterFinding): string {
+  const outcome = blocked ? 'The port filter blocked it' : 'It was not blocked, because the port filter only reports';
+  return past ? `${outcome}. That has not happened again for more than a minute` : outcome;
+}
+
+/** A host cannot know about a VM that is elsewhere, and has no address in its networks. @param networks their IDs */
+export function isCredible(
+  { vm_id }: FilterFinding,
+  pool: AddressSpace,
+  host: string,
+  networks: readonly string[],
+): boolean {
+  const all = pool.ofVm(vm_id);
+  return (
+    all.length === 0 ||
+    all.some(({ network, allocation }) => networks.includes(network.id) || isOnHost(allocation.attributes, host))
+  );
 }
 
 /** An event for each finding that the host's previous report lacked. */
@@ -70,26 +89,36 @@ interface Ownership {
   readonly whose: string;
 }
 
-function ownerOf({ vm_id, kind, mac, ip = '' }: FilterFinding, networks: readonly Network[]): Ownership {
+/** @param sender the name of the VM that has sent the packets */
+function ownerOf(
+  { vm_id, kind, mac, ip = '' }: FilterFinding,
+  networks: readonly Network[],
+  sender: string | undefined,
+): Ownership {
   for (const network of networks) {
     const other = kind === 'mac' && network.byMac(mac).find((each) => !isOfGuest(each, vm_id));
-    if (other) return ownershipOf(other);
+    if (other) return ownershipOf(other, sender);
     const offset = network.offsetOf(ip);
     if (offset === undefined) continue;
     const allocation = network.byOffset(offset);
-    if (allocation) return ownershipOf(allocation);
+    if (allocation) return ownershipOf(allocation, sender);
     if (ip === network.gatewayText) return { whose: 'is the gateway' };
     const [reservation] = network.reservationIndex.at(offset);
     const owner = reservation?.owner?.vm_id;
-    if (reservation) return { owner, whose: owner === undefined ? 'is reserved' : `is reserved for VM ${owner}` };
+    if (reservation)
+      return { owner, whose: owner === undefined ? 'is reserved' : `is reserved for ${vmNamed(owner, owner, sender)}` };
   }
   return { whose: 'is not allocated' };
 }
 
-function ownershipOf(allocation: Allocation): Ownership {
+function ownershipOf(allocation: Allocation, sender: string | undefined): Ownership {
   const { host, hostname = 'another device' } = allocation.attributes;
-  const name = allocation.vm_id === '' ? hostname : `VM ${nameOf(allocation)}`;
+  const name = allocation.vm_id === '' ? hostname : vmNamed(allocation.vm_id, nameOf(allocation), sender);
   return { owner: allocation.vm_id, whose: `belongs to ${name}${host === undefined ? '' : ` on ${host}`}` };
+}
+
+function vmNamed(id: string, name: string, sender: string | undefined): string {
+  return isSameHost(sender, name) ? `a separate VM with the ID ${id}` : `VM ${name}`;
 }
 
 function nameOf({ vm_id, attributes }: Allocation): string {

@@ -1,0 +1,110 @@
+// Notes which DHCP server has given which address to a guest. A guest talks to another server directly, so only the bridge sees that.
+import type { GuestAddress } from '../../api/schemas/guests.ts';
+import { formatAddress } from '../../net/address.ts';
+import type { Nft } from '../filter/nft.ts';
+
+export const ACK_TABLE = 'bridge ippool_leases';
+/** Longer than the time after which guests usually renew a lease; milliseconds. */
+const LIFETIME_MS = 7 * 86_400_000;
+/** How often the table is read while no guest is about to get a lease; milliseconds. */
+const IDLE_MS = 30_000;
+
+// The fields of a DHCP message (RFC 2131), by their bits from the start of the UDP header.
+const [YIADDR, CHADDR] = ['@th,192,32', '@th,288,48'];
+/** The type of a message is its first option, or follows the server's ID. Linux cannot look further than 255 bytes. */
+const TYPES = ['@th,1984,24', '@th,2032,24'];
+const ACK = '0x350105';
+const KEY = `${CHADDR} . ${YIADDR} . ip saddr`;
+
+/** It drops nothing, and comes after the rules that do. Repeating it keeps the content of the set. An answer to DHCPINFORM has no address. */
+const DECLARATION = `add table ${ACK_TABLE}
+flush table ${ACK_TABLE}
+table ${ACK_TABLE} {
+  set acks { typeof ${KEY}; flags dynamic; timeout ${LIFETIME_MS / 1000}s; size 16384; }
+  chain reply {
+    ${TYPES.map((type) => `${type} ${ACK} update @acks { ${KEY} }`).join('\n')}
+  }
+  chain replies {
+    type filter hook postrouting priority 300
+    vlan id != 0 accept
+    meta protocol ip udp sport 67 udp dport 68 ip frag-off & 0x1fff == 0 ${YIADDR} != 0 goto reply
+  }
+}`;
+
+const UNIT_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
+
+type OtherLease = NonNullable<GuestAddress['other_lease']>;
+
+/** A DHCPACK that has passed a bridge of this host. */
+export interface Ack extends OtherLease {
+  /** Whether this host has sent it. */
+  readonly isOwn: boolean;
+  /** Milliseconds since 1970. */
+  readonly at: number;
+}
+
+/** The kernel keeps the acknowledgements, so they outlast a restart of the agent. */
+export class DhcpAcks {
+  readonly #nft: Nft;
+  readonly #ownAddresses: () => readonly string[];
+  #byMac: ReadonlyMap<string, readonly Ack[]> = new Map();
+  #readAt = -Infinity;
+
+  constructor(nft: Nft, ownAddresses: () => readonly string[]) {
+    this.#nft = nft;
+    this.#ownAddresses = ownAddresses;
+  }
+
+  /** The latest first. */
+  of(mac: string): readonly Ack[] {
+    return this.#byMac.get(mac) ?? [];
+  }
+
+  /**
+   * Reads the table, and creates it if it is missing. It never throws: the parts that depend on nft report its failure.
+   *
+   * @param now milliseconds since 1970
+   */
+  async refresh(now: number, isUrgent: boolean): Promise<void> {
+    if (!isUrgent && Math.abs(now - this.#readAt) < IDLE_MS) return;
+    this.#readAt = now;
+    const listing = await this.#nft(`list table ${ACK_TABLE}`).catch(() => '');
+    if (!listing.includes('goto reply')) await this.#nft(DECLARATION).catch(() => undefined);
+    this.#byMac = parseAcks(listing, this.#ownAddresses(), now);
+  }
+}
+
+/** An element looks like `0x525400000001 . 0xa010061 . 10.1.0.1 expires 6d23h59m59s728ms`. */
+function parseAcks(listing: string, own: readonly string[], now: number): Map<string, Ack[]> {
+  const byMac = new Map<string, Ack[]>();
+  for (const [, hex = '', ip = '', server = '', left = ''] of listing.matchAll(
+    /0x(\w+) \. (0x\w+) \. ([\d.]+) .*?expires (\w+)/g,
+  )) {
+    const mac = hex.padStart(12, '0').replace(/..\B/g, '$&:');
+    const parts = Array.from(
+      left.matchAll(/(\d+)(ms|\D)/g),
+      ([, count, unit = '']) => Number(count) * (UNIT_MS[unit] ?? 0),
+    );
+    const at = now - LIFETIME_MS + parts.reduce((sum, part) => sum + part, 0);
+    const ack = { server, ip: formatAddress(4, BigInt(ip)), isOwn: own.includes(server), at };
+    byMac.set(
+      mac,
+      [...(byMac.get(mac) ?? []), ack].sort((a, b) => b.at - a.at),
+    );
+  }
+  return byMac;
+}
+
+/**
+ * The lease of another server, if that is the last one that a NIC has got. A guest whose lease was refused asks again, so an earlier
+ * acknowledgement proves nothing.
+ *
+ * @param acks those of the NIC, the latest first
+ * @param ip the address that the NIC should have
+ * @param since when its guest has started or arrived here; milliseconds since 1970
+ */
+export function otherLeaseOf(acks: readonly Ack[], ip: string, since: number): OtherLease | undefined {
+  // A guest on another bridge of this host may have the same MAC.
+  const last = acks.find((ack) => !ack.isOwn || ack.ip === ip);
+  return last && !last.isOwn && last.at >= since ? { server: last.server, ip: last.ip } : undefined;
+}

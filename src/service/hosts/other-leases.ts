@@ -1,0 +1,98 @@
+// Explains the guests to which another DHCP server has given an address that is not theirs.
+import type { LocatedAllocation } from '../../pool/located-allocation.ts';
+import type { Network } from '../../pool/network.ts';
+import type { GuestAddress, OtherLease } from '../../system/hosts/guests.ts';
+import type { HostTable } from '../../system/hosts/table.ts';
+import { command, vrfFlagOf } from '../core/remedy.ts';
+import { describeVm } from '../core/vm-words.ts';
+import { exemptIdsOf } from './filter/exemptions.ts';
+
+/** How many of them a host lists. */
+const MAX_LISTED = 20;
+
+export interface WrongLease extends OtherLease {
+  readonly vm_id: string;
+  readonly mac: string;
+  /** The cause and the remedy. */
+  readonly text: string;
+}
+
+/** Undefined if the guest has its own address, whichever server has given it that. */
+export function wrongLeaseOf({ ip, mac, answer, other_lease }: Partial<GuestAddress> = {}): OtherLease | undefined {
+  return other_lease?.ip === ip || answer === mac ? undefined : other_lease;
+}
+
+/** @param subject who has the lease, such as `The guest` @param own the address that it should have */
+export function describeWrongLease(subject: string, own: string, { server, ip }: OtherLease): string {
+  return `${subject} should have ${own}, but the DHCP server ${server} gave it ${ip}`;
+}
+
+/** @param networks those of the host */
+export function wrongLeasesOn(hosts: HostTable, host: string, networks: readonly Network[]): WrongLease[] {
+  const found: WrongLease[] = [];
+  for (const address of hosts.guests.get(host)?.addresses ?? []) {
+    const lease = wrongLeaseOf(address);
+    const located = lease && networks.flatMap((network) => locate(network, address, host) ?? [])[0];
+    if (!located) continue;
+    const text = `${describeWrongLease(describeVm(located.allocation), address.ip, lease)}. ${wrongLeaseRemedy(hosts, host, located, lease)}`;
+    if (found.push({ vm_id: located.allocation.vm_id, mac: address.mac, ...lease, text }) === MAX_LISTED) break;
+  }
+  return found;
+}
+
+/** The report of an address may outlast its allocation, or the VM's stay on the host. */
+function locate(network: Network, { vrf, ip, mac }: GuestAddress, host: string): LocatedAllocation | undefined {
+  const offset = network.vrf === vrf ? network.offsetOf(ip) : undefined;
+  const allocation = offset === undefined ? undefined : network.byOffset(offset);
+  const isCurrent = allocation?.attributes.mac === mac && (allocation.attributes.host ?? host) === host;
+  return isCurrent ? { network, allocation } : undefined;
+}
+
+/** Finds out whether a guest with a MAC uses an address because a DHCP server gave it that, and what to do about it. */
+export function findWrongLease(
+  hosts: HostTable,
+  network: Network,
+  mac: string,
+  ip: string,
+): { readonly server: string; readonly remedy: string } | undefined {
+  for (const allocation of network.byMac(mac)) {
+    const { host = '' } = allocation.attributes;
+    const lease = wrongLeaseOf(hosts.guests.get(host)?.at({ vrf: network.vrf, ip: network.ipAt(allocation.offset) }));
+    if (lease?.ip === ip)
+      return { server: lease.server, remedy: wrongLeaseRemedy(hosts, host, { network, allocation }, lease) };
+  }
+  return undefined;
+}
+
+export function wrongLeaseRemedy(
+  hosts: HostTable,
+  host: string,
+  located: LocatedAllocation,
+  lease: OtherLease,
+): string {
+  const { network, allocation } = located;
+  const { vm_id, offset, attributes } = allocation;
+  const own = network.ipAt(offset);
+  if (!network.assignable.isInRanges({ first: offset, last: offset })) {
+    const reserve = `Reserve ${own} for ${attributes.mac ?? 'the guest'} in that server, and restart the guest`;
+    const replace = command('vm set', vm_id, '--ip', lease.ip, '--replace', ...vrfFlagOf(network.vrf));
+    return isUnused(network, lease.ip) ? `${reserve}. Or record the new address: ${replace}` : reserve;
+  }
+  if (exemptIdsOf(hosts, vm_id, [located]).length > 0)
+    return `--keep-dhcp leaves exempt VMs alone, so configure ${own} in the guest, or make that server ignore its MAC`;
+  const settings = hosts.all.get(host)?.report.settings?.find((each) => each.network === network.id);
+  if (settings?.keep_dhcp)
+    return `${host} has --keep-dhcp, which leaves a running guest alone: stop and start the VM. If it happens again, run ippool doctor on ${host}`;
+  return `${keepDhcpAdvice(hosts, host)}. Then stop and start the VM`;
+}
+
+export function keepDhcpAdvice(hosts: HostTable, host: string): string {
+  const hypervisor = hosts.all.get(host)?.report.inventory ? 'proxmox' : 'libvirt';
+  return `Run ippool setup ${hypervisor} --keep-dhcp on ${host}, or switch the other DHCP server off`;
+}
+
+/** Whether an address is in a network, and is neither allocated nor reserved there. */
+export function isUnused(network: Network, ip: string): boolean {
+  const offset = network.offsetOf(ip);
+  return offset !== undefined && !network.byOffset(offset) && !network.assignable.reservedAt(offset);
+}

@@ -1,0 +1,55 @@
+// Explains a guest that uses a free address instead of its own.
+import type { Network } from '../../pool/network.ts';
+import { isPoolEvent } from '../../pool/reducer.ts';
+import { command, vrfFlagOf } from '../core/remedy.ts';
+import type { Scope } from '../core/scope.ts';
+import { isUnused, keepDhcpAdvice, wrongLeaseOf } from '../hosts/other-leases.ts';
+import type { DeletionSource } from '../vms/last-deletion.ts';
+import type { Vm } from '../vms/vm.ts';
+import type { SeenDevices } from './conflicts.ts';
+import { ago, type Findings } from './finding.ts';
+import type { Subject } from './subject.ts';
+
+/** How a VM gets back an address. Undefined unless the address is free, and the VM has had it before. */
+export async function formerAddressRemedy(
+  { history, visibility }: DeletionSource,
+  scope: Scope,
+  vm: Vm,
+  network: Network,
+  ip: string,
+): Promise<string | undefined> {
+  if (!isUnused(network, ip)) return undefined;
+  const vrf = vrfFlagOf(network.vrf);
+  for await (const { event } of history.search({ types: ['ip_released'], vm_id: vm.id, ip, vrf: network.vrf })) {
+    if (!isPoolEvent(event) || event.type !== 'ip_released' || event.floating) continue;
+    if (!visibility.canSeeEvent(scope, event)) continue;
+    const giveBack = event.nic?.includes('#')
+      ? command('allocate', '--vm', vm.id, '--nic', event.nic, '--network', network.cidrText, '--ip', ip, ...vrf)
+      : command('vm set', vm.id, '--ip', ip, '--replace', ...vrf);
+    return `The VM had ${ip} before, and it is still free. Remove it in the guest, or give it back to the VM: ${giveBack}`;
+  }
+  return undefined;
+}
+
+/** If the lease of a running guest is in doubt, adds the free address at which an agent has last seen that guest. */
+export async function withOtherAddress(
+  sources: DeletionSource & { readonly sightings: SeenDevices },
+  subject: Subject,
+  findings: Findings,
+): Promise<Findings> {
+  const { hosts, sightings } = sources;
+  const { scope, vm, network, allocation, ip, host = '', now } = subject;
+  const { lease } = findings;
+  const state = hosts.guests.get(host)?.at({ vrf: network.vrf, ip });
+  if (lease?.remedy === undefined || state?.guest !== 'running' || wrongLeaseOf(state)) return findings;
+  const seen = sightings
+    .straysOf(network, allocation.attributes.mac ?? '')
+    .find(({ resource }) => isUnused(network, resource.ip));
+  if (!seen) return findings;
+  const other = seen.resource.ip;
+  const remedy =
+    (await formerAddressRemedy(sources, scope, vm, network, other)) ??
+    `If ${other} is static, change it in the guest. If it comes from another DHCP server: ${keepDhcpAdvice(hosts, host)}`;
+  const text = `${lease.text}. The guest was seen at ${other} ${ago(seen.seen_at, now)}`;
+  return { ...findings, lease: { ...lease, text, remedy } };
+}
