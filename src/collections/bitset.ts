@@ -13,7 +13,7 @@ export class Bitset {
   readonly #size: number;
   #count = 0;
 
-  /** An empty set. @param size 1 to 2^32 */
+  /** Creates an empty set. @param size 1 to 2^32 */
   constructor(size: number) {
     this.#size = size;
     let bits = size;
@@ -110,7 +110,7 @@ export class Bitset {
     }
   }
 
-  /** The first member from `from` on; undefined when there is none. */
+  /** Returns the first member at or after `from`, or undefined if there is none. */
   next(from: number): number | undefined {
     if (from >= this.#size) return undefined;
     let index = Math.max(0, from);
@@ -124,8 +124,8 @@ export class Bitset {
   }
 
   /**
-   * The first offset from `from` on that is not in the set: the size when all are, and `from` when it is out of bounds. Reads
-   * full words one after the other, 32 offsets each, and returns `until` when it gets that far.
+   * Returns the first offset at or after `from` that is not in the set, or the set's size if there is none. An out-of-bounds `from` is
+   * returned unchanged. The search scans full words linearly, 32 offsets at a time, and gives up at `until`, which it then returns.
    */
   nextAbsent(from: number, until = this.#size): number {
     if (from < 0 || from >= this.#size) return from;
@@ -137,7 +137,7 @@ export class Bitset {
       if (word === undefined || index * 32 >= until) return Math.min(until, this.#size);
       absent = ~word;
     }
-    return Math.min(until, index * 32 + lowestBit(absent)); // bits from the size on are never set
+    return Math.min(until, index * 32 + lowestBit(absent)); // bits at or beyond the set's size are never set
   }
 
   /**
@@ -160,7 +160,7 @@ export class Bitset {
     return undefined;
   }
 
-  /** Where a run of `count` members (at most 32) begins, in the word of `from` and not before it. */
+  /** Returns the start of the first run of `count` members (at most 32) that begins at or after `from`, in the same word. */
   #runIn(from: number, count: number): number | undefined {
     const index = from >>> 5;
     let low = this.#word(0, index) & (-1 << (from & 31));

@@ -1,26 +1,25 @@
 const CODES = 256;
-/** The bit by which letters of ASCII differ from their capitals. */
+/** The bit that distinguishes a lower-case ASCII letter from its capital. */
 const CASE = 0x20;
 
 /**
- * A text to be found among bytes, whatever the case of its letters (A to Z). Texts are written as by {@link ./bytes.ts}: a text with
- * characters beyond Latin-1 has two bytes for each.
+ * A case-insensitive (A to Z) search pattern for text that is stored as bytes. The encoding is the one in {@link ./bytes.ts}: a text with
+ * characters beyond Latin-1 uses two bytes per character.
  *
- * The search (Boyer, Moore, Horspool) reads about one byte in each length of the text, which makes it several times faster than the
- * memory is read as a whole.
+ * The search (Boyer-Moore-Horspool) reads only about one byte per pattern length, so it is several times faster than reading every byte.
  */
 export class BytePattern {
-  /** In lower case. */
+  /** The encoded pattern, in lower case. */
   readonly bytes: Uint8Array;
-  /** How far the pattern may move when its last byte lies on a byte. */
+  /** The shift table: how far the pattern can advance, indexed by the input byte under its last position. */
   readonly #moves = new Int32Array(CODES);
 
-  /** Whether it has two bytes for each character. */
+  /** Whether the pattern uses two bytes per character. */
   readonly isWide: boolean;
 
   /**
-   * @param text not empty
-   * @param width 2: as a part of a text that has characters beyond Latin-1
+   * @param text must not be empty
+   * @param width 2 forces two bytes per character, to search inside texts that have characters beyond Latin-1
    */
   constructor(text: string, width: 1 | 2 = 1) {
     const codes = Array.from({ length: text.length }, (_, at) => text.charCodeAt(at));
@@ -34,7 +33,7 @@ export class BytePattern {
     }
   }
 
-  /** Where it begins first between two places; -1: nowhere. */
+  /** Returns the index of the first match between `from` and `until`, or -1 if there is none. */
   indexIn(bytes: Uint8Array, from: number, until = bytes.length): number {
     const pattern = this.bytes;
     const moves = this.#moves;

@@ -8,12 +8,12 @@
 
 const PIECE = 6;
 const PIECE_BITS = 48n;
-/** The maximum number of arguments of one call. */
+/** The maximum number of arguments to pass to one call of `String.fromCharCode`. */
 const RUN = 4096;
 
-/** Writes one record after the other. */
+/** Encodes records one after another into a growing buffer. */
 export class ByteWriter {
-  /** The output up to `at`. Growing replaces the array. */
+  /** The output buffer, valid up to `at`. The array is replaced when it grows. */
   bytes = new Uint8Array(1024);
   at = 0;
   /** How many texts have needed two bytes for each character. */
@@ -45,7 +45,7 @@ export class ByteWriter {
     this.#size(length * 2);
     while (this.at + 2 * length > this.bytes.length) this.#grow();
     const { bytes } = this;
-    let codes = 0; // the union of their bits
+    let codes = 0; // the bitwise OR of all character codes
     let at = this.at;
     for (let index = 0; index < length; index++) {
       const code = text.charCodeAt(index);
@@ -87,7 +87,7 @@ export class ByteReader {
   #bytes = new Uint8Array(0);
   #at = 0;
 
-  /** Continues at another position. Returns itself. */
+  /** Points the reader at a buffer and a position in it, and returns the reader. */
   open(bytes: Uint8Array<ArrayBuffer>, at: number): this {
     this.#bytes = bytes;
     this.#at = at;
@@ -110,7 +110,7 @@ export class ByteReader {
     const start = this.#at;
     this.#at += length;
     let end = this.#at - 1;
-    let high = ((this.#bytes[end] ?? 0) << 24) >> 24; // its sign
+    let high = ((this.#bytes[end] ?? 0) << 24) >> 24; // sign-extends the most significant byte
     for (const exact = Math.max(start, this.#at - PIECE); end > exact;) high = high * 256 + (this.#bytes[--end] ?? 0);
     let value = BigInt(high);
     while (end > start) {
@@ -138,7 +138,7 @@ export class ByteReader {
     return text;
   }
 
-  /** Passes over a text. Returns whether it is the given one. */
+  /** Advances past the next text, and returns whether it equals `text`. */
   isText(text: string): boolean {
     const size = this.#size();
     const bytes = this.#bytes;

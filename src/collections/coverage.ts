@@ -2,7 +2,7 @@ import type { Interval } from './intervals.ts';
 import { ownBounds } from './own-bounds.ts';
 import { SortedIntervals } from './sorted-intervals.ts';
 
-/** A part that the same number of spans cover. */
+/** An interval whose offsets are all covered by the same number of spans, `count`. */
 interface Part extends Interval {
   readonly count: number;
 }

@@ -33,7 +33,7 @@ export class DenseOffsets implements Offsets {
     this.#bits.addRange(this.#position(first), this.#position(last));
   }
 
-  /** Adds the members of another set that are within this space. @returns false, without any change, unless their words are aligned */
+  /** Adds the members of another set that lie within this space. @returns false, with no change, if the sets' words are not aligned */
   addAligned(other: DenseOffsets): boolean {
     if ((other.#low - this.#low) % 32n !== 0n) return false;
     this.#bits.addShifted(other.#bits, this.#position(other.#low));
@@ -59,7 +59,7 @@ export class DenseOffsets implements Offsets {
     return this.#low + BigInt(this.#bits.nextAbsent(this.#position(from), this.#position(until)));
   }
 
-  /** Exact within the space. Far outside, the result is rounded but still outside. */
+  /** Converts an offset to a bit position. Far outside the space, the result is rounded but still out of bounds. */
   #position(offset: bigint): number {
     return Number(offset - this.#low);
   }

@@ -1,8 +1,8 @@
 import FlatQueue from 'flatqueue';
 
 /**
- * A queue with only the items that `keep` accepts. A FlatQueue deletes only its first item, so stale items stay until the queue is
- * filtered.
+ * Returns a new queue with only the items that `keep` accepts. A FlatQueue can delete only its first item, so stale items stay until the
+ * queue is filtered.
  */
 export function filterQueue<T>(queue: FlatQueue<T>, keep: (item: T, priority: number) => boolean): FlatQueue<T> {
   const filtered = new FlatQueue<T>();

@@ -1,7 +1,7 @@
 const BITS = 16;
-/** The bit by which letters differ from their capitals, in each of four bytes. */
+/** The bit that distinguishes a lower-case letter from its capital, repeated in each of four bytes. */
 const CASE = 0x20202020;
-/** The last two bytes of four. Pairs are for the first characters that somebody types. */
+/** Masks the last two bytes of a four-byte gram. Pairs let the filter work after a user has typed only two or three characters. */
 const PAIR = 0xffff;
 
 /**
@@ -12,7 +12,7 @@ export class GramFilter {
   readonly #words = new Int32Array(2 ** BITS / 32);
   /** How many bytes were added. Nothing is ever removed, so the filter excludes less as this grows. */
   added = 0;
-  /** The bytes of the previous test, until something is added: a list repeats it for each record. */
+  /** The pattern whose result is cached in `#mayContain` until the next `add`. A listing tests the same pattern for every record. */
   #tested: Uint8Array | undefined;
   #mayContain = true;
 
@@ -29,7 +29,10 @@ export class GramFilter {
     this.#tested = undefined;
   }
 
-  /** False only if no call of {@link add} had these bytes in it. Always true for a single one. They must never change. */
+  /**
+   * Returns false only if no input of {@link add} contained this byte sequence; a single byte always gives true. The caller must never
+   * modify `bytes`, because the result is cached by the array's identity.
+   */
   mayContain(bytes: Uint8Array): boolean {
     if (bytes !== this.#tested) [this.#tested, this.#mayContain] = [bytes, this.#hasGrams(bytes)];
     return this.#mayContain;

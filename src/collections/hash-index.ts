@@ -1,8 +1,8 @@
 import { KeyedHash } from './keyed-hash.ts';
 
-/** A power of two. */
+/** The number of tables in a large index. It must be a power of two. */
 const SHARDS = 64;
-/** Up to this size, there is one table: each takes 300 bytes, and most networks have few allocations. */
+/** An index uses a single table up to this many entries, because a table costs 300 bytes and most networks have few allocations. */
 const SMALL = 1024;
 /** Above this load, probes get long. A resized table has the load `TARGET_LOAD`, so that an entry takes 11 to 13 bytes. */
 const MAX_LOAD = 0.75;
@@ -10,10 +10,10 @@ const TARGET_LOAD = 0.6;
 /** Below this load, a table shrinks. */
 const MIN_LOAD = 0.25;
 const MIN_SLOTS = 8;
-/** Entries with one hash that a table keeps. Each of them lengthens the probes for all others, and for their neighbors. */
+/** The maximum number of entries with the same hash in a table. Each one lengthens the probes for that hash and for nearby slots. */
 const CROWD = 16;
 
-/** Whether the object that a number identifies has a text. */
+/** Returns whether the object identified by `number` has `text` as a key. */
 type HasText = (number: number, text: string) => boolean;
 
 /**
@@ -24,10 +24,13 @@ type HasText = (number: number, text: string) => boolean;
  * entries in its chains until then. This index spreads the entries over 64 tables by their hash, and one table grows at a time.
  */
 export class HashIndex {
-  // Made for the first entry: a network has several indexes, and most of them stay empty.
+  // The tables and the hash function are created with the first entry, because a network has several indexes and most stay empty.
   #shards: readonly Shard[] | undefined;
   #hash: KeyedHash | undefined;
-  /** The entries of hashes that have too many for a table, such as the 10,000 addresses of one VM: how often each number occurs. */
+  /**
+   * Overflow storage for hashes with more than `CROWD` entries, such as the 10,000 addresses of one VM. It maps each hash to its numbers,
+   * and each number to how often it was added.
+   */
   #crowds: Map<number, Map<number, number>> | undefined;
   readonly #seed: number;
   readonly #hasText: HasText;
@@ -43,7 +46,7 @@ export class HashIndex {
     return this.#size;
   }
 
-  /** The number with a text; if there are several, any of them. */
+  /** Returns the number stored under `text`, or any one of them if there are several. */
   get(text: string): number | undefined {
     if (!this.#hash || this.#size === 0) return undefined;
     const hash = this.#hash.of(text);
@@ -57,7 +60,7 @@ export class HashIndex {
     return undefined;
   }
 
-  /** The numbers with a text, in no order. One that was added several times may occur several times. */
+  /** Returns all numbers stored under `text`, unordered. A number that was added several times may occur several times. */
   all(text: string): number[] {
     if (!this.#hash) return [];
     const hash = this.#hash.of(text);
@@ -86,7 +89,7 @@ export class HashIndex {
     if (this.#shardOf(hash)?.delete(hash, number) || this.#deleteFromCrowd(hash, number)) this.#size--;
   }
 
-  /** Moves the entries of a hash from their table to a crowd. */
+  /** Moves all entries with this hash out of their table and into `#crowds`. */
   #separate(hash: number): void {
     const shard = this.#shardOf(hash);
     const crowd = new Map<number, number>();
@@ -134,7 +137,7 @@ class Shard {
     return this.#words[slot * 2 + 1] ?? 0;
   }
 
-  /** The first slot of a hash; -1 when there is none. */
+  /** Returns the first slot that holds this hash, or -1 if there is none. */
   find(hash: number): number {
     return this.#findFrom(this.#home(hash), hash);
   }
@@ -206,7 +209,7 @@ class Shard {
     this.#write(gap, 0, 0);
   }
 
-  /** @param size the number of entries that it must have room for */
+  /** @param size the number of entries that the new table must have room for */
   #resize(size: number): void {
     const words = this.#words;
     this.#slots = Math.max(MIN_SLOTS, Math.ceil(size / TARGET_LOAD));
@@ -221,7 +224,10 @@ class Shard {
     return this.#words[slot * 2] ?? 0;
   }
 
-  /** From the upper bits, because the lower ones choose the shard. The number of slots need not be a power of two. */
+  /**
+   * Returns the slot where probing starts. It uses the hash's upper bits, because the lower bits choose the shard. The number of slots need
+   * not be a power of two.
+   */
   #home(hash: number): number {
     return Math.floor((hash / 2 ** 32) * this.#slots);
   }

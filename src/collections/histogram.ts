@@ -1,8 +1,8 @@
-/** Counts values by their size. One value costs a few nanoseconds, so that it can be used for every request. */
+/** Counts values in buckets. Adding a value costs a few nanoseconds, which is cheap enough for every request. */
 export class Histogram {
-  /** Upper bounds, ascending. One more count is for larger values. */
+  /** The upper bounds of the buckets, ascending. `counts` has one extra bucket for values above the last bound. */
   readonly bounds: readonly number[];
-  /** How many values are at most as large as each bound, and larger than the one before it. */
+  /** The number of values in each bucket: above the previous bound, and at most the bucket's own bound. */
   readonly counts: Float64Array;
   sum = 0;
 

@@ -16,17 +16,20 @@ export interface Intervals<V> {
   readonly size: number;
   /** The value whose interval includes the offset. */
   get(offset: bigint): V | undefined;
-  /** Adds a value, or replaces the one that begins at the same offset. It is within the space and overlaps no other. */
+  /** Adds a value, or replaces the value that begins at the same offset. The value must lie within the space and overlap no other. */
   set(value: V): void;
   /** Deletes the value that begins at the same offset as this one, if there is one. */
   delete(value: V): void;
   /** The first value that ends at `offset` or later. */
   next(offset: bigint): V | undefined;
-  /** The value that {@link next} returns and some that follow, in order: at most 1,024, for far less than a call for each. */
+  /**
+   * Returns the value that {@link next} would return and some following values, in order, at most 1,024 in all. This is much cheaper than
+   * one call per value.
+   */
   batch(offset: bigint): readonly V[];
   /**
-   * The values that end at `offset` or later, in order. The table may change between two steps: it continues with
-   * the first value that begins after the end of the previous one.
+   * Iterates in order over the values that end at `offset` or later. The table may change during the iteration, which then continues with
+   * the first value that begins after the end of the previously yielded value.
    */
   from(offset: bigint): Generator<V, void, void>;
 }

@@ -1,7 +1,7 @@
-/** Of one call, so that they fit on the stack. */
+/** The maximum number of arguments in one call, so that they fit on the stack. */
 const MAX_ARGUMENTS = 10_000;
 
-/** The entries of some lists in a new one. Ten times as fast as `Array.prototype.flat`. */
+/** Concatenates lists into a new array. This is ten times as fast as `Array.prototype.flat`. */
 export function joined<T>(lists: readonly (readonly T[])[]): T[] {
   if (lists.length <= MAX_ARGUMENTS) return ([] as T[]).concat(...lists);
   const half = lists.length >>> 1;

@@ -5,7 +5,7 @@
 export class KeyedHash {
   readonly #low: number;
   readonly #high: number;
-  /** The previous key: a text is usually looked up just before it is added. */
+  /** The last key hashed, cached with its hash because a text is usually looked up just before it is added. */
   #key = '';
   #hash = 0;
 
@@ -15,7 +15,7 @@ export class KeyedHash {
     this.#high = (seed / 2 ** 32) | 0;
   }
 
-  /** 1 to 2^32 - 1; never 0, which marks an empty slot. */
+  /** Returns the key's hash, from 1 to 2^32 - 1. It is never 0, which marks an empty slot in a hash table. */
   of(key: string): number {
     if (this.#hash !== 0 && key === this.#key) return this.#hash;
     this.#key = key;
@@ -29,7 +29,7 @@ export class KeyedHash {
     let v2 = this.#low ^ 0x6c796765;
     let v3 = this.#high ^ 0x74656462;
     const { length } = key;
-    const words = (length >>> 1) + 1; // the last one contains the length, and the last character if their number is odd
+    const words = (length >>> 1) + 1; // the last word holds the length, and the last character if the length is odd
     for (let index = 0; index < words + 3; index++) {
       let word = 0;
       if (index < words - 1) word = key.charCodeAt(2 * index) | (key.charCodeAt(2 * index + 1) << 16);

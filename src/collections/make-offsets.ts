@@ -10,7 +10,7 @@ export function makeOffsets(low: bigint, size: bigint): Offsets {
   return size <= DENSE_SIZE ? new DenseOffsets(low, size) : new SparseOffsets(low, size);
 }
 
-/** A set for another space, with the members that are within it. */
+/** Copies a set into a new space, and drops the members that lie outside that space. */
 export function resizeOffsets(set: Offsets, low: bigint, size: bigint): Offsets {
   const resized = makeOffsets(low, size);
   if (set instanceof DenseOffsets && resized instanceof DenseOffsets && resized.addAligned(set)) return resized;

@@ -2,7 +2,7 @@ import type { Bounds, Interval } from './intervals.ts';
 
 const OWN: Bounds<Interval> = { offset: ({ offset }) => offset, last: ({ last }) => last };
 
-/** The bounds of values that are intervals themselves. */
+/** Returns the `Bounds` for values that carry their own `offset` and `last`. */
 export function ownBounds<V extends Interval>(): Bounds<V> {
   return OWN;
 }

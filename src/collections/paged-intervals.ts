@@ -38,9 +38,9 @@ export class PagedIntervals implements Intervals<number> {
   }
 
   /**
-   * Fills an empty table with the pages of another one, whose values are all within this space.
+   * Fills this empty table with the pages of another table, whose values must all lie within this space.
    *
-   * @returns false, without any change, unless both consist of whole pages that begin at the same offsets
+   * @returns false, with no change, unless both tables consist of whole pages and their page boundaries are aligned
    */
   takePages(other: PagedIntervals): boolean {
     if ((other.#low - this.#low) % BigInt(PAGE_SIZE) !== 0n) return false;
@@ -98,7 +98,7 @@ export class PagedIntervals implements Intervals<number> {
       const last = this.#bounds.last(value); // the value may be deleted before the next step
       yield value;
       value = this.next(last + 1n);
-      // A longer value replaced the previous one.
+      // Skip a longer value that has replaced the one just yielded.
       if (value !== undefined && this.#bounds.offset(value) <= last) value = this.next(this.#bounds.last(value) + 1n);
     }
   }
@@ -123,7 +123,7 @@ export class PagedIntervals implements Intervals<number> {
     return true;
   }
 
-  /** Writes all slots of an interval. They are empty, or all used if the content is 0. */
+  /** Writes `content` to all slots of an interval. The slots must all be empty, or all be in use if `content` is 0, which clears them. */
   #fill(offset: bigint, last: bigint, content: number): void {
     const stop = this.#slot(last);
     for (let slot = this.#slot(offset), end = slot; slot <= stop; slot = end + 1) {
@@ -138,7 +138,7 @@ export class PagedIntervals implements Intervals<number> {
     }
   }
 
-  /** Exact within the space. Far outside, the result is rounded but still outside. */
+  /** Converts an offset to a slot number. Far outside the space, the result is rounded but still out of bounds. */
   #slot(offset: bigint): number {
     return Number(offset - this.#low);
   }

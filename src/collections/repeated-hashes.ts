@@ -1,39 +1,39 @@
-/** 16 MiB, which is enough for 8 million hashes. With more, the filter excludes less. */
+/** The maximum size of a Bloom filter: 16 MiB, which is enough for 8 million hashes. More hashes cause more false positives. */
 const MAX_WORDS = 2 ** 22;
-/** Lists that are looked at in one step. */
+/** The number of lists processed in one step. */
 const STEP = 32;
-/** If more than one list in so many has been replaced, it is faster to begin anew. */
+/** If more than one in this many lists has been replaced, a search from scratch is faster than an incremental search. */
 const REPLACED = 4;
-/** Repeated hashes that are remembered for the next search. With more, it begins anew. */
+/** The maximum number of repeated hashes to remember. If a search finds more, the next search starts from scratch. */
 const MAX_REPEATED = 10_000;
-/** Hashes that are looked at in the time in which a suspect is counted, or a list is found. */
+/** The cost of counting one suspect or looking up one list, as a multiple of the cost of scanning one hash. */
 const COUNTED = 16;
 const TAKEN = -1;
 
-/** Hashes of 64 bits, each as two words. A list never changes: another one replaces it. */
+/** A list of 64-bit hashes, each stored as two words. A list is immutable: to change it, replace it with a new list. */
 export type HashList = Int32Array;
 
 export interface Repeated {
   /** The hashes that occur more than once, as {@link keyAt} returns them. */
   readonly keys: ReadonlySet<number>;
-  /** The lists that have one of them. */
+  /** The lists that contain a repeated hash. */
   readonly lists: ReadonlySet<HashList>;
 }
 
-/** Between the steps of a search: the work done, in hashes that are looked at. */
+/** A search that can be paused. Each step yields the work it has done, measured in hashes scanned. */
 type Steps<Result> = Generator<number, Result, void>;
 
 /**
- * Finds the hashes that occur more than once in lists of some hundreds each, without the 50 MB that a Map of a million takes. It
- * first finds a few suspects, and then counts only these in one pass. Suspects are
+ * Finds the hashes that occur more than once across lists of a few hundred hashes each, without the 50 MB that a Map of a million hashes
+ * takes. It first finds a few candidates, called suspects, and then counts only those in one pass. The suspects are:
  *
- *     at first     the hashes that a Bloom filter has seen before
- *     later        those that were repeated in the previous search, and those that new lists have and replaced ones had not
+ * - in a search from scratch, the hashes that a Bloom filter reports as already seen;
+ * - in an incremental search, the hashes that were repeated last time, and those that are in the new lists but not in the replaced lists.
  */
 export class RepeatedHashes {
   #previous: { readonly all: ReadonlySet<HashList>; readonly repeated: Repeated } | undefined;
 
-  /** Searches may take turns, and each may stop at any step. @param lists each at most once */
+  /** Several searches may be interleaved, and each may be abandoned at any step. @param lists must not contain the same list twice */
   *find(lists: readonly HashList[]): Steps<Repeated> {
     const [previous, all] = [this.#previous, new Set<HashList>()];
     const added = yield* select(lists, (list) => {
@@ -53,7 +53,7 @@ export class RepeatedHashes {
   }
 }
 
-/** Whether a search can build on the previous one if so many of its lists are new. */
+/** Whether few enough lists have been replaced for a search to reuse the previous result. */
 export function isMostlyKnown(replaced: number, lists: number): boolean {
   return replaced * REPLACED <= lists;
 }
@@ -63,7 +63,7 @@ export function keyAt(list: HashList, at: number): number {
   return ((list[at + 1] as number) >>> 12) * 2 ** 32 + ((list[at] as number) >>> 0);
 }
 
-/** The keys that occur again, and one in 300 of the others. */
+/** Returns every key that is repeated, plus about one in 300 of the other keys as false positives. */
 function* findSeen(lists: readonly HashList[]): Steps<number[]> {
   const filter = makeFilter(countOf(lists) / 2);
   const mask = filter.length - 1;
@@ -79,9 +79,9 @@ function* findSeen(lists: readonly HashList[]): Steps<number[]> {
   return keys;
 }
 
-/** The keys that some lists have more often than those that they replace. */
+/** Returns the keys that occur more often in the added lists than in the removed lists. */
 function* findNew(added: readonly HashList[], removed: readonly HashList[]): Steps<number[]> {
-  // Open addressing. A slot has a key plus 1, so that 0 is an empty one.
+  // This hash table uses open addressing. A slot stores its key plus 1, so that 0 means empty.
   const slots = new Float64Array(powerOfTwoAbove(2 * countOf(removed)));
   const mask = slots.length - 1;
   const slotOf = (hash: number, content: number) => {
@@ -107,7 +107,7 @@ function* findNew(added: readonly HashList[], removed: readonly HashList[]): Ste
   return keys;
 }
 
-/** @param suspects every key that is repeated, and others */
+/** @param suspects must include every repeated key, and may include other keys */
 function* countSuspects(suspects: readonly number[], lists: readonly HashList[]): Steps<Repeated> {
   const filter = makeFilter(2 * suspects.length);
   const mask = filter.length - 1;
@@ -133,7 +133,7 @@ function* countSuspects(suspects: readonly number[], lists: readonly HashList[])
   return repeated;
 }
 
-/** Where the next hash begins that a filter seems to have; -1: there is none. */
+/** Returns the index of the next hash in `list` that the Bloom filter may contain, or -1 if there is none. */
 function indexIn(filter: Int32Array, list: HashList, from: number): number {
   const mask = filter.length - 1;
   for (let at = from; at < list.length; at += 2) {

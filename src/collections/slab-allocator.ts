@@ -7,7 +7,7 @@ const BLOCK_BITS = 13;
 const BLOCK_UNITS = 1 << BLOCK_BITS;
 /** Up to this many units, slots have the exact size; above, there are eight sizes between two powers of two. */
 const EXACT = 16;
-/** Skipping this many blocks takes about as long as reading one. */
+/** A search yields after skipping this many blocks, which takes about as long as reading one block. */
 const SKIPPED = 256;
 
 /**
@@ -23,7 +23,7 @@ export class SlabAllocator {
   readonly #blocks: (Block | undefined)[] = [undefined];
   /** Numbers of deleted blocks. */
   readonly #unused: number[] = [];
-  /** The blocks with free slots, by the units of a slot. */
+  /** The blocks that have free slots, indexed by their slot size in units. */
   readonly #available: (Block[] | undefined)[] = [];
 
   /** Size of all blocks in bytes, including free slots. */
@@ -62,7 +62,7 @@ export class SlabAllocator {
     this.#block(slot).doubles[slot % BLOCK_UNITS] = value;
   }
 
-  /** Where a slot ends in its bytes. */
+  /** Returns the index just past the end of a slot, in the bytes of its block. */
   endOf(slot: number): number {
     return byteAt(slot) + this.#block(slot).units * UNIT;
   }
@@ -73,7 +73,7 @@ export class SlabAllocator {
     const available = (this.#available[block.units] ??= []);
     if (block.isFull) block.index = available.push(block) - 1;
     block.release(slot % BLOCK_UNITS);
-    // The last one stays, because the next slot will probably need it.
+    // Keep an empty block if no other block of this slot size has room, because the next allocation will probably need it.
     if (block.used > 0 || available.length === 1) return;
     const moved = available.pop();
     if (moved && moved !== block) {
@@ -89,7 +89,10 @@ export class SlabAllocator {
     return this.#blocks[Math.floor(slot / BLOCK_UNITS)] !== undefined;
   }
 
-  /** Slots that contain a pattern behind their first eight bytes, and perhaps others. Each step reads one block at most. */
+  /**
+   * Yields the slots that contain the pattern after their first eight bytes, and possibly false positives. Each step reads at most one
+   * block.
+   */
   *containing(pattern: BytePattern): Generator<number[], void, void> {
     for (let number = 1; number < this.#blocks.length; number++) {
       const block = this.#blocks[number];
@@ -98,7 +101,7 @@ export class SlabAllocator {
     }
   }
 
-  /** Sets bits for the block of a slot, which stay as long as the block. What they mean, the caller decides. */
+  /** Sets flag bits on the slot's block. The bits stay set until the block is deleted, and the caller defines their meaning. */
   mark(slot: number, bits: number): void {
     this.#block(slot).marks |= bits;
   }
@@ -107,23 +110,23 @@ export class SlabAllocator {
     return this.#block(slot).marks;
   }
 
-  /** Whether the block of a slot may have a pattern; undefined: it needs {@link index} to know. */
+  /** Whether the slot's block may contain the pattern. Returns undefined if {@link index} must first build the block's filter. */
   mayContain(slot: number, pattern: BytePattern): boolean | undefined {
     const block = this.#block(slot);
     return block.isIndexed ? block.filter?.mayContain(pattern.bytes) : undefined;
   }
 
-  /** Makes the filter of the block of a slot, which takes about 0.3 ms. */
+  /** Builds the search filter for the slot's block, which takes about 0.3 ms. */
   index(slot: number): void {
     this.#block(slot).refreshFilter();
   }
 
-  /** Lets a search skip the block of a slot, until the block gets another slot or another search skips it. */
+  /** Marks the slot's block as skipped by `search`, until a record is added to the block or another search marks it. */
   skip(slot: number, search: object): void {
     this.#block(slot).skippedBy = search;
   }
 
-  /** The index of the first slot that a search does not {@link skip}, from an index on; the number of slots if there is none. */
+  /** Returns the first index at or after `from` whose slot `search` does not {@link skip}, or `slots.length` if there is none. */
   firstFor(search: object, slots: readonly number[], from: number): number {
     const blocks = this.#blocks;
     let at = from;
@@ -160,7 +163,7 @@ function slotsWith(pattern: BytePattern, block: Block): number[] {
     at = pattern.indexIn(bytes, (index + 1) * size);
   }
   if (places.length === 0) return places;
-  const free = block.freePlaces(); // they keep most of their bytes
+  const free = block.freePlaces(); // freed slots keep most of their bytes, so they can still match
   return places.filter((place) => !free.has(place)).map((place) => number * BLOCK_UNITS + place);
 }
 
@@ -172,9 +175,9 @@ class Block {
   readonly doubles: Float64Array;
   /** Slots in use. */
   used = 0;
-  /** Its index among the blocks with free slots. */
+  /** This block's index in the list of blocks with free slots. */
   index = 0;
-  /** Made by the first search, so that it costs nothing where nobody searches. */
+  /** The search filter. The first search builds it, so that it costs nothing if the block is never searched. */
   filter: GramFilter | undefined;
   marks = 0;
   skippedBy: object | undefined;
@@ -197,7 +200,7 @@ class Block {
     return this.used === this.#slots;
   }
 
-  /** Whether it has a filter that has not yet seen the block's size in later records. */
+  /** Whether the block has a usable filter. A filter is stale once a whole block's worth of records was added after it was built. */
   get isIndexed(): boolean {
     return this.filter !== undefined && this.filter.added < this.#mostAdded;
   }
@@ -212,12 +215,12 @@ class Block {
     this.used++;
     const place = this.#firstFree;
     if (place < 0) return this.#touched++ * this.units;
-    // As an integer: a double here would make V8 store slots as doubles, and compile again all code that reads them.
+    // Convert to an integer: a double here would make V8 store slot numbers as doubles, and recompile all code that reads them.
     this.#firstFree = (this.doubles[place] as number) | 0;
     return place;
   }
 
-  /** The places that have been used, and are free now. */
+  /** Returns the positions of the slots that were used earlier and are free now. */
   freePlaces(): ReadonlySet<number> {
     const places = new Set<number>();
     for (let place = this.#firstFree; place >= 0; place = (this.doubles[place] as number) | 0) places.add(place);
@@ -231,7 +234,7 @@ class Block {
   }
 }
 
-/** The size of the slot for a number of units: at most an eighth more. */
+/** Rounds a number of units up to the next slot size, which adds at most an eighth. */
 function slotUnits(units: number): number {
   if (units <= EXACT) return units;
   const step = 2 ** (28 - Math.clz32(units - 1));

@@ -18,14 +18,14 @@ const MAX_MERGED = (CHUNK_SIZE / 4) * 3;
 export class SortedIntervals<V> implements Intervals<V> {
   readonly #bounds: Bounds<V>;
   readonly #chunks: V[][] = [];
-  /** Where each chunk begins, rounded and in one array, so that a search reads values only to break a tie. */
+  /** The first offset of each chunk, rounded to a double and kept in one array, so that a search reads values only to break a tie. */
   readonly #starts: number[] = [];
   #size = 0;
   /** Incremented when values move, so that an iteration knows that it must search its position again. */
   #moves = 0;
   #newest: V | undefined;
 
-  /** @param bounds of the values; they must be readable until the value is deleted */
+  /** @param bounds reads a value's interval, which must stay readable until the value is deleted */
   constructor(bounds: Bounds<V>) {
     this.#bounds = bounds;
   }
@@ -88,7 +88,7 @@ export class SortedIntervals<V> implements Intervals<V> {
     this.#mergeNeighbor(at);
   }
 
-  /** Replaces an existing value by one within its bounds. */
+  /** Replaces an existing value with `by`, whose interval must lie within the old interval. */
   replace(value: V, by: V): void {
     const offset = this.#bounds.offset(value);
     const at = this.#chunkAt(offset);
@@ -171,7 +171,7 @@ export class SortedIntervals<V> implements Intervals<V> {
     return low;
   }
 
-  /** The first value of a chunk that ends at `offset` or later; its length when there is none. */
+  /** Returns the index of the chunk's first value that ends at `offset` or later, or the chunk's length if there is none. */
   #indexAt(chunk: readonly V[], offset: bigint): number {
     let low = 0;
     let high = chunk.length;
@@ -193,7 +193,7 @@ export class SortedIntervals<V> implements Intervals<V> {
     return value !== undefined && this.#bounds.offset(value) === offset;
   }
 
-  /** Replaces `count` chunks by others. */
+  /** Replaces `count` chunks, starting at index `at`, with the given chunks. */
   #splice(at: number, count: number, ...chunks: V[][]): void {
     this.#chunks.splice(at, count, ...chunks);
     this.#starts.splice(at, count, ...chunks.map((chunk) => Number(this.#offset(chunk[0], 0n))));

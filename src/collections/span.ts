@@ -24,7 +24,7 @@ export function joinSpans(spans: readonly Span[]): Span[] {
   return joined;
 }
 
-/** The offsets in `spans` that are not in `without`; both are joined. */
+/** Returns the offsets in `spans` that are not in `without`. Both lists must be sorted and merged, as by {@link joinSpans}. */
 export function subtractSpans(spans: readonly Span[], without: readonly Span[]): Span[] {
   const rest: Span[] = [];
   let i = 0;
@@ -44,7 +44,7 @@ export function subtractSpans(spans: readonly Span[], without: readonly Span[]):
   return rest;
 }
 
-/** The parts of joined spans that lie between two offsets. */
+/** Yields the parts of the spans that lie between `first` and `last`. The spans must be sorted and merged, as by {@link joinSpans}. */
 export function* clipSpans(spans: readonly Span[], first: bigint, last: bigint): Generator<Span> {
   for (let i = indexFrom(spans, first); i < spans.length; i++) {
     const span = spans[i];
@@ -70,7 +70,7 @@ export function replaceSpans<S extends Span>(
   spans.splice(start, end - start, ...replace(spans.slice(start, end)));
 }
 
-/** Index of the first of joined spans that ends at an offset or later. */
+/** Returns the index of the first span that ends at `offset` or later. The spans must be sorted and disjoint. */
 function indexFrom(spans: readonly Span[], offset: bigint): number {
   let low = 0;
   let high = spans.length;

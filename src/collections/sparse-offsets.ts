@@ -3,7 +3,7 @@ import type { Interval } from './intervals.ts';
 import { ownBounds } from './own-bounds.ts';
 import { SortedIntervals } from './sorted-intervals.ts';
 
-/** Runs from which {@link SparseOffsets.share} estimates. */
+/** The maximum number of runs that {@link SparseOffsets.share} reads; it estimates its result from them. */
 const SAMPLE = 32;
 
 /**
@@ -48,7 +48,7 @@ export class SparseOffsets implements Offsets {
       const end = run.last < last ? run.last : last;
       members += end - (run.offset > first ? run.offset : first) + 1n;
       if (++runs < SAMPLE) continue;
-      size = end - first + 2n; // the next offset is no member
+      size = end - first + 2n; // the sample includes the offset after the run, which is not a member
       break;
     }
     return members === size ? 1 : Math.min(Number(members) / Number(size), 1 - Number.EPSILON);

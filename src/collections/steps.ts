@@ -1,9 +1,7 @@
-/**
- * Long work that its caller can interrupt. Each step yields about how much it has done, in units of a quarter of a microsecond.
- */
+/** Long work that its caller can pause. Each step yields its approximate cost, in units of a quarter of a microsecond. */
 export type Steps<T = void> = Generator<number, T, void>;
 
-/** Takes all steps at once. */
+/** Runs all steps without pausing, and returns the result. */
 export function finish<T>(steps: Steps<T>): T {
   for (;;) {
     const step = steps.next();
@@ -11,7 +9,7 @@ export function finish<T>(steps: Steps<T>): T {
   }
 }
 
-/** As `Array.prototype.map`, with a step for each item. @param cost of one item */
+/** Like `Array.prototype.map`, with one step per item. @param cost the cost to yield for each item */
 export function* mapStepwise<T, U>(items: Iterable<T>, cost: number, map: (item: T, index: number) => U): Steps<U[]> {
   const mapped: U[] = [];
   for (const item of items) {

@@ -1,7 +1,7 @@
-/** Entries that are sorted at once, and merged between two steps: some tens of microseconds. */
+/** The number of entries sorted or merged in one step, which takes some tens of microseconds. */
 const RUN = 64;
 
-/** A stable merge sort in small steps, between which its caller can do other things. Each step yields about how many entries it has handled. */
+/** A stable merge sort that its caller can pause between small steps. Each step yields about how many entries it has handled. */
 export function* sortStepwise<T extends object>(
   entries: readonly T[],
   compare: (a: T, b: T) => number,

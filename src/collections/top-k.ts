@@ -1,9 +1,9 @@
-/** The first few of many values in the order of their keys, without a sort of all. Equal ones stay in the order in which they were added. */
+/** Keeps the `count` values with the smallest keys, without sorting all values. Values with equal keys stay in insertion order. */
 export class TopK<Key, Value> {
   readonly #count: number;
   readonly #compare: (a: Key, b: Key) => number;
   #entries: { readonly key: Key; readonly value: Value }[] = [];
-  /** Only what comes before this entry can be among the first. */
+  /** The last entry kept by the latest trim. A new value can be in the result only if its key sorts before this entry's key. */
   #last: { readonly key: Key } | undefined;
 
   /** @param count at least 1; may be Infinity */
@@ -12,7 +12,7 @@ export class TopK<Key, Value> {
     this.#compare = compare;
   }
 
-  /** Most values take one comparison, and no memory. */
+  /** Adds a value. Most values are rejected with one comparison and no memory allocation. */
   add(key: Key, value: Value): void {
     if (this.#last && this.#compare(key, this.#last.key) >= 0) return;
     if (this.#entries.push({ key, value }) < 2 * this.#count) return;
