@@ -93,8 +93,8 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
     for (const host of site.hosts.toReversed()) await runBlock(host, block);
     await site.settledOn(1, 'hv1');
     await site.settledOn(2, 'hv2');
+    await runOnEachHost();
     await site.until('hosts', 'all(.in_step)');
-    await runBlock(hv1, blocks.shift());
     await hv1.run('kill $(cat /run/old.pid)');
     assert.equal(await renew(), HV1);
     await assertKept();
