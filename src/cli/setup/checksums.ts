@@ -34,7 +34,7 @@ export async function checksumMoveSteps(segments: readonly Segment[], programs: 
   for (const { bridge } of segments.filter(needsChecksums)) {
     const unit = checksumUnit(bridge, programs);
     if (!unit.text('planned').includes(`=-${LEGACY} `)) continue;
-    const rule = ['POSTROUTING', '-o', bridge, ...'-p udp --dport 68 -j CHECKSUM --checksum-fill'.split(' ')];
+    const rule = ['POSTROUTING', '-o', bridge, '-p', 'udp', '--dport', '68', '-j', 'CHECKSUM', '--checksum-fill'];
     if (!(await programs.attempt('iptables-nft', ...MANGLE, '--check', ...rule)).isSuccess) continue;
     const run = async () => {
       if (await unit.isActive()) await unit.launchStep('Restart').run();
