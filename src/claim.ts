@@ -4,7 +4,7 @@
 /** An IPv4 address as a number, or an IPv6 address as decimal digits, so that nothing has to be parsed to test a claim. */
 export type EncodedAddress = number | string;
 
-/** The kind of claim that an allocation is unchanged. Its stored name has nothing to do with the hold of an agent. */
+/** The kind of claim that says an allocation is unchanged. It is stored as `hold`, but is unrelated to the holds of agents. */
 export const INTACT = 'hold';
 
 /**
@@ -14,7 +14,7 @@ export const INTACT = 'hold';
 export type Claim =
   /** The span contains no allocation, and none in it has changed or ended since the decision. */
   | readonly [kind: 'take', network: string, first: EncodedAddress, last?: EncodedAddress]
-  /** Nothing has this key in this space. */
+  /** The key is not in use in this space (a namespace of unique keys). */
   | readonly [kind: 'own', space: string, key: string]
   /** There is an allocation of exactly this span, and it is unchanged since the decision. */
   | readonly [kind: typeof INTACT, network: string, first: EncodedAddress, last?: EncodedAddress]
@@ -22,7 +22,7 @@ export type Claim =
   | readonly [kind: 'clear', network: string, first: EncodedAddress, last: EncodedAddress]
   /** The aspect of the state is unchanged since the decision. */
   | readonly [kind: 'same', aspect: string]
-  /** The counter stays within the limit that the state has for it. */
+  /** Adding `n` to the counter does not exceed the counter's limit. */
   | readonly [kind: 'count', counter: string, n: number];
 
 /** A claim, or the shorthand for "the span has exactly the allocations that it has now", which {@link storedClaims} expands. */
@@ -41,20 +41,20 @@ export interface PlaceSpan {
   readonly last: bigint;
 }
 
-/** What the state has to answer so that claims can be tested. */
+/** The queries that a state must support so that claims can be tested against it. */
 export interface ClaimedState {
-  /** The first allocation with an address in a span. Undefined means that there is none, and null that the network does not exist. */
+  /** Returns the first allocation that overlaps a span, undefined if there is none, or null if the network does not exist. */
   allocatedIn(network: string, first: bigint, last: bigint): PlaceSpan | undefined | null;
-  /** Whether something has a key in a space. True for a space that does not exist. */
+  /** Whether a key is in use in a space. Returns true if the space does not exist. */
   isOwned(space: string, key: string): boolean;
-  /** What is left of a counter's limit, or undefined if it has no limit. */
+  /** Returns how much a counter can still grow, or undefined if it has no limit. */
   leftOf(counter: string): number | undefined;
 }
 
-/** The state of a family that has no networks, spaces, or counters, and whose claims are only about aspects. */
+/** The `ClaimedState` for a family of events that has no networks, spaces, or counters, and whose claims are only about aspects. */
 export const NOTHING_CLAIMED: ClaimedState = { allocatedIn: () => null, isOwned: () => true, leftOf: () => undefined };
 
-/** The claims as a cluster stores them. @param state the one that the commit was decided on */
+/** Expands `freeze` requirements into the claims that a cluster stores. @param state the state that the commit was decided on */
 export function storedClaims(claims: readonly Requirement[], state: Pick<ClaimedState, 'allocatedIn'>): Claim[] {
   return claims.flatMap((claim): Claim[] => {
     if (claim[0] !== 'freeze') return [claim];
@@ -71,7 +71,7 @@ export function storedClaims(claims: readonly Requirement[], state: Pick<Claimed
   });
 }
 
-/** A claim on a span, which names a single address only once. */
+/** Builds a claim on a span, and omits `last` if the span is a single address. */
 export function spanClaim(
   kind: 'take' | typeof INTACT,
   network: string,

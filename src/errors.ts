@@ -1,6 +1,6 @@
-/** Everything that ippool may refuse or fail with. Closed: http/errors.ts and cli/exit.ts map every one. */
+/** Every error code of ippool. The list is closed: http/errors.ts and cli/exit.ts map each code. */
 export type ErrorCode =
-  // the request
+  // errors caused by the request
   | 'invalid_request'
   | 'invalid_address'
   | 'invalid_json'
@@ -68,7 +68,7 @@ export type ErrorCode =
   | 'node_not_found'
   | 'node_exists'
   | 'quorum_at_risk'
-  // whether it can be done now
+  // errors of the service or its store, many of them temporary
   | 'loading'
   | 'overloaded'
   | 'agents_pending'
@@ -78,7 +78,7 @@ export type ErrorCode =
   | 'store_unavailable'
   | 'storage_full'
   | 'internal'
-  // why a start, or a command on a folder, is refused
+  // errors that stop the server, or a command that works on a data folder
   | 'usage'
   | 'data_corrupt'
   | 'data_io'
@@ -88,14 +88,14 @@ export type ErrorCode =
   | 'member_ended'
   | 'node_removed';
 
-/** The one error class. Code is for programs, message for people: it names the field and the remedy. */
+/** The only error class. `code` is for programs; `message` is for people, and names the field and the remedy. */
 export class PoolError extends Error {
   override readonly name: string = 'PoolError';
   readonly code: ErrorCode;
   /** Facts for programs, such as `{ field: 'vm_id' }`. */
   readonly details: Readonly<Record<string, unknown>>;
 
-  /** The commands and the server are compiled apart, and each has this class: an error of one is an error of the other. */
+  /** The CLI commands and the server are bundled separately, each with a copy of this class. `instanceof` must accept both copies. */
   static override [Symbol.hasInstance](value: unknown): boolean {
     if (this !== PoolError) return super[Symbol.hasInstance](value);
     return value instanceof Error && value.name === 'PoolError';
@@ -108,7 +108,7 @@ export class PoolError extends Error {
   }
 }
 
-/** The error for a member of a request. @param rule what it must be, or what to do */
+/** Creates the error for an invalid field of a request. @param rule says what the value must be, or what to do */
 export function invalid(field: string, rule: string): PoolError {
   return new PoolError('invalid_request', `${field} is invalid: ${rule}`, { field });
 }

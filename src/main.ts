@@ -12,7 +12,7 @@ useCompileCache(fileURLToPath(new URL('.cache', import.meta.url)));
 if (process.pid === 1) (await import('./cli/stop.ts')).endAtUnhandledSignals();
 const { run } = await import('./cli/cli.ts');
 
-// With `await`, a command whose work can never finish would end with a warning and the exit code 13.
+// A top-level `await` would make a command whose promise never settles exit with a warning and code 13.
 void run(process.argv.slice(2)).then((code) => {
   process.exitCode = code;
 });

@@ -26,13 +26,13 @@ interface Marks {
   readonly attachedGuest: string;
   /** The workloads of OVN-Kubernetes that use the address; at most {@link MAX_OVN_REFERENCES}. */
   readonly ovnReferences: readonly OvnReference[];
-  /** What OVN-Kubernetes calls the owner of the address, such as a VM. */
+  /** The name that OVN-Kubernetes uses for the owner of the address, such as a VM. */
   readonly ovnOwner: string;
   /** The full name of an OVN network whose name is shortened. */
   readonly ovnName: string;
   /** The status of an address in NetBox's API, unless it is `active`. */
   readonly netboxStatus: string;
-  /** A NetBox client posted this network: `adopted` if ippool had it before. */
+  /** Set if a NetBox client has posted this network: `adopted` if the network already existed in ippool, and `created` otherwise. */
   readonly netboxPosted: 'created' | 'adopted';
   /** The gateway that an adopted network had before a NetBox client posted one: an address, or `none`. */
   readonly netboxOwnGateway: string;
@@ -42,26 +42,26 @@ interface Marks {
   readonly localTo: string;
 }
 
-/** Undefined: unchanged; null: removed. */
+/** Changes to marks. An undefined value leaves a mark unchanged, and null removes it. */
 export type MarksChange = { readonly [Name in keyof Marks]?: Marks[Name] | null | undefined };
 
 export interface LabelsChange {
-  /** Replaces the labels of users. Undefined: unchanged; null: none. */
+  /** Replaces the labels of users. Undefined leaves them unchanged, and null removes them all. */
   readonly labels?: Labels | null | undefined;
   readonly marks?: MarksChange | undefined;
 }
 
 /** A workload that uses an address. */
 export interface OvnReference {
-  /** Without a slash. */
+  /** The cluster's name, which contains no slash. */
   readonly cluster: string;
   readonly workload: string;
 }
 
-/** The limit for the labels of users. Marks have a limit of their own, so that labels never leave them without room. */
+/** The maximum number of user labels. Marks have a separate limit, so that user labels can never crowd them out. */
 export const MAX_LABELS = 32;
 export const MAX_MARK_LABELS = 32;
-/** The API's limit, which the tags of a network must keep so that its export can be imported. */
+/** The API's limit on tags. A network must stay within it, or its export could not be imported again. */
 export const MAX_TAGS = 32;
 
 /** How one mark is stored. */
@@ -109,7 +109,7 @@ function partsOf(value: string): string[] {
   return value.match(/.{1,255}/gs) ?? [];
 }
 
-/** The label that another one continues, or else that label itself. */
+/** Returns `NAME` for a continuation label such as `NAME.2`, and any other label's name unchanged. */
 function firstPartOf(label: string): string {
   return label.startsWith('ovn/') ? label.replace(/\.\d+$/, '') : label;
 }
@@ -210,7 +210,10 @@ export function attachmentFilter(key: string): { readonly label: string } {
   return { label: ATTACHMENT + key };
 }
 
-/** A text that is in one label of every allocation with this reference. An empty workload stands for all workloads of the cluster. */
+/**
+ * Returns a search text that occurs in a label of every allocation with this reference. An empty workload matches all workloads of the
+ * cluster.
+ */
 export function ovnSearchText(reference: OvnReference): string {
   return partsOf(referenceText(reference))[0] ?? '';
 }
@@ -226,9 +229,9 @@ interface Tagged {
 }
 
 export interface TagsChange {
-  /** Replaces the tags of users. Undefined: unchanged. */
+  /** Replaces the tags of users. Undefined leaves them unchanged. */
   readonly tags?: readonly string[] | undefined;
-  /** All clusters that have registered the network. Undefined: unchanged. */
+  /** Replaces the list of clusters that have registered the network. Undefined leaves it unchanged. */
   readonly ovnClusters?: readonly string[] | undefined;
 }
 

@@ -17,7 +17,7 @@ export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
 /**
  * Limits how long the caller waits for some work, which continues after that time.
  *
- * @param work may use `isLate` to begin nothing new once nobody waits for it
+ * @param work may use `isLate` to avoid starting anything new after the time limit
  * @param onLate returns the result, or throws the error, for work that takes too long
  */
 export async function within<T, L>(

@@ -3,7 +3,7 @@ export function shellQuoted(text: string): string {
   return `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
 
-/** As {@link shellQuoted}, for a command that people read: a plain word gets no quotes. */
+/** Like {@link shellQuoted}, but leaves a plain word unquoted, for commands that people read. */
 export function shellWord(text: string): string {
   return /^[\w./:=+-]+$/.test(text) ? text : shellQuoted(text);
 }

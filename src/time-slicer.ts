@@ -4,14 +4,14 @@ import { PoolError } from './errors.ts';
 
 /** Steps between two turns of the event loop: about a millisecond of work. */
 const SLICE = 4000;
-/** Steps that it takes to look at a network, which is seldom in the processor's cache. */
+/** The cost, in steps, of reading one network, which is seldom in the processor's cache. */
 export const GLANCE = 4;
-/** Steps of a comparison in a sort. */
+/** The cost, in steps, of one comparison in a sort. */
 const COMPARISON = 2;
 
 /** The long jobs that wait for their next slice. A process has one event loop, so it has one such queue. */
 const waiting: (() => void)[] = [];
-/** How many of the first waiting jobs are urgent. */
+/** The number of urgent jobs at the front of `waiting`. */
 let urgent = 0;
 /** See {@link deferSlices}. */
 let isDeferred = false;
@@ -23,7 +23,7 @@ export function nextSlice(): Promise<void> {
   });
 }
 
-/** As {@link nextSlice}, ahead of all other jobs: for work that hooks are waiting for. */
+/** Like {@link nextSlice}, but puts the job at the front of the queue. Use it for work that hooks are waiting for. */
 export function nextUrgentSlice(): Promise<void> {
   return new Promise((resolve) => {
     urgent++;
@@ -31,7 +31,7 @@ export function nextUrgentSlice(): Promise<void> {
   });
 }
 
-/** Lets one turn of the event loop pass without long work, unless that is urgent. */
+/** Skips the next slice of long work for one turn of the event loop, unless an urgent job is waiting. */
 export function deferSlices(): void {
   isDeferred = true;
 }
@@ -43,10 +43,10 @@ function continueNext(): void {
   if (waiting.length > 0) setImmediate(continueNext);
 }
 
-/** Whether nobody waits for the result of some work any more. */
+/** Returns true once the result of the work is no longer needed, as when the client has disconnected. */
 export type IsAbandoned = () => boolean;
 
-/** Ends work that only reads. @throws PoolError `invalid_request` if nobody waits for its result */
+/** Aborts read-only work whose result is no longer needed. @throws PoolError `invalid_request` if the work is abandoned */
 export function stopIfAbandoned(isAbandoned: IsAbandoned | undefined): void {
   if (isAbandoned?.()) throw new PoolError('invalid_request', 'The client has disconnected');
 }
@@ -76,7 +76,11 @@ export class TimeSlicer {
     stopIfAbandoned(this.#isAbandoned);
   }
 
-  /** Runs work that yields between its parts. @param steps of each unit that it yields; yielding anything but a number counts as one */
+  /**
+   * Runs a generator to its end, and pauses whenever a slice is used up.
+   *
+   * @param steps the cost of each unit that the generator yields; a yielded value that is not a number counts as one unit
+   */
   async run<T>(work: Iterator<unknown, T, void>, steps = 1): Promise<T> {
     for (;;) {
       const part = work.next();
@@ -85,7 +89,7 @@ export class TimeSlicer {
     }
   }
 
-  /** @param steps of each visit */
+  /** @param steps the cost of visiting one item */
   async each<T>(items: Iterable<T>, visit: (item: T) => unknown, steps = GLANCE): Promise<void> {
     for (const item of items) {
       visit(item);
@@ -109,7 +113,7 @@ export class TimeSlicer {
 export class Lane {
   readonly #jobs = new Map<Steps, (error: unknown) => void>();
 
-  /** The job begins in a later turn of the event loop. */
+  /** Queues a job, which starts in a later turn of the event loop. */
   add(job: Steps, onError: (error: unknown) => void): void {
     if (this.#jobs.set(job, onError).size === 1) void this.#run();
   }

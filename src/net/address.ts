@@ -1,6 +1,14 @@
 import { formatIPv4, parseIPv4 } from './ipv4.ts';
 import { formatIPv6, parseIPv6 } from './ipv6.ts';
 
+/*
+ * This folder parses, formats, and compares network values, and keeps no state. Its main types are `Address` (below), `Cidr` (cidr.ts), and
+ * `Range` (range.ts). All three hold addresses as bigints beside their family, so the same code serves IPv4 and IPv6; ipv4.ts and ipv6.ts
+ * convert them to and from text. The parsers are strict, and return undefined for invalid input instead of throwing.
+ *
+ * The other files cover MAC addresses, DNS names, VRF names, special-purpose ranges, and the division of a network into one subnet per VM.
+ */
+
 export type Family = 4 | 6;
 
 /** An address of either family, as an unsigned number below 2^32 or 2^128. */

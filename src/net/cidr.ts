@@ -4,7 +4,7 @@ import { BITS, type Family, formatAddress, parseAddress } from './address.ts';
 export interface Cidr {
   readonly family: Family;
   readonly base: bigint;
-  /** 0 to 32, or to 128. */
+  /** 0 to 32 for IPv4, and 0 to 128 for IPv6. */
   readonly prefixLength: number;
 }
 
@@ -19,7 +19,7 @@ export function enclosingNetwork(text: string): Cidr | undefined {
   return parse(text)?.cidr;
 }
 
-/** The network of an address, and the address. */
+/** Parses `address/n` into the enclosing network and the address as written, with its host bits. */
 function parse(text: string): { readonly cidr: Cidr; readonly value: bigint } | undefined {
   const slash = text.indexOf('/');
   if (slash < 0) return undefined;
@@ -38,7 +38,7 @@ export function formatCidr({ family, base, prefixLength }: Cidr): string {
   return `${formatAddress(family, base)}/${prefixLength}`;
 }
 
-/** Powers of 2: a search among networks needs several, and to compute one takes longer than a step of the search. */
+/** Precomputed powers of 2. A search among networks needs several, and computing one takes longer than a step of the search. */
 const SIZES: readonly bigint[] = Array.from({ length: BITS[6] + 1 }, (_, bits) => 1n << BigInt(bits));
 
 /** The number of addresses of a network. */
@@ -59,7 +59,10 @@ export function firstHost(cidr: Cidr): bigint {
   return isTiny(cidr) ? cidr.base : cidr.base + 1n;
 }
 
-/** The last address that a host may have: the one before the broadcast address. IPv6, /31 (RFC 3021), and /32 have none. */
+/**
+ * The last address that a host may use: the one before the broadcast address. IPv6 networks, /31 (RFC 3021), and /32 have no broadcast
+ * address, so their last address is usable.
+ */
 export function lastHost(cidr: Cidr): bigint {
   return isTiny(cidr) || cidr.family === 6 ? lastAddress(cidr) : lastAddress(cidr) - 1n;
 }

@@ -5,7 +5,7 @@ export function countOf(count: bigint): number | string {
 
 type Rounded<Name extends string> = Record<Name, number> & Partial<Record<`${Name}_exact`, string>>;
 
-/** Counts for JSON fields that are always numbers. One beyond 2^53 is rounded, and has its digits beside it in `NAME_exact`. */
+/** Converts counts for JSON fields that must be numbers. A count beyond 2^53 is rounded, and `NAME_exact` holds its exact digits. */
 export function roundedCounts<Name extends string>(counts: Readonly<Record<Name, bigint>>): Rounded<Name> {
   const fields: Record<string, number | string> = {};
   for (const [name, count] of Object.entries<bigint>(counts)) {

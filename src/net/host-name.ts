@@ -1,6 +1,6 @@
 const LABEL = /^(?!-)[a-z\d-]{1,63}(?<!-)$/i;
 const MAX_LENGTH = 253;
-/** Of one address. */
+/** The maximum number of aliases of one address. */
 export const MAX_ALIASES = 16;
 
 /** Whether a text is a host name without a dot. */
@@ -13,7 +13,10 @@ export function isHostName(text: string): boolean {
   return text.length <= MAX_LENGTH && text.split('.').every(isLabel);
 }
 
-/** A text if it is a host name, or else a similar one, such as `My-VM-1` for `My VM_1`; undefined if it has no letter or digit. */
+/**
+ * Returns a valid host name unchanged, and converts any other text to a similar host name, such as `My VM_1` to `My-VM-1`. Returns
+ * undefined if the text has no letter or digit.
+ */
 export function nearestHostName(text: string): string | undefined {
   if (isHostName(text)) return text;
   const words = text
@@ -23,21 +26,21 @@ export function nearestHostName(text: string): string | undefined {
   return words?.join('-').slice(0, 63).replace(/-$/, '');
 }
 
-/** In lower case and without a final dot; undefined unless the text is a valid host name (RFC 1123). */
+/** Normalizes a name to lower case without a final dot. Returns undefined if it is not a valid host name (RFC 1123). */
 export function dnsName(text = ''): string | undefined {
   const name = text.toLowerCase().replace(/\.$/, '');
   return isHostName(name) ? name : undefined;
 }
 
-/** Whether a name is a domain, or lies below it. Both must be in the form of {@link dnsName}. */
+/** Whether `name` equals `domain` or lies below it. Both must be normalized by {@link dnsName}. */
 export function isInDomain(name: string, domain: string): boolean {
   return `.${name}`.endsWith(`.${domain}`);
 }
 
-/** Where a network's host names belong. */
+/** The DNS domain and the tenant that a network's host names belong to. */
 export interface NameSpace {
   readonly domain?: string | undefined;
-  /** The same text for all networks of one tenant; undefined for those without a tenant. */
+  /** Identifies the network's tenant: all networks of one tenant have the same value. Undefined for a network without a tenant. */
   readonly realm?: string | undefined;
 }
 
@@ -48,7 +51,7 @@ export interface GivenNames {
   readonly aliases?: readonly string[] | undefined;
 }
 
-/** The names that DNS serves for an address, unless others have them. They all differ. */
+/** The distinct names that DNS serves for an address, unless another address already uses them. */
 export interface QualifiedNames {
   readonly name: string | undefined;
   readonly aliases: readonly string[];
@@ -71,8 +74,9 @@ export class Domains {
   }
 
   /**
-   * The name that DNS serves for a host name, if any. A name stays in the domain of its network, and out of the other domains inside
-   * that one. Without a domain it must be a single label, or it could replace any name on the internet.
+   * Returns the full name that DNS serves for a host name, or undefined if it serves none. The name must lie in its network's domain, but
+   * not in a subdomain that another network uses. If the network has no domain, the name must be a single label; otherwise it could
+   * override any name on the internet.
    */
   qualify(hostName: string | undefined, network: NameSpace): string | undefined {
     const host = dnsName(hostName);

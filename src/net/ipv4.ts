@@ -28,7 +28,7 @@ export function parseIPv4(text: string): number | undefined {
   return dots === 3 && octet >= 0 ? address * 256 + octet : undefined;
 }
 
-/** Each octet with the dot before it, which halves the concatenations of an address. */
+/** The strings `.0` to `.255`, which halve the number of concatenations needed to format an address. */
 const DOTTED: readonly string[] = Array.from({ length: 256 }, (_, octet) => `.${octet}`);
 const dotted = (value: number): string => DOTTED[value & 255] ?? '';
 

@@ -45,7 +45,7 @@ export function parseIPv6(text: string): bigint | undefined {
       else if (place < 4) w1 |= shifted;
       else if (place < 6) w2 |= shifted;
       else w3 |= shifted;
-      place++; // 9 is refused at the end
+      place++; // a ninth group is rejected by the final check
     }
     if (i + 1 < length && text.charCodeAt(i + 1) === 58) {
       if (shortened) return undefined;
@@ -93,9 +93,7 @@ export function formatIPv6(address: bigint): string {
   return text;
 }
 
-/**
- * An address as four 32-bit words, the highest first. A buffer is faster here than shifts and masks.
- */
+/** Splits an address into four 32-bit words, the highest first. A buffer is faster here than shifts and masks. */
 export function words(address: bigint): readonly [number, number, number, number] {
   memory.setBigUint64(0, address >> 64n);
   memory.setBigUint64(8, address);

@@ -35,7 +35,7 @@ export function macOf(family: 4 | 6, address: bigint, attempt: number): string {
   if (family === 4 && attempt === 0) return write(0x0269, parts[3]);
   const high = hash(parts, family);
   const low = hash(parts, ~family);
-  // A sum guarantees that attempts differ; a hash of the attempt would only make it likely.
+  // Adding the attempt number guarantees a different MAC for each attempt; hashing it would only make that likely.
   return write((high & 0x70ff) | 0x8200, (low + attempt) >>> 0);
 }
 
@@ -45,8 +45,8 @@ export function mayBeDerived(mac: string): boolean {
 }
 
 /**
- * The first attempt in a VRF, from 0 to 2^31: 0 in the default one, and otherwise a hash of the name (FNV-1a). So equal addresses
- * of two VRFs usually get different MACs, although a VRF does not check the others.
+ * Returns the first attempt number to pass to {@link macOf} in a VRF, from 0 to 2^31: 0 in the default VRF, and otherwise a hash of the
+ * VRF's name (FNV-1a). So the same address in two VRFs usually gets different MACs, although MACs are not checked across VRFs.
  */
 export function firstAttemptIn(vrf: string): number {
   if (vrf === DEFAULT_VRF) return 0;
@@ -55,7 +55,7 @@ export function firstAttemptIn(vrf: string): number {
   return (hash >>> 1) + 1;
 }
 
-/** Murmur3 (32 bits). For equal previous words, it is a bijection of the last word. */
+/** Murmur3 (32 bits). Inputs that differ only in their last word never collide. */
 function hash(parts: readonly number[], seed: number): number {
   let h = seed;
   for (const word of parts) {

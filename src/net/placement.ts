@@ -1,31 +1,31 @@
 import { lastAddress, type Cidr, sizeOf } from './cidr.ts';
 import { parseRange, type Range } from './range.ts';
 
-/** Which entries a list has, by the addresses of each. */
+/** A filter that selects the entries of a list by their addresses. */
 export interface Placement {
-  /** Only those with no address outside. */
+  /** Selects only entries that lie entirely inside this range. */
   readonly within?: Range | undefined;
-  /** Only those with all of these addresses. */
+  /** Selects only entries that contain this whole range. */
   readonly containing?: Range | undefined;
 }
 
-/** Whether a list has the entry with these addresses. */
+/** Whether an entry that covers `range` passes the filter. */
 export function isPlaced(range: Range, { within, containing }: Placement): boolean {
   return (!within || includes(within, range)) && (!containing || includes(range, containing));
 }
 
-/** As {@link isPlaced}, for an entry with any number of addresses, ranges, or CIDRs as text. One of them is enough. */
+/** Like {@link isPlaced}, for an entry with any number of addresses, ranges, or CIDRs as text. The entry passes if any of them does. */
 export function isAnyPlaced(texts: readonly string[], placement: Placement): boolean {
   if (!placement.within && !placement.containing) return true;
   return texts.map(parseRange).some((range) => range && isPlaced(range, placement));
 }
 
 /**
- * The addresses at which the entries of a list can begin, so that nobody has to look at all others.
+ * Returns the range in which a CIDR must begin to pass the filter, so that a listing can skip all other addresses.
  *
- * @param whole what all entries lie in
- * @param prefixLength of all entries; undefined: they have different ones
- * @returns undefined if there are none
+ * @param whole the CIDR that contains all entries
+ * @param prefixLength the prefix length that all entries share; omit it if their lengths differ
+ * @returns undefined if no entry can pass
  */
 export function startsIn(
   whole: Cidr,
@@ -42,7 +42,7 @@ export function startsIn(
   return first <= last ? { first, last } : undefined;
 }
 
-/** How many whole blocks of a length begin in a CIDR, between the starts that a placement allows. */
+/** Counts the blocks of `prefixLength` in `whole`, within the range of start addresses that {@link startsIn} gives for the filter. */
 export function countBlocks(whole: Cidr, prefixLength: number, placement: Placement = {}): bigint {
   const starts = whole.prefixLength <= prefixLength ? startsIn(whole, placement, prefixLength) : undefined;
   return starts ? (starts.last - starts.first) / sizeOf({ ...whole, prefixLength }) + 1n : 0n;

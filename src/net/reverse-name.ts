@@ -1,6 +1,10 @@
 import type { Address } from './address.ts';
 
-/** The name of an address's PTR record. @param prefixLength for the smallest reverse domain that contains a network */
+/**
+ * Returns the name of an address's PTR record.
+ *
+ * @param prefixLength if given, returns the smallest reverse domain that contains the address's network of this length
+ */
 export function reverseName({ family, value }: Address, prefixLength = Infinity): string {
   const [count, bits, radix, suffix] = family === 4 ? [4, 8, 10, 'in-addr.arpa'] : [32, 4, 16, 'ip6.arpa'];
   const labels = Array.from({ length: count }, (_, index) => BigInt.asUintN(bits, value >> BigInt(index * bits)));

@@ -50,7 +50,7 @@ export function findSpecialUse(network: Cidr): SpecialUse | undefined {
   return USES[RANGES.findIndex((range) => range !== undefined && overlaps(range, network))];
 }
 
-/** As {@link findSpecialUse}, also for what VMs can use. */
+/** Like {@link findSpecialUse}, but also finds the registered ranges that VMs can use, such as those for documentation. */
 export function findRegisteredUse(network: Cidr): SpecialUse | undefined {
   const isIn = (range: Cidr | undefined) => range !== undefined && overlaps(range, network);
   return findSpecialUse(network) ?? OTHERS[OTHER_RANGES.findIndex(isIn)];

@@ -47,7 +47,7 @@ export class Subnets {
     return this.vmAt(offset) - 1n;
   }
 
-  /** The first offset of a VM from `from` on. */
+  /** The first VM offset at or after `from`. */
   nextVm(from: bigint): bigint {
     return this.vmAt(from - this.#position + this.size - 1n);
   }
@@ -74,7 +74,7 @@ export class Subnets {
   }
 }
 
-/** Undefined for an ordinary network. @param origin the address of offset 0 */
+/** Returns undefined for an ordinary network, which has no subnet length. @param origin the address of offset 0 */
 export function subnetsOf(length: number | undefined, origin: bigint): Subnets | undefined {
   return length === undefined ? undefined : new Subnets(length, origin);
 }

@@ -1,4 +1,4 @@
-/** The VRF (routing domain) of a network for which none was named. Its events and allocation ids do not name it. */
+/** The VRF (routing domain) of a network that was created without one. Events and allocation IDs omit this VRF's name. */
 export const DEFAULT_VRF = 'default';
 
 export const VRF_RULE = '1 to 64 letters, digits, and . _ -, starting and ending with a letter or digit';
