@@ -36,11 +36,11 @@ export async function withNamesake(directory: VmDirectory, subject: Subject, fin
     const vrf = vrfFlagOf(network.vrf);
     const merge = `${command('vm delete', entered.id, ...vrf)} && ${command('vm set', started.id, '--ip', ips.join(), '--replace', ...vrf)}`;
     const [only = '', another] = ips;
-    const add =
+    const choices =
       another === undefined
-        ? ` To make ${only} a second address of the guest, use ${claimCommand(started, network, only)}.`
-        : '';
-    const remedy = `${entered.id} was entered without a MAC, so its guest has become a second VM.${add} If both are the same machine, run: ${merge}`;
+        ? `add ${only} to the guest with ${claimCommand(started, network, only)}. To replace its address instead, run: ${merge}`
+        : `run: ${merge}`;
+    const remedy = `${entered.id} was entered without a MAC, so its guest has become a second VM. If both are the same machine, ${choices}`;
     return { ...findings, [link]: broken(text, remedy) };
   }
   return findings;

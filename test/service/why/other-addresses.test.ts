@@ -170,7 +170,7 @@ describe('the use of a wrong address', () => {
       await run('why web1'),
       /VM web1 on hv1 used 10\.1\.0\.150, which belongs to a separate VM with the ID web1/,
     );
-    assert.match(await run('why web1'), /second address of the guest, use ippool allocation claim/);
+    assert.match(await run('why web1'), /add 10\.1\.0\.150 to the guest with ippool allocation claim/);
     await follow(await run(`why ${UUID}`), /To give it to the guest, run: ippool (.*)/);
     assert.equal((await admin.vms.get(UUID)).nics[0].addresses.length, 2);
   });
