@@ -1,6 +1,6 @@
 // Existing guests often have addresses outside `--range`. A service before 0.4.0 cannot record those, so its network gets the pools
 // that pool/ranges.ts describes instead of ranges.
-import { type AllocationRequest, ApiError, type Client } from '../../client/client.ts';
+import type { AllocationRequest, Client } from '../../client/client.ts';
 import { isExistingPool, rangesWithout } from '../../pool/ranges.ts';
 import { isInRanges } from './networks.ts';
 
@@ -15,30 +15,22 @@ export async function recordAddress(
   client: Client,
   request: AllocationRequest & InNetwork & { readonly ip: string },
 ): Promise<void> {
-  const { network, vrf, ip } = request;
-  try {
-    await client.allocations.create({ ...request, outside_ranges: true });
-  } catch (error) {
-    if (!(await isFromOlderService(client, error, 'address_reserved'))) throw error;
-    const { ranges } = await client.networks.get(network, { vrf });
-    if (ranges.length === 0 || isInRanges(ranges, ip)) throw error;
-    await surroundWithPools(client, request, ranges);
-    await client.allocations.create(request);
-  }
+  const { ranges } = await client.networks.get(request.network, { vrf: request.vrf });
+  const isOutside = ranges.length > 0 && !isInRanges(ranges, request.ip);
+  const needsPools = isOutside && (await isOlderService(client));
+  if (needsPools) await surroundWithPools(client, request, ranges);
+  await client.allocations.create(isOutside && !needsPools ? { ...request, outside_ranges: true } : request);
 }
 
 /** Gives a network its ranges. The allocations outside them stay. */
 export async function limitRanges(client: Client, where: InNetwork, ranges: readonly string[]): Promise<void> {
-  try {
-    await client.networks.update(where.network, { ranges: [...ranges], keep_allocations: true }, { vrf: where.vrf });
-  } catch (error) {
-    if (!(await isFromOlderService(client, error, 'network_in_use'))) throw error;
-    await surroundWithPools(client, where, ranges);
-  }
+  const { network, vrf } = where;
+  if (await isOlderService(client)) await surroundWithPools(client, where, ranges);
+  else await client.networks.update(network, { ranges: [...ranges], keep_allocations: true }, { vrf });
 }
 
-async function isFromOlderService(client: Client, error: unknown, code: ApiError['code']): Promise<boolean> {
-  return error instanceof ApiError && error.code === code && /^0\.[0-3]\./.test((await client.health()).version);
+async function isOlderService(client: Client): Promise<boolean> {
+  return /^0\.[0-3]\./.test((await client.health()).version);
 }
 
 async function surroundWithPools(client: Client, { network, vrf }: InNetwork, ranges: readonly string[]) {
