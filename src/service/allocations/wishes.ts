@@ -97,7 +97,7 @@ function whyNotChosen(
   if ((strangers?.findWithheld(network, span, mac) ?? strangers?.configured?.find(network, span)) !== undefined)
     return 'is used by another device';
   if (isReservedFor(network, offset, request)) return undefined;
-  const closed = network.assignable.unassignableAt(offset);
+  const closed = network.requestable.unassignableAt(offset);
   if (closed !== undefined)
     return `${isOnRequest(closed) ? 'is or was a router or server of the network' : 'is reserved'}; only POST /api/v1/allocations allocates it`;
   const { pools, cooldown } = network;
