@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { OPERATIONS_BY_ID } from '../../../src/api/endpoints.ts';
 import { parseJoinSecret } from '../../../src/api/join-secret.ts';
+import { recordAddress } from '../../../src/cli/setup/outside-ranges.ts';
 import { Client } from '../../../src/client/client.ts';
 import { nodeFetch } from '../../../src/client/node-fetch.ts';
 import { newSecret } from '../../../src/http/secret.ts';
@@ -192,14 +193,14 @@ describe('a join secret', () => {
     const imported = await admin.allocations.create({ ...at(3), vm_id: 'imported' });
     await admin.allocations.create(at(4));
     const reserved = await admin.networks.reserve(network, { range: at(5).ip, reason: 'printer' });
-    const { allocations, networks } = (await claim(await add('hv2', { ...REQUEST, networks: ['lan', network] }))).setup;
+    const { setup } = await claim(await add('hv2', { ...REQUEST, networks: ['lan', network] }));
+    const { allocations, networks } = setup;
 
     await assert.rejects(networks.update(network, { ranges: [] }), FORBIDDEN);
     await networks.update(network, { unique_mac: true, excluded: ['10.8.0.90', '10.8.0.91'] });
     const labels = changeLabels(undefined, { marks: { localTo: 'hv2' } });
     await networks.update(network, { labels });
-    const outside = { ...at(201), vm_id: 'outside', mac: mac(6), host: 'hv2', outside_ranges: true };
-    await allocations.release((await allocations.create(outside)).id);
+    await recordAddress(setup, { ...at(201), vrf: 'default', vm_id: 'outside', mac: mac(6), host: 'hv2' });
     // As the setup of an earlier release does.
     const around = ['10.8.0.0-10.8.0.1', '10.8.0.100-10.8.0.255'];
     const pools = around.map((range, index) => ({ name: `existing-${index + 1}`, range }));
