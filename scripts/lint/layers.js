@@ -109,6 +109,7 @@ export const LAYERS = {
     imports: [
       ...['oidc/', 'net/', 'collections/', 'access/', 'api/', 'service/', 'errors.ts', 'retry.ts', 'host/flock.ts'],
       ...['pool/allocation-id.ts', 'pool/located-allocation.ts', 'pool/decide/mac.ts', 'pool/uuid.ts', 'guest/'],
+      'pool/ranges.ts',
       'pool/reservation-kind.ts',
       'host/certificates.ts',
       'time-slicer.ts',
@@ -231,6 +232,7 @@ export const LAYERS = {
         'dnsmasq/tags.ts',
         'pool/uuid.ts',
         'pool/nic-name.ts',
+        'pool/ranges.ts',
         'pool/reservation-kind.ts',
       ],
       'marks.ts',

@@ -22,7 +22,7 @@ import type { Span } from '../collections/span.ts';
 import type { Steps } from '../collections/steps.ts';
 import type { Subnets } from '../net/subnets.ts';
 import { FreeSpace } from './space/free-space.ts';
-import { type NetworkPools, poolsOf } from './space/network-pools.ts';
+import { type NetworkPool, type NetworkPools, poolsOf } from './space/network-pools.ts';
 import { isExistingPool, rangesOf } from './ranges.ts';
 import { RetiredAddresses } from './space/retired.ts';
 
@@ -172,6 +172,11 @@ export class Network {
 
   get pools(): NetworkPools | undefined {
     return this.#allocations.pools;
+  }
+
+  /** The free offsets for a request that may name a pool. Those of a pool `existing-N` are free only then. Read only. */
+  freeFor(pool: NetworkPool | undefined): Offsets {
+    return pool && isExistingPool(pool.settings) ? this.freeSpace.freeUnder(this.requestable, pool) : this.free;
   }
 
   /** The offset of an address; undefined when the text is not an address of this network. */

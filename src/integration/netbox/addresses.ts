@@ -2,9 +2,7 @@ import { invalid, macField } from '../../api/fields.ts';
 import { PoolError } from '../../errors.ts';
 import { formatAddress } from '../../net/address.ts';
 import { AllocationIds } from '../../pool/allocation-id.ts';
-import { freeInExistingPool } from '../../pool/decide/outside-ranges.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
-import { isExistingPool } from '../../pool/ranges.ts';
 import type { AllocationRequest } from '../../service/allocations/allocations.ts';
 import type { Scope } from '../../service/core/scope.ts';
 import { TimeSlicer } from '../../time-slicer.ts';
@@ -141,7 +139,7 @@ export class Addresses {
 /** The first free offsets of a source that no unknown device uses. */
 export function freeIn({ network, pool }: Source, limit: number, strangers: UseCases['strangers']): bigint[] {
   const free: bigint[] = [];
-  const offsets = pool && isExistingPool(pool.settings) ? freeInExistingPool(network, pool) : network.free;
+  const offsets = network.freeFor(pool);
   for (const { first, last } of (pool ?? network.pools?.usual)?.spans ?? [network.assignable.space]) {
     for (let at = offsets.next(first); at !== undefined && at <= last && free.length < limit;) {
       if (strangers.isEmpty || strangers.findWithheld(network, { first: at, last: at }, undefined) === undefined)

@@ -1,12 +1,10 @@
 // The rules for addresses outside the ranges of a network; see ../ranges.ts.
-import { clipSpans, type Span } from '../../collections/span.ts';
+import type { Span } from '../../collections/span.ts';
 import type { AddressSpace } from '../address-space.ts';
 import type { Owner } from '../events.ts';
 import type { Network } from '../network.ts';
 import { isSameVm } from '../normalize.ts';
 import { isScattered } from '../scattered.ts';
-import type { Searchable } from '../space/strategy.ts';
-import { makeAddressSet } from '../space/subnet-offsets.ts';
 
 export interface Claimant {
   readonly space: AddressSpace;
@@ -39,18 +37,4 @@ export function obstacleOutsideRanges(network: Network, span: Span, claimant: Cl
     if (isNear && gateway !== undefined && isInSpan(gateway)) return 'the gateway of another network';
   }
   return undefined;
-}
-
-/** The free offsets of a pool `existing-N`, for a request that names it. The network does not count them as free. */
-export function freeInExistingPool(network: Network, { first, last }: Span): Searchable {
-  const free = makeAddressSet(network.subnets, { first, last });
-  for (const open of clipSpans(network.requestable.spans, first, last)) free.add(open.first, open.last);
-  const { cooldown, freeSpace } = network;
-  for (const claims of [network.allocations(first), cooldown.from(first), freeSpace.earmarksFrom(first)]) {
-    for (const claim of claims) {
-      if (claim.offset > last) break;
-      free.delete(claim.offset > first ? claim.offset : first, claim.last < last ? claim.last : last);
-    }
-  }
-  return free;
 }

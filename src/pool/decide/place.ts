@@ -3,7 +3,6 @@ import { PoolError } from '../../errors.ts';
 import { countOf } from '../../net/count.ts';
 import type { Owner } from '../events.ts';
 import { addedRangeAdvice } from '../growth.ts';
-import { isExistingPool } from '../ranges.ts';
 import { type AssignableTo, isOnRequest, type Unassignable } from '../space/assignable.ts';
 import type { CoolingSpan } from '../space/cooling-span.ts';
 import type { Network } from '../network.ts';
@@ -15,7 +14,7 @@ import type { Strangers } from '../strangers.ts';
 import { clipSpans, type Span, spanAt } from '../../collections/span.ts';
 import { lowest, pickOne, pickRun, pickWithin, type Searchable, type Strategy } from '../space/strategy.ts';
 import type { MacChoice } from './fixed-macs.ts';
-import { type Claimant, freeInExistingPool, obstacleOutsideRanges, recordsOutsideRanges } from './outside-ranges.ts';
+import { type Claimant, obstacleOutsideRanges, recordsOutsideRanges } from './outside-ranges.ts';
 
 /** What an owner needs. */
 interface Need extends Claimant {
@@ -142,8 +141,8 @@ function choose(
   const { size, macChoice } = need;
   const findObstacle = macChoice ? (span: Span) => macChoice.findObstacle(span) ?? findStranger?.(span) : findStranger;
   const { sticky } = network.cooldown;
-  const existing = need.pool && isExistingPool(need.pool.settings) ? freeInExistingPool(network, need.pool) : undefined;
-  const preferred = existing ? skipping(existing, (span) => sticky.endIn(span)) : sticky.preferred;
+  const free = network.freeFor(need.pool);
+  const preferred = free === network.free ? sticky.preferred : skipping(free, (span) => sticky.endIn(span));
   const picked = pick(network, skipping(preferred, findObstacle), need, strategy, region);
   if (picked !== undefined) return { offset: picked, last: picked + size - 1n, requested: false };
   // Nothing else is left: first what is sticky for other owners, then what is cooling.
@@ -151,7 +150,7 @@ function choose(
   const yielding = size === 1n && !region ? sticky.next() : undefined;
   const first =
     (yielding !== undefined && isClear(yielding) ? yielding : undefined) ??
-    pick(network, skipping(existing ?? network.free, findObstacle), need, strategy, region) ??
+    pick(network, skipping(free, findObstacle), need, strategy, region) ??
     (size === 1n ? oldestCooling(network, region, isClear) : undefined);
   return first === undefined ? undefined : { offset: first, last: first + size - 1n, requested: true };
 }

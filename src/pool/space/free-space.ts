@@ -78,7 +78,7 @@ export class FreeSpace {
   release({ offset, last }: Claim): void {
     for (const span of clipSpans(this.#assignable.spans, offset, last)) this.free.add(span.first, span.last);
     for (const claim of this.#claimsWithin(offset, last)) this.take(claim);
-    for (const claim of this.earmarksFrom(offset)) {
+    for (const claim of this.#earmarksFrom(offset)) {
       if (claim.offset > last) break;
       this.take(claim);
     }
@@ -106,12 +106,21 @@ export class FreeSpace {
 
   /** The first earmark that overlaps a span. */
   earmarkIn({ first, last }: Span): Claim | undefined {
-    for (const earmark of this.earmarksFrom(first)) return earmark.offset <= last ? earmark : undefined;
+    for (const earmark of this.#earmarksFrom(first)) return earmark.offset <= last ? earmark : undefined;
     return undefined;
   }
 
-  /** The earmarks that end at an offset or later, in order. */
-  earmarksFrom(offset: bigint): Iterable<Claim> {
+  /** A new set of the offsets in a span that would be free if something else were assignable. */
+  freeUnder({ spans, subnets }: Assignable, { first, last }: Span): Offsets {
+    const free = makeAddressSet(subnets, { first, last });
+    for (const open of clipSpans(spans, first, last)) free.add(open.first, open.last);
+    for (const claim of [...this.#claimsWithin(first, last), ...this.#earmarksFrom(first)])
+      for (const taken of clipSpans([{ first: claim.offset, last: claim.last }], first, last))
+        free.delete(taken.first, taken.last);
+    return free;
+  }
+
+  #earmarksFrom(offset: bigint): Iterable<Claim> {
     return this.#earmarks?.sorted().from(offset) ?? [];
   }
 
