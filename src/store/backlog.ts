@@ -1,30 +1,30 @@
 import type { Steps } from '../collections/steps.ts';
 import { TimeSlicer } from '../time-slicer.ts';
 
-/** The cost of the work of a small commit; see {@link Steps}. */
+/** The cost of the follow-up work for one small commit; see {@link Steps}. */
 const SMALL = 8;
 
 /**
- * The work that follows durable commits and must keep their order: indexing, applying, and publishing them. It is done at once,
- * unless a commit is large. The work of that one runs in slices, and later work queues behind it.
+ * A queue for the work that follows durable commits and must stay in order: indexing, applying, and publishing them. Normally this work
+ * runs immediately. For a large commit it runs in time slices, and later work waits in the queue.
  */
 export class Backlog {
   readonly #queue: (Steps | (() => void))[] = [];
   #pending: Promise<void> | undefined;
 
-  /** Resolves when the backlog is empty; undefined: it is. */
+  /** A promise that resolves when the backlog has drained, or undefined if the backlog is empty. */
   get pending(): Promise<void> | undefined {
     return this.#pending;
   }
 
-  /** Takes steps in slices, after all earlier work. They must not throw. */
+  /** Queues long work, which runs in time slices after all earlier work. The work must not throw. */
   add(steps: Steps): void {
     this.#queue.push(steps);
     // An exception is left unhandled and ends the process, because the state would differ from the journal.
     this.#pending ??= new Promise((resolve) => void this.#run(resolve));
   }
 
-  /** Does short work after all earlier work: at once if there is none. */
+  /** Runs short work after all earlier work, or immediately if the backlog is empty. */
   after(work: () => void): void {
     if (this.#pending) this.#queue.push(work);
     else work();
@@ -33,7 +33,8 @@ export class Backlog {
   async #run(done: () => void): Promise<void> {
     const slicer = new TimeSlicer();
     await slicer.pause();
-    // Each round does what has arrived during the previous one. Its slices are twice as long, so that it catches up under any load.
+    // Each round handles the work that arrived during the previous round, in slices twice as long, so that the backlog drains under any
+    // load.
     for (let weight = 1; this.#queue.length > 0; weight /= 2) {
       for (const work of this.#queue.splice(0)) {
         if (typeof work === 'function') work();

@@ -1,10 +1,10 @@
 import { Histogram } from '../collections/histogram.ts';
 
-/** Milliseconds: from a disk with a battery to one that hardly responds. */
+/** The histogram buckets for write times, in milliseconds: from a battery-backed disk cache to a disk that barely responds. */
 const TIMES = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 1000, 2500] as const;
 const SIZES = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024] as const;
 
-/** Called with every batch that a store is writing: how many commits it has, and the promise of its end. */
+/** Called when a store starts to write a batch, with the number of commits in it and a promise that settles when the write ends. */
 export type OnBatch = (commits: number, written: Promise<unknown>) => void;
 
 /** How long it takes to make batches durable, and how many commits share one. */
@@ -14,7 +14,7 @@ export class Batches {
   failed = 0;
   readonly #clock: () => number;
 
-  /** @param clock monotonic; milliseconds */
+  /** @param clock a monotonic clock, in milliseconds */
   constructor(clock: () => number) {
     this.#clock = clock;
   }

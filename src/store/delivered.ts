@@ -21,7 +21,7 @@ export interface Delivered {
 /** Receives every delivery, in order. Must not throw. */
 export type Deliver = (delivered: Delivered) => void;
 
-/** One delivery. Formats its position only on demand: a start delivers a million of them, and their positions are not read. */
+/** A `Delivered` that formats its position only on demand: startup may deliver a million of them, and never reads their positions. */
 export class Delivery implements Delivered {
   readonly #sequence: number;
   readonly source: Source;

@@ -23,11 +23,14 @@ export const FORMATS = {
   /** Proposals, their policies, and their calls. */
   proposals: { journal: 5, log: 5 },
   hosts: { journal: 5, log: 6 },
-  /** Epochs, and the marks of a machine. A served address is also held if it expires, names no host, or is reserved. */
+  /**
+   * Adds epochs and the marks that identify a machine. An address that an agent serves now also gets a hold if it expires, names no host,
+   * or is reserved.
+   */
   epochs: { journal: 6, log: 7 },
   /** Links between VMs and domains. */
   links: { journal: 7, log: 8 },
-  /** Reports about guests, routed addresses, and more settings for guests. Agents follow a resize. */
+  /** Adds reports about guests, routed addresses, and more guest settings. Agents also apply the resizing of a network. */
   guests: { journal: 8, log: 9 },
   /** Kinds of reservations, retired addresses, forced starts, fenced groups, and more details of hosts and holds. */
   kinds: { journal: 9, log: 10 },

@@ -9,59 +9,59 @@ import type { DomainEvent } from './reducers.ts';
 
 /** A recorded event. */
 export interface Recorded {
-  /** Number of its record, as text. */
+  /** The ID of the event's record; see {@link History.idOf}. */
   readonly id: string;
   readonly event: DomainEvent;
 }
 
-/** The subject of an event; one match is enough. */
+/** Selects events by their subject. An event matches if any one of these fields matches. */
 export interface About {
   readonly ip?: string;
   /** The stored id of an allocation. */
   readonly id?: string;
   readonly network?: string;
-  /** Its `range` or `cidr`, as written. */
+  /** Values to compare with the event's `range` or `cidr`, exactly as written. */
   readonly texts: readonly string[];
 }
 
-/** Networks, and all networks of some VRFs, each with the time from which on its events count; milliseconds since 1970. */
+/** Restricts a search to some networks and some whole VRFs. Each maps to the earliest event time to include, in milliseconds since 1970. */
 export interface Within {
   readonly networks: ReadonlyMap<string, number>;
   readonly vrfs: ReadonlyMap<string, number>;
 }
 
-/** Which networks and types a search is for. Only these networks are read, whatever happens in others. */
+/** Selects the networks and event types to search. Only the selected networks are read, so activity in others does not slow a search. */
 export interface Where {
   readonly network?: string;
-  /** Undefined: every network, and what belongs to none. */
+  /** If undefined, the search covers every network, and also events that belong to no network. */
   readonly within?: Within;
   readonly types?: readonly string[];
 }
 
 /** A search. An event must match all fields that are set. Addresses are canonical text. */
 export interface HistoryQuery extends Where {
-  /** The event's address, or one inside its range. */
+  /** Matches events for this address, or for a range that contains it. */
   readonly ip?: string;
-  /** The spelling of a UUID does not matter. */
+  /** The VM's ID. A UUID matches in any spelling. */
   readonly vm_id?: string;
-  /** In lowercase. */
+  /** The UUID of the domain that a VM is linked to, in lower case. */
   readonly linked_uuid?: string;
-  /** Whether the moves of networks to other VRFs match `ip` and `vm_id`: their events do not list the allocations. */
+  /** If true, events that move a network to another VRF match any `ip` and `vm_id`, because they do not list their allocations. */
   readonly withMoves?: boolean;
-  /** Undefined: every VRF. */
+  /** If undefined, the search covers every VRF. */
   readonly vrf?: string;
   readonly about?: About;
-  /** Who made the change; empty: events without an actor. */
+  /** Who made the change. An empty string selects events without an actor. */
   readonly actor?: string;
   readonly request_id?: string;
-  /** Milliseconds since 1970, both included. */
+  /** The start of the time range, which ends with `until`. Both are inclusive, in milliseconds since 1970. */
   readonly since?: number;
   readonly until?: number;
   /** Only records that are older than the one with this id. */
   readonly after?: string;
 }
 
-/** The use of each network in a part of the history that no longer changes. */
+/** The hourly allocation and release counts of each network, for one finished part of the history. */
 export interface PartOfUse {
   /** Time of its oldest event; milliseconds since 1970. */
   readonly from: number;
@@ -72,45 +72,46 @@ export interface PartOfUse {
 
 /** All committed events, newest first. An iteration that ends early closes its files. */
 export interface History {
-  /** @param isAbandoned ends the search before it reads another file or archived chunk */
+  /** @param isAbandoned if it returns true, the search aborts before it reads the next file or archived chunk */
   search(query: HistoryQuery, isAbandoned?: IsAbandoned): AsyncIterable<Recorded>;
   /**
-   * Everything after a position and up to what has been delivered here, oldest first, commit by commit, with source
-   * `replay`. The id of a record is not a position: on a journal, and in memory, a position is the id of the last record of
-   * a commit, written with a fixed width; in etcd, ids are keys of records and a position is the revision that put them.
+   * Yields the commits after a position, oldest first and with source `replay`, up to the last commit delivered on this node.
    *
-   * @param position undefined: from the oldest commit that is kept
-   * @param where may leave out whatever does not match, or reduce an event of another type to its type
-   * @param gaps what to do where a repair has left a gap. By default, it is skipped only if no position is given
+   * A record ID is not a position. In a journal and in memory, a position is the ID of a commit's last record, padded to a fixed width. In
+   * a cluster, a record ID is a position followed by the event's index in its commit.
+   *
+   * @param position if undefined, starts with the oldest commit that is still kept
+   * @param where a hint: the store may omit events that do not match, or strip events of other types down to their `type`
+   * @param gaps whether to skip or refuse a gap that a repair has left. By default, gaps are skipped only if no position is given
    * @throws PoolError `position_gone` when the history does not go back that far
    */
   after(position?: string, where?: Where, gaps?: 'skip' | 'refuse'): AsyncIterable<Delivered>;
-  /** The use by hour, oldest part first, up to where {@link after} is faster. Nothing is missing in between. */
+  /** Yields the hourly counts of the finished parts of the history, oldest first and without gaps. Read the rest with {@link after}. */
   use(): AsyncIterable<PartOfUse>;
-  /** The id of the record of a delivered event. @param place of the event in its delivery, from 0 */
+  /** Returns the record ID of a delivered event. @param place the event's index in its delivery, from 0 */
   idOf(delivered: Pick<Delivered, 'position' | 'events'>, place: number): string;
   /**
-   * A position after which a record is delivered, with everything behind it. The first delivery may begin with earlier ones: see
-   * {@link isBehind}.
+   * Returns a position from which {@link after} yields this record and all later ones. The first delivery may also contain older records,
+   * which the caller can skip with {@link isBehind}.
    */
   positionBefore(id: string): string;
   /** Whether a text has the format of a record id, even if the record no longer exists. */
   isId(text: string): boolean;
 }
 
-/** What led to a state: everything up to a position. */
+/** The position of a state, and the history that leads up to that position. */
 export interface StateOrigin {
   readonly position: string;
   readonly history: History;
 }
 
-/** What led to a state that is restored. */
+/** The history to write along with a state that is restored or migrated. */
 export interface Past {
-  /** Number of its last record. */
+  /** The sequence number to give to the last record. */
   readonly last: number;
   /** How many records there are: one for each event. */
   readonly count: number;
-  /** Passes on all commits, oldest first, several at a time. */
+  /** Calls `receive` with all commits in batches, oldest first. */
   readonly read: (receive: (commits: readonly Pick<Delivered, 'events'>[]) => Promise<void>) => Promise<void>;
 }
 
@@ -119,7 +120,7 @@ export function isRecordNumber(text: string): boolean {
   return /^[1-9]\d{0,14}$/.test(text);
 }
 
-/** Whether the record of an id is newer than that of another one. */
+/** Whether the record `id` is newer than the record `other`. */
 export function isBehind(id: string, other: string): boolean {
   const [[record = 0, place = 0], [otherRecord = 0, otherPlace = 0]] = [
     id.split('-').map(Number),
@@ -128,7 +129,7 @@ export function isBehind(id: string, other: string): boolean {
   return record === otherRecord ? place > otherPlace : record > otherRecord;
 }
 
-/** The id of a record in a history whose positions are numbers of records: the last event of a delivery has its number. */
+/** Returns an event's record ID in a history that numbers its records, where a delivery's position is the number of its last event. */
 export function numberedId({ position, events }: Pick<Delivered, 'position' | 'events'>, place: number): string {
   return String(Number(position) + 1 + place - events.length);
 }

@@ -4,19 +4,19 @@
 export interface Member {
   /** The id that the store assigned. */
   readonly id: string;
-  /** The node that runs it; the member's id if the node is unknown. */
+  /** The ID of the node that runs this member, or the member's own ID if the node is unknown. */
   readonly node: string;
   /** host:port at which the other members reach it. */
   readonly address: string;
   /** A learner receives all data, but cannot vote yet. */
   readonly isLearner: boolean;
-  /** Undefined: the member does not respond, and no node has reported its state. */
+  /** Undefined if the member does not respond and no node has reported its state. */
   readonly state: MemberState | undefined;
 }
 
 /** The state that a member reports. */
 export interface MemberState {
-  /** Id of the leader that it follows; undefined: none. */
+  /** The ID of the leader that the member follows, or undefined if it knows no leader. */
   readonly leader: string | undefined;
   readonly version: string;
   readonly term: number;
@@ -26,16 +26,16 @@ export interface MemberState {
   readonly applied: number;
   readonly bytes: number;
   readonly bytesInUse: number;
-  /** How large the database may become; undefined: the member does not say it. */
+  /** The maximum size of the database in bytes, or undefined if the member does not report it. */
   readonly quota: number | undefined;
   /** Active alarms, such as NOSPACE. */
   readonly alarms: readonly string[];
 }
 
-/** The share of its quota from which on a database is reported. */
+/** The fraction of its quota at which a database counts as nearly full. */
 const NEARLY = 0.8;
 
-/** Whether changes will be refused before long. What counts is the file: its free pages do not make room for its growth. */
+/** Whether the database will soon refuse changes. The quota applies to the file's size, including its free pages. */
 export function isNearlyFull({ bytes, quota }: Pick<MemberState, 'bytes' | 'quota'>): boolean {
   return quota !== undefined && bytes >= NEARLY * quota;
 }
@@ -44,12 +44,12 @@ export function isNearlyFull({ bytes, quota }: Pick<MemberState, 'bytes' | 'quot
 export interface LiveNode {
   readonly node: string;
   readonly url: string;
-  /** If `url` stands for all addresses: the URLs that its certificate covers. */
+  /** If `url` has a wildcard address such as 0.0.0.0, the URLs that the node's certificate covers. */
   readonly urls?: readonly string[];
-  /** The SHA-256 of the public key of its root CA, if it presents that CA. */
+  /** The SHA-256 of the public key of the node's root CA, if the node presents that CA. */
   readonly authority?: string;
   readonly version: string;
-  /** The time of its clock; milliseconds since 1970. */
+  /** The time on the node's clock, in milliseconds since 1970. */
   readonly clock: number;
   /** Identifies the process on its machine; see host/process-identity.ts. */
   readonly process: string;

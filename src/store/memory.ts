@@ -36,7 +36,7 @@ export class MemoryStore implements Store {
   async commit(events: readonly DomainEvent[]): Promise<void> {
     const deliver = this.#deliver;
     if (!deliver) throw new PoolError('store_unavailable', 'The store is closed');
-    await Promise.resolve(); // like every store, delivers after the caller has noted what is in flight
+    await Promise.resolve(); // like every store, deliver only after the caller has recorded the commit as in flight
     this.#history.add(events);
     deliver(new Delivery(this.#history.seq, 'own', events));
   }
@@ -61,13 +61,13 @@ interface Slot {
   readonly last: number;
 }
 
-/** The newest events, each in the slot of its number: the event 10,000 later replaces it. */
+/** A ring buffer of the newest events, indexed by sequence number. Each event is overwritten 10,000 events later. */
 class Ring implements History {
   readonly #slots: Slot[] = [];
   readonly #backlog: Backlog;
   #seq = 0;
 
-  /** @param backlog readers wait for it, or they would learn of positions that the feed has not reached */
+  /** @param backlog readers wait for it to drain, or they could see positions that the feed has not reached yet */
   constructor(backlog: Backlog) {
     this.#backlog = backlog;
   }
@@ -109,7 +109,7 @@ class Ring implements History {
     }
   }
 
-  /** Nothing: all of it is in memory. */
+  /** Yields nothing, because the whole history is in memory and `after` reads it quickly. */
   async *use(): AsyncIterable<PartOfUse> {}
 
   isId(text: string): boolean {

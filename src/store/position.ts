@@ -1,8 +1,8 @@
 import { PoolError } from '../errors.ts';
 
-// Positions: how far a store has delivered, as text that outlives the process.
+// A position is a string that says how far a store has delivered. It stays valid across restarts.
 
-/** Digits of the largest integer that a number holds exactly. */
+/** The number of digits in `Number.MAX_SAFE_INTEGER`. */
 const DIGITS = 16;
 
 /**
@@ -19,14 +19,17 @@ export function formatPosition(sequence: number): string {
   return String(sequence).padStart(DIGITS, '0');
 }
 
-/** The number in a position; undefined when the text is no position. */
+/** Returns the number in a position, or undefined if the text is not a valid position. */
 export function parsePosition(position: string): number | undefined {
   if (!/^\d{16}$/.test(position)) return undefined;
   const sequence = Number(position);
   return Number.isSafeInteger(sequence) ? sequence : undefined;
 }
 
-/** The error for a position that the history no longer, or never, goes back to. It does not say which: a tenant must not learn that. */
+/**
+ * The error for a position that has expired from the history, or was never in it. It does not say which, because a tenant must not learn
+ * that.
+ */
 export function positionGoneError(): PoolError {
   return new PoolError(
     'position_gone',

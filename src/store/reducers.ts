@@ -12,18 +12,18 @@ export interface DomainEvent {
   readonly at?: number;
   /** Who made the change. */
   readonly actor?: string;
-  /** Id of its network. */
+  /** The ID of the event's network. */
   readonly network?: string;
-  /** The VRF of that network; if missing, `default` or that of the network. */
+  /** The network's VRF. If it is missing, the VRF is `default` or follows from the network. */
   readonly vrf?: string;
-  /** Id of the allocation that it is about, where it is stored and not derived from address and time. */
+  /** The ID of the event's allocation, if that ID is stored instead of derived from the address and the time. */
   readonly id?: string;
   readonly vm_id?: string;
   /** The domain to which that VM is linked. */
   readonly linked_uuid?: string | undefined;
-  /** The owner until then, of an event that gives something to `vm_id`. */
+  /** The previous owner, in an event that transfers an allocation to `vm_id`. */
   readonly from?: { readonly vm_id: string };
-  /** Its address, or the first one of a range that ends with `end_ip`; canonical text. */
+  /** The event's address in canonical text, or the first address of a range that ends with `end_ip`. */
   readonly ip?: string;
   readonly end_ip?: string;
   /** Its range or CIDR, as written in the request. */
@@ -44,7 +44,7 @@ interface Family<E extends DomainEvent> {
   /** Recorded in the head of a snapshot; never changes. */
   readonly name: string;
   readonly types: readonly E['type'][];
-  /** The rule that an event breaks, given the state; undefined: none. Called before each event is applied. */
+  /** Returns the rule that an event would break in the current state, or undefined. Called before each event is applied. */
   violation(event: E): string | undefined;
   /** Changes the state. Cannot fail for an event without a violation. */
   apply(event: E): void;
@@ -54,17 +54,17 @@ interface Family<E extends DomainEvent> {
    */
   snapshot(): Iterable<E>;
   /**
-   * The state of the moment of the call for people and programs, from which an import restores it: lists by the name of
-   * their section, which belongs to one family. Equal states give equal lists. Read the sections in their order, once.
-   * Undefined in a list is not a record, but a chance to pause during a long search for one.
+   * Exports the current state in a form that people and programs can read and an import can restore. The result maps section names to
+   * lists, and each section belongs to one family. Equal states give equal lists. Read the sections once, in order. An undefined item is
+   * not a record: it lets the caller pause during a long search for the next record.
    */
   export(filter: ExportFilter): Readonly<Record<string, Iterable<object | undefined>>>;
-  /** What events, which are decided on the current state, require of the state that they meet in a shared log. */
+  /** Returns the claims that must still hold when these events, decided on the current state, land in a shared log. */
   requirementsOf(events: readonly E[]): Requirements;
-  /** What claims are tested against. Each family answers for its own networks, spaces, and counters. */
+  /** The view of the state that claims are tested against. Each family covers its own networks, spaces, and counters. */
   readonly claimed: ClaimedState;
   readonly offline: OfflineReducer<E>;
-  /** A new tolerance, for one replay. Absent: no release has written a contradiction of this family. */
+  /** Creates a {@link Tolerance} for one replay. Absent if no release has written contradictory events of this family. */
   tolerance?(): Tolerance<E>;
 }
 
@@ -77,7 +77,7 @@ export interface Tolerance<E extends DomainEvent = DomainEvent> {
   accept(event: E): boolean;
   /** Receives each event without a violation. */
   follow(event: E): void;
-  /** The events that undo the harm. Apply each before reading the next. */
+  /** Yields the events that correct the accepted contradictions. Apply each event before reading the next. */
   corrections(): Iterable<E>;
 }
 
@@ -87,38 +87,51 @@ export type Overlay<E extends DomainEvent = DomainEvent> = Pick<Family<E>, 'viol
 /** The cost of checking an event; see {@link Steps}. */
 const CHECK = 16;
 
-/** What the commands need that work on a data folder while no server uses it. */
+/** The operations needed by commands that work on a data folder while no server uses it. */
 export interface OfflineReducer<E extends DomainEvent = DomainEvent> {
-  /** The same family without any state. */
+  /** Returns a new reducer of the same family, with an empty state. */
   empty(): Reducer<E>;
   /** Whether there is nothing in the state that is worth keeping. */
   isEmpty(): boolean;
-  /** What an event of a snapshot counts as in a summary, in the plural: `allocations`; undefined: it is not counted. */
+  /** Returns the plural noun under which a summary counts a snapshot event, such as `allocations`, or undefined if it is not counted. */
   kindOf(event: E): string | undefined;
-  /** The part of an event of a snapshot that every replay of the same history leads to; undefined: none. */
+  /**
+   * Normalizes a snapshot event for comparing two replays of the same history, by removing what may differ between them. Returns undefined
+   * to leave the event out of the comparison.
+   */
   afterReplay(event: E): DomainEvent | undefined;
-  /** The part of an event of a snapshot that is the same in another store that the state is moved to; undefined: none. */
+  /**
+   * Normalizes a snapshot event for comparing a state with its copy in another store, by removing what may differ between them. Returns
+   * undefined to leave the event out of the comparison.
+   */
   afterMove(event: E): DomainEvent | undefined;
   /**
-   * An event of a snapshot as if nothing had happened after a time, and the same object if nothing has: for a folder that was
-   * written while the clock was ahead. Milliseconds since 1970.
+   * Rewrites a snapshot event as if nothing had happened after `time` (milliseconds since 1970), or returns the same object if it needs no
+   * change. This repairs a folder that was written while the clock was ahead.
    */
   notAfter(event: E, time: number): E;
-  /** What must be added to a state that may lack changes, such as that of a backup, before it is served. @param at milliseconds since 1970 */
+  /**
+   * Returns the events to apply before serving a state that may lack recent changes, such as a restored backup.
+   *
+   * @param at milliseconds since 1970
+   */
   afterRestore?(at: number): readonly E[];
   /**
-   * For a repair: what to apply for an event that has a violation because records before it are lost. These are the events that the
-   * lost records must have had, followed by the event itself. Empty or absent: the event is left out.
+   * Used by a repair for an event that breaks a rule because earlier records are lost. Returns the events that the lost records must have
+   * contained, followed by the event itself. If the result is empty or the method is absent, the repair drops the event.
    */
   overrule?(event: E): readonly E[];
-  /** For a repair: what to apply for each event of a commit that has lost records; undefined: nothing. Absent: each as it is. */
+  /**
+   * Used by a repair for a commit that has lost some records. Returns, for each remaining event, the event to apply instead, or undefined
+   * to drop it. If the method is absent, all events are applied unchanged.
+   */
   ofBrokenCommit?(events: readonly E[]): readonly (E | undefined)[];
 }
 
-/** What an export includes. What has ended by `now`, in milliseconds since 1970, is left out. */
+/** Selects the contents of an export. Entries that have expired by `now`, in milliseconds since 1970, are left out. */
 export interface ExportFilter {
   readonly now: number;
-  /** Whether to include a network, by its id and, unless it is deleted, its VRF. What belongs to none is included unless `isPartial`. */
+  /** Whether to include a network; `vrf` is missing for a deleted one. Data outside any network is included unless `isPartial` is set. */
   readonly includes: (network: string, vrf?: string) => boolean;
   readonly isPartial?: boolean;
 }
@@ -161,12 +174,12 @@ export class Reducers implements ClaimedState {
     return type === this.#type || this.#byType.has(type);
   }
 
-  /** The same families without any state. */
+  /** Returns a new registry with the same families and empty states. */
   empty(): Reducers {
     return new Reducers(this.#reducers.map((reducer) => reducer.offline.empty()));
   }
 
-  /** The rule that an event breaks; undefined: none. @throws PoolError `data_mismatch` for an unknown type */
+  /** Returns the rule that an event would break, or undefined. @throws PoolError `data_mismatch` for an unknown type */
   violation(event: DomainEvent): string | undefined {
     return this.#of(event).violation(event);
   }
@@ -178,7 +191,7 @@ export class Reducers implements ClaimedState {
     return only ? this.violation(only) : finish(this.checkStepwise(events));
   }
 
-  /** As {@link check}, in steps. */
+  /** Like {@link check}, but in steps that the caller can pause. */
   *checkStepwise(events: readonly DomainEvent[]): Steps<string | undefined> {
     const overlays = new Map<Reducer, Overlay | undefined>();
     for (const event of events) {
@@ -243,7 +256,7 @@ export class Reducers implements ClaimedState {
     return { families: parts.map(({ name }) => name), events: events() };
   }
 
-  /** @throws PoolError `data_mismatch` when a name is that of no family: a later version wrote it */
+  /** @throws PoolError `data_mismatch` if a family name is unknown, which means that a later version wrote the data */
   requireKnown(names: readonly string[]): void {
     const unknown = names.find((name) => !this.#reducers.some((reducer) => reducer.name === name));
     if (unknown !== undefined) throw unknownFormatError('events of the family', unknown);

@@ -8,11 +8,11 @@ export interface Tolerated {
 }
 
 /**
- * Reads stored events into a state. It refuses every contradiction except the few that earlier releases wrote when requests collided.
- * It applies those as the release did, because the records after them build on that state. {@link correct} then restores what
- * clients were told.
+ * Loads stored events into a state. It refuses every event that contradicts the state, except for a few kinds that earlier releases wrote
+ * when requests collided. Those are applied as the earlier release applied them, because later records build on the result. {@link correct}
+ * then brings the state back in line with the responses that clients received.
  *
- * Everything that reads a data folder, a backup, or the log of a cluster uses this class, so all readers arrive at the same state.
+ * Every reader of a data folder, a backup, or a cluster's log uses this class, so all readers arrive at the same state.
  */
 export class Replay implements EventSink {
   readonly reducers: Reducers;

@@ -4,9 +4,9 @@ import type { Store } from './store.ts';
 export interface ReplicatedStore extends Store {
   /** The newest revision that has been delivered here. */
   readonly revision: number;
-  /** Milliseconds since 1970 by the clocks of most nodes. */
+  /** The cluster's time, taken from the clocks of the majority of nodes, in milliseconds since 1970. */
   readonly time: number;
-  /** How many other nodes came to the same state as this one, by the checksum of their last segment. */
+  /** How many other nodes have the same state as this node, and how many differ, by the digest of their last finished segment. */
   readonly replicas: { readonly same: number; readonly different: number };
   /** Resolves when a revision, and everything before it, has been delivered here. @throws PoolError `store_unavailable` */
   reached(revision: number): Promise<void>;

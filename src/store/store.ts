@@ -3,6 +3,16 @@ import type { Deliver } from './delivered.ts';
 import type { DomainEvent } from './reducers.ts';
 import type { History } from './history.ts';
 
+/*
+ * This folder makes events durable, and hands them back in order. `Store` (below) is the interface: `commit` writes events, and the store
+ * passes every durable commit to a callback as a `Delivered` (delivered.ts), first during replay at startup and then live. Each delivery
+ * has a position (position.ts), from which a reader of the `History` (history.ts) can continue.
+ *
+ * The stores do not interpret events. They reach the state through `Reducers` (reducers.ts), which has one reducer for each family of event
+ * types, and `Replay` (replay.ts) checks stored events while it loads them. memory.ts is the simplest store and the best place to start.
+ * history-index/ has the search indexes that journal/ and replicated/ share, and backup/ has the file format of backups.
+ */
+
 /** How much of the stored data has been read while a store opens, in bytes. */
 export interface Progress {
   readonly done: number;
@@ -12,28 +22,31 @@ export interface Progress {
 /** Whether commits can succeed now. */
 export interface StoreHealth {
   readonly writable: boolean;
-  /** For people: "ok", or why commits fail. */
+  /** A message for people: "ok", or the reason why commits fail. */
   readonly reason: string;
-  /** While the store opens; absent when the total is not known. */
+  /** The loading progress while the store opens. Absent if the total is not known. */
   readonly progress?: Progress;
 }
 
 /** Where events become durable. One conformance suite runs against every implementation. */
 export interface Store {
-  /** What was committed, newest first. Empty before the store is open. */
+  /** The committed events, newest first. The history is empty until the store is open. */
   readonly history: History;
   /** Whether other nodes commit to it too, so that the state of this node may be out of date at any time. */
   readonly isShared?: boolean;
-  /** The format that all nodes of a cluster understand; see {@link ./replicated/format.ts}. Absent: there are no other nodes. */
+  /** The log format that all nodes of a cluster understand; see {@link ./replicated/format.ts}. Absent in a store that is not shared. */
   readonly sharedFormat?: number;
-  /** Where the receiver of a delivery may put off applying it. Absent: the store needs the state to follow every delivery at once. */
+  /** A queue in which the receiver of a delivery may defer applying it. If it is absent, every delivery must be applied immediately. */
   readonly backlog?: Backlog;
   /**
-   * Delivers everything that was ever committed, once and in order: first what leads to the stored state, with source
-   * `replay`, then live. Resolves when the stored state has been delivered.
+   * Opens the store, which then passes every commit to `deliver`, once and in order: first the events that rebuild the stored state, with
+   * source `replay`, and then live commits. Resolves when the stored state has been delivered.
    */
   open(deliver: Deliver): Promise<void>;
-  /** Does in advance, and in slices, what would delay other commits when this very list of many events is committed. */
+  /**
+   * Does the slow preparation of a large commit in advance, in time slices, so that it does not delay other commits. The same array must
+   * then be passed to `commit`.
+   */
   prepare?(events: readonly DomainEvent[]): Promise<void>;
   /**
    * Makes one batch durable, all or nothing. Only the gate calls it ({@link ../service/core/gate.ts}). Resolves after its own delivery.
@@ -47,11 +60,13 @@ export interface Store {
   barrier(): Promise<void>;
   /** For readiness probes; never touches the disk or the network. */
   health(): StoreHealth;
-  /** False while the files of the history are gone, and only the state in memory is left. Absent: that cannot happen. */
+  /**
+   * Returns false while the history's files are missing and only the state in memory is left. Absent in stores where that cannot happen.
+   */
   hasHistory?(): boolean;
   /** Finishes the commits that are under way, then releases all resources. Later commits reject with `store_unavailable`. */
   close(): Promise<void>;
 }
 
-/** A store for everything but the gate. */
+/** The view of a store for all code except the gate, which alone may commit. */
 export type ReadOnlyStore = Omit<Store, 'commit' | 'prepare'>;

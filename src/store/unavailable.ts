@@ -5,7 +5,7 @@ export function unavailable(reason: string, cause?: unknown): PoolError {
   return new PoolError('store_unavailable', `The cluster is not available now: ${reason}`, { retry_after: 1 }, cause);
 }
 
-/** The error when a shared store no longer has what it has delivered. No database does so by itself. */
+/** The error for a shared store that has lost changes that it had already delivered, as after a restore from a backup. */
 export function restoredError(): PoolError {
   return unavailable('the store reverted to an older copy of its data, as after a restore: restart this node');
 }

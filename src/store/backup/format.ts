@@ -13,7 +13,7 @@ import type { DomainEvent } from '../reducers.ts';
  *
  *   v            version of these lines; a larger one than ours is refused. Every version that was ever released stays readable
  *   events       format of the events, as in journal/codec/format.ts; a larger one is refused, too
- *   position     of the last change that the state has; see position.ts
+ *   position     of the last change included in the state; see position.ts
  *   created      when the backup began
  *   application  the version of ippool that wrote it; for people
  *   families     names of the event families that have events in the state
@@ -29,7 +29,7 @@ export const BACKUP_VERSION = 1;
 
 export interface BackupHead {
   readonly position: string;
-  /** RFC 3339. */
+  /** When the backup began, in RFC 3339 format. */
   readonly created: string;
   readonly application: string;
   readonly families: readonly string[];
@@ -39,7 +39,7 @@ export interface BackupHead {
 export type BackupCommit = readonly [position: string, events: readonly DomainEvent[]];
 
 export interface BackupCounts {
-  /** Events. */
+  /** The number of events in the state; `history` is the number in the history. */
   readonly state: number;
   readonly history: number;
 }
@@ -48,7 +48,11 @@ export function headLine({ position, created, application, families }: BackupHea
   return { v: BACKUP_VERSION, backup: 'ippool', events: FORMAT_VERSION, position, created, application, families };
 }
 
-/** The head in a first line; undefined: it is none. @throws PoolError `data_mismatch` when a later version wrote it */
+/**
+ * Parses the first line of a backup. Returns undefined if it is not a backup's header.
+ *
+ * @throws PoolError `data_mismatch` when a later version wrote it
+ */
 export function headOf(value: Record<string, unknown>, file: string): BackupHead | undefined {
   const { v, backup, events, position, created, application, families } = value;
   if (backup !== 'ippool') return undefined;

@@ -19,7 +19,7 @@ export interface BackupFacts {
 }
 
 const NEWLINE = 0x0a;
-/** Bytes of a line. The longest has one commit, which a request of the API has made. */
+/** The maximum length of a line, in bytes. The longest possible line holds one commit, made by one API request. */
 const LONGEST = 256 * 1024 * 1024;
 const GZIP = 0x1f;
 const REMEDY = 'Nothing was changed. Copy the file again from its source, or use an earlier backup';
@@ -27,10 +27,10 @@ const REMEDY = 'Nothing was changed. Copy the file again from its source, or use
 /**
  * Reads a backup and checks every line of it.
  *
- * @param file compressed, or as the service sends it
- * @param name of the file, for messages
- * @throws PoolError `data_corrupt` with the place of the damage; `data_mismatch` when it is no backup, or of a later version;
- *   `data_io`; what the sink throws
+ * @param file the path of a backup, gzipped or plain
+ * @param name the file's name in error messages
+ * @throws PoolError `data_corrupt` with the place of the damage; `data_mismatch` when it is not a backup, or is from a later version;
+ *   `data_io`; any error that the sink throws
  */
 export async function readBackup(file: string, sink: BackupSink, name = file): Promise<BackupFacts> {
   const reader = new BackupReader(name, sink);
@@ -42,7 +42,7 @@ export async function readBackup(file: string, sink: BackupSink, name = file): P
   return reader.end();
 }
 
-/** Passes on the text of a backup. @throws PoolError as {@link readBackup}, at the end if the backup is incomplete */
+/** Yields the text of a backup unchanged while checking it. @throws PoolError as {@link readBackup}; at the end if it is incomplete */
 export async function* checked(pieces: AsyncIterable<string>, name: string): AsyncGenerator<string> {
   const reader = new BackupReader(name, {});
   for await (const piece of pieces) {
@@ -52,12 +52,12 @@ export async function* checked(pieces: AsyncIterable<string>, name: string): Asy
   reader.end();
 }
 
-/** Decompressed, if it is compressed. */
+/** Yields the content of a file, and decompresses it if it is gzipped. */
 async function* textOf(file: string): AsyncGenerator<Buffer> {
   const handle = await open(file);
   const { buffer: first } = await handle.read(Buffer.alloc(1), 0, 1, 0);
   const input = handle.createReadStream({ start: 0 });
-  const text = first[0] === GZIP ? pipeline(input, createGunzip(), () => undefined) : input; // the loop throws its errors
+  const text = first[0] === GZIP ? pipeline(input, createGunzip(), () => undefined) : input; // iterating below rethrows errors
   yield* text as AsyncIterable<Buffer>;
 }
 
@@ -67,7 +67,7 @@ class BackupReader {
   readonly #sink: BackupSink;
   #head: BackupHead | undefined;
   #end: BackupCounts | undefined;
-  /** Parts of a line whose end is still to come, and their length in bytes. */
+  /** The pieces of the current, unfinished line; `#length` is their total size in bytes. */
   #rest: Buffer[] = [];
   #length = 0;
   /** Number of the last line. */
@@ -76,7 +76,7 @@ class BackupReader {
   #state = 0;
   #history = 0;
 
-  /** @param file for messages */
+  /** @param file the file's name in error messages */
   constructor(file: string, sink: BackupSink) {
     this.#file = file;
     this.#sink = sink;
@@ -137,7 +137,7 @@ class BackupReader {
     throw this.#line === 0 ? this.#foreign(Buffer.concat(this.#rest)) : this.#damaged('the file is truncated');
   }
 
-  /** An error of the operating system, or of zlib. */
+  /** Converts an error of the operating system or of zlib to a PoolError. */
   errorOf(error: NodeJS.ErrnoException): PoolError {
     const { code = '', message } = error;
     if (code === 'Z_BUF_ERROR') return this.#damaged('the file is truncated');

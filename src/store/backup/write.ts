@@ -14,12 +14,12 @@ export interface BackupSource extends Omit<BackupHead, 'families'> {
   readonly history: AsyncIterable<Delivered> | undefined;
 }
 
-/** Characters of a line, unless one event or one commit is longer: encoding it blocks other requests. */
+/** A line ends once it has this many characters, because encoding it blocks other requests. Events and commits are never split. */
 const CHARACTERS = 8 * 1024;
-/** Steps that it takes to encode an event. */
+/** The cost of encoding one event, in time-slicer steps. */
 const ENCODE = 8;
 
-/** The lines of a backup, made one by one as they are read. Other requests are served between two of them. */
+/** Generates the lines of a backup lazily, and lets other requests run between lines. */
 export async function* backupLines({ snapshot, history, ...head }: BackupSource): AsyncGenerator<string> {
   let chain = 0;
   const line = (open: string): string => {
@@ -50,7 +50,7 @@ export async function* backupLines({ snapshot, history, ...head }: BackupSource)
     if (!past.isEmpty) yield line(past.take());
     yield line(open({ end: { state: state.count, history: past.count } }));
   } catch (error) {
-    // The reader gets the reason, which a connection that breaks would not tell.
+    // Send the reason in a last line, because breaking the connection would not tell the reader why the backup failed.
     yield line(open({ failed: error instanceof Error ? error.message : String(error) }));
   }
 }
@@ -60,7 +60,7 @@ class List {
   readonly #name: string;
   #texts: string[] = [];
   #length = 0;
-  /** Events in all lines. */
+  /** The number of events added so far, across all lines. */
   count = 0;
 
   constructor(name: string) {
@@ -81,7 +81,7 @@ class List {
     this.count += events;
   }
 
-  /** The line without its end, for a seal. */
+  /** Returns the collected line without its closing brace, ready for {@link seal}, and starts a new line. */
   take(): string {
     const text = `{"${this.#name}":[${this.#texts.join()}]`;
     this.#texts = [];

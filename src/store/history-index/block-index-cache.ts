@@ -1,22 +1,22 @@
 import type { BlockIndex } from './block-index.ts';
 
-/** Numbers that are kept at most: 8 MiB. */
+/** The maximum total size of the cached indexes, counted in numbers: 8 MiB. */
 const MAX_ENTRIES = 1 << 20;
 
-/** What is known about a part of the history that no longer changes. */
+/** The cached data for one finished part of the history. */
 interface KnownPart {
   readonly places: BlockIndex;
 }
 
 /**
- * Keeps the places of parts, those that were needed last, so that the time of a search for few networks does not grow with the number
- * of parts, which is that of the changes in all others.
+ * An LRU cache of the block indexes of finished parts of the history. Without it, a search for a few networks would slow down as the number
+ * of parts grows, which depends on the activity in all other networks.
  */
 export class BlockIndexCache<T extends KnownPart> {
   readonly #parts = new Map<number, T>();
   #size = 0;
 
-  /** @param number of the part */
+  /** @param number identifies the part of the history */
   get(number: number): T | undefined {
     const part = this.#parts.get(number);
     if (part) {

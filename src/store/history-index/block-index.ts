@@ -3,7 +3,7 @@ import { otherNetworksOf } from '../../pool/reshape-event.ts';
 import type { DomainEvent } from '../reducers.ts';
 import type { Where } from '../history.ts';
 
-/** What {@link BlockIndex} has, as JSON. */
+/** The contents of a {@link BlockIndex} as JSON. */
 export type StoredPlaces = readonly (readonly [
   vrf: string,
   networks: readonly (readonly [network: string, blocks: number[]])[],
@@ -11,13 +11,13 @@ export type StoredPlaces = readonly (readonly [
 
 interface VrfBlocks {
   readonly networks: Map<string, number[]>;
-  /** Those of all its networks, so that a search for a whole VRF need not visit each. */
+  /** The blocks of all networks in the VRF, so that a search for a whole VRF need not visit each network. */
   readonly all: Set<number>;
 }
 
 /**
- * In which blocks of a part of the history each network has events. What a block is, the part decides: some of its bytes, a record,
- * or a chunk. So a search for few networks takes as long as these have events, whatever happens in all others.
+ * Maps each network to the blocks that contain its events, within one part of the history. Depending on the store, a block is a range of
+ * bytes, a record, or a chunk. The time of a search for a few networks therefore depends only on the number of their own events.
  */
 export class BlockIndex {
   readonly #vrfs = new Map<string, VrfBlocks>();
@@ -26,7 +26,7 @@ export class BlockIndex {
     this.load(stored);
   }
 
-  /** Adds networks that it does not have yet. */
+  /** Adds stored entries. Their networks must not be in the index yet. */
   load(stored: StoredPlaces): void {
     for (const [vrf, loaded] of stored) {
       for (const [id, blocks] of loaded) {
@@ -37,7 +37,7 @@ export class BlockIndex {
     }
   }
 
-  /** Call it in the order of the blocks. @param last if the event extends over several blocks */
+  /** Indexes an event. Events must be added in block order. @param last the last block, if the event extends over several */
   add(event: DomainEvent, first: number, last = first): void {
     if (event.network === undefined) return;
     this.#add(event.network, event.vrf ?? DEFAULT_VRF, first, last);
@@ -61,9 +61,9 @@ export class BlockIndex {
   }
 
   /**
-   * The blocks with events of some networks, in their order; undefined: all may have some.
+   * Returns the blocks that contain events of the selected networks, in order, or undefined if the search is not limited to networks.
    *
-   * @param to when the last event of this part happened; milliseconds since 1970
+   * @param to the time of the last event in this part of the history, in milliseconds since 1970
    */
   find({ network: only, within }: Where, to = Infinity): number[] | undefined {
     if (only === undefined && !within) return undefined;
@@ -79,14 +79,14 @@ export class BlockIndex {
     return [...found].sort((a, b) => a - b);
   }
 
-  /** How many numbers it has: eight bytes each, at most. */
+  /** The size of the index, counted in numbers of at most eight bytes each. */
   get size(): number {
     let size = 0;
     for (const { networks } of this.#vrfs.values()) for (const blocks of networks.values()) size += 1 + blocks.length;
     return size;
   }
 
-  /** Each network alone, for {@link load}. */
+  /** Yields one entry per network, in the format that {@link load} accepts. */
   *[Symbol.iterator](): Generator<StoredPlaces[number]> {
     for (const [vrf, { networks }] of this.#vrfs) for (const network of networks) yield [vrf, [network]];
   }

@@ -1,6 +1,6 @@
 import { nextSlice } from '../../time-slicer.ts';
 
-/** 2 MiB while it is filled; folded to the necessary size before it is written. */
+/** A filter takes 2 MiB while it is being filled, and is folded down to the necessary size before it is written. */
 const BITS = 1 << 24;
 const MIN_BITS = 1 << 10;
 const HASHES = 5;
@@ -8,8 +8,8 @@ const FNV = 0x01000193;
 const SPACE = 0x20;
 
 /**
- * A Bloom filter: a text was certainly not added, or may have been. At most 3 in 100 answers "may" are wrong up to two
- * million texts. Its size is a power of two, so that it can be halved by laying one half over the other.
+ * A Bloom filter for strings, with at most 3% false positives for up to two million strings. Its size is a power of two, so it can be
+ * folded: halved by ORing one half onto the other.
  */
 export class Bloom {
   readonly #bytes: Uint8Array;
@@ -18,7 +18,7 @@ export class Bloom {
     this.#bytes = bytes;
   }
 
-  /** Undefined for text that {@link text} did not make. */
+  /** Parses the output of {@link text}. Returns undefined if the input does not have a valid size. */
   static parse(text: string): Bloom | undefined {
     const bytes = Buffer.from(text, 'base64');
     const bits = bytes.length * 8;
@@ -26,7 +26,7 @@ export class Bloom {
     return sound ? new Bloom(bytes) : undefined;
   }
 
-  /** @param kind texts of different kinds are different texts */
+  /** @param kind a namespace: the same text under two kinds counts as two entries */
   add(kind: string, text: string): void {
     const { first, step, mask } = this.#places(kind, text);
     for (let i = 0; i < HASHES; i++) {
@@ -44,7 +44,7 @@ export class Bloom {
     return true;
   }
 
-  /** The filter in base64, folded while at most half of its bits are set. Nothing may be added meanwhile. */
+  /** Returns the filter in base64, folded as long as at most half of its bits end up set. Do not add entries until it resolves. */
   async text(): Promise<string> {
     const { buffer, byteOffset } = this.#bytes;
     let words = new Uint32Array(buffer, byteOffset, this.#bytes.length / 4);

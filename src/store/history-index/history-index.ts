@@ -6,20 +6,20 @@ import type { About, HistoryQuery } from '../history.ts';
 import { Bloom } from './bloom.ts';
 import { mayInclude, type Span, Spans } from './spans.ts';
 
-/** What a part of the history is about, so that most searches need not read that part. */
+/** A summary of one part of the history, which lets most searches skip that part. */
 export interface HistoryIndex {
   /** Times of its oldest and its newest event; milliseconds since 1970. */
   readonly from: number;
   readonly to: number;
   /** The addresses of the events with an `end_ip`, which are not in the filter. */
   readonly spans: readonly Span[];
-  /** Whether there are too many to list in `spans`: any address may be in one. */
+  /** True if there are too many ranges to list in `spans`, so that any address may match. */
   readonly ranges: boolean;
   /** Every `id`, `ip`, `vm_id`, `linked_uuid`, `type`, `network`, `range` and `cidr`. */
   readonly filter: Bloom;
 }
 
-/** An index, and the use of each network by hour, for which no part has to be read again either. */
+/** An index that also has the hourly counts of each network, so that usage reports need not read the events again. */
 export interface CountedIndex extends HistoryIndex {
   readonly use: Iterable<StoredHours>;
 }
@@ -96,7 +96,7 @@ export function mayHoldReshapes(filter: Bloom): boolean {
   return filter.mayHold('type', 'networks_reshaped');
 }
 
-/** Whether a part of the history may have events of the time that a query is for. */
+/** Whether the time range of a part of the history overlaps the query's time range. */
 export function mayBeOfTime({ from, to }: Pick<HistoryIndex, 'from' | 'to'>, { since, until }: HistoryQuery): boolean {
   return (since === undefined || to >= since) && (until === undefined || from <= until);
 }

@@ -6,7 +6,7 @@ export type Span = readonly [family: Family, first: string, last: string];
 
 /** More spans would cost more space than they save time. */
 const MAX_SPANS = 1000;
-/** Ranges that are collected before they are merged. */
+/** The number of ranges to collect before merging them. */
 const PENDING = 4 * MAX_SPANS;
 
 /** Collects the ranges that events are about, merged where they overlap or touch. */
@@ -21,7 +21,7 @@ export class Spans {
     if (this.#ranges.length >= PENDING) this.#join();
   }
 
-  /** Undefined: there are too many, or one is not readable, so any address may be in one of them. */
+  /** Returns the merged ranges, or undefined if there are too many or one was invalid. In that case any address may match. */
   list(): Span[] | undefined {
     this.#join();
     return this.#ranges?.map(({ family, first, last }) => [family, first.toString(16), last.toString(16)]);

@@ -11,14 +11,14 @@ import { writeSnapshot } from './snapshot.ts';
 export interface CompactionOptions extends RetentionOptions {
   /** The event families with their states; a snapshot of them is taken between two batches. */
   readonly reducers: Reducers;
-  /** Compact when the journals after the newest snapshot are larger than this … */
+  /** Compaction is due when the journals after the newest snapshot exceed both this many bytes and the `compactRatio`. */
   readonly compactBytes: number;
-  /** … and larger than this many times that snapshot. */
+  /** Compaction is due only if those journals are also more than this many times as large as the snapshot. */
   readonly compactRatio: number;
 }
 
 const RETRY_MS = 60_000;
-/** Milliseconds between two slices: requests get most of the CPU and of the disk. */
+/** The pause between two slices of writing a snapshot, in milliseconds, which leaves most of the CPU and the disk to requests. */
 const PAUSE_MS = 1;
 
 /**
@@ -32,7 +32,7 @@ const PAUSE_MS = 1;
  */
 export class Compaction {
   readonly #options: CompactionOptions;
-  /** Called when it is unknown what is on the disk. */
+  /** Called after an error that leaves the contents of the disk unknown. */
   readonly #fatal: (error: unknown) => void;
   /** Bytes of the journals after the newest snapshot, without the current one. */
   #olderBytes: number;
@@ -66,7 +66,7 @@ export class Compaction {
     return this.#running === undefined && !this.#postponed;
   }
 
-  /** Starts a compaction; nothing may be committed until this returns. Returns the journal to continue with. @throws what the disk throws */
+  /** Starts a compaction, and returns the journal to continue with. Nothing may be committed until it resolves. @throws on a disk error */
   async rotate(before: Log): Promise<Log> {
     const { dir, reducers, now } = this.#options;
     const created = new Date(now()).toISOString();
@@ -91,10 +91,10 @@ export class Compaction {
   }
 
   /**
-   * Continues a journal of an older format in one of the current format, so that the program that wrote the older one refuses
-   * the folder instead of misreading events that it does not know. Nothing is ever appended to the older journal.
+   * Upgrades a folder by starting a new journal in the current format. The older release then refuses the folder instead of misreading
+   * events that it does not know. Nothing is ever appended to a journal of an older format.
    *
-   * @throws PoolError `storage_full` when there is no room for the new one
+   * @throws PoolError `storage_full` when there is no room for the new journal
    */
   async renew(before: Log, tail: Tail): Promise<Log> {
     if (before.seq === tail.base) return this.renewWithoutSnapshot(before, tail);
@@ -104,10 +104,10 @@ export class Compaction {
     throw noRoomError(this.#options.dir);
   }
 
-  /** The same as {@link renew}, but the next start reads the older journal again. */
+  /** Like {@link renew}, but writes no snapshot, so the next start reads the older journal again. */
   async renewWithoutSnapshot(before: Log, { base, prev }: Tail): Promise<Log> {
     const { dir, now } = this.#options;
-    // A journal is named after the record before it: without records, the new one replaces the old one.
+    // A journal is named after the record that precedes it, so if the old journal has no records, the new file replaces it.
     const isReplaced = before.seq === base;
     if (!isReplaced) this.#olderBytes += before.bytes;
     try {

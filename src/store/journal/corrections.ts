@@ -9,12 +9,15 @@ import type { Log } from './log.ts';
 import { recover, type Recovered } from './recover.ts';
 import { isCorrected, readSnapshot } from './snapshot.ts';
 
-// How a data folder gets the corrections of a replay; see ../replay.ts.
+// This file replays a data folder, and stores the corrections for contradictions that earlier releases wrote; see ../replay.ts.
 
 /** How many contradictions, and how many corrections, a warning lists. */
 const MAX_LISTED = 20;
 
-/** Occurs in every record that gives an allocation to another owner. A release could break a promise only around such a record. */
+/**
+ * Every record that transfers an allocation to another owner contains this text. Only contradictions involving such a record could make an
+ * earlier release take an address from a VM that had been given it.
+ */
 const CHANGE_OF_OWNER = '"from":{';
 
 /** Reads a data folder as a start does. Changes nothing. @throws PoolError as {@link recover} */
@@ -23,8 +26,8 @@ export async function replayFolder(dir: string, replay: Replay, loading?: LoadPr
 }
 
 /**
- * A snapshot of an earlier release does not show that a VM lost its address to a contradiction, but the generation before it may.
- * Returns where that generation begins, if it is sound and has something to correct.
+ * A snapshot written by an earlier release can hide that a VM lost its address through a contradiction, but the previous generation may
+ * still show it. Returns the sequence number at which that generation begins, if it is intact and needs a correction.
  */
 async function startOfHidden(dir: string, registry: Reducers): Promise<number | undefined> {
   const { snapshots, journals } = await listFolder(dir);

@@ -1,6 +1,6 @@
 import type { Reducers } from '../reducers.ts';
 
-/** How much there is of each kind in a state; see {@link ../reducers.ts}, `kindOf`. */
+/** Counts the entries of a state by kind, such as allocations; see `kindOf` in {@link ../reducers.ts}. */
 export function countsOf(reducers: Reducers): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const event of reducers.snapshot().events) {

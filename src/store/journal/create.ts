@@ -17,24 +17,24 @@ import { lockFolder, signLock } from './lock.ts';
 import { Log } from './log.ts';
 import { writeSnapshot } from './snapshot.ts';
 
-/** The state that such a folder starts with counts as one record; the history starts after it. */
+/** In a folder created without history, the initial state counts as record 1, and the history starts after it. */
 const FIRST = { seq: 1, chain: 0 } as const;
-/** Bytes. A longer journal has records. */
+/** The maximum size of a journal's header, in bytes. A larger file must contain records. */
 const MAX_HEADER = 1024;
 
 export interface CreateOptions {
-  /** Undefined: the folder has no history. */
+  /** The history to write. If undefined, the folder starts without history. */
   readonly past?: Past;
-  /** Keeps the files that are there in this folder below the data folder, instead of refusing them. */
+  /** The name of a subfolder to move existing data files into. Without it, a folder that has data is refused. */
   readonly keepIn?: string | undefined;
-  /** What to do about a folder that has data. */
+  /** The advice for the error message if the folder already has data. */
   readonly remedy?: string;
 }
 
 /**
  * Creates a data folder that starts with a state.
  *
- * @param created when; RFC 3339
+ * @param created the creation time, in RFC 3339 format
  * @throws PoolError `data_mismatch` when the folder has data already
  */
 export async function createFolder(
@@ -84,7 +84,7 @@ async function writePast(dir: string, { last, count, read }: Past, created: stri
 
 async function moveAll(dir: string, contents: Contents, name: string): Promise<void> {
   const { journals, snapshots, segments, indexes, isRepairing } = contents;
-  // The snapshots last: what is left after an interruption is refused by a start, and not read as another state.
+  // Move the snapshots last, so that after an interruption a start refuses the remaining files instead of loading a wrong state.
   const files = [...segments, ...indexes, ...journals, ...snapshots].map((file) => file.name);
   if (isRepairing) files.push(REPAIR_PLAN);
   if (files.length === 0) return;
@@ -94,7 +94,7 @@ async function moveAll(dir: string, contents: Contents, name: string): Promise<v
   await syncFolder(dir);
 }
 
-/** Deletes the rest of an interrupted attempt: a journal without records and without the snapshot that it continues. */
+/** Deletes the leftover of an interrupted attempt: an empty journal whose snapshot is missing. Returns the remaining journals. */
 async function withoutLeftover(journals: readonly Numbered[]): Promise<readonly Numbered[]> {
   const [rest, ...others] = journals;
   if (!rest || rest.seq === 0 || others.length > 0) return journals;

@@ -4,8 +4,8 @@ import { ioError } from './folder.ts';
 const { O_APPEND, O_CREAT, O_DSYNC, O_NOFOLLOW, O_RDWR, O_TRUNC } = constants;
 
 /**
- * Flags for files that are made or written as a whole. Whoever can write to the folder could otherwise have another file of this
- * user overwritten, with a symbolic link to it.
+ * Flags for creating or overwriting a whole file. Without O_NOFOLLOW, anyone who can write to the folder could use a symbolic link to make
+ * ippool overwrite another file of this user.
  */
 export const REPLACING = O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW;
 export const LOCKING = O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW;
@@ -15,7 +15,7 @@ interface Identity {
   readonly ino: number | bigint;
 }
 
-/** Numbers are cheaper to read than BigInts, but overlay file systems can have inode numbers above 2^53. */
+/** Returns a file's device and inode. Numbers are cheaper than BigInts, but overlay file systems can have inode numbers above 2^53. */
 function identityOf(fd: number): Identity {
   const stats = fstatSync(fd);
   return Number.isSafeInteger(stats.ino) ? stats : fstatSync(fd, { bigint: true });
@@ -29,7 +29,7 @@ function identityOf(fd: number): Identity {
  * thread-pool call instead of two.
  */
 export class AppendFile {
-  /** Where the next start looks for this file. Update it after a rename. */
+  /** The path at which the next startup will look for this file. Update it after a rename. */
   path: string;
   readonly #fd: number;
   #identity: Identity | undefined;
@@ -42,7 +42,7 @@ export class AppendFile {
     this.position = position;
   }
 
-  /** Opens a file for writing from `position` on; creates it (0600) when that is 0. */
+  /** Opens a file for writing at `position`. If `position` is 0, the file is created (mode 0600) or truncated. */
   static open(path: string, position: number): Promise<AppendFile> {
     return new Promise((resolve, reject) => {
       // Not O_APPEND: after a failed write, the next one starts where the failed one started.
@@ -91,7 +91,10 @@ export class AppendFile {
     });
   }
 
-  /** fdatasync after a truncation, or of writes by an earlier process. @throws PoolError `data_io`: do not continue */
+  /**
+   * Calls fdatasync, which is needed after a truncation and for the writes of an earlier process. @throws PoolError `data_io`, which is
+   * fatal
+   */
   sync(): Promise<void> {
     return new Promise((resolve, reject) => {
       fdatasync(this.#fd, (error) => {

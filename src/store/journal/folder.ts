@@ -93,7 +93,7 @@ export async function syncFolder(dir: string): Promise<void> {
   }
 }
 
-/** Renames a finished and synced file to its final name, durably. After any error but a PoolError it keeps its old name. */
+/** Renames a finished and synced file to its final name, durably. If the error thrown is not a PoolError, the rename did not happen. */
 export async function publish(dir: string, temporary: PathLike, name: string): Promise<void> {
   const folder = await open(dir, constants.O_RDONLY | constants.O_DIRECTORY);
   try {
@@ -113,7 +113,7 @@ export async function deleteUnfinished(dir: string, { unfinished }: Pick<Content
 
 const OUT_OF_DESCRIPTORS: ReadonlySet<string> = new Set(['EMFILE', 'ENFILE']);
 
-/** Whether no more files could be opened. Nothing has started then, and no sync fails like this. */
+/** Whether an error means that no file descriptor was available. Such an operation has had no effect, and a sync never fails this way. */
 export function isOutOfDescriptors(error: unknown): boolean {
   return OUT_OF_DESCRIPTORS.has((error as NodeJS.ErrnoException | undefined)?.code ?? '');
 }
@@ -121,7 +121,7 @@ export function isOutOfDescriptors(error: unknown): boolean {
 const NO_RIGHTS =
   'permission denied. Run ippool as the owner of the folder, change the owner of the folder and its files (chown -R), or select another folder';
 const NO_FOLDER = 'a file exists at this path. Select another folder';
-/** What an operator can fix. Other errors keep the text of the operating system. */
+/** Advice for the errors that an operator can fix. Other errors keep the message of the operating system. */
 const REMEDIES: Readonly<Record<string, string>> = {
   EACCES: NO_RIGHTS,
   EPERM: NO_RIGHTS,
@@ -138,14 +138,14 @@ export function ioError(what: string, cause: unknown): PoolError {
   return new PoolError('data_io', `Cannot ${what}: ${why}`, { errno: code }, cause);
 }
 
-/** A folder without a journal where one is needed. */
+/** The error for a folder that should contain a journal but does not. */
 export function noDataError(dir: string): PoolError {
   return new PoolError('data_mismatch', `${dir} contains no ippool data: mount its volume, or correct the path`, {
     dir,
   });
 }
 
-/** Some of the files are from before the repair, and some from after it. */
+/** The error for a folder with an interrupted repair, where some files are from before the repair and some from after it. */
 export function interruptedRepairError(dir: string): PoolError {
   const text = `A repair of ${dir} was interrupted. Nothing was changed. Finish it with: ippool journal repair ${dir}`;
   return new PoolError('data_corrupt', text, { file: REPAIR_PLAN, offset: 0, rule: 'generation' });

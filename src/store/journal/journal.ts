@@ -23,6 +23,15 @@ import { Log, type LogCommit } from './log.ts';
 import { lostJournalError, openError, refuseEmpty, unavailable, unregisteredError } from './refusals.ts';
 import { endCrash } from './torn.ts';
 
+/*
+ * This folder is the store for a single server, which keeps its data in one folder on disk (folder.ts lists the files). A commit goes from
+ * `Journal` (below) to `Log` (log.ts), which encodes it with codec/ and appends it with `AppendFile` (file.ts). At startup, recover.ts
+ * loads the newest snapshot and then reads the later journals with scan.ts, which tells a write torn by a crash from real damage.
+ *
+ * `Compaction` starts a new generation, which is a snapshot and the journal that follows it. history/ keeps, indexes, and searches the
+ * older journals. offline.ts is the entry point for the commands that verify, repair, or read a folder while no server is running.
+ */
+
 export interface JournalOptions extends CompactionOptions {
   /** Refuse a folder without a journal: an unmounted volume must not look like an empty pool. */
   readonly requireExisting: boolean;
@@ -30,7 +39,7 @@ export interface JournalOptions extends CompactionOptions {
   readonly lockWaitMs?: number;
   /** Called after the replay and before anything in the folder changes. Throws to refuse the folder. */
   readonly accept: () => void;
-  /** Called when it is unknown what is on the disk: nothing more is acknowledged, and the process has to end. */
+  /** Called when the contents of the disk are unknown. No further commit is acknowledged, and the process must exit. */
   readonly fatal: (error: PoolError) => void;
   readonly onBatch?: OnBatch | undefined;
 }
@@ -52,7 +61,7 @@ const REASONS: Readonly<Record<State, string>> = {
   closed: 'not open',
 };
 const PROBE_MS = 1000;
-/** A batch with this many commits waits for no more. */
+/** Once a batch has this many commits, it is written without waiting for more. */
 const FULL_BATCH = 32;
 
 /**
@@ -69,18 +78,18 @@ export class Journal implements Store {
   #state: State = 'closed';
   #deliver: Deliver = () => undefined;
   #lock: FileHandle | undefined;
-  /** While the folder is being read. */
+  /** The loading progress, set only while the folder is being read. */
   #loading: LoadProgress | undefined;
   #log: Log | undefined;
   #compaction: Compaction | undefined;
-  /** What a search may see: records after it have not been acknowledged yet. */
+  /** The end of the data that searches may read. Records after it have not been acknowledged yet. */
   #committed: Committed | undefined;
   readonly history: History;
   readonly backlog = new Backlog();
   /** See {@link prepare}. */
   readonly #encoded = new WeakMap<readonly DomainEvent[], EncodedCommit>();
   #pending: Commit[] = [];
-  /** The only piece of work that may use the log at the moment. */
+  /** The running task, which has exclusive use of the log. */
   #running: Promise<void> | undefined;
   #probe: NodeJS.Timeout | undefined;
 
@@ -121,7 +130,7 @@ export class Journal implements Store {
     return new Promise((resolve, reject) => {
       this.#pending.push({ events, encoded: this.#encoded.get(events), resolve, reject });
       this.#encoded.delete(events); // the feed keeps the events for a while
-      // At the end of this turn of the event loop, so that all its requests share one sync.
+      // Write at the end of this turn of the event loop, so that all requests of the turn share one sync.
       if (this.#pending.length === 1) setImmediate(() => this.#run(() => this.#drain()));
     });
   }
@@ -215,7 +224,7 @@ export class Journal implements Store {
     }
   }
 
-  /** While there is a backlog, the state is not that of any record. */
+  /** Compaction waits for the backlog to drain, because until then the state in memory lags behind the journal. */
   get #isCompactionDue(): boolean {
     if (this.#state !== 'open' || this.backlog.pending || !this.#log) return false;
     return this.#compaction?.isDue(this.#log) ?? false;
@@ -249,7 +258,7 @@ export class Journal implements Store {
     const { bytes } = log;
     this.backlog.after(() => {
       const before = this.#committed;
-      // V8 takes its slow path for a spread that replaces a member, and this runs after every sync.
+      // Avoid a spread that overrides a property: V8 takes a slow path for it, and this code runs after every sync.
       if (before) this.#committed = { base: before.base, bytes, places: before.places };
     });
     void this.backlog.pending?.then(() => {
@@ -275,7 +284,10 @@ export class Journal implements Store {
     }
   }
 
-  /** Returns whether the next start would read what is written now, and updates the state. Do not call it during a write. */
+  /**
+   * Checks that the journal file is still at its path, so that a restart would read new writes, and updates `#state`. Do not call it during
+   * a write.
+   */
   #checkPlace(): boolean {
     const { dir, log } = this.#options;
     const isInPlace = this.#log?.isInPlace() ?? false;
@@ -310,10 +322,10 @@ export class Journal implements Store {
     this.#options.log('info', {}, 'the disk has space again: accepting changes');
   }
 
-  /** After a failed sync the kernel may drop the pages and report the next one as a success: stop at the first. */
+  /** Stops the journal at the first disk error. After a failed sync, the kernel may drop the dirty pages and let the next sync succeed. */
   #die(cause: unknown): void {
     this.#state = 'dead';
-    // None of these was written. The commits of the failed batch stay pending: their outcome is unknown.
+    // Reject the queued commits, which were never written. Those of the failed batch stay unsettled, because their outcome is unknown.
     const waiting = this.#pending;
     this.#pending = [];
     for (const { reject } of waiting) reject(unavailable(REASONS.dead));
@@ -321,7 +333,7 @@ export class Journal implements Store {
   }
 }
 
-/** @param before the journal before it, if this process has begun the current one */
+/** @param before the previous journal, if this process created the current one */
 function endOf(log: Log, before = log): Committed {
   const places = new Map([before, log].map((each) => [each.base, each.places]));
   return { base: log.base, bytes: log.bytes, places };

@@ -9,7 +9,7 @@ import { ioError } from './folder.ts';
 /**
  * Locks a data folder for this process, until it closes the handle or dies: an exclusive lock on its LOCK file.
  *
- * @param waitMs how long to wait for one other process; the time starts again when the next one gets the lock
+ * @param waitMs how long to wait for the lock's holder; the wait restarts whenever the lock passes to another process
  * @throws PoolError `data_locked` when another process has the lock, `data_io` when LOCK cannot be opened or flock(1) is missing
  */
 export async function lockFolder(dir: string, flags: typeof LOCKING | 'r' = LOCKING, waitMs = 0): Promise<FileHandle> {
@@ -45,7 +45,9 @@ export async function lockForReading(dir: string): Promise<FileHandle | undefine
   return existsSync(join(dir, 'LOCK')) ? lockFolder(dir, 'r') : undefined;
 }
 
-/** Whether a server has used the folder of this lock. The first journal is on the disk before the first signature. */
+/**
+ * Whether a server has used this folder, which shows as a process ID in LOCK. The ID is written only after the first journal is durable.
+ */
 export async function isSigned(lock: FileHandle): Promise<boolean> {
   return (await lock.stat()).size > 0;
 }
@@ -56,7 +58,7 @@ export async function signLock(lock: FileHandle, pid: number): Promise<void> {
   await lock.write(`${pid}\n`);
 }
 
-/** The process that used the folder last. */
+/** Returns the ID of the process that last used the folder. */
 async function holderOf(lock: FileHandle): Promise<string> {
   const { buffer, bytesRead } = await lock.read(Buffer.alloc(32), 0, 32, 0);
   return buffer.toString('latin1', 0, bytesRead).trim();

@@ -47,7 +47,7 @@ export class Log {
   #crc: number;
   /** Indexes every record of this file; undefined when an earlier process wrote some of them. */
   readonly #indexer: Indexer | undefined;
-  /** Where in this file each network has events, whichever process wrote them. */
+  /** The index of where each network has events in this file, including events that an earlier process wrote. */
   readonly places: BlockIndex;
   readonly #created: string;
 
@@ -84,8 +84,8 @@ export class Log {
   }
 
   /**
-   * Continues after the sound part of a journal, which is synced first: after kill -9 its last batch may exist in the page
-   * cache only, and everything that is served has to be on the disk.
+   * Opens a journal for appending after its last intact commit. The file is synced first, because after kill -9 its last batch may exist
+   * only in the page cache, and everything that is served must be on the disk.
    */
   static async resume(tail: Tail): Promise<Log> {
     const file = await AppendFile.open(tail.path, tail.end);
@@ -116,7 +116,10 @@ export class Log {
     return this.#file.isInPlace();
   }
 
-  /** The index for searches of the history; undefined: it has to be made from the file. Call it after the last append is indexed. */
+  /**
+   * Returns this file's index for history searches, or undefined if the index must be built by reading the file. Call it after the last
+   * append has been indexed.
+   */
   index(): SegmentIndex | undefined {
     const { base, seq: last_seq, bytes, places } = this;
     const index = this.#indexer?.index(Date.parse(this.#created) || 0);
@@ -126,9 +129,9 @@ export class Log {
   /**
    * Writes one batch of commits, durably.
    *
-   * @param backlog indexes the batch; undefined: that is done at once
-   * @throws PoolError `storage_full` when there was no room: the file ends where it ended before, durably.
-   *         `data_io` when it is unknown what is on the disk: do not continue
+   * @param backlog the queue in which to index a large batch; without it, every batch is indexed immediately
+   * @throws PoolError `storage_full` when there was no room; the file is then durably truncated to its previous length.
+   *   `data_io` when the contents of the disk are unknown, which is fatal
    */
   async append(commits: readonly LogCommit[], backlog?: Backlog): Promise<void> {
     const pieces: Buffer[] = [];
@@ -188,7 +191,7 @@ export class Log {
     await this.#file.sync();
   }
 
-  /** @param bytes the lines of the commits @param began where they are in the file */
+  /** @param bytes the encoded lines of the commits @param began the offset of those lines in the file */
   *#addToIndex(commits: readonly LogCommit[], bytes: Buffer, began: number): Steps {
     let end = 0;
     for (const { events } of commits) {

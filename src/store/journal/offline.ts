@@ -14,10 +14,10 @@ import { type Repaired, repairFolder } from './repair.ts';
 import { findLater, type Later, setFolderTime } from './set-time.ts';
 import { type Verified, verifyFolder } from './verify.ts';
 
-// What the command line does with a data folder while no server uses it; everything here takes the lock of the folder first.
-// A registry has the families that may be in a folder; its own state is not used.
+// The operations that the CLI runs on a data folder while no server uses it. All except `formatOf` lock the folder first.
+// The `registry` parameters only list the event families that a folder may contain; their own state is not used.
 
-/** A header has about 110. */
+/** The number of bytes to read for a header, which has about 110. */
 const HEADER_BYTES = 1000;
 
 /** Names every rule that the files of a folder break; see {@link verifyFolder}. @throws PoolError `data_locked` */
@@ -26,7 +26,7 @@ export function verify(dir: string, registry: Reducers): Promise<Verified> {
 }
 
 /**
- * Makes a damaged folder fit for a start; see {@link repairFolder}.
+ * Repairs a damaged folder so that a server can start on it; see {@link repairFolder}.
  *
  * @param now milliseconds since 1970, for the names of the files that are replaced
  * @throws PoolError `data_locked`, `data_corrupt`, `data_mismatch`
@@ -36,12 +36,12 @@ export function repair(dir: string, registry: Reducers, acceptLoss: boolean, now
   return locked(dir, () => repairFolder(dir, registry, acceptLoss, time), lockToChange, 'repair');
 }
 
-/** What in a folder is later than a time; see {@link findLater}. @throws PoolError as {@link repair} */
+/** Counts the entries of a folder that have timestamps after `time`; see {@link findLater}. @throws PoolError as {@link repair} */
 export function later(dir: string, registry: Reducers, time: number): Promise<Later> {
   return locked(dir, () => findLater(dir, registry, time), lockToChange);
 }
 
-/** Ends the effects of a clock that was ahead; see {@link setFolderTime}. @throws PoolError as {@link repair} */
+/** Resets timestamps that were written while the clock was ahead; see {@link setFolderTime}. @throws PoolError as {@link repair} */
 export function setTime(dir: string, registry: Reducers, time: number): ReturnType<typeof setFolderTime> {
   return locked(dir, () => setFolderTime(dir, registry, time), lockToChange);
 }
@@ -69,9 +69,10 @@ export function inspect<T>(
 }
 
 /**
- * The format version of a folder: that of its newest journal, also if this program cannot read it. A server may use the folder.
+ * Returns the format version of a folder's newest journal, even if this release cannot read that format. It takes no lock, so a server may
+ * be running.
  *
- * @throws PoolError `data_corrupt` when the journal does not begin with a header; `data_mismatch` when there is none
+ * @throws PoolError `data_corrupt` when the journal does not begin with a header; `data_mismatch` when there is no journal
  */
 export async function formatOf(dir: string): Promise<number> {
   const journal = (await listFolder(dir)).journals.at(-1);

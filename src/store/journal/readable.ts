@@ -13,18 +13,18 @@ const BEGINNING = /(?=\{"seq":\d{1,15},"event":)/;
 const SEAL = /"g":\d+,"crc":"[0-9a-f]{8}"\}/;
 
 /**
- * Every record of a damaged journal that is intact, and what lies between them. It finds more than a scan, which drops the whole
- * commit around a damaged record: here, one changed byte costs at most one record.
+ * Yields every intact record of a damaged journal, and the unreadable text between them. This recovers more than a scan, which drops the
+ * whole commit around a damaged record: here, one changed byte costs at most one record.
  *
- * @param end where to stop, in bytes
+ * @param end the byte offset at which to stop
  */
 export async function* readableIn(path: string, end: number): AsyncGenerator<JournalRecord | Unreadable> {
-  /** The checksums that the next record may continue. Empty: the previous one is unknown. */
+  /** The candidate checksums that the next record may be chained to. Empty if the previous checksum is unknown. */
   let chains: number[] = [];
-  /** The number of the record that continues those checksums, and whether unreadable text has come since. */
+  /** The expected number of the next record; `isInterrupted` says whether unreadable text has come since the last record. */
   let next: number | undefined;
   let isInterrupted = false;
-  /** A record whose checksum is wrong. If the next record continues its content, only the checksum itself has changed. */
+  /** A record with a wrong checksum. If the next record chains to its recomputed checksum, only the checksum field was damaged. */
   let doubtful: { readonly part: Unreadable; readonly record: JournalRecord; readonly crc: number } | undefined;
   for await (const { offset, bytes } of partsOf(path, end)) {
     const sealed = unseal(bytes);
@@ -37,7 +37,7 @@ export async function* readableIn(path: string, end: number): AsyncGenerator<Jou
       isInterrupted = true;
       continue;
     }
-    // Unreadable text between two consecutive records has replaced none, so the second one can still be checked.
+    // If the record numbers are consecutive, the unreadable text replaced no record, and the checksum chain can still be verified.
     if (isInterrupted && (!record || record.seq !== next)) chains = [];
     [next, isInterrupted] = [record && record.seq + 1, false];
     if (offset === 0 && !record) {
@@ -65,7 +65,7 @@ async function* partsOf(path: string, end: number): AsyncGenerator<{ offset: num
     for (const piece of line.bytes.toString('latin1').split(BEGINNING)) {
       const seal = SEAL.exec(piece);
       const length = seal ? seal.index + seal[0].length : piece.length;
-      // One byte after a seal is its newline, changed.
+      // A single byte after the checksum field is a damaged newline, and is dropped.
       const texts =
         piece.length > length + 1 ? [piece.slice(0, length), piece.slice(length)] : [piece.slice(0, length)];
       for (const [index, text] of texts.entries())
@@ -75,7 +75,7 @@ async function* partsOf(path: string, end: number): AsyncGenerator<{ offset: num
   }
 }
 
-/** What the remains of a record suggest, for an operator. It is a guess, because the damage may be in any of these fields. */
+/** Guesses from a damaged record which event it held, for the operator's report. Any of the fields may itself be damaged. */
 export function remainsOf({ text }: Unreadable): { readonly type: string } | undefined {
   const fields = ['type', 'network', 'ip', 'end_ip', 'range', 'cidr', 'vm_id'].flatMap((name) => {
     const value = new RegExp(`"${name}":"([!#-~]{1,128})"`).exec(text)?.[1];

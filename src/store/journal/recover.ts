@@ -21,13 +21,13 @@ export interface Recovered {
 
 export interface Tail {
   readonly path: string;
-  /** From its header: its format version, and the number and crc of the last record before it. */
+  /** `v`, `base`, and `prev` come from the header: the format version, and the number and CRC of the last record before this file. */
   readonly v: number;
   readonly base: number;
   readonly prev: number;
   readonly seq: number;
   readonly crc: number;
-  /** Length of the sound part in bytes; the file is longer when it has a torn tail. */
+  /** The length of the intact part, in bytes. The file's `length` is greater if it has a torn tail. */
   readonly end: number;
   readonly length: number;
   /** Where each network has events. */
@@ -40,7 +40,7 @@ export interface RecordSink {
   /**
    * Applies one event, or returns the rule that it breaks.
    *
-   * @param seq number of its record; an event of a snapshot has that of the last record that the snapshot covers
+   * @param seq the number of the event's record, or for a snapshot event, of the last record that the snapshot covers
    */
   admit(event: DomainEvent, seq: number): string | undefined;
 }

@@ -2,21 +2,23 @@ import { PoolError } from '../../errors.ts';
 import { hasData, ioError, journalName, listFolder, noDataError } from './folder.ts';
 import { isFull } from './log.ts';
 
-// Why a journal does not open, or does not commit.
+// The errors with which a journal refuses to open or to commit.
 
-/** A commit that was not written. @param reason why the journal does not accept it */
+/** The error for a commit that was not written. @param reason why the journal does not accept commits */
 export function unavailable(reason: string): PoolError {
   return new PoolError('store_unavailable', `Nothing was changed: the journal cannot be written to (${reason})`);
 }
 
-/** An event that no start could read again: the folder would be refused. */
+/** The error for an event of an unregistered type. Writing it would make every later start refuse the folder. */
 export function unregisteredError(type: string): PoolError {
   return new PoolError('internal', `Nothing was changed: no event family is registered for the type ${type}`, { type });
 }
 
-/** A full disk may have room later and is worth another start, unlike one that fails. */
+/**
+ * Converts an error from opening the folder. A full disk gets its own code, because a later start may succeed, unlike after an I/O error.
+ */
 export function openError(dir: string, error: unknown): PoolError {
-  if (error instanceof PoolError) return error; // also a failed sync, whatever its reason
+  if (error instanceof PoolError) return error; // this includes every failed sync, even on a full disk
   if (!isFull(error)) return ioError(`open the data folder ${dir}`, error);
   return new PoolError(
     'storage_full',
@@ -31,7 +33,7 @@ export async function refuseEmpty(dir: string): Promise<void> {
   if (!hasData(await listFolder(dir))) throw noDataError(dir);
 }
 
-/** A folder with a signed lock and nothing else: an empty pool would allocate addresses twice. */
+/** The error for a used folder that has only its LOCK file left. Starting with an empty pool would allocate addresses twice. */
 export function lostJournalError(dir: string): PoolError {
   return new PoolError(
     'data_corrupt',

@@ -26,9 +26,9 @@ export interface Repaired {
   readonly notes: readonly string[];
 }
 
-/** What remains to be done once the new files are complete. It stays in the folder as the record of the repair. */
+/** The steps of a repair that remain once the new files are written. The plan stays in the folder as a record of the repair. */
 interface Plan extends Repaired {
-  /** Part of file names. */
+  /** The timestamp that is used in the names of the saved files. */
   readonly time: string;
   readonly replaced: readonly string[];
   readonly indexes: readonly string[];
@@ -38,7 +38,7 @@ interface Plan extends Repaired {
 const STAGE = 'repair.new';
 
 /**
- * Makes a damaged data folder fit for a start. Replaced files are kept as `*.damaged-<time>`.
+ * Repairs a damaged data folder so that a server can start on it. Replaced files are kept as `*.damaged-<time>`.
  *
  * A torn tail is truncated, as a start does. A damaged snapshot is rebuilt when the generation before it is sound. Damage that loses
  * a change requires `acceptLoss`. Every readable record is kept, also after the damage, because the address of a lost allocation
@@ -80,7 +80,7 @@ export async function repairFolder(
   return carryOut(dir);
 }
 
-/** What a start would read; undefined when it would refuse the folder. */
+/** Reads the folder as a server does at startup. Returns undefined if a server would refuse it as damaged. */
 async function readSound(dir: string, reducers: Reducers) {
   try {
     return await recover(dir, new Replay(reducers));
@@ -90,7 +90,7 @@ async function readSound(dir: string, reducers: Reducers) {
   }
 }
 
-/** Writes the history and a new generation into the stage. */
+/** Writes the history and a new generation into the staging subfolder. */
 async function prepare(
   dir: string,
   contents: Contents,
@@ -120,7 +120,7 @@ async function prepare(
     lost,
     notes,
     time: stamp,
-    // The snapshots come first and the newest journal last, so that what is left never leads to an older state.
+    // Snapshots are moved away first and the newest journal last, so that the remaining files can never load as an older state.
     replaced: [...snapshots, ...journals].map(({ name }) => name),
     indexes: journals.map(({ seq }) => indexName(seq)),
   };
@@ -173,13 +173,13 @@ async function writePlan(dir: string, plan: Plan): Promise<void> {
   await publish(dir, temporary, REPAIR_PLAN);
 }
 
-/** Exchanges the old files for those in the stage. Each step may already have been taken. */
+/** Replaces the old files with the staged files. Every step is idempotent, so an interrupted repair can be repeated. */
 async function carryOut(dir: string): Promise<Repaired> {
   const [path, stage] = [join(dir, REPAIR_PLAN), join(dir, STAGE)];
   const { done, lost, notes, time, replaced, indexes } = JSON.parse(await readFile(path, 'utf8')) as Plan;
   for (const name of indexes) await rm(join(dir, basename(name)), { force: true });
   for (const name of replaced.map((each) => basename(each))) {
-    // If the old file has been moved, this name may belong to a new one.
+    // If the old file was already moved, a new file may now have its name and must stay.
     const saved = join(dir, basename(`${name}.damaged-${time}`));
     if (!existsSync(saved)) await rename(join(dir, name), saved);
   }

@@ -21,7 +21,7 @@ const MAX_DESCRIBED = 20;
  *     snapshot-120   journal-120 → snapshot-4711 (damaged)   journal-4711      nothing is lost: starts at 120
  */
 export class Salvage {
-  /** The changes that the state lacks, in lines. */
+  /** Report lines for the changes that are missing from the recovered state. */
   readonly lost: string[] = [];
   /** What else is known about the damage, in lines. */
   readonly notes: string[] = [];
@@ -84,7 +84,7 @@ export class Salvage {
     return false;
   }
 
-  /** Reports the records up to a number that were not read. Damage between two consecutive records has cost nothing. */
+  /** Reports the missing records up to `seq`, and advances past them. Damage between two consecutive records is not a loss. */
   #continueAfter(seq: number): void {
     const covered = Math.min(seq, this.#base);
     if (covered > this.seq) {
@@ -140,7 +140,7 @@ export class Salvage {
     return [...records.filter(({ seq }) => seq <= this.#base), ...kept];
   }
 
-  /** If a record contradicts the state, the record is right: it is the newer one. Returns whether it has taken effect. */
+  /** Applies a record, and returns whether it took effect. A record that contradicts the state wins if possible, because it is newer. */
   #apply({ seq, event }: JournalRecord): boolean {
     const { replay } = this;
     const violation = this.#hasGap ? replay.reducers.violation(event) : replay.admit(event, seq);
@@ -159,7 +159,7 @@ export class Salvage {
   }
 }
 
-/** Where the last journal ends, without an unfinished write: no client has heard of that, so it is not a loss. */
+/** Returns the end of the last journal, excluding an unfinished write. That write was never acknowledged, so it is not a loss. */
 async function endOf({ path, seq }: Numbered): Promise<number> {
   let damaged = -1;
   const { end, length } = await scanJournal(path, seq, {
@@ -170,7 +170,7 @@ async function endOf({ path, seq }: Numbered): Promise<number> {
   return damaged < end ? end : length;
 }
 
-/** A few blank lines, as an editor leaves them, are too short to have been a record. A damaged header always counts. */
+/** Whether unreadable text could have been a record. A few blank lines from an editor could not; a damaged header always counts. */
 function mayHideRecord(parts: readonly Unreadable[]): boolean {
   const text = parts.map((part) => part.text).join('\n');
   return parts[0]?.offset === 0 || text.length > SEAL_LENGTH || text.trim() !== '';

@@ -36,22 +36,23 @@ export interface Damage {
 export interface Sink {
   header(header: Header): void;
   /**
-   * The records of one complete commit. Returns the rule that one of them violates; undefined: none.
+   * Receives the records of one complete commit. Returns the rule that one of them breaks, or undefined.
    *
-   * @param from where in the file it begins, and ends
+   * @param from the byte offset at which the commit begins
+   * @param end the byte offset at which it ends
    */
   commit(records: readonly JournalRecord[], from: number, end: number): string | undefined;
   /** Damage that a crash cannot explain. Throw to stop; return to continue with the next readable record. */
   damage(damage: Damage): void;
 }
 
-/** The sound part of a journal, and the size of its torn tail. */
+/** The intact part of a journal, and the total length including a torn tail. */
 export interface ScanEnd {
   /** Number of the last record, or the base when there is none. */
   readonly seq: number;
   /** Crc of the last record, which chains the next one. */
   readonly crc: number;
-  /** Length of the sound part in bytes. */
+  /** The length of the intact part, in bytes. */
   readonly end: number;
   /** Length of the file in bytes; larger than `end` when there is a torn tail. */
   readonly length: number;
@@ -92,7 +93,7 @@ class Scan {
   #batch = 0;
   #sound = { seq: 0, crc: 0, end: 0 };
   #length = 0;
-  /** Where the torn tail may begin; it is damage when a later record proves that this place had been synced. */
+  /** The first bad line, which may be the start of a torn tail. It is damage if a later record proves that it had been synced. */
   #suspect: (Damage & { readonly torn: boolean }) | undefined;
 
   constructor(file: string, base: number, sink: Sink) {
@@ -204,8 +205,9 @@ function looksTorn(line: Line): boolean {
 }
 
 /**
- * A run of zeros from a block boundary, or from where the write may have begun, to a block boundary or the end of the
- * file. Not to a newline after it: that lies in the same block, and would be missing too.
+ * Whether the line has a run of zeros that an unwritten disk block would explain. The run must start at a block boundary or at the start of
+ * the line, where the write may have begun, and end at a block boundary or the end of the file. A run that ends at a newline inside a block
+ * does not count, because that newline would have been lost too.
  */
 function hasMissingBlock({ offset, bytes, terminated }: Line): boolean {
   for (let first = bytes.indexOf(0); first >= 0;) {

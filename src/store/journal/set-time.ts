@@ -10,15 +10,20 @@ import type { Recovered, Tail } from './recover.ts';
 import { writeSnapshot } from './snapshot.ts';
 import { truncateTornTail } from './torn.ts';
 
-/** What in a data folder is later than a time. */
+/** A summary of the entries in a data folder that have timestamps after a given time. */
 export interface Later {
-  /** How much there is of each kind; see {@link OfflineReducer.kindOf}. */
+  /** The number of such entries of each kind; see {@link OfflineReducer.kindOf}. */
   readonly counts: ReadonlyMap<string, number>;
-  /** Whether anything is, also what is not counted: a release leaves its time only. */
+  /** Whether any timestamp is later, including those that `counts` omits: releasing an address may leave only a timestamp. */
   readonly isAny: boolean;
 }
 
-/** Finds what is later than a time, and changes nothing. @param time milliseconds since 1970 @throws PoolError as {@link replayFolder} */
+/**
+ * Counts the entries with timestamps after `time`, and changes nothing.
+ *
+ * @param time milliseconds since 1970
+ * @throws PoolError as {@link replayFolder}
+ */
 export async function findLater(dir: string, registry: Reducers, time: number): Promise<Later> {
   return (await read(dir, registry, time)).later;
 }
@@ -32,7 +37,7 @@ export async function findLater(dir: string, registry: Reducers, time: number): 
  * The older journals stay readable for the history, with the times that they were written with.
  *
  * @param time milliseconds since 1970
- * @returns also the folder with the files from before, which is a data folder of its own; undefined: nothing was later
+ * @returns the counts, and in `backup` a complete data folder with the old files; `backup` is undefined if nothing had to change
  * @throws PoolError as {@link replayFolder}
  */
 export async function setFolderTime(
@@ -45,7 +50,7 @@ export async function setFolderTime(
   const text = new Date(time).toISOString();
   if (last.length > last.end) await truncateTornTail(last, text);
   if (corrections.length > 0) {
-    // As a start does, so that the history leads to the new snapshot.
+    // Store the corrections first, as a server does at startup, so that the history leads to the new snapshot.
     const log = await Log.resume(last);
     await log.append([{ events: corrections }]).finally(() => log.close());
     return setFolderTime(dir, registry, time);
@@ -53,7 +58,7 @@ export async function setFolderTime(
   const backup = join(dir, `before-set-time-${text.replaceAll(':', '-')}`);
   await keep(contents, last, backup);
 
-  // A journal is named after the record before it: one without records continues as it is.
+  // A journal is named after the record that precedes it, so a journal without records is kept instead of replaced.
   const continues = last.seq === last.base;
   const head = { seq: last.seq, chain: continues ? last.prev : last.crc };
   if (!continues) await (await Log.create(dir, head.seq, head.chain, text)).close();
@@ -85,7 +90,7 @@ async function read(dir: string, registry: Reducers, time: number) {
   return { later: { counts, isAny }, last, contents, next, corrections };
 }
 
-/** Keeps both generations in a folder. Links take no space; a journal that continues needs a copy. */
+/** Saves both generations in the backup folder. Hard links take no space, but a journal that stays in use must be copied. */
 async function keep({ snapshots, journals }: Recovered['contents'], last: Tail, backup: string): Promise<void> {
   await mkdir(backup, { mode: 0o700 });
   for (const { path, name } of [...snapshots, ...journals]) {

@@ -46,9 +46,12 @@ const SYNC_BYTES = 4 * 1024 * 1024;
 /** Events between two checks of the clock. */
 const CLOCK_INTERVAL = 8;
 
-/** How a server writes a snapshot: a slice ends when the clock ticks, because code that is not compiled yet is slow. */
+/**
+ * Paces the writing of a snapshot in a running server. A slice ends when the millisecond clock ticks instead of after a fixed number of
+ * events, because code runs slowly until V8 has compiled it.
+ */
 export interface Pace {
-  /** Milliseconds. */
+  /** Returns the time in milliseconds. */
   readonly now: () => number;
   /** Lets requests run between two slices. */
   readonly turn: () => Promise<unknown>;
@@ -182,7 +185,7 @@ function eventOf(line: Line, decoder: FastDecoder): DomainEvent | undefined {
 /** Reads a snapshot for its checksum, before any event of it is used. Returns where its last line begins. */
 async function verifyChecksum(path: string, file: string) {
   let head: FullHead | undefined;
-  /** The last line read so far: most of the last line of the file does not count for the checksum. */
+  /** The last line read so far. It is held back, because the checksum covers only part of the file's last line. */
   let last = { offset: 0, bytes: Buffer.alloc(0) };
   let crc = 0;
   for await (const { offset, bytes } of blocksOf(path)) {

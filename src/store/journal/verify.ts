@@ -14,7 +14,7 @@ export interface JournalProblem {
   readonly offset: number;
   readonly rule: string;
   readonly what: string;
-  /** False for what does not stop a start, such as the leftovers of a crash. */
+  /** False for a problem that does not prevent startup, such as the leftovers of a crash. */
   readonly damage: boolean;
 }
 
@@ -22,7 +22,7 @@ export interface Verified {
   readonly findings: readonly JournalProblem[];
   readonly files: number;
   readonly records: number;
-  /** How much there is of each kind at the end; see {@link OfflineReducer.kindOf}. */
+  /** The number of entries of each kind in the final state; see {@link OfflineReducer.kindOf}. */
   readonly counts: ReadonlyMap<string, number>;
 }
 
@@ -178,7 +178,7 @@ class Verifier {
   }
 }
 
-/** A start does not read files before a sound newest snapshot: damage there is a note. */
+/** Downgrades damage in files older than an intact newest snapshot to a note, because a server does not need them to start. */
 function asSeenByStart(findings: readonly JournalProblem[], { snapshots }: Contents): JournalProblem[] {
   const newest = snapshots.at(-1);
   if (!newest || findings.some(({ file, damage }) => damage && file === newest.name)) return [...findings];

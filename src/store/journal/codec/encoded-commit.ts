@@ -4,7 +4,7 @@ import type { DomainEvent } from '../../reducers.ts';
 import { FastEncoder } from './fast-encode.ts';
 import { recordHead, recordTail, SEAL_LENGTH, sealOf } from './format.ts';
 
-/** Events in a piece: sealing them takes a few milliseconds. */
+/** The number of events in one piece. Adding their checksums takes a few milliseconds. */
 const PIECE = 1000;
 /** The cost of encoding an event; see {@link Steps}. */
 const ENCODE = 20;
@@ -24,8 +24,8 @@ export interface Lines {
 }
 
 /**
- * A large commit whose events were encoded before it joined the queue. Later commits then wait only for what depends on its place
- * in the journal: numbers, offsets, and the chain of checksums.
+ * A large commit whose events were encoded before it was queued. Later commits then wait only for the parts that depend on its place in the
+ * journal: sequence numbers, offsets, and chained checksums.
  */
 export type EncodedCommit = readonly Piece[];
 
@@ -47,9 +47,9 @@ export function* encodeCommit(events: readonly DomainEvent[]): Steps<EncodedComm
 }
 
 /**
- * The same lines as {@link ./format.ts encodeRecord} makes, piece by piece.
+ * Produces the same lines as {@link ./format.ts encodeRecord}, piece by piece.
  *
- * @param before the record before the commit
+ * @param before the number and CRC of the record before the commit
  */
 export function* sealCommit(commit: EncodedCommit, before: Omit<Lines, 'bytes'>, g: number): Generator<Lines> {
   let { seq, crc } = before;

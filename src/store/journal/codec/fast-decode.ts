@@ -49,8 +49,8 @@ export interface FastRecord {
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /**
- * Reads lines of that form, one after the other. Consecutive lines share most of their texts, which are made once. It works
- * on bytes, which V8 reads faster than the characters of a string.
+ * Decodes lines of the form above in sequence. Consecutive lines share most of their strings, so each of those is created only once. The
+ * decoder works on bytes, which V8 reads faster than the characters of a string.
  */
 export class FastDecoder {
   #bytes: Uint8Array = Buffer.alloc(0);
@@ -61,7 +61,7 @@ export class FastDecoder {
   readonly #actor = new RepeatedText();
   readonly #requestId = new RepeatedText();
 
-  /** The event in a line of a snapshot, which may end with a comma; undefined: another form. */
+  /** Decodes the event in a snapshot line, which may end with a comma. Returns undefined if the line has another form. */
   event(line: Line): AllocationEvent | undefined {
     if (!this.#open(line)) return undefined;
     const event = this.#allocated();
@@ -69,7 +69,7 @@ export class FastDecoder {
     return this.#at === line.end ? event : undefined;
   }
 
-  /** The record in a line of a journal; undefined: another form. */
+  /** Decodes the record in a journal line. Returns undefined if the line has another form. */
   record(line: Line): FastRecord | undefined {
     if (!this.#open(line) || !this.#is(SEQ)) return undefined;
     const seq = this.#whole();
@@ -85,7 +85,7 @@ export class FastDecoder {
     return { record: more ? { seq, event, more, g } : { seq, event, g }, crc };
   }
 
-  /** Returns whether offsets in its bytes and in its text are the same. */
+  /** Starts reading a line. Returns false unless its block is all ASCII, so that byte offsets equal character offsets. */
   #open({ block, start }: Line): boolean {
     const { text, bytes } = block;
     if (text === undefined) return false;
@@ -107,7 +107,7 @@ export class FastDecoder {
     if (nic === undefined) return undefined;
     let at, actor, request_id, hostname, mac, requested;
     while (this.#bytes[this.#at] === COMMA) {
-      // JSON.parse handles a member that occurs twice: the last one counts.
+      // A duplicate member makes this return undefined, which leaves the line to JSON.parse, where the last value wins.
       let value: unknown;
       if (at === undefined && this.#is(AT)) value = at = this.#whole();
       else if (actor === undefined && this.#is(ACTOR)) value = actor = this.#repeated(this.#actor);
@@ -136,26 +136,26 @@ export class FastDecoder {
     return event;
   }
 
-  /** Skips a literal; does nothing when something else is there. */
+  /** Consumes a literal and returns true if it comes next. Otherwise returns false without advancing. */
   #is(literal: Uint8Array): boolean {
     if (!isAt(this.#bytes, this.#at, literal, literal.length)) return false;
     this.#at += literal.length;
     return true;
   }
 
-  /** The rest of a string, including its closing quote. */
+  /** Reads the rest of a string and consumes its closing quote. Returns undefined at an escape or a control character. */
   #string(): string | undefined {
     const bytes = this.#bytes;
     const start = this.#at;
     let at = start;
     for (let code = bytes[at] ?? 0; code !== QUOTE; code = bytes[++at] ?? 0) {
-      if (code < SPACE || code === BACKSLASH) return undefined; // 0 after the end
+      if (code < SPACE || code === BACKSLASH) return undefined; // past the end of the buffer, `code` is 0
     }
     this.#at = at + 1;
     return this.#text.slice(start, at);
   }
 
-  /** The same for a string that is probably equal to the one in the line before. */
+  /** Like `#string`, but reuses the previous line's string if the bytes are the same. */
   #repeated(repeated: RepeatedText): string | undefined {
     const start = this.#at;
     const end = start + repeated.length;
@@ -168,7 +168,7 @@ export class FastDecoder {
     return text;
   }
 
-  /** A whole number; undefined for another number, a long one, or none. */
+  /** Reads an unsigned integer. Returns undefined if there are no digits, too many digits, or a leading zero. */
   #whole(): number | undefined {
     const bytes = this.#bytes;
     const start = this.#at;
@@ -191,7 +191,7 @@ export class FastDecoder {
   }
 }
 
-/** The latest text of a member, with a copy of its bytes, since those of the block are reused. Long texts are not kept. */
+/** Caches the last value of a JSON member, with a copy of its bytes because the block's buffer is reused. Long values are not cached. */
 class RepeatedText {
   text = '';
   length = 0;
@@ -205,7 +205,7 @@ class RepeatedText {
   }
 }
 
-/** Whether some bytes contain the first `length` bytes of others at an offset. */
+/** Whether `bytes` contains the first `length` bytes of `wanted` at offset `at`. */
 function isAt(bytes: Uint8Array, at: number, wanted: Uint8Array, length: number): boolean {
   for (let i = 0; i < length; i++) if (bytes[at + i] !== wanted[i]) return false;
   return true;

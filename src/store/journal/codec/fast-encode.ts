@@ -3,7 +3,7 @@ import type { AllocationEvent } from './allocation-event.ts';
 
 /** Text that JSON does not escape. */
 const PLAIN = /^[ !#-[\]-~]*$/;
-/** Members that every event of the fast form has, the type included. */
+/** The number of members that every event of the fast form has, including `type`. */
 const REQUIRED_MEMBERS = 8;
 
 /**

@@ -5,7 +5,7 @@ import { NEWEST } from '../../formats.ts';
 import type { DomainEvent } from '../../reducers.ts';
 import { FastEncoder } from './fast-encode.ts';
 
-// Node.js 21.0 to 22.1 can run a client, but lack this function. They must not get as far as reading a journal.
+// Node.js 21.0 to 22.1 can run a client, but lack `zlib.crc32`. Fail here, before such a version tries to read a journal.
 if (typeof crc32 !== 'function') {
   throw new PoolError(
     'usage',
@@ -63,7 +63,7 @@ export function seal(open: string, chain: number): { line: string; crc: number }
   return { line: open + sealOf(crc), crc };
 }
 
-/** The end of a line. */
+/** Returns the seal of a line: its `crc` member, the closing brace, and the newline. */
 export function sealOf(crc: number): string {
   return `${CRC_FIELD}${hex32(crc)}"}\n`;
 }
@@ -75,10 +75,10 @@ export function encodeHeader(base: number, prev: number, created: string): { lin
 }
 
 /**
- * One record.
+ * Encodes one record as a sealed line.
  *
  * @param more whether the next record belongs to the same commit
- * @param encoder that of the records before it, whose work it reuses
+ * @param encoder pass the encoder of the previous records, to reuse its cached strings
  */
 export function encodeRecord(
   seq: number,
@@ -142,7 +142,7 @@ export function isHeader(value: Record<string, unknown>, file: string): value is
   return isKnown && journal === 'ippool' && Number.isSafeInteger(base) && chained;
 }
 
-/** A file of a later release: refused, and left as it is. */
+/** The error for a file that a later release wrote. The file is left unchanged. */
 export function newerVersionError(file: string, version: number): PoolError {
   return new PoolError(
     'data_mismatch',

@@ -11,7 +11,7 @@ export class Block {
   readonly offset: number;
   /** With all newlines. The buffer is reused once the next block is requested. */
   readonly bytes: Buffer;
-  /** Null: not decoded yet. */
+  /** The cached result of `text`, or null if it has not been decoded yet. */
   #text: string | undefined | null = null;
 
   constructor(offset: number, bytes: Buffer) {
@@ -19,7 +19,7 @@ export class Block {
     this.bytes = bytes;
   }
 
-  /** Its text when every character is one byte, so that offsets in both are the same; otherwise undefined. */
+  /** The block as a string if it is all ASCII, so that byte offsets equal character offsets. Otherwise undefined. */
   get text(): string | undefined {
     if (this.#text === null) this.#text = isAscii(this.bytes) ? this.bytes.toString('latin1') : undefined;
     return this.#text;
@@ -35,7 +35,7 @@ export class Block {
   }
 }
 
-/** A line of a file, as bytes: text would hide invalid UTF-8, and has other line ends than ours. */
+/** A line of a file, kept as bytes. Decoding it would hide invalid UTF-8, and text readers accept line endings other than 0x0a. */
 export class Line {
   readonly block: Block;
   /** Where in the block it begins and ends; its newline is at `end`. */
@@ -53,7 +53,7 @@ export class Line {
     return this.block.offset + this.start;
   }
 
-  /** Without the newline. */
+  /** The line's bytes, without the newline. */
   get bytes(): Buffer {
     return this.block.bytes.subarray(this.start, this.end);
   }
@@ -83,7 +83,7 @@ export async function* blocksOf(path: string): AsyncGenerator<Block> {
       const { buffer, length, isLast } = chunk;
       const end = isLast ? length : buffer.lastIndexOf(NEWLINE, length - 1) + 1;
       const rest = length - end;
-      // An incomplete line fills the buffer: it needs more room.
+      // Grow the next buffer if the unfinished line would fill more than half of it.
       if (spare.length < 2 * rest) spare = Buffer.allocUnsafeSlow(4 * rest);
       buffer.copy(spare, 0, end, length);
       reading = isLast ? Promise.resolve(NOTHING) : readBehind(handle, spare, rest, offset + length);
@@ -106,12 +106,12 @@ interface Chunk {
 
 const NOTHING: Chunk = { buffer: Buffer.alloc(0), length: 0, isLast: true };
 
-/** Appends the next bytes of a file to the content of a buffer. @param position where in the file */
+/** Reads the next bytes of a file into a buffer, after its first `filled` bytes. @param position the file offset to read from */
 function readBehind(handle: FileHandle, buffer: Buffer, filled: number, position: number): Promise<Chunk> {
   const chunk = handle
     .read(buffer, filled, buffer.length - filled, position)
     .then(({ bytesRead }) => ({ buffer, length: filled + bytesRead, isLast: bytesRead === 0 }));
-  chunk.catch(nothing); // the previous block may still be in use when this fails
+  chunk.catch(nothing); // avoids an unhandled rejection while the caller is still processing the previous block
   return chunk;
 }
 

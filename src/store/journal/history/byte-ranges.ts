@@ -2,22 +2,26 @@ import type { DomainEvent } from '../../reducers.ts';
 import type { Where } from '../../history.ts';
 import type { BlockIndex } from '../../history-index/block-index.ts';
 
-/** Bytes of a block of {@link BlockIndex}: few, because they are read with an event; but a busy network has a number for each block. */
+/**
+ * The size of a block of {@link BlockIndex}, in bytes. Smaller blocks mean less to read for each event, but a larger index, because a busy
+ * network stores a number for every block.
+ */
 const BLOCK = 16 * 1024;
 
-/** Consecutive bytes of a file. Commits that matter are in one as a whole; others may be cut off at its ends. */
+/** A range of bytes in a file. Matching commits lie entirely inside a range; other commits may be cut off at its ends. */
 export interface ByteRange {
   readonly from: number;
   readonly end: number;
 }
 
-/** Notes where the commit of an event is, which is read as a whole. @param end the offset behind it */
+/** Indexes an event under the byte range of its whole commit, because commits are read whole. @param end the offset after the commit */
 export function addEvent(places: BlockIndex, event: DomainEvent, from: number, end: number): void {
   places.add(event, Math.floor(from / BLOCK), Math.floor((end - 1) / BLOCK));
 }
 
 /**
- * What has to be read of a file for some networks, in its order; undefined: all of it. The last one may end behind the file.
+ * Returns the byte ranges to read for the selected networks, in file order, or undefined if the whole file must be read. The last range may
+ * extend past the end of the file.
  *
  * @param to as in {@link BlockIndex.find}
  */

@@ -6,25 +6,25 @@ import { Block, Line } from '../codec/lines.ts';
 
 const NEWLINE = 0x0a;
 const WINDOW = 8 * 1024;
-/** Bytes; more than the beginning of a record. */
+/** The overlap of consecutive windows, in bytes. It is longer than a record's `{"seq":…,` prefix, so that no prefix is missed. */
 const OVERLAP = 32;
-/** Few enough not to delay requests. */
+/** The number of records to parse before yielding to the event loop, few enough not to delay requests. */
 const RECORDS_A_TURN = 256;
 
 export interface Backwards {
-  /** Where to start. A line that does not end there is skipped. */
+  /** The byte offset to read backwards from. A line that extends past it is skipped. */
   readonly end: number;
-  /** Where to stop: only lines that begin there, or behind it. */
+  /** The byte offset to stop at. Only lines that begin at or after it are read. */
   readonly from: number;
-  /** Only records whose line contains one of these; undefined: all. */
+  /** If set, only lines that contain one of these strings are parsed. */
   readonly needles: readonly string[] | undefined;
   /** Bytes per read. */
   readonly chunk: number;
 }
 
 /**
- * The record of a line; undefined: it cannot be read. JSON.parse is the last resort: it enters short texts, such as many addresses,
- * into V8's table of strings, and rebuilding that table blocks the event loop for hundreds of milliseconds in a long history.
+ * Parses the record in a line, or returns undefined if it is unreadable. JSON.parse is the last resort: it interns short strings, such as
+ * addresses, in V8's string table, and in a long history rebuilding that table blocks the event loop for hundreds of milliseconds.
  */
 export function recordOf(line: Line, decoder: FastDecoder): JournalRecord | undefined {
   const fast = decoder.record(line)?.record;
@@ -33,7 +33,7 @@ export function recordOf(line: Line, decoder: FastDecoder): JournalRecord | unde
   return value && isRecord(value) ? value : undefined;
 }
 
-/** As {@link recordOf}. Each line is a block of its own, because the texts of a record keep the text of their block in memory. */
+/** Like {@link recordOf}. The line gets a block of its own, because a record's strings keep the text of their whole block in memory. */
 export function recordIn(line: Buffer, decoder: FastDecoder): JournalRecord | undefined {
   return recordOf(new Line(new Block(0, line), 0, line.length), decoder);
 }
@@ -43,9 +43,9 @@ export async function* recordsBackwards(
   handle: FileHandle,
   { end, from, needles, chunk }: Backwards,
 ): AsyncGenerator<JournalRecord> {
-  const begin = Math.max(0, from - 1); // with the end of the line before
+  const begin = Math.max(0, from - 1); // includes the newline of the previous line
   let buffer = Buffer.allocUnsafe(Math.min(chunk, end - begin) + WINDOW);
-  let rest = 0; // bytes at the beginning of the buffer: the end of a line that begins further to the front
+  let rest = 0; // the number of carried-over bytes at the start of the buffer: the end of a line that begins earlier in the file
   let parsed = 0;
   const decoder = new FastDecoder();
   for (let position = end; position > begin;) {
@@ -76,7 +76,7 @@ export async function offsetOf(handle: FileHandle, seq: number, end: number, chu
   while (high - low > chunk) {
     const middle = Math.floor((low + high) / 2);
     const found = await nextRecord(handle, middle, high);
-    if (!found) break; // one long line, or damage: the rest is read
+    if (!found) break; // a very long line or damage: stop narrowing, and let the caller read the rest
     if (found.seq >= seq) high = found.offset;
     else low = found.offset;
   }
@@ -96,7 +96,7 @@ async function nextRecord(handle: FileHandle, from: number, end: number) {
   return undefined;
 }
 
-/** Where the lines begin, last one first. */
+/** Returns the start offsets of the lines that contain a needle, or of all lines if there are no needles, last line first. */
 function linesBackwards(data: Buffer, first: number, needles: readonly string[] | undefined): number[] {
   const starts = new Set<number>();
   if (!needles) {

@@ -7,12 +7,12 @@ import type { ByteRange } from './byte-ranges.ts';
 
 const NEWLINE = 0x0a;
 const CHUNK = 1 << 16;
-// The two ends of a record, which lie within so many bytes.
+// These patterns match the start and the end of a record, each within END_BYTES bytes.
 const BEGINNING = /^\{"seq":(\d{1,15}),"event":\{"type":"(\w+)"/;
 const END = /\}(,"more":true)?,"g":(\d{1,15}),"crc":"[0-9a-f]{8}"\}$/;
 const END_BYTES = 80;
 
-/** The types of the events that a reader needs. It may get only the type of any other event. Undefined: all. */
+/** The event types that a reader needs, or undefined for all. Other events may be stripped down to their `type`. */
 type Types = readonly string[] | undefined;
 
 /**
@@ -20,7 +20,7 @@ type Types = readonly string[] | undefined;
  * the caller detects that by the number of the last record.
  *
  * @param after number of the last record before the first commit
- * @param end where to stop: a line ends there
+ * @param end the byte offset at which to stop, which must be the end of a line
  */
 export async function* commitsAfter(
   handle: FileHandle,
@@ -42,9 +42,9 @@ export async function* commitsAfter(
 }
 
 /**
- * The same, in some stretches only. The first commit of each may be the rest of one.
+ * Like {@link commitsAfter}, but reads only the given byte ranges. The first commit of each range may lack its beginning.
  *
- * @throws PoolError `position_gone` when a record in between cannot be read
+ * @throws PoolError `position_gone` when a record inside a range cannot be read
  */
 export async function* commitsIn(
   stretches: readonly ByteRange[],
@@ -68,15 +68,15 @@ export async function* commitsIn(
   }
 }
 
-/** Where to begin, so that the record after a number is read. */
+/** Returns a byte offset at or before the start of the record that follows record number `after`. */
 async function startBefore(handle: FileHandle, after: number, end: number): Promise<number> {
-  // The search may stop up to a chunk too far, and even further after a very long line: then the whole file is read.
+  // The binary search may overshoot by a chunk, or by more after a very long line. If it did, read the file from the start.
   const near = (await offsetOf(handle, after + 1, end, CHUNK)) - 2 * CHUNK;
   if (near > 0) for await (const { seq } of recordsForwards(handle, near, end)) return seq <= after + 1 ? near : 0;
   return 0;
 }
 
-/** Skips what is no record: the header, and the rest of the line in which it begins. */
+/** Yields the records between two offsets. Lines that are not records are skipped, such as the header or a partial first line. */
 async function* recordsForwards(
   handle: FileHandle,
   from: number,
@@ -102,7 +102,10 @@ async function* recordsForwards(
   }
 }
 
-/** A record with only the type of its event, which keeps its place in its commit; undefined: it has to be read. */
+/**
+ * Returns a stub record with only the event's type if that type is not wanted, so that the commit keeps its structure. Returns undefined if
+ * the line must be parsed in full.
+ */
 function outlineOf(line: Buffer, wanted: readonly string[]): JournalRecord | undefined {
   const [, seq, type] = BEGINNING.exec(line.toString('latin1', 0, END_BYTES)) ?? [];
   if (type === undefined || wanted.includes(type)) return undefined;

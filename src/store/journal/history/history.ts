@@ -21,7 +21,7 @@ import type { SegmentIndex } from './index-file.ts';
 import { type Committed, Indexes, type ToRead } from './indexes.ts';
 import type { ByteRange } from './byte-ranges.ts';
 
-/** Bytes per read. A search for a rare text skips most lines; where many lines match, the first should come soon. */
+/** Bytes per read. A search for a rare text skips most lines, so it uses large reads; other searches use small reads to answer early. */
 const CHUNK_TO_SEARCH = 1 << 20;
 const CHUNK_TO_READ = 1 << 16;
 const WHOLE: readonly ByteRange[] = [{ from: 0, end: Infinity }];
@@ -57,7 +57,7 @@ export class JournalHistory implements History {
     const committed = await this.#committed();
     if (!committed) return;
     const before = query.after === undefined ? Number.POSITIVE_INFINITY : Number(query.after);
-    let newer = Number.POSITIVE_INFINITY; // base of the file behind
+    let newer = Number.POSITIVE_INFINITY; // the base of the next newer file
     for await (const base of this.#basesFrom(committed.base)) {
       stopIfAbandoned(isAbandoned);
       const begins = newer;
@@ -65,7 +65,7 @@ export class JournalHistory implements History {
       if (!(base + 1 < before)) continue;
       const { stretches = WHOLE } = await this.#indexes.toRead(base, query, committed);
       const handle = stretches.length > 0 ? await this.#open(base) : undefined;
-      if (!handle) continue; // nothing matches, or it was deleted a moment ago: older than the retention
+      if (!handle) continue; // nothing matches, or retention has just deleted the file
       try {
         const size = base === committed.base ? committed.bytes : (await handle.stat()).size;
         const file = { handle, size, stretches };
@@ -113,7 +113,8 @@ export class JournalHistory implements History {
     const committed = await this.#committed();
     if (!committed) return;
     const finished = (await this.#bases(committed.base)).slice(1).reverse();
-    // The newest ones have no index yet if an earlier process began them. An older one without an index is damaged.
+    // The newest files have no index yet if an earlier process began them, and are left out. For an older file, a missing index means that
+    // the index is damaged, so it is rebuilt.
     let missing: number[] = [];
     for (const base of finished) {
       const index = await this.#indexes.of(base);
@@ -173,13 +174,16 @@ export class JournalHistory implements History {
     }
   }
 
-  /** As {@link #bases}. Most searches end in the newest file, and need no list of the folder. */
+  /** Like {@link #bases}, but lazy: most searches end in the newest file, and never need to list the folder. */
   async *#basesFrom(newest: number): AsyncGenerator<number> {
     yield newest;
     if (newest > 0) yield* await this.#bases(newest - 1);
   }
 
-  /** Lists twice: a file that is renamed while a folder is listed may be missing from that list under both names. */
+  /**
+   * Returns the base numbers of the files up to `newest`, newest first. It lists the folder twice, because a file that is renamed during a
+   * listing may be missing under both names.
+   */
   async #bases(newest: number): Promise<number[]> {
     const bases = new Set<number>();
     for (let i = 0; i < 2; i++) {
@@ -189,7 +193,7 @@ export class JournalHistory implements History {
     return [...bases].sort((a, b) => b - a);
   }
 
-  /** A journal may become a segment at any time, never the other way round. */
+  /** Opens a file under its journal name first, because a journal may be renamed to a segment at any time, but never the reverse. */
   async #open(base: number): Promise<FileHandle | undefined> {
     for (const name of [journalName(base), segmentName(base)]) {
       try {
@@ -206,7 +210,7 @@ function partOf({ from, last_seq, use }: SegmentIndex): PartOfUse {
   return { from, until: formatPosition(last_seq), use };
 }
 
-/** Texts of which every matching line contains one: quotes within a JSON text are escaped. */
+/** Returns strings of which every matching line contains at least one. They cannot match inside a JSON string, where quotes are escaped. */
 function needlesOf(query: HistoryQuery): string[] | undefined {
   const needles = ownNeedlesOf(query);
   // A move does not name its allocations, and a merge lists the networks that it absorbs in an array.

@@ -24,10 +24,10 @@ import { recordOf } from './file.ts';
  *   spans     addresses of the events with an `end_ip`, which are not in the filter
  *   ranges    whether there are too many to list in `spans`: any address may be in one
  *   use       what was allocated and released by hour: see pool/use-by-hour.ts
- *   places    by VRF and network, the blocks of the segment with its events: see stretches.ts
+ *   places    by VRF and network, the blocks of the segment with its events: see byte-ranges.ts
  *   parts     true: a split, merge, or move is indexed under all of its networks. Without it, an index with such an event is
  *             incomplete
- *   bytes     length of the segment; if it differs, the index is of another file
+ *   bytes     length of the segment; if it differs, the index belongs to another file
  *   bloom     filter over every `id`, `ip`, `vm_id`, `linked_uuid`, `type`, `network`, `range` and `cidr`, base64
  *   more      true: another line follows, with further networks in `use` and `places`. Parsing a line blocks other requests
  *
@@ -36,13 +36,13 @@ import { recordOf } from './file.ts';
  */
 
 const VERSION = 3;
-/** Few enough not to delay requests. */
+/** The number of lines to index before yielding to the event loop, few enough not to delay requests. */
 const LINES_A_TURN = 256;
-/** Networks in `use`, and in `places`, of one line of an index. */
+/** The maximum number of networks in `use`, and in `places`, on one line of an index. */
 const NETWORKS_A_LINE = 500;
 const NEWLINE = 0x0a;
 
-/** The index of a segment, and which one that is. */
+/** The index of a segment, with the fields that identify the segment. */
 export interface SegmentIndex extends CountedIndex {
   /** Number of the last record before the segment, and of the last one in it. */
   readonly base: number;
@@ -100,7 +100,7 @@ async function openIndex(dir: string, { path, seq }: Numbered) {
   }
 }
 
-/** Ends at the first line that is damaged. */
+/** Yields the lines of an index file, and stops at the first damaged line. */
 function* soundLinesOf(file: Buffer): Generator<StoredLine, undefined> {
   for (let from = 0, chain = 0, end = file.indexOf(NEWLINE); end >= 0; end = file.indexOf(NEWLINE, from)) {
     const sealed = unseal(file.subarray(from, end));

@@ -11,19 +11,19 @@ import { type ByteRange, byteRangesOf } from './byte-ranges.ts';
 export interface Committed {
   readonly base: number;
   readonly bytes: number;
-  /** Of this journal, and of the one before it, which may not have an index yet; by their bases. */
+  /** The block indexes of this journal and of the previous one, which may have no index file yet, keyed by base number. */
   readonly places: ReadonlyMap<number, BlockIndex>;
 }
 
-/** What a search reads of a file. */
+/** The parts of a file that a search must read. */
 export interface ToRead {
-  /** Undefined: all of it. */
+  /** The byte ranges to read, or undefined for the whole file. */
   readonly stretches?: readonly ByteRange[];
-  /** Number of the last record in the file, if not all of it is read; undefined: none follows. */
+  /** The number of the file's last record. It is set only if parts of the file are skipped and a newer file follows. */
   readonly last_seq?: number;
 }
 
-/** Knows what the files of a data folder are about, so that a search reads little else than what it finds. */
+/** Loads and caches the indexes of a data folder's files, so that a search reads little more than its results. */
 export class Indexes {
   readonly #dir: string;
   readonly #known = new BlockIndexCache<Pick<SegmentIndex, 'from' | 'to' | 'last_seq' | 'places'>>();
@@ -32,7 +32,7 @@ export class Indexes {
     this.#dir = dir;
   }
 
-  /** The index of a file; undefined: it has none, or a damaged one. */
+  /** Reads the index of the file with this base number. Returns undefined if the index is missing or damaged. */
   of(base: number): Promise<SegmentIndex | undefined> {
     return this.#read(base, readIndex);
   }
@@ -45,7 +45,7 @@ export class Indexes {
     return undefined;
   }
 
-  /** Makes the index of a file that has none yet, without writing it; undefined: the file is gone. */
+  /** Builds a file's index in memory, without writing it. Returns undefined if the file is gone. */
   async make(base: number): Promise<SegmentIndex | undefined> {
     const { journals, segments } = await listFolder(this.#dir);
     const file = [...segments, ...journals].find(({ seq }) => seq === base);

@@ -41,14 +41,14 @@ export class HistoryRetention {
   /**
    * Turns generations that are no longer needed into history.
    *
-   * @param index of the journal that was just finished, for when it is history; undefined: it is made then
+   * @param index the index of the journal that was just finished; if undefined, it is built when that journal becomes history
    * @throws PoolError `data_io`
    */
   archive(index: SegmentIndex | undefined): Promise<void> {
     return this.#next(async () => {
       await archiveOldGenerations(this.#options.dir);
       await this.#index();
-      if (index) await writeIndex(this.#options.dir, index); // last, because the deletions before may make room for it
+      if (index) await writeIndex(this.#options.dir, index); // done last, because the deletions above may free space
     });
   }
 
@@ -76,7 +76,7 @@ export class HistoryRetention {
   async #index(): Promise<void> {
     const { dir, log, now, auditRetentionMs = RETENTION_MS } = this.#options;
     const { journals, segments, indexes } = await listFolder(dir);
-    // What is written to has no index yet: one of its number is of another folder, or from before a restore.
+    // Delete orphaned indexes. The current journal has no index yet, so one with its number is from another folder or predates a restore.
     const known = new Set([...journals.slice(0, -1), ...segments].map(({ seq }) => seq));
     for (const { path } of indexes.filter(({ seq }) => !known.has(seq))) await unlink(path);
     const oldest = Math.min(now(), await newestTime(dir)) - auditRetentionMs;
@@ -116,8 +116,8 @@ async function archiveOldGenerations(dir: string): Promise<void> {
 }
 
 /**
- * The time of the newest event that can be read; milliseconds since 1970. The retention counts from there when the clock is
- * later: a clock that is wrong at boot must not delete everything. Without any event, nothing is too old.
+ * Returns the time of the newest readable event, in milliseconds since 1970. If the clock is later than that, the retention period counts
+ * back from this time, so that a wrong clock at boot cannot delete everything. Without any event, nothing expires.
  */
 async function newestTime(dir: string): Promise<number> {
   const { journals, segments } = await listFolder(dir);
@@ -143,7 +143,7 @@ async function timeOfLast({ path }: Numbered): Promise<number | undefined> {
   }
 }
 
-/** Leftover files cost space, not safety. A failed sync is fatal here too. */
+/** Whether an error must end the process, as a failed sync does. Other failures only leave files behind, which is safe. */
 function isFatal(error: unknown): boolean {
   return error instanceof PoolError && !isOutOfDescriptors(error.cause);
 }

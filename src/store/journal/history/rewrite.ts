@@ -41,7 +41,7 @@ export class HistoryWriter {
     if (this.#log && this.#seq - this.#log.seq >= BATCH) await this.#log.append(this.#pending.splice(0));
   }
 
-  /** Ends the current segment. Returns the checksum from which a file continues after a record: 0 if there is a gap before it. */
+  /** Finishes the current segment. Returns the checksum that a file starting after record `seq` must chain to, or 0 after a gap. */
   async end(seq: number): Promise<number> {
     const log = this.#log;
     if (log) {
