@@ -4,13 +4,16 @@ import { after, before, describe, it } from 'node:test';
 import { brokenLinks } from '../libvirt/checks.ts';
 import { pageText } from '../support/page.ts';
 import { type Hypervisor, missingHypervisor } from '../support/programs/hypervisor.ts';
+import { Lan } from '../support/programs/lan.ts';
+import { guideBlocks, runBlock } from './guide.ts';
 import { assertFails, create, HOOK, macOf, makeNode, reconciled } from './node.ts';
 
 const SETUP = 'ippool setup proxmox --bridge vmbr0 --range 10.1.0.100-10.1.0.199';
 const FILES = 'find /etc/ippool /etc/systemd/system /var/lib/vz -type f -exec cksum {} + 2>/dev/null | sort';
 
 describe('a Proxmox node', { skip: missingHypervisor() }, () => {
-  const blocks = [...pageText('docs/guides/proxmox.md').matchAll(/^```shell\n([^]*?)\n```$/gm)];
+  // shared-lan.integration.test.ts runs the blocks for a cluster.
+  const blocks = guideBlocks().filter((block) => !block.startsWith('# on'));
   let node: Hypervisor;
   before(async () => {
     node = await makeNode('pve1', undefined, ['virsh']);
@@ -18,17 +21,11 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
       ip link add vmbr0v20 up address 02:00:00:00:01:20 type bridge; ip address add 10.20.0.11/24 dev vmbr0v20
       ip route add default via 10.1.0.1
       qm create 100 --name web1 --net0 virtio=${macOf(100)},bridge=vmbr0,firewall=1`);
+    await Lan.attach(node, { prefix: '10.1.0', bridge: 'vmbr0' });
   });
   after(() => node.stop());
 
-  async function runNextBlock(): Promise<void> {
-    const [, block] = blocks.shift() ?? assert.fail('the guide has no further block');
-    for (const [command = '', ...expected] of block.split(/\n(?!# >)/).map((text) => text.split('\n# > '))) {
-      if (command.startsWith('ippool vm show')) await reconciled(node);
-      const output = await node.run(command);
-      for (const line of expected) assert.ok(output.includes(line), `${command}\n${output}`);
-    }
-  }
+  const runNextBlock = () => runBlock(node, blocks.shift() ?? assert.fail('the guide has no further block'));
   const faults = () => brokenLinks(node, 'Proxmox');
 
   it('changes nothing for a dry run or bad input', async () => {
@@ -118,6 +115,19 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
     await node.run('chmod 755 cluster/nodes; ippool setup proxmox; qm set 102 --delete hookscript');
     await reconciled(node);
     assert.deepEqual(await faults(), []);
+  });
+
+  it("lets doctor print the guide's rules for Proxmox's firewall", async () => {
+    await node.run(`iptables -N PVEFW-HOST-IN; iptables -A INPUT -i vmbr0 -j PVEFW-HOST-IN
+      iptables -A PVEFW-HOST-IN -s 10.1.0.0/24 -j RETURN; iptables -A PVEFW-HOST-IN -j DROP`);
+    const { stdout } = await node.machine.run('ippool doctor --json');
+    const rules = pageText('docs/guides/proxmox.md').match(/^IN .*/gm) ?? [];
+    assert.equal(rules.length, 2);
+    for (const rule of rules) assert.ok(stdout.includes(rule), stdout);
+    // What pve-firewall makes of the macro DHCPfwd.
+    await node.run('iptables -I PVEFW-HOST-IN -i vmbr0 -p udp --sport 67:68 --dport 67:68 -j RETURN');
+    assert.deepEqual(await faults(), []);
+    await node.run('iptables -D INPUT -i vmbr0 -j PVEFW-HOST-IN');
   });
 
   it('starts a known VM without the service, and only a backup without the agent', async () => {
