@@ -14,7 +14,7 @@ const LEFT_OUT = {
   template: ['is a template', 'Clone it, and ask about the clone'],
   other_link: [
     'has no NIC on a bridge or VLAN that ippool serves there',
-    'Check the bridge and the VLAN tag of its NICs, or add that bridge or VLAN with ippool setup proxmox --bridge',
+    'Check the bridge and the VLAN tag of its NICs, or add that bridge or VLAN with ippool setup proxmox --bridge BRIDGE',
   ],
   no_request: [
     'has neither ip=dhcp nor a static address in a network that ippool serves',
