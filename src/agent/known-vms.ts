@@ -5,12 +5,23 @@ import { shellWord } from '../shell-quote.ts';
 import type { AddressBook } from './address-book.ts';
 import { withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
-import { withImages, withRun, withSavedImage } from './memory.ts';
-import { withoutLoan } from './peers.ts';
+import { withImages, withRun } from './memory.ts';
 import type { Reconciler } from './reconciler.ts';
 import { type Image, type ImageName, isLive, type VmRecord, type VmState } from './record.ts';
 import type { Records } from './records.ts';
 import type { LocalNic } from './starts.ts';
+import {
+  asDeleted,
+  asRunning,
+  asStopped,
+  type Ending,
+  withEnding,
+  withHostname,
+  withMissing,
+  withoutLoan,
+  withRemovedNic,
+  withTransientBoot,
+} from './transitions.ts';
 import { isOnlyInBackup } from './unseen.ts';
 import type { UnservedNics } from './unserved-nics.ts';
 
@@ -101,21 +112,13 @@ export class KnownVms {
 
   /** Releases the addresses of a NIC that the VM has lost for good. */
   async removeNic(id: string, mac: string): Promise<void> {
-    await this.#change(id, ({ news }) => ({
-      news: { ...news, removedMacs: [...new Set([...(news.removedMacs ?? []), mac])] },
-    }));
+    await this.#change(id, (record) => withRemovedNic(record, mac));
     await this.#tell(id);
   }
 
   /** Notes that a VM runs here. A migration to this host is complete. */
   async running(id: string): Promise<void> {
-    await this.#change(id, ({ state, news, epoch }) => {
-      // The higher epoch lets this host win against the source if a restore loses the migration.
-      return {
-        state: 'running',
-        ...(state === 'incoming' && { news: { ...news, hasArrived: true }, epoch: epoch + 1 }),
-      };
-    });
+    await this.#change(id, asRunning);
     await this.#tell(id);
   }
 
@@ -125,21 +128,13 @@ export class KnownVms {
    * @param mayHaveLeft whether its guest may have migrated away. The VM then needs the service to start, until {@link explain} is called
    */
   async stopped(id: string, { mayHaveLeft = false }: { readonly mayHaveLeft?: boolean } = {}): Promise<void> {
-    await this.#change(id, (record) => ({
-      state: 'stopped',
-      ...(record.state === 'incoming' && { dhcp: [] }),
-      ...(mayHaveLeft && isLive(record) && { isStopUnexplained: true }),
-    }));
+    await this.#change(id, (record) => asStopped(record, mayHaveLeft));
     void this.#tell(id);
   }
 
   /** Notes what has become of the guest of a stopped VM. After a migration, only the service can let it start here again. */
-  explain(id: string, ending: 'migrated' | 'saved' | 'ended'): Promise<void> {
-    return this.#change(id, (record) => {
-      if (record.state !== 'stopped') return {};
-      const explained = { ...(ending === 'saved' ? withSavedImage(record) : record), isStopUnexplained: undefined };
-      return ending === 'migrated' ? { ...explained, hasDeparted: true } : explained;
-    });
+  explain(id: string, ending: Ending): Promise<void> {
+    return this.#change(id, (record) => withEnding(record, ending));
   }
 
   /** Call it before the hypervisor is asked for its VMs. Until one inspection is complete, the agent confirms and releases nothing. */
@@ -170,27 +165,23 @@ export class KnownVms {
 
   /** Releases a VM that is neither defined nor running here, if this host is its holder. One that is migrating away is handed over. */
   async release(id: string): Promise<void> {
-    await this.#change(id, () => ({ state: 'deleted' }));
+    await this.#change(id, asDeleted);
     await this.#tell(id);
   }
 
   /** Notes whether a VM keeps its addresses although the hypervisor lacks it, so that this decision outlives a restart. */
   setMissing(id: string, isMissing: boolean): Promise<void> {
-    return this.#change(id, () => ({ isMissing: isMissing || undefined }));
+    return this.#change(id, (record) => withMissing(record, isMissing));
   }
 
   /** @param bootId that of the host, for a VM that runs without a definition; undefined for any other */
   setTransient(id: string, bootId: string | undefined): Promise<void> {
-    return this.#change(id, () => ({ transientInBoot: bootId }));
+    return this.#change(id, (record) => withTransientBoot(record, bootId));
   }
 
   /** Passes on a name that differs from the one that the hypervisor reported last. */
   async rename(id: string, name: string): Promise<void> {
-    const hostname = nearestHostName(name);
-    await this.#change(id, (record) => {
-      if (hostname === undefined || hostname === record.hostname) return {};
-      return { hostname, news: { ...record.news, isRenamed: true } };
-    });
+    await this.#change(id, (record) => withHostname(record, nearestHostName(name)));
     await this.#tell(id);
   }
 
@@ -200,8 +191,8 @@ export class KnownVms {
     if (this.#follower.isConnected) await this.#reconciler.reconcile(id);
   }
 
-  #change(id: string, changeOf: (record: VmRecord) => Partial<VmRecord>): Promise<void> {
-    return this.#records.change(id, (record) => withEntries({ ...record, ...changeOf(record) }, this.#now()));
+  #change(id: string, changeOf: (record: VmRecord) => VmRecord): Promise<void> {
+    return this.#records.change(id, (record) => withEntries(changeOf(record), this.#now()));
   }
 
   /** Tells the service the news of a VM. If it is unreachable, the next connection does. */

@@ -92,6 +92,16 @@ export function withPossibleLease(record: VmRecord, { vrf, ip, mac }: Remembered
   return { ...record, [list]: [...record[list], { vrf, ip, mac }] };
 }
 
+/** Forgets the retired addresses that the running guest has given up. */
+export function withoutRetired(record: VmRecord, givenUp: readonly Remembered[]): VmRecord {
+  return { ...record, retired: record.retired.filter((address) => !givenUp.includes(address)) };
+}
+
+/** The addresses that the running guest gets by DHCP, or may still have in its memory. */
+export function addressesInUse({ dhcp, retired }: VmRecord): Place[] {
+  return [...dhcp, ...without(retired, dhcp)].map(({ vrf, ip }) => ({ vrf, ip }));
+}
+
 export function isSaved({ kind }: ImageName): boolean {
   return kind !== 'snapshot';
 }

@@ -1,6 +1,6 @@
 // What the agent needs from a hypervisor whose hosts can start each other's VMs without the service. proxmox/takeovers.ts implements it.
 import type { HostVm, PeerStates } from '../api/schemas/hosts.ts';
-import { newRecord, type Place, type VmRecord } from './record.ts';
+import type { Place } from './record.ts';
 
 export interface Peers {
   /** The hosts of the cluster, including this one. Empty while they are not known. */
@@ -23,22 +23,4 @@ export interface Loan {
   readonly view: HostVm;
   /** Call it with the VM's lock before the addresses are served. @throws Error if they are no longer available */
   claim(): Promise<void>;
-}
-
-/** @param now milliseconds since 1970. As the epoch, it lets this start win against the lender's last one after a restore */
-export function withLoan(record: VmRecord, { view }: Loan, now: number): VmRecord {
-  return {
-    ...record,
-    view: { ...view, held: record.view.held },
-    dhcp: view.dhcp,
-    epoch: Math.max(record.epoch + 1, (view.epoch ?? 0) + 1, now),
-    isBorrowed: true,
-    hasDeparted: undefined,
-    isStopUnexplained: undefined,
-  };
-}
-
-export function withoutLoan(record: VmRecord): VmRecord {
-  if (!record.isBorrowed) return record;
-  return { ...record, view: { ...newRecord(record.id).view, held: record.view.held }, dhcp: [], isBorrowed: undefined };
 }

@@ -21,7 +21,15 @@ import {
 } from './record.ts';
 import type { Records } from './records.ts';
 import type { Reporter } from './reporter.ts';
-import { withCauseOfUnseenRun } from './unseen.ts';
+import {
+  asDeparted,
+  asStayed,
+  withCauseOfUnseenRun,
+  withHoldsConfirmed,
+  withLoanSettled,
+  withNewsTold,
+  withView,
+} from './transitions.ts';
 
 /** How many VMs are reconciled at a time. */
 const CONCURRENCY = 16;
@@ -152,16 +160,14 @@ export class Reconciler {
     const { hosts, host, book, records, reporter } = this.#options;
     const view = await reporter.registered(() => hosts.getVm(host, before.id));
     if (before.isBorrowed) return this.#settleBorrowed(before, view);
-    // A guest cannot have left if the service knows of no migration after its stop.
-    const hasStayed = isHome(view, host);
     const told = await this.#tell(withCauseOfUnseenRun(before, view, { host, isCacheLost: !book.isComplete }), view);
-    const recovery = await this.#recover(hasStayed ? { ...told, isStopUnexplained: undefined } : told);
+    const recovery = await this.#recover(isHome(view, host) ? asStayed(told) : told);
     let record = await records.put(recovery.record);
     let { problem } = recovery;
     const refused: Remembered[] = [];
     for (const place of lostHoldsOf(record)) {
       const { view, refusal } = await this.#requestHold(record, place);
-      record = await records.put({ ...record, view });
+      record = await records.put(withView(record, view));
       // A network that this host has left may have been deleted, and an older service holds nothing in it.
       if (!refusal || (refusal.code === 'network_not_found' && !book.includes(place))) continue;
       refused.push(place);
@@ -173,8 +179,7 @@ export class Reconciler {
       const lost = record.view.held.filter((held) => holds.includes(held.id) && !includes(record.view.dhcp, held));
       await this.#options.peers()?.withdraw(record.id, lost);
       await reporter.confirm(holds);
-      const held = record.view.held.filter(({ id }) => !holds.includes(id));
-      await records.put({ ...record, view: { ...record.view, held } });
+      await records.put(withHoldsConfirmed(record, holds));
     }
     return problem === undefined ? undefined : { problem, disputed: [...lostOf(record), ...refused] };
   }
@@ -195,34 +200,34 @@ export class Reconciler {
         throw error;
       }
     }
-    return this.#settle({ ...record, isBorrowed: undefined });
+    return this.#settle(withLoanSettled(record));
   }
 
   /** Tells the service what has happened on this host. @returns the record with the newest view; it is not stored yet */
   async #tell(before: VmRecord, newest: HostVm): Promise<VmRecord> {
     const { hosts, host, records, now } = this.#options;
     const { id, state, hostname, news } = before;
-    let record = { ...before, view: newest };
-    const update = async (change: HostVmChange) => (record = { ...record, view: await this.#update(record, change) });
+    let record = withView(before, newest);
+    const update = async (change: HostVmChange) => (record = withView(record, await this.#update(record, change)));
     const migration = this.outcomeOf(record);
     if (migration) await update({ migration });
     if (news.isRenamed && hostname !== undefined) await update({ hostname });
     if (isRenewalDue(record, now())) await update({ renew: true });
     const { removedMacs } = news;
     if (!records.areChecked || (state !== 'deleted' && record.view.vm.migrating_to !== null))
-      return { ...record, news: removedMacs ? { removedMacs } : {} };
+      return withNewsTold(record, removedMacs);
     // The first release of a migrating VM hands it over, and the second one frees what has not migrated.
     for (const mac of state === 'deleted' ? [undefined, undefined] : (removedMacs ?? [])) {
       if (record.view.vm.nics.length === 0) break;
       // The request may arrive at any later time. If the VM is defined again, only a start with a new epoch is safe from it.
       if (state === 'deleted') {
-        await records.put({ ...before, hasDeparted: true });
-        record = { ...record, hasDeparted: true };
+        await records.put(asDeparted(before));
+        record = asDeparted(record);
       }
       await this.withdraw();
-      record = { ...record, view: await hosts.releaseVm(host, id, mac, { epoch: record.view.epoch }) };
+      record = withView(record, await hosts.releaseVm(host, id, mac, { epoch: record.view.epoch }));
     }
-    return { ...record, news: {} };
+    return withNewsTold(record);
   }
 
   /** Asks for a hold that a restored backup lacks. The service refuses if the address has another owner. */
@@ -251,7 +256,7 @@ export class Reconciler {
     for (const entry of record.state === 'incoming' || record.hasDeparted ? [] : lostOf(record)) {
       try {
         const view = await hosts.declareVm(host, record.id, recoveryOf(entry, record), { epoch: record.epoch });
-        record = { ...record, view };
+        record = withView(record, view);
         this.#options.log.info(`Registered ${entry.ip} of VM ${record.id} again`);
       } catch (error) {
         if (!isRefusal(error)) throw error;
@@ -272,7 +277,7 @@ export class Reconciler {
       if (!refusals.has(entry.ip) || !isGivenUp(entry)) continue;
       await this.#leaveToDomain(told, entry);
       // The VM's guest on another host may have leased the address from this dnsmasq. The service passes the hold on to that host.
-      record = { ...record, view: (await this.#requestHold(record, entry)).view };
+      record = withView(record, (await this.#requestHold(record, entry)).view);
     }
     record = withEntries(record, this.#options.now(), isGivenUp);
     const [lost] = lostOf(record);

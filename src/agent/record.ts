@@ -1,5 +1,8 @@
 import type { DhcpEntry, HostVm } from '../api/schemas/hosts.ts';
 
+/** The epoch of a VM that has never started. */
+const NO_START = 0;
+
 /** `unknown`: the service places the VM on this host, but the hypervisor has not reported it. */
 export type VmState = 'unknown' | 'incoming' | 'running' | 'stopped' | 'deleted';
 
@@ -39,7 +42,7 @@ export interface ForcedStart {
   readonly addresses: readonly Place[];
 }
 
-/** What the agent knows about a VM. */
+/** What the agent knows about a VM. transitions.ts has its changes. */
 export interface VmRecord {
   readonly id: string;
   readonly state: VmState;
@@ -100,7 +103,7 @@ export interface VmRecord {
 
 export function newRecord(id: string): VmRecord {
   const view = { vm: { vm_id: id, hostname: null, host: null, migrating_to: null, nics: [] }, dhcp: [], held: [] };
-  return { id, state: 'unknown', view, epoch: 0, dhcp: [], retired: [], unchecked: [], images: [], news: {} };
+  return { id, state: 'unknown', view, epoch: NO_START, dhcp: [], retired: [], unchecked: [], images: [], news: {} };
 }
 
 export function keyOf({ vrf, ip }: Place): string {
@@ -131,6 +134,16 @@ export function isEmpty(record: VmRecord): boolean {
 /** Whether the service is sure that a VM is on this host, and on no other. */
 export function isHome({ vm, awaited }: HostVm, host: string): boolean {
   return vm.host === host && vm.migrating_to === null && awaited === undefined;
+}
+
+/** Whether the service says that an agent has started the VM with its addresses. The first services send no epoch, and so say neither. */
+export function hasStarted({ epoch }: HostVm): boolean {
+  return epoch !== undefined && epoch !== NO_START;
+}
+
+/** Whether the service says that the VM has no addresses, or only those with which no agent has started it. */
+export function hasNeverStarted({ epoch }: HostVm): boolean {
+  return epoch === NO_START;
 }
 
 /** Whether the pool gives an address to the VM on this host. */

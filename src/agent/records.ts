@@ -7,6 +7,7 @@ import { withMemory } from './memory.ts';
 import { isEmpty, isLive, newRecord, type VmRecord } from './record.ts';
 import type { ReplyFilter } from './shared-dhcp/reply-filter.ts';
 import type { Folder } from './state-folder.ts';
+import { withEpochOfView, withoutRemovedNics } from './transitions.ts';
 
 interface RecordsOptions {
   readonly folder: Folder;
@@ -42,9 +43,7 @@ export class Records {
     this.#hasHypervisor = hasHypervisor;
     this.areChecked = !hasHypervisor;
     for (const saved of folder.readVms()) {
-      // A NIC may have returned while the agent was down. If it has not, the hypervisor reports its removal again.
-      const { removedMacs: _, ...news } = saved.news;
-      const resumed = hasHypervisor ? { ...saved, news } : saved;
+      const resumed = hasHypervisor ? withoutRemovedNics(saved) : saved;
       const record = this.follow(saved, withEntries(isLive(saved) ? resumed : onlyGuarded(resumed), now()));
       this.#records.set(record.id, record);
       book.changeVm(undefined, record);
@@ -77,17 +76,15 @@ export class Records {
   }
 
   /** Changes a known VM, and ignores any other. @throws as {@link put} */
-  change(id: string, changeOf: (record: VmRecord) => Partial<VmRecord>): Promise<void> {
+  change(id: string, changeOf: (record: VmRecord) => VmRecord): Promise<void> {
     return this.lock(id, async (record) => {
-      if (this.find(id)) await this.put({ ...record, ...changeOf(record) });
+      if (this.find(id)) await this.put(changeOf(record));
     });
   }
 
   /** Completes a change of a record with what follows from it, without storing it. */
   follow(before: VmRecord, changed: VmRecord): VmRecord {
-    const { view } = changed;
-    const epoch = Math.max(changed.epoch, view.vm.nics.length > 0 ? (view.epoch ?? 0) : 0);
-    return withMemory(before, { ...changed, epoch }, this.#hasHypervisor);
+    return withMemory(before, withEpochOfView(changed), this.#hasHypervisor);
   }
 
   /**

@@ -10,10 +10,10 @@ import { backoffMs, retry, type RetryPolicy, within } from '../retry.ts';
 import type { AddressBook } from './address-book.ts';
 import { onlyGuarded, withEntries } from './entries.ts';
 import type { Follower } from './follower.ts';
-import { runningOnRecord, withForcedStart } from './forced/records.ts';
+import { runningOnRecord } from './forced/records.ts';
 import { withResumedImage } from './memory.ts';
 import type { Ownership } from './ownership.ts';
-import { type Loan, withLoan } from './peers.ts';
+import type { Loan } from './peers.ts';
 import type { Reconciler } from './reconciler.ts';
 import { includes, isAllocated, isGuarded, isLive, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
@@ -21,6 +21,16 @@ import type { Reporter } from './reporter.ts';
 import { refuseLostAddress, refuseUnknownMemory } from './resumes.ts';
 import type { Segment } from './segment.ts';
 import type { Binding } from './settings.ts';
+import {
+  asAdmitted,
+  asForced,
+  asIncoming,
+  asStarted,
+  asStartedFromCache,
+  withForcedStart,
+  withLoan,
+  withoutPreviousGuest,
+} from './transitions.ts';
 
 /** How long a VM that could start from the cache waits for the service, and how long if that is known to be away; milliseconds. */
 const [PATIENCE_MS, SHORT_PATIENCE_MS] = [3000, 500] as const;
@@ -163,9 +173,8 @@ export class Starts {
     const { reason, resumes, force, isFromFile = false } = intent;
     if (reason === 'attach' && isLive(stored) && this.#covers(stored.dhcp, vm))
       return { record: stored, isCached: false };
-    // After a crash of the host, no hook has reported the end of the previous guest.
     const isRestart = reason === 'start' && stored.state === 'running';
-    const stopped = isRestart ? records.follow(stored, { ...stored, state: 'stopped' }) : stored;
+    const stopped = isRestart ? records.follow(stored, withoutPreviousGuest(stored)) : stored;
     const before = resumes ? withResumedImage(stopped) : stopped;
     if (force) return this.#force(stored, before, vm, intent);
     if (resumes)
@@ -175,7 +184,7 @@ export class Starts {
         hasKeptAllAddresses: () => this.#hasKeptAllAddresses(vm),
       });
     // After a crash in the middle of the request, this lets us abort the migration that the service may have begun.
-    if (reason === 'migrate') await records.put({ ...before, state: 'incoming' });
+    if (reason === 'migrate') await records.put(asIncoming(before));
     try {
       const { record, isCached } = await this.#obtain(before, vm, intent);
       if (reason === 'start') refuseLostAddress(record, resumes, book);
@@ -210,18 +219,18 @@ export class Starts {
     // libvirt announces a guest that resumes twice.
     const isRepeated = stored.isForced && stored.state === 'running';
     const macs = vm.nics.map(({ mac }) => mac);
-    const asForced = (record: VmRecord) => {
-      const running = records.follow(before, { ...record, isForced: true });
+    const byForce = (record: VmRecord) => {
+      const running = records.follow(before, asForced(record));
       return isRepeated ? running : withForcedStart(running, now(), macs);
     };
     try {
       const { record, isCached } = await this.#obtain(before, vm, intent);
       this.#refuseUsed(record);
-      return { record: await records.put(asForced(record), before), isCached };
+      return { record: await records.put(byForce(record), before), isCached };
     } catch (error) {
       log.warn(`VM ${vm.id} starts by force, with only its addresses on record: ${(error as Error).message}`);
     }
-    const fallback = asForced(runningOnRecord(before, book, now()));
+    const fallback = byForce(runningOnRecord(before, book, now()));
     const record = await records.put(fallback, before).catch((error: unknown) => {
       log.warn(`The forced start of VM ${vm.id} is not saved yet: ${(error as Error).message}`);
       return records.putUnsaved(fallback);
@@ -242,16 +251,8 @@ export class Starts {
   async #obtain(before: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {
     const hostname = vm.hostname === undefined ? undefined : nearestHostName(vm.hostname);
     const macs = vm.nics.map(({ mac }) => mac);
-    const removedMacs = before.news.removedMacs?.filter((mac) => !macs.includes(mac)) ?? [];
-    const isIncoming = intent.reason === 'migrate' || before.state === 'incoming';
-    const started: VmRecord = {
-      ...before,
-      state: isIncoming ? 'incoming' : 'running',
-      hostname: hostname ?? before.hostname,
-      isForced: isLive(before) ? before.isForced : undefined,
-      news: removedMacs.length > 0 ? { removedMacs } : {},
-    };
     const { reason } = intent;
+    const started = asStarted(before, { hostname, macs }, reason === 'migrate');
     const force = intent.force === true || intent.takesOver === true;
     const cached = reason === 'migrate' || force ? undefined : this.#fromCache(before, started, vm);
     const loan = this.#usableLoan(intent, vm, cached);
@@ -268,7 +269,7 @@ export class Starts {
     const view = (cached ?? loan) ? await this.#unlessAway(ask) : await retry(ask, pause).catch(refuseUnknown);
     if (!view && loan) {
       await loan.claim();
-      return { record: withLoan(started, loan, this.#options.now()), isCached: true };
+      return { record: withLoan(started, loan.view, this.#options.now()), isCached: true };
     }
     if (!view) return { record: cached ?? started, isCached: true };
     // A guest that boots has no use for an address that it had before.
@@ -276,15 +277,7 @@ export class Starts {
     // The entries of a VM that the hypervisor has never reported may belong to another tenant's VM with the same ID.
     const own = before.state === 'unknown' && isBooting ? [] : before.dhcp;
     const kept = own.filter((entry) => (!isBooting || !macs.includes(entry.mac)) && !includes(view.dhcp, entry));
-    const admitted = {
-      ...started,
-      view,
-      dhcp: [...kept, ...view.dhcp],
-      isBorrowed: undefined,
-      hasDeparted: undefined,
-      isStopUnexplained: undefined,
-    };
-    return { record: withEntries(admitted, this.#options.now()), isCached: false };
+    return { record: withEntries(asAdmitted(started, view, kept), this.#options.now()), isCached: false };
   }
 
   /** Repeats a request whose refusal may pass within moments. A start that arrives twice gets the same addresses. */
@@ -344,8 +337,7 @@ export class Starts {
     const allocated = dhcp.filter((entry) => isAllocated(view, entry));
     const mayBeElsewhere = before.hasDeparted ?? before.isStopUnexplained ?? this.#options.ownership.isForeign;
     if (!isOurs || mayBeElsewhere || !this.#covers(allocated, vm)) return undefined;
-    const isRenamed = started.hostname !== before.hostname;
-    return { ...onlyGuarded(started), news: { ...news, ...(isRenamed && { isRenamed }) } };
+    return asStartedFromCache(started, before);
   }
 
   #usableLoan({ loan }: Intent, vm: LocalVm, cached: VmRecord | undefined): Loan | undefined {

@@ -6,6 +6,7 @@ import type { Follower } from './follower.ts';
 import { takeForcedNotes } from './forced/notes.ts';
 import type { ForcedReporter } from './forced/reporter.ts';
 import { IdleRounds } from './idle-rounds.ts';
+import { withoutRetired } from './memory.ts';
 import type { Reconciler } from './reconciler.ts';
 import { isHome, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
@@ -82,9 +83,9 @@ export class Upkeep {
       record,
       givenUp: this.#renewals.givenUp(record, expiries, unserved.has(record.id)),
     }));
-    for (const { record, givenUp } of ended.filter((each) => each.givenUp.length > 0)) {
-      const retired = record.retired.filter((address) => !givenUp.includes(address));
-      await records.change(record.id, (current) => (current.retired === record.retired ? { retired } : {}));
-    }
+    for (const { record, givenUp } of ended.filter((each) => each.givenUp.length > 0))
+      await records.change(record.id, (current) =>
+        current.retired === record.retired ? withoutRetired(current, givenUp) : current,
+      );
   }
 }

@@ -2,7 +2,8 @@ import type { Log } from '../../dnsmasq/keeper.ts';
 import type { AddressBook } from '../address-book.ts';
 import type { Records } from '../records.ts';
 import type { Folder } from '../state-folder.ts';
-import { runningOnRecord, withForcedStart } from './records.ts';
+import { withForcedStart } from '../transitions.ts';
+import { runningOnRecord } from './records.ts';
 
 interface NotesOptions {
   readonly folder: Folder;

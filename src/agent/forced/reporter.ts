@@ -2,12 +2,12 @@ import { type ForcedStartConflicts, MAX_LISTED } from '../../api/schemas/forced-
 import { ApiError } from '../../client/client.ts';
 import type { HostsClient } from '../../client/hosts.ts';
 import { shellWord } from '../../shell-quote.ts';
-import { isProtected } from '../memory.ts';
+import { addressesInUse, isProtected } from '../memory.ts';
 import type { Reconciler } from '../reconciler.ts';
 import { type ForcedStart, isHome, type VmRecord } from '../record.ts';
 import type { Records } from '../records.ts';
+import { withForcedStartReported } from '../transitions.ts';
 import type { UnservedNics } from '../unserved-nics.ts';
-import { addressesInUse } from './records.ts';
 
 interface ForcedReporterOptions {
   readonly hosts: HostsClient;
@@ -67,12 +67,9 @@ export class ForcedReporter {
   async #record(record: VmRecord, start: ForcedStart): Promise<void> {
     const { records, reconciler, now } = this.#options;
     // A start that the state folder lacks is saved first. Otherwise it would be reported again at each attempt.
-    await records.change(record.id, () => ({}));
+    await records.change(record.id, (current) => current);
     await this.#send(record, start, Math.max(0, now() - start.at) / 1000);
-    await records.change(record.id, ({ forcedStarts = [] }) => {
-      const rest = forcedStarts.filter((each) => each !== start);
-      return { forcedStarts: rest.length > 0 ? rest : undefined };
-    });
+    await records.change(record.id, (current) => withForcedStartReported(current, start));
     // The start may have dropped floating addresses that the VM still has.
     await reconciler.reconcile(record.id);
   }

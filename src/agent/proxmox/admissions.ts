@@ -3,6 +3,7 @@ import { familyOf } from '../../guest/settings.ts';
 import type { Agent } from '../agent.ts';
 import { hasNic } from '../hooks/nics.ts';
 import { refusalOf } from '../hooks/refusal.ts';
+import { hasStarted } from '../record.ts';
 import type { Cluster } from './cluster.ts';
 import { type BoundNic, callsHook } from './config.ts';
 import type { Guest } from './guests.ts';
@@ -74,7 +75,7 @@ export class Admissions {
     const { view, dhcp, hasDeparted, isBorrowed } = record;
     const isSettled = !isBorrowed && view.awaited === undefined && view.vm.migrating_to === null;
     // A guest that a user has deleted in the pool has no epoch, and keeps its held addresses until it stops.
-    const isElsewhere = view.vm.host !== settings.host && ((view.epoch ?? 0) > 0 || dhcp.length === 0);
+    const isElsewhere = view.vm.host !== settings.host && (hasStarted(view) || dhcp.length === 0);
     if (isSettled && (settings.all_guests || !callsHook(config)) && (hasDeparted || isElsewhere)) return 'start';
     if (this.#newNicsOf(guest).length > 0) return 'attach';
     return isSettled && !callsHook(config) && view.vm.nics.length > 0 && this.#lacksAddress(guest)

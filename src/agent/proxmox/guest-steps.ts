@@ -1,6 +1,7 @@
 import { ApiError } from '../../client/client.ts';
 import type { Agent, Inspection } from '../agent.ts';
 import { hasNic } from '../hooks/nics.ts';
+import { hasNeverStarted } from '../record.ts';
 import type { Cluster, Process } from './cluster.ts';
 import { isBlank, usesHookscript, type VmConfig } from './config.ts';
 import { copyError } from './copies.ts';
@@ -113,7 +114,7 @@ export class GuestSteps {
   #mayRunUnreported(id: string, config: VmConfig): boolean {
     const record = this.#agent.records.find(id);
     if (!record || usesHookscript(config)) return false;
-    return record.view.vm.nics.length > 0 || record.view.epoch === 0;
+    return record.view.vm.nics.length > 0 || hasNeverStarted(record.view);
   }
 
   /** Passes the addresses of a stopped VM to the MACs that have replaced its former ones, as its next start would. */

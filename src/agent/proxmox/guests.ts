@@ -6,6 +6,7 @@ import { DEFAULT_VRF } from '../../net/vrf.ts';
 import type { Agent, LocalVm } from '../agent.ts';
 import type { GuestPort } from '../filter/filter.ts';
 import type { Binding } from '../settings.ts';
+import { withDefinition } from '../transitions.ts';
 import type { Cluster, Process, ProxmoxFiles } from './cluster.ts';
 import {
   type BoundNic,
@@ -146,7 +147,7 @@ export class Guests {
       ...(uuidOf(config.options) === undefined && { lacksUuid: true }),
     };
     if (JSON.stringify(definition) !== JSON.stringify(records.find(id)?.definition))
-      await records.change(id, () => ({ definition }));
+      await records.change(id, (record) => withDefinition(record, definition));
   }
 
   #isHere(id: string): boolean {

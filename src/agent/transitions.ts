@@ -1,0 +1,247 @@
+/*
+ * The changes of a VM's record. Only the lists of addresses are computed elsewhere: `dhcp` in entries.ts, and what guests may have in
+ * their memory in memory.ts.
+ *
+ *     state      meaning                                         reached by
+ *     unknown    only the service places the VM on this host     newRecord
+ *     incoming   its guest is migrating to this host             asIncoming, asStarted
+ *     running    its guest is starting, running, or paused       asStarted, asRunning, asRunningWithOnly
+ *     stopped    it has no guest here, and keeps its addresses   asStopped, withoutPreviousGuest
+ *     deleted    its addresses are to be released                asDeleted
+ *
+ * The flags are independent of the state. record.ts says what each one means.
+ *
+ *     flag                set by                        cleared by
+ *     hasDeparted         asDeparted, withEnding        asAdmitted, withLoan
+ *     isStopUnexplained   asStopped                     asAdmitted, withLoan, withEnding, asStayed
+ *     isBorrowed          withLoan                      asAdmitted, withoutLoan, withLoanSettled
+ *     isForced            asForced, withForcedStart     asStarted, for a new guest
+ *     isMissing           withMissing                   withMissing
+ *     wasForgotten        withCauseOfUnseenRun          never
+ *     isFromBackup        withCauseOfUnseenRun          never
+ */
+import type { HostVm } from '../api/schemas/hosts.ts';
+import { onlyGuarded } from './entries.ts';
+import { addressesInUse, withSavedImage } from './memory.ts';
+import {
+  type ForcedStart,
+  hasStarted,
+  includes,
+  isEmpty,
+  isLive,
+  newRecord,
+  type Place,
+  type ServedEntry,
+  type VmRecord,
+} from './record.ts';
+
+/** How many forced starts of one VM wait for the service. Older ones are dropped. */
+const MAX_UNREPORTED = 20;
+
+/** What has become of a guest that has stopped. */
+export type Ending = 'migrated' | 'saved' | 'ended';
+
+interface Guest {
+  /** A valid host name. */
+  readonly hostname: string | undefined;
+  readonly macs: readonly string[];
+}
+
+// Starts
+
+/** After a crash of the host, no hook has reported the end of the previous guest. */
+export function withoutPreviousGuest(record: VmRecord): VmRecord {
+  return { ...record, state: 'stopped' };
+}
+
+export function asIncoming(record: VmRecord): VmRecord {
+  return { ...record, state: 'incoming' };
+}
+
+/** The VM as a hook describes it. The request to the service carries its news, except for the NICs that it has lost. */
+export function asStarted(record: VmRecord, { hostname, macs }: Guest, isMigrating: boolean): VmRecord {
+  const removedMacs = record.news.removedMacs?.filter((mac) => !macs.includes(mac)) ?? [];
+  return {
+    ...record,
+    state: isMigrating || record.state === 'incoming' ? 'incoming' : 'running',
+    hostname: hostname ?? record.hostname,
+    isForced: isLive(record) ? record.isForced : undefined,
+    news: removedMacs.length > 0 ? { removedMacs } : {},
+  };
+}
+
+/** The service has allowed the start. @param kept the entries that the guest keeps besides those of the view */
+export function asAdmitted(started: VmRecord, view: HostVm, kept: readonly ServedEntry[]): VmRecord {
+  return {
+    ...started,
+    view,
+    dhcp: [...kept, ...view.dhcp],
+    isBorrowed: undefined,
+    hasDeparted: undefined,
+    isStopUnexplained: undefined,
+  };
+}
+
+/** The VM starts without the service, which therefore has yet to learn all its news. */
+export function asStartedFromCache(started: VmRecord, { hostname, news }: VmRecord): VmRecord {
+  const isRenamed = started.hostname !== hostname;
+  return { ...onlyGuarded(started), news: { ...news, ...(isRenamed && { isRenamed }) } };
+}
+
+/**
+ * The VM starts with the addresses of a peer; see peers.ts.
+ *
+ * @param now milliseconds since 1970. As the epoch, it lets this start win against the lender's last one after a restore
+ */
+export function withLoan(started: VmRecord, view: HostVm, now: number): VmRecord {
+  return {
+    ...started,
+    view: { ...view, held: started.view.held },
+    dhcp: view.dhcp,
+    epoch: Math.max(started.epoch + 1, (view.epoch ?? 0) + 1, now),
+    isBorrowed: true,
+    hasDeparted: undefined,
+    isStopUnexplained: undefined,
+  };
+}
+
+export function withoutLoan(record: VmRecord): VmRecord {
+  if (!record.isBorrowed) return record;
+  return { ...record, view: { ...newRecord(record.id).view, held: record.view.held }, dhcp: [], isBorrowed: undefined };
+}
+
+export function asForced(record: VmRecord): VmRecord {
+  return { ...record, isForced: true };
+}
+
+/** The VM runs with only some of its entries. The view loses the others too, or the next change would serve them again. */
+export function asRunningWithOnly(record: VmRecord, dhcp: readonly ServedEntry[]): VmRecord {
+  const { view } = onlyGuarded(record);
+  const isKept = (place: Place) => includes(dhcp, place) || !includes(view.dhcp, place);
+  const nics = view.vm.nics.map((nic) => ({ ...nic, addresses: nic.addresses.filter(isKept) }));
+  return {
+    ...record,
+    state: 'running',
+    dhcp,
+    view: { ...view, vm: { ...view.vm, nics }, dhcp: view.dhcp.filter(isKept) },
+  };
+}
+
+/** Adds a start to those that the service has yet to learn of. @param at milliseconds since 1970 */
+export function withForcedStart(record: VmRecord, at: number, macs: readonly string[]): VmRecord {
+  const start = { at, macs, addresses: addressesInUse(record) };
+  return { ...record, isForced: true, forcedStarts: [...(record.forcedStarts ?? []), start].slice(-MAX_UNREPORTED) };
+}
+
+// What the hypervisor reports
+
+/** This completes a migration to this host. */
+export function asRunning(record: VmRecord): VmRecord {
+  if (record.state !== 'incoming') return { ...record, state: 'running' };
+  // The higher epoch lets this host win against the source if a restore loses the migration.
+  return { ...record, state: 'running', news: { ...record.news, hasArrived: true }, epoch: record.epoch + 1 };
+}
+
+/** This aborts a migration to this host. @param mayHaveLeft whether the guest may have migrated away */
+export function asStopped(record: VmRecord, mayHaveLeft: boolean): VmRecord {
+  return {
+    ...record,
+    state: 'stopped',
+    ...(record.state === 'incoming' && { dhcp: [] }),
+    ...(mayHaveLeft && isLive(record) && { isStopUnexplained: true }),
+  };
+}
+
+export function withEnding(record: VmRecord, ending: Ending): VmRecord {
+  if (record.state !== 'stopped') return record;
+  const explained = { ...(ending === 'saved' ? withSavedImage(record) : record), isStopUnexplained: undefined };
+  return ending === 'migrated' ? asDeparted(explained) : explained;
+}
+
+export function asDeparted(record: VmRecord): VmRecord {
+  return { ...record, hasDeparted: true };
+}
+
+export function asDeleted(record: VmRecord): VmRecord {
+  return { ...record, state: 'deleted' };
+}
+
+export function withMissing(record: VmRecord, isMissing: boolean): VmRecord {
+  return { ...record, isMissing: isMissing || undefined };
+}
+
+export function withTransientBoot(record: VmRecord, bootId: string | undefined): VmRecord {
+  return { ...record, transientInBoot: bootId };
+}
+
+export function withDefinition(record: VmRecord, definition: NonNullable<VmRecord['definition']>): VmRecord {
+  return { ...record, definition };
+}
+
+export function withHostname(record: VmRecord, hostname: string | undefined): VmRecord {
+  if (hostname === undefined || hostname === record.hostname) return record;
+  return { ...record, hostname, news: { ...record.news, isRenamed: true } };
+}
+
+export function withRemovedNic(record: VmRecord, mac: string): VmRecord {
+  const { news } = record;
+  return { ...record, news: { ...news, removedMacs: [...new Set([...(news.removedMacs ?? []), mac])] } };
+}
+
+/** A NIC may have returned while the agent was down. If it has not, the hypervisor reports its removal again. */
+export function withoutRemovedNics(record: VmRecord): VmRecord {
+  const { removedMacs: _, ...news } = record.news;
+  return { ...record, news };
+}
+
+// What the service says, and what it has learned
+
+export function withView(record: VmRecord, view: HostVm): VmRecord {
+  return { ...record, view };
+}
+
+/** Raises the epoch to that of the view. */
+export function withEpochOfView(record: VmRecord): VmRecord {
+  const { epoch, view } = record;
+  return { ...record, epoch: Math.max(epoch, view.vm.nics.length > 0 ? (view.epoch ?? 0) : 0) };
+}
+
+/**
+ * Notes why the pool knows of a run on this host that the agent has not seen. The cause is decided once, and kept. Without one, the VM
+ * was entered for this host or moved to it.
+ */
+export function withCauseOfUnseenRun(
+  record: VmRecord,
+  view: HostVm,
+  { host, isCacheLost }: { readonly host: string; readonly isCacheLost: boolean },
+): VmRecord {
+  const hasRun = hasStarted(view) || view.held.length > 0;
+  if (!hasRun || view.vm.migrating_to === host) return record;
+  if (isCacheLost) return { ...record, wasForgotten: true };
+  return view.awaited === 'this_host' && isEmpty(record) ? { ...record, isFromBackup: true } : record;
+}
+
+/** The service knows of no migration after the guest's stop, so the guest cannot have left. */
+export function asStayed(record: VmRecord): VmRecord {
+  return { ...record, isStopUnexplained: undefined };
+}
+
+/** The service has placed the VM on this host, or the epochs decide after a restore. */
+export function withLoanSettled(record: VmRecord): VmRecord {
+  return { ...record, isBorrowed: undefined };
+}
+
+/** @param removedMacs the NICs whose addresses are not released yet */
+export function withNewsTold(record: VmRecord, removedMacs?: readonly string[]): VmRecord {
+  return { ...record, news: removedMacs ? { removedMacs } : {} };
+}
+
+export function withHoldsConfirmed(record: VmRecord, ids: readonly string[]): VmRecord {
+  const { view } = record;
+  return withView(record, { ...view, held: view.held.filter(({ id }) => !ids.includes(id)) });
+}
+
+export function withForcedStartReported(record: VmRecord, start: ForcedStart): VmRecord {
+  const rest = record.forcedStarts?.filter((each) => each !== start) ?? [];
+  return { ...record, forcedStarts: rest.length > 0 ? rest : undefined };
+}
