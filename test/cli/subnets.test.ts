@@ -12,8 +12,8 @@ function folder(t: TestContext): string {
   return dir;
 }
 
-async function start(t: TestContext, cwd?: string) {
-  const server = await startService({ memory: true });
+async function start(t: TestContext, cwd?: string, data?: string) {
+  const server = await startService(data === undefined ? { memory: true } : { data });
   t.after(() => server.stop());
   const attempt = (line: string) => ippool([...line.split(' '), '--server', server.url], { cwd });
   const run = async (line: string) => {
@@ -50,6 +50,17 @@ describe('--subnet-length', () => {
   it("gives the guest its subnet's gateway in vm config", async (t) => {
     const { run } = await startWithVms(t);
     assert.match(await run('vm config a --format kernel-ip'), /10\.200\.0\.1::10\.200\.0\.0:255\.255\.255\.254:/);
+  });
+
+  it('survives a backup and a restore', async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), 'ippool-subnets-'));
+    const [file, data] = [join(dir, 'backup.gz'), join(dir, 'restored')];
+    await (await startWithVms(t)).run(`backup ${file}`);
+    assert.equal((await ippool(['restore', file, '--db', data])).code, 0);
+    const { client } = await start(t, dir, data);
+    t.after(() => rmSync(dir, { recursive: true }));
+    assert.equal((await client.allocations.create({ network: 'micro', vm_id: 'c' })).subnet, '10.200.0.2/31');
+    assert.equal((await client.networks.stats('micro')).available_ips, 125);
   });
 
   for (const [name, files] of [

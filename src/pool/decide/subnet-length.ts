@@ -6,6 +6,12 @@ import type { Network } from '../network.ts';
 import type { NetworkShape } from '../network-shape.ts';
 import { inUseError } from './in-use.ts';
 
+interface RequestedPlace {
+  readonly ip?: string | undefined;
+  readonly count?: number | undefined;
+  readonly prefixLength?: number | undefined;
+}
+
 /** The field that keeps a network from giving each VM a subnet, and why. */
 export function findSubnetConflict({ cidr, gateway, settings }: NetworkShape): [string, string] | undefined {
   const { subnet_length: length, meta } = settings;
@@ -25,7 +31,8 @@ export function findSubnetConflict({ cidr, gateway, settings }: NetworkShape): [
       `${network} is too small for a /${length} subnet: use a larger network, or smaller subnets`,
     ];
   const reason = `because each VM in ${network} gets a /${length} subnet with its own gateway`;
-  if (gateway !== undefined) return ['gateway', `The network cannot have a gateway, ${reason}: leave it without one`];
+  if (gateway !== undefined)
+    return ['gateway', `The network cannot have a gateway, ${reason}: omit it, or set it to none`];
   const subnets = new Subnets(length, 0n);
   const stray = Object.keys(meta?.fixed_macs ?? {}).find((ip) => {
     const value = parseAddress(ip)?.value ?? 0n;
@@ -46,11 +53,7 @@ export function refuseSubnetConflict(shape: NetworkShape): void {
 export function refuseOtherThanSubnet(
   network: Network,
   subnets: Subnets,
-  {
-    ip,
-    count = 1,
-    prefixLength,
-  }: Partial<Record<'count' | 'prefixLength', number | undefined>> & { readonly ip?: string | undefined },
+  { ip, count = 1, prefixLength }: RequestedPlace,
 ): void {
   const rule = `each allocation in ${network.cidrText} is one address with its own /${subnets.length}`;
   if (count > 1) {

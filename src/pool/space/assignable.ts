@@ -306,7 +306,10 @@ export class Assignable {
     return last > offset ? last : offset;
   }
 
-  /** Whether a span excludes the broadcast address, the gateway and, unless it is a prefix, the network address. In a subnet, it must be the VM's address. */
+  /**
+   * Whether a span excludes the broadcast address, the gateway and, unless it is a prefix, the network address. With subnets, it must be
+   * the address of one VM.
+   */
   isForHosts({ first, last }: Span, isPrefix: boolean): boolean {
     if (this.subnets?.isVm({ first, last }) === false) return false;
     if (first < (isPrefix ? this.space.first : this.#hosts.first) || last > this.#hosts.last) return false;
