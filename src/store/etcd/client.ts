@@ -15,7 +15,7 @@ import type {
 } from './messages.ts';
 
 export interface ClientOptions {
-  /** http://host:port each; one that fails is left for the next. */
+  /** The etcd URLs, each as http://host:port. When one fails, the client switches to the next. */
   readonly endpoints: readonly string[];
   readonly tls?: Tls | undefined;
   /** Milliseconds for one attempt of one call. */
@@ -29,9 +29,9 @@ const TIMEOUT_MS = 1000;
 export type WatchStream = ClientDuplexStream<WatchRequest, WatchResponse>;
 
 /**
- * Calls of etcd, at the one of several endpoints that answered last. An endpoint that fails is left for the next. Reads are
- * asked again there, once at every endpoint; what writes is never sent twice, as nobody may know whether it was carried out,
- * or still will be. Every method rejects with an {@link EngineError}.
+ * An etcd client that uses one of several endpoints, and switches to the next when it fails. A failed read is retried, at most once per
+ * endpoint. A write is never sent twice, because it may already have been applied, or may still be. Every method rejects with an {@link
+ * EngineError}.
  */
 export class EtcdClient {
   readonly #endpoints: readonly Endpoint[];
@@ -44,7 +44,7 @@ export class EtcdClient {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Linearizable, unless it says otherwise. */
+  /** Reads keys. The read is linearizable unless the request sets `serializable`. */
   range(request: RangeRequest): Promise<RangeResponse> {
     return this.read('KV', 'Range', request);
   }
@@ -53,7 +53,7 @@ export class EtcdClient {
     return this.write('KV', 'Txn', request);
   }
 
-  /** A stream at the current endpoint; `leave` moves away from it when it fails or falls silent. */
+  /** Opens a watch stream at the current endpoint. Call `leave` to switch endpoints if the stream fails or stalls. */
   watch(): { readonly stream: WatchStream; readonly leave: () => void } {
     const endpoint = this.#endpoint();
     return { stream: endpoint.stream('Watch', 'Watch'), leave: () => this.#leave(endpoint) };
@@ -67,11 +67,11 @@ export class EtcdClient {
     return this.write('Lease', 'LeaseRevoke', { ID: id });
   }
 
-  /** Lets a lease begin anew. @returns how many seconds it has; 0: it is gone */
+  /** Renews a lease. @returns its remaining seconds, or 0 if it has expired */
   async keepLease(id: string): Promise<number> {
     const endpoint = this.#endpoint();
     const stream = endpoint.stream<object, Lease>('Lease', 'LeaseKeepAlive');
-    stream.on('error', () => undefined); // cancelling is an error too
+    stream.on('error', () => undefined); // cancelling the stream also emits an error
     try {
       stream.write({ ID: id });
       const [lease] = (await once(stream, 'data', { signal: AbortSignal.timeout(this.#timeoutMs) })) as [Lease];
@@ -88,7 +88,7 @@ export class EtcdClient {
     for (const endpoint of this.#endpoints) endpoint.close();
   }
 
-  /** A call that changes nothing. */
+  /** Makes a call without side effects, and retries it at the other endpoints if one fails. */
   async read<Response>(service: string, method: string, request: object): Promise<Response> {
     for (let left = this.#endpoints.length; ; left--) {
       try {
@@ -99,7 +99,7 @@ export class EtcdClient {
     }
   }
 
-  /** A call that is made once. */
+  /** Makes a call exactly once, without retries. */
   async write<Response>(
     service: string,
     method: string,
@@ -121,13 +121,13 @@ export class EtcdClient {
     return endpoint;
   }
 
-  /** Goes on to the next, unless somebody else has left it already. */
+  /** Switches to the next endpoint, unless another call already has. */
   #leave(endpoint: Endpoint): void {
     if (this.#endpoint() === endpoint) this.#current = (this.#current + 1) % this.#endpoints.length;
   }
 }
 
-/** Another endpoint has the same data, and would refuse the same. */
+/** Whether another endpoint might succeed. Other errors depend on the data or the request, so every endpoint would return them. */
 function mayDoElsewhere(error: unknown): boolean {
   return error instanceof EngineError && (error.failure === 'unknown' || error.failure === 'distrusted');
 }

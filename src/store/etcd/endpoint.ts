@@ -3,9 +3,9 @@ import type { MethodDefinition, ServiceDefinition } from '@grpc/proto-loader';
 import { failureOf } from './failure.ts';
 import { definition } from './proto.ts';
 
-/** What proves to etcd who we are, and to us that it is etcd; PEM. */
+/** The certificates and the key for mutual TLS with etcd, in PEM format. */
 export interface Tls {
-  /** Absent: the authorities that the system trusts. */
+  /** The CA certificates to trust. If absent, the system's CAs are used. */
   readonly ca?: Buffer;
   readonly cert?: Buffer;
   readonly key?: Buffer;
@@ -13,7 +13,7 @@ export interface Tls {
 
 const PACKAGE = definition();
 
-/** Time and again etcd ends connections that ask more often than every 5 s whether it lives. */
+/** The keepalive interval. etcd closes connections that repeatedly ping more often than every 5 s. */
 const KEEPALIVE_MS = 6000;
 const OPTIONS = {
   'grpc.keepalive_time_ms': KEEPALIVE_MS,
@@ -22,23 +22,23 @@ const OPTIONS = {
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.min_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1000,
-  // A page of keys; what etcd itself accepts bounds what we send.
+  // Disable the message size limits: a page of keys can be large, and etcd enforces its own limit on requests.
   'grpc.max_receive_message_length': -1,
   'grpc.max_send_message_length': -1,
-  // As many bytes as may be on their way to us: a page of keys has some millions.
+  // Use a large receive window, because a page of keys has several megabytes.
   'grpc-node.flow_control_window': 8 * 1024 * 1024,
-  // What is sent again is for us to decide.
+  // Disable gRPC's own retries, because only the caller knows which calls are safe to repeat.
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,
-  // A proxy of the environment is for the world outside.
+  // Ignore proxies set in the environment, which are meant for external traffic.
   'grpc.enable_http_proxy': 0,
-  // Channels with the same target and credentials would share one connection, and its fate.
+  // Otherwise, channels with the same target and credentials would share one connection, and fail together.
   'grpc.use_local_subchannel_pool': 1,
 } as const;
 
 /** One address where etcd answers. */
 export class Endpoint {
-  /** As it was configured. */
+  /** The URL exactly as it was configured. */
   readonly url: string;
   readonly #client: Client;
   readonly #now: () => number;
@@ -55,7 +55,7 @@ export class Endpoint {
     this.#client = new Client(host, credentialsFor(protocol === 'https:', tls), OPTIONS);
   }
 
-  /** One call, one attempt. @param timeoutMs after it nobody knows whether it was carried out */
+  /** Makes a call without retries. @param timeoutMs the deadline, after which it is unknown whether the call took effect */
   call<Response>(service: string, method: string, request: object, timeoutMs: number): Promise<Response> {
     const { path, requestSerialize, responseDeserialize } = methodOf(service, method);
     return new Promise((resolve, reject) => {
@@ -74,7 +74,7 @@ export class Endpoint {
     });
   }
 
-  /** A stream both ways; it ends with `error` or `end`, or by its `cancel`. */
+  /** Opens a bidirectional stream, which ends with an `error` or `end` event, or when it is cancelled. */
   stream<Request, Response>(service: string, method: string): ClientDuplexStream<Request, Response> {
     const { path, requestSerialize, responseDeserialize } = methodOf(service, method);
     const stream = this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, requiringLeader());
@@ -86,7 +86,7 @@ export class Endpoint {
   }
 }
 
-/** A member that has lost its leader ends the stream instead of falling silent. */
+/** Returns metadata that makes a member end the stream when it loses its leader, instead of stalling. */
 function requiringLeader(): Metadata {
   const metadata = new Metadata();
   metadata.set('hasleader', 'true');

@@ -5,9 +5,16 @@ import type { EtcdClient } from './client.ts';
 import { failureOf } from './failure.ts';
 import type { Compare, KeyValue, RequestOp, WatchResponse } from './messages.ts';
 
-/** A document of {@link Engine.announce} disappears after this; seconds. */
+/*
+ * This folder connects the shared log of ../replicated to etcd. `EtcdEngine` (below) maps the `Engine` interface to etcd's keys,
+ * transactions, watches, and leases. It calls `EtcdClient` (client.ts), which fails over between several `Endpoint`s, each a gRPC
+ * connection. proto.ts and messages.ts describe the part of etcd's API that ippool uses, and failure.ts classifies its errors.
+ * legacy-keys.ts reads the key layout of earlier releases, for ../../migration.
+ */
+
+/** The lifetime of a document written by {@link Engine.announce}, in seconds. */
 const LEASE_SECONDS = 15;
-/** Keys of a page. Archives and snapshots have up to 0.5 MiB each. */
+/** The number of keys per page. A chunk of an archive or a snapshot has up to 0.5 MiB. */
 const PAGE = 64;
 /**
  * The key that marks the layout of a prefix, and its values. Nodes of the legacy layout refuse to start where the key exists: they
@@ -23,7 +30,7 @@ export class EtcdEngine implements Engine {
   /** Ends with a slash. */
   readonly prefix: string;
   readonly #client: EtcdClient;
-  /** Put with everything that the watch delivers, so that one key tells how far the log goes. */
+  /** A key that is updated with every watched put, so that reading this one key shows how far the log goes. */
   readonly #newest: string;
   #lease: string | undefined;
 
@@ -33,7 +40,7 @@ export class EtcdEngine implements Engine {
     this.#newest = `${this.prefix}newest`;
   }
 
-  /** Marks an empty prefix as that of a log. */
+  /** Marks an empty prefix as holding a log, and refuses a prefix that has the legacy layout. */
   async open(isReadOnly = false): Promise<void> {
     const mark = this.#key(LAYOUT.key);
     const { succeeded, responses } = await this.#client.txn({
@@ -139,7 +146,7 @@ export class EtcdEngine implements Engine {
   }
 
   async announce(name: string, value: string): Promise<void> {
-    // The lease is kept even if nothing can be put: a node of a full store is still there.
+    // Renew the lease before the put, so that the node stays registered even when the store is full and the put fails.
     if (this.#lease !== undefined && (await this.#client.keepLease(this.#lease)) === 0) this.#lease = undefined;
     this.#lease ??= (await this.#client.grantLease(LEASE_SECONDS)).ID;
     const put = { key: this.#key(name), value: Buffer.from(value), lease: this.#lease };
@@ -147,7 +154,7 @@ export class EtcdEngine implements Engine {
   }
 
   async close(): Promise<void> {
-    if (this.#lease !== undefined) await this.#client.revokeLease(this.#lease).catch(() => undefined); // it ends by itself
+    if (this.#lease !== undefined) await this.#client.revokeLease(this.#lease).catch(() => undefined); // on failure, it expires
     this.#client.close();
   }
 
@@ -162,7 +169,7 @@ export class EtcdEngine implements Engine {
     return this.prefix + name;
   }
 
-  /** All names that begin with a text that ends with a letter, a digit, or a slash. */
+  /** Returns the key range of all names that start with `prefix`, which must end with a letter, a digit, or a slash. */
   #below(prefix: string): { key: string; range_end: string } {
     const last = prefix.charCodeAt(prefix.length - 1);
     return { key: this.#key(prefix), range_end: this.#key(prefix.slice(0, -1) + String.fromCharCode(last + 1)) };

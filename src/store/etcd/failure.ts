@@ -1,7 +1,7 @@
 import { type ServiceError, status } from '@grpc/grpc-js';
 import { EngineError, type Failure } from '../replicated/engine.ts';
 
-/** What a call to etcd that did not succeed means for the log. */
+/** Converts a failed gRPC call to an `EngineError`, classified by whether the call may have taken effect. */
 export function failureOf(error: Partial<ServiceError>, endpoint: string): EngineError {
   const name = status[error.code ?? status.UNKNOWN];
   const details = inShort(error.details ?? error.message ?? 'no reason');
@@ -16,7 +16,7 @@ function kindOf(name: string, details: string): Failure {
   return REFUSALS.test(name) ? 'refused' : 'unknown';
 }
 
-/** What gRPC says, without what it says of itself. */
+/** Shortens a gRPC error message by removing the library's own diagnostics. */
 function inShort(details: string): string {
   return details
     .replace(/\s*Resolution note:.*$/s, '')
@@ -24,7 +24,7 @@ function inShort(details: string): string {
     .replace(/^Deadline exceeded after ([\d.]+s).*$/s, 'no response within $1');
 }
 
-/** What Node and OpenSSL say of a handshake that failed, and what to do about it. */
+/** The messages of Node.js and OpenSSL for a failed TLS handshake, each with its remedy. */
 const DISTRUST: readonly (readonly [RegExp, string])[] = [
   [/certificate (has expired|is not yet valid)/, 'renew its certificate, or set the clock of this machine'],
   [
@@ -41,6 +41,6 @@ const DISTRUST: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Caused by the data in etcd or by the request: another endpoint would refuse it too. */
+/** The gRPC statuses that are caused by the request or the data, so that another endpoint would return them too. */
 const REFUSALS =
   /^(INVALID_ARGUMENT|NOT_FOUND|ALREADY_EXISTS|FAILED_PRECONDITION|OUT_OF_RANGE|UNIMPLEMENTED|PERMISSION_DENIED|UNAUTHENTICATED)$/;

@@ -20,7 +20,7 @@ import type { KeyValue } from './messages.ts';
 const PAGE = 2000;
 const COMMIT_KEY = /^[\da-f]{12}\//;
 
-/** From a key to before another one. */
+/** The keys from `key` up to, but not including, `range_end`. */
 interface KeyRange {
   readonly key: string;
   readonly range_end: string;
@@ -51,7 +51,7 @@ export class LegacyKeys {
   async *state(): AsyncIterable<DomainEvent[]> {
     // Lists show networks and reservations in the order in which they were added.
     for (const folder of ['net', 'res']) yield (await this.#all(folder)).map(eventOf).sort(byTime);
-    // Of several released addresses of one owner, the last one counts.
+    // Sort by revision, because the last of an owner's released addresses wins.
     yield (await this.#all('mem')).sort((a, b) => Number(a.mod_revision) - Number(b.mod_revision)).map(eventOf);
     for await (const page of this.#pages('ip')) yield page.map(eventOf);
     const { kvs } = await this.#client.range({ key: `${this.#prefix}head`, revision: this.#revision });

@@ -1,4 +1,4 @@
-// What etcd and ippool send to each other; see proto.ts. 64-bit numbers are text: ids and terms do not fit a number.
+// The types of the messages exchanged with etcd; see proto.ts. 64-bit integers are strings, because IDs and terms exceed 2^53.
 
 export interface Header {
   readonly cluster_id: string;
@@ -14,11 +14,11 @@ export interface KeyValue {
 
 export interface RangeRequest {
   readonly key: string;
-  /** The first key behind the range; absent: `key` only. */
+  /** The exclusive end of the key range. If absent, the request covers only `key`. */
   readonly range_end?: string;
   readonly limit?: number;
   readonly revision?: number;
-  /** What one server has, without a majority. */
+  /** If true, one server answers from its local data without a quorum, so the result may be stale. */
   readonly serializable?: boolean;
 }
 export interface RangeResponse {
@@ -41,7 +41,7 @@ export type Compare =
       readonly target: 'CREATE';
       readonly result: 'EQUAL';
       readonly key: string;
-      /** With it, the comparison is made for every key that exists in the range: it holds if there is none. */
+      /** If set, the comparison applies to every existing key in the range, and succeeds if there are none. */
       readonly range_end?: string;
       readonly create_revision: number;
     }
@@ -60,7 +60,7 @@ export interface TxnRequest {
 export interface TxnResponse {
   readonly header: Header;
   readonly succeeded: boolean;
-  /** One for each operation; those of ranges are set. */
+  /** One response per operation. Only those of range requests have content. */
   readonly responses: readonly { readonly response_range?: RangeResponse }[];
 }
 
@@ -75,7 +75,7 @@ export interface WatchRequest {
 }
 export interface WatchResponse {
   readonly canceled: boolean;
-  /** Not "0": what the watch needs is compacted up to here. */
+  /** Any value other than "0" means that the revisions the watch needs were compacted, up to this revision. */
   readonly compact_revision: string;
   readonly cancel_reason: string;
   readonly events: readonly { readonly kv: KeyValue }[];
@@ -83,6 +83,6 @@ export interface WatchResponse {
 
 export interface Lease {
   readonly ID: string;
-  /** Seconds; "0": the lease is gone. */
+  /** The lease's time to live in seconds, or "0" if it has expired. */
   readonly TTL: string;
 }

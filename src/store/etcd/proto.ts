@@ -2,10 +2,9 @@ import { fromJSON, type PackageDefinition } from '@grpc/proto-loader';
 import protobuf from 'protobufjs';
 
 /**
- * The part of etcd's gRPC interface that ippool speaks, from etcd's rpc.proto. Fields that nobody here asks for are left out:
- * what is received in each event would have to be read each time. On the wire, text looks like bytes, which keys are to
- * etcd, and the members of a `oneof` look like others.
- * In a module rather than a .proto file, so that the compiled service needs nothing beside its code.
+ * The part of etcd's gRPC interface that ippool uses, taken from etcd's rpc.proto. Unused fields are left out, so that they are not decoded
+ * for every event. Keys are declared as strings instead of bytes, and `oneof` members as plain fields, which is the same on the wire. The
+ * schema is in a module instead of a .proto file, so that the compiled service needs no extra files.
  */
 const PROTO = `
 syntax = "proto3";

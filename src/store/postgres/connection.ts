@@ -5,20 +5,20 @@ import { EngineError } from '../replicated/engine.ts';
 import { failureOf } from './failure.ts';
 
 /**
- * The function of the server that warns when a commit gave up waiting for its standby, and succeeds. The severity and the text
- * are in the language of the server, and other warnings, such as one about a vacuum that is due, may come with every change.
+ * The name of the PostgreSQL routine that warns when a commit stops waiting for its standby and succeeds anyway. The warning is recognized
+ * by this name, because its severity and text are localized, and unrelated warnings, such as an overdue vacuum, may accompany any change.
  */
 const WAIT_FOR_STANDBY = 'SyncRepWaitForLSN';
 
-/** Finds a server that accepts changes; all connections of a node begin with the one that was found last. */
+/** Finds a server that accepts writes. Every new connection of a node first tries the server that worked last. */
 export class Servers {
   readonly #urls: readonly string[];
   readonly #readsOnly: boolean;
   #current = 0;
 
   /**
-   * @param url as libpq has it, where it may name several servers: `postgresql://user@db1:5432,db2:5432/name`
-   * @param readsOnly a standby will do
+   * @param url a libpq URL, which may name several servers: `postgresql://user@db1:5432,db2:5432/name`
+   * @param readsOnly if true, a standby is accepted too
    */
   constructor(url: string, readsOnly = false) {
     this.#readsOnly = readsOnly;
@@ -26,7 +26,7 @@ export class Servers {
     this.#urls = hosts.split(',').map((host) => scheme + host + rest);
   }
 
-  /** @throws PoolError of the last server when none of them accepts changes */
+  /** @throws PoolError from the last server tried, if none of them is usable */
   async connect(timeoutMs: number): Promise<Session> {
     let failure: unknown;
     for (let left = this.#urls.length; left > 0; left--) {
@@ -49,7 +49,7 @@ export class Servers {
   }
 }
 
-/** One connection to one server. After a failure, it is of no use any more. */
+/** One connection to one server. Once the connection has failed, the session cannot be used again. */
 export class Session {
   /** host:port, for messages. */
   readonly name: string;
@@ -80,7 +80,7 @@ export class Session {
 
   async open(timeoutMs: number): Promise<void> {
     const connected = this.#client.connect().catch((error: unknown) => {
-      // The client has no code for it, and fails before the server does.
+      // A missing password fails in the driver, without an error code, before the server can reject it.
       const hasPassword = typeof (this.#client as { readonly password?: unknown }).password === 'string';
       throw hasPassword || (error as { code?: unknown }).code
         ? error
@@ -114,7 +114,7 @@ export class Session {
       return await work;
     } catch (error) {
       const failure = this.#failure ?? failureOf(error as Error, this.name);
-      // Of a server that has become a standby, or is about to stop, another one may have taken the place.
+      // Drop the connection: the server may have become a standby or be shutting down, and another server may have replaced it.
       if (failure instanceof EngineError && failure.failure === 'unknown') this.#end(error as Error);
       throw failure;
     } finally {
@@ -150,7 +150,7 @@ export class Lane {
     this.#opened = opened;
   }
 
-  /** See {@link Session.query}. It is never repeated: after an error that is no refusal, nobody knows whether it took effect. */
+  /** See {@link Session.query}. A query is never retried, because after any error but a refusal it may have taken effect. */
   query(text: string): Promise<QueryResult<unknown[]>[]> {
     const query = async () => (await (this.#session ??= this.#open())).query(text, this.#timeoutMs);
     const results = this.#last.then(query, query);
@@ -164,7 +164,7 @@ export class Lane {
     this.#session = undefined;
   }
 
-  /** Ends the connection for good: another one would keep the process alive. */
+  /** Closes the connection and prevents reconnecting, because a new connection would keep the process alive. */
   close(): void {
     this.#isClosed = true;
     this.leave();

@@ -1,7 +1,7 @@
 import { numbered, SEGMENT } from '../replicated/names.ts';
 import { unitPosition } from '../replicated/record.ts';
 
-/** Positions of units for each revision. */
+/** The number of unit positions per revision of the database. */
 const UNITS = unitPosition(1);
 
 /**

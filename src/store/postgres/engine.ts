@@ -7,26 +7,35 @@ import { bytes, bytesArray, identifier, literal, textArray } from './literal.ts'
 import { migrate, refuseOther, stateOf } from './migration.ts';
 import { Subscription } from './subscription.ts';
 
-/** What a client waits for: see replicated/writer.ts. */
+/*
+ * This folder connects the shared log of ../replicated to PostgreSQL. `PostgresEngine` (below) implements `Engine` by calling the SQL
+ * functions in documents.sql.ts, through the connections of connection.ts, and follows the log with LISTEN and polling.
+ *
+ * Unlike etcd, the database also tests the claims of each record, which the code calls judging: judgement.ts encodes the units, and
+ * rule.sql.ts repeats the rule in SQL. The database applies the accepted events to ordinary tables that people can query (tables.sql.ts,
+ * tree.sql.ts, history.sql.ts). migration.ts installs and upgrades the schema.
+ */
+
+/** The timeout for queries that a client is waiting for; it is shorter than the commit timeout in replicated/writer.ts. */
 const TIMEOUT_MS = 2000;
-/** For pages of documents, which have up to 0.5 MiB each. */
+/** The timeout for reading a page of documents, each of which has up to 0.5 MiB. */
 const PAGE_TIMEOUT_MS = 10_000;
 const PAGE = 32;
 /** How often the log is read without a notification, which is a hint and may be lost. */
 const POLL_MS = 1000;
 /** A document of {@link Engine.announce} disappears after this. */
 const LIFETIME = `'15 s'`;
-/** How long past versions stay, for nodes that read them. */
+/** How long replaced versions of documents are kept for nodes that are still reading them. */
 const PAST = `'5 min'`;
 
 export interface PostgresOptions {
   readonly servers: Servers;
   readonly schema: string;
-  /** Timeout of a change, for one that nobody waits for. */
+  /** A longer timeout for changes, in milliseconds, for uses where no client is waiting. */
   readonly changeMs?: number;
   /** The server may be a standby. */
   readonly readsOnly?: boolean;
-  /** How long the table of the history is kept; whole months. */
+  /** How long the rows of the `history` table are kept, in milliseconds. They are deleted a whole month at a time. */
   readonly retentionMs: number;
   /** Version of this ippool. */
   readonly application: string;
@@ -39,7 +48,10 @@ interface Watch {
   isBehind: boolean;
 }
 
-/** The newest change that this node has seen. Every call compares it, because even a proxy may change the server. */
+/**
+ * The newest change that this node has seen. Every call verifies that the database still has it, because a proxy may switch servers without
+ * notice.
+ */
 interface Known {
   readonly position: number;
   readonly mark: string;
@@ -87,7 +99,10 @@ export class PostgresEngine implements Engine {
     }
   }
 
-  /** Records that other nodes write meanwhile are read afterwards, all in one query: this record has to wait for them anyway. */
+  /**
+   * Appends a record. Other nodes' records that arrive meanwhile are read afterwards in one query, as this record must wait for them
+   * anyway.
+   */
   async append(record: NewRecord): Promise<'appended' | 'fenced' | 'closed'> {
     this.#isAppending = true;
     try {
@@ -198,7 +213,7 @@ export class PostgresEngine implements Engine {
     await this.#call(this.#writes, `purge(${PAST}, '${this.#options.retentionMs} ms')`);
   }
 
-  /** The rows of a query about the server that accepts changes. */
+  /** Runs a query about the connected server itself, and returns its rows. */
   async ask(text: string): Promise<unknown[][]> {
     return (await this.#follows.query(text))[0]?.rows ?? [];
   }
@@ -215,10 +230,10 @@ export class PostgresEngine implements Engine {
       if (this.#isAppending && this.#watch) this.#watch.isBehind = true;
       else void this.#read();
     };
-    if (!this.#options.readsOnly) await session.query(`LISTEN ${this.#place}`, TIMEOUT_MS); // a standby cannot
+    if (!this.#options.readsOnly) await session.query(`LISTEN ${this.#place}`, TIMEOUT_MS); // a standby does not support LISTEN
   }
 
-  /** Delivers what was put behind the position of the watch. */
+  /** Reads and delivers the documents that were put after the watch's position. */
   async #read(): Promise<void> {
     const watch = this.#watch;
     if (!watch) return;
@@ -236,7 +251,7 @@ export class PostgresEngine implements Engine {
     } catch (error) {
       if (this.#watch !== watch) return;
       this.#watch = undefined;
-      // Of a database that was rolled back, the next call says so.
+      // If the database was rolled back, the next call detects and reports that.
       watch.listener.ended(error instanceof EngineError ? error : new EngineError('unknown', String(error)));
     } finally {
       watch.isReading = false;
@@ -244,10 +259,10 @@ export class PostgresEngine implements Engine {
   }
 
   /**
-   * A record that follows directly on what was delivered needs no read.
+   * Delivers a record that this node has just appended. If it directly follows the delivered documents, no further read is needed.
    *
-   * @param before position of the newest one before it
-   * @param others what was read with the append. A gap in their positions may be a purged record, which only a read of the watch detects
+   * @param before the position of the newest log document before the record
+   * @param others the documents read along with the append. A gap in their positions may be a purged record, which only `#read` detects
    */
   #deliverOwn(own: Document, before: number, others: readonly Document[]): void {
     const watch = this.#watch;
@@ -263,7 +278,10 @@ export class PostgresEngine implements Engine {
     watch.listener.put(document);
   }
 
-  /** @param condition with an order. @param position whose versions must still be there */
+  /**
+   * @param condition an SQL condition followed by ORDER BY
+   * @param position the query fails if the document versions of this position have been purged
+   */
   async #documents(lane: Lane, condition: string, position: number): Promise<Document[]> {
     const checks = `${this.#place}.require_versions(${position}), `;
     return (await this.#select(lane, this.#documentsQuery(condition), checks)).map((row) => this.#documentOf(row));
@@ -277,11 +295,13 @@ export class PostgresEngine implements Engine {
   /** Reads a row of {@link #documentsQuery}. From then on, every call verifies that the database still has its change. */
   #documentOf(row: unknown[]): Document {
     const [name, at, value, outcome, mark] = row as [string, string, Buffer, string | null, string | null];
-    if (mark !== null) this.#learn(at, mark); // old changes are purged
+    if (mark !== null) this.#learn(at, mark); // the mark is null if its change was purged
     return { name, position: Number(at), value, outcome: outcome ?? undefined };
   }
 
-  /** The rows of a query in a database that has what this node has seen: both are one statement, with one view of the data. */
+  /**
+   * Runs a query, and verifies that the database still has the last change this node saw. One statement does both, on the same snapshot.
+   */
   async #select(lane: Lane, text: string, checks = ''): Promise<unknown[][]> {
     const all = `SELECT found.* FROM ${checks}${this.#place}.verify(${this.#seen()}) LEFT JOIN (${text}) AS found ON true`;
     return ((await lane.query(all))[0]?.rows ?? []).filter(([first]) => first !== null);

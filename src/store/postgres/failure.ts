@@ -2,15 +2,15 @@ import type { PoolError } from '../../errors.ts';
 import { EngineError, type Failure } from '../replicated/engine.ts';
 import { restoredError } from '../unavailable.ts';
 
-/** What the driver reports: an error of the server has an SQLSTATE. Its severity is a word in the language of the server. */
+/** An error from the driver. Errors of the server have an SQLSTATE in `code`; their severity is localized, so it is not used. */
 interface Reported {
   readonly message?: string;
   readonly code?: string | undefined;
 }
 
-/** The login, the database, or a certificate: repeating does not help. */
+/** The error codes for a failed login, an unknown database, or a bad certificate. Retrying does not help. */
 const DISTRUST = /^(28|3D|ERR_TLS|.*CERT|.*_SIGNATURE)/;
-/** What to do, by the beginning of the code. */
+/** The advice for the operator, by error code. */
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/^28P01/, 'set it in PGPASSWORD, or in the password file ~/.pgpass'],
   [/^3D000/, 'create it with createdb, or specify another database in --postgres'],
@@ -20,10 +20,10 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
     'specify the file with the CA that signed its certificate: --postgres "postgresql://…?sslrootcert=ca.pem"',
   ],
 ];
-/** Classes of errors by which the server refused a statement, and would do so again. */
+/** The SQLSTATE classes with which the server refuses a statement, and would refuse it again. */
 const REFUSALS = /^(0A|22|23|3F|42|54|P0|XX)/;
 
-/** What a call to PostgreSQL that did not succeed means for the log. */
+/** Converts a failed call to PostgreSQL to a PoolError, classified by whether the call may have taken effect. */
 export function failureOf({ message = 'no reason', code = '' }: Reported, server: string): PoolError {
   if (code === 'IP001') return restoredError();
   const [, remedy] = REMEDIES.find(([codes]) => codes.test(code)) ?? [];

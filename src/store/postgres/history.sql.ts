@@ -1,4 +1,6 @@
-/** What took effect, for people: a table with a partition for each month. Nodes read their own history from the documents. */
+/**
+ * The `history` table, partitioned by month, in which people can query past changes. Nodes read their history from the documents instead.
+ */
 export const HISTORY = `
 CREATE TABLE history (
   recorded timestamptz NOT NULL DEFAULT now(), -- by the clock of the server; "at" is that of the nodes

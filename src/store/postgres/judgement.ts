@@ -12,12 +12,12 @@ import { isSystemEvent } from '../../system/reducer.ts';
 import type { DomainEvent } from '../reducers.ts';
 import type { Unit } from '../replicated/record.ts';
 
-/** Units as JSON in the form that the database judges: see {@link ./rule.sql.ts}. */
+/** Encodes units as JSON for the SQL functions that test and apply them; see {@link ./rule.sql.ts}. */
 export function unitsText(units: readonly Unit[]): string {
   const ids = new AllocationIds();
   const all = units.map(({ on, claims, changes, events }) => {
     const rows = events.flatMap((event): object[] => {
-      // Of other families, the tables have only accounts and the history.
+      // Events outside the pool's family affect only the `account` and `history` tables.
       if (!isPoolEvent(event))
         return [{ type: event.type, at: timeOf(event.at), actor: event.actor, ...accountOf(event) }];
       return 'network' in event ? [rowOf(event, ids)] : [];
@@ -38,7 +38,7 @@ export function rowsText(events: readonly DomainEvent[]): string {
   return jsonText({ ...Object.fromEntries(types.map((type) => [type, rowsOf(type)])), account_set: accounts });
 }
 
-/** The row of an account; nothing of other events, which may have secrets. */
+/** Returns the columns for an account event. Other events give an empty object, because they may contain secrets. */
 function accountOf(event: DomainEvent): object {
   if (!isSystemEvent(event)) return {};
   if (event.type === 'account_removed') return { key: event.account };
@@ -47,7 +47,10 @@ function accountOf(event: DomainEvent): object {
   return { key, ...facts, created_at: timeOf(created_at), updated_at: timeOf(at) };
 }
 
-/** PostgreSQL has neither NUL nor halves of surrogate pairs: they become U+FFFD with their digits, and that one becomes two. */
+/**
+ * Encodes JSON for PostgreSQL, which accepts neither NUL nor unpaired surrogates. Each of those becomes U+FFFD followed by its hex digits,
+ * and a literal U+FFFD is doubled.
+ */
 function jsonText(value: unknown): string {
   return JSON.stringify(value)
     .replaceAll('\ufffd', '\ufffd\ufffd')
@@ -59,7 +62,7 @@ export function areApart(units: readonly Unit[]): boolean {
   const seen = new Set<string>();
   for (const { claims, changes, events } of units) {
     const [event, second] = events;
-    if (changes.length > 0) return false; // each may depend on the one before
+    if (changes.length > 0) return false; // each unit may then depend on the previous one
     if (event?.type !== 'ip_allocated' || second || event.end_ip !== undefined || !event.vm_id) return false;
     const { network = '', ip = '', vm_id } = event;
     if (claims.map(([kind]) => kind).join() !== 'same,take,own' || claims[2]?.[1] !== `owner/${network}`) return false;
@@ -68,7 +71,7 @@ export function areApart(units: readonly Unit[]): boolean {
   return seen.size === 2 * units.length;
 }
 
-/** None for a counter: no state has a limit yet. */
+/** Encodes a claim for SQL. `count` claims are dropped, because no state defines a limit for a counter. */
 function claimOf(claim: Claim, ids: AllocationIds): readonly (readonly string[])[] {
   switch (claim[0]) {
     case 'count':
@@ -93,7 +96,7 @@ function ownOf(space: string, key: string, ids: AllocationIds): readonly string[
   const [what, network = ''] = space.split(/\/(.*)/s);
   const [first = '', second = ''] = key.split('\0');
   if (what === 'mac') return ['own mac', network, first, ...spellingsOf(second)];
-  if (what !== 'owner') return ['own']; // it never holds
+  if (what !== 'owner') return ['own']; // a claim on an unknown space never holds
   return first === '' ? ['own key', network, second] : ['own vm', network, second, ...spellingsOf(first)];
 }
 

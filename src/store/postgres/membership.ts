@@ -3,11 +3,11 @@ import type { LiveNode, Member, Membership } from '../membership.ts';
 import { fenceOff, publishedNodes } from '../replicated/nodes.ts';
 import type { PostgresEngine } from './engine.ts';
 
-/** Its id, where it listens, how many failovers there were, and the size of the database. */
+/** Queries the server's ID, its address, its timeline (which increases with each failover), its version, and the size of the database. */
 const SERVER = `SELECT system_identifier::text, concat_ws(':', host(inet_server_addr()), current_setting('port')),
   timeline_id, current_setting('server_version'), pg_database_size(current_database()) FROM pg_control_system(), pg_control_checkpoint()`;
 
-/** The nodes on a PostgreSQL. Its only member is the server that accepts changes; standbys are the business of its operator. */
+/** The membership of a cluster on PostgreSQL. The only member is the primary server; the operator manages the standbys. */
 export class PostgresMembership implements Membership {
   readonly #engine: PostgresEngine;
 

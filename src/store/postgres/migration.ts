@@ -12,13 +12,13 @@ import { identifier, literal } from './literal.ts';
 /** A step of the schema. Never change one that was released: append another. */
 interface Migration {
   readonly sql: string;
-  /** The lowest version that a build must know to serve the schema from then on. */
+  /** The lowest schema version that a build must support to keep serving after this step. */
   readonly minimum: number;
-  /** The checksum that it was released with, when it still contained the rule of its time. */
+  /** Overrides the computed checksum with the released one, for a step whose SQL included the rule (rule.sql.ts) when it was released. */
   readonly checksum?: string;
 }
 
-/** Only the newest step contains the rule, which replaces that of all steps before it. */
+/** The steps of the schema. Only the newest step contains the rule's functions, which replace those of all earlier steps. */
 const MIGRATIONS: readonly Migration[] = [
   { sql: DOCUMENTS + HISTORY + TABLES, minimum: 1, checksum: 'cb98397444f296ed' },
   { sql: TREE, minimum: 1, checksum: 'a0313c69666203e4' },
@@ -32,12 +32,12 @@ const ENTRIES: readonly string[] = ['verify', 'require_versions', 'change_docume
 /** The tables that nodes read. The schema may contain those of other programs. */
 const READ: readonly string[] = ['schema_info', 'change', 'document'];
 
-/** What a database has of ippool's schema. */
+/** The installed version of ippool's schema in a database. */
 export interface SchemaState {
-  /** 0: nothing. */
+  /** The number of steps applied, or 0 if there is no schema. */
   readonly version: number;
   readonly minimum: number;
-  /** The ippool that brought it to that version. */
+  /** The version of ippool that applied the last step. */
   readonly application: string;
   readonly checksums: readonly string[];
 }
@@ -70,10 +70,10 @@ export async function stateOf(session: Session, schema: string): Promise<SchemaS
 }
 
 /**
- * Brings the schema to the version of this build, each step in a transaction of its own. Of several nodes that start
- * together, one does it.
+ * Upgrades the schema to the version of this build, with one transaction per step. If several nodes start together, a lock ensures that
+ * only one applies each step.
  *
- * @throws PoolError `data_mismatch` when a later build, which this one cannot read, has changed it; or when the role may not change it
+ * @throws PoolError `data_mismatch` when a later, incompatible build has upgraded the schema, or when the role may not change it
  */
 export async function migrate(session: Session, schema: string, application: string): Promise<SchemaState> {
   for (;;) {
@@ -90,7 +90,7 @@ export async function migrate(session: Session, schema: string, application: str
     }
     if (number > 1) await becomeOwner(session, schema, before);
     const [schemas] = await session.query(`SELECT FROM pg_namespace WHERE nspname = ${literal(schema)}`, TIMEOUT_MS);
-    // Where an administrator has made it, the role may have no right to.
+    // Create the schema only if it is missing: if an administrator created it, the role may lack the right to create schemas.
     const first = `${schemas?.rowCount === 0 ? `CREATE SCHEMA ${place};` : ''}
       CREATE TABLE ${place}.schema_info (version int PRIMARY KEY, minimum int NOT NULL, application text NOT NULL,
         checksum text NOT NULL, at timestamptz NOT NULL DEFAULT now());`;
@@ -105,7 +105,10 @@ export async function migrate(session: Session, schema: string, application: str
   }
 }
 
-/** Until the transaction ends. The functions run with the rights of the owner, and could not write to the tables of another role. */
+/**
+ * Switches to the role that owns the tables, until the transaction ends. The functions run with their owner's rights, and could not write
+ * to tables that another role owns.
+ */
 async function becomeOwner(session: Session, schema: string, { version }: SchemaState): Promise<void> {
   const [found] = await session.query(
     `SELECT set_config('role', tableowner, true) FROM pg_tables
@@ -117,7 +120,7 @@ async function becomeOwner(session: Session, schema: string, { version }: Schema
   throw outdatedError(schema, version);
 }
 
-/** Permits a role to serve, and no more: it can neither change a table nor the schema. Repeat it after a migration. */
+/** Grants a role the minimum rights to run a node: it cannot change tables or the schema directly. Repeat it after a migration. */
 export async function permit(session: Session, schema: string, role: string): Promise<void> {
   const to = identifier(role);
   await session.query(
@@ -128,9 +131,9 @@ export async function permit(session: Session, schema: string, role: string): Pr
 }
 
 /**
- * Records that the schema is that of this build, without changing its tables: for one that was copied or completed by hand.
+ * Marks the schema as current without changing its tables. Use it for a schema that was copied or completed by hand.
  *
- * @throws PoolError `data_mismatch` when there is none
+ * @throws PoolError `data_mismatch` when there is no schema
  */
 export async function stamp(session: Session, schema: string, application: string): Promise<void> {
   const { version } = await stateOf(session, schema);

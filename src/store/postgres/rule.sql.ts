@@ -1,6 +1,6 @@
 /**
- * The judgement of a record: the rule of {@link ../replicated/rule.ts} in SQL. The claims come in the form of
- * {@link ./judgement.ts}. These functions hold no data, so the newest step of the schema replaces them all.
+ * The SQL functions that test and apply the units of a record, by the rule of {@link ../replicated/rule.ts}. {@link ./judgement.ts} encodes
+ * their input. The functions hold no data, so the newest step of the schema replaces them all.
  */
 export const RULE = `
 CREATE OR REPLACE FUNCTION holds(claim jsonb, decided bigint, claims jsonb) RETURNS boolean LANGUAGE plpgsql AS $$

@@ -4,9 +4,9 @@ import type { Lane } from './connection.ts';
 export const PAUSE_MS = 50;
 
 export interface SubscriptionOptions {
-  /** Its connections listen when they are opened. */
+  /** The lane to send LISTEN and UNLISTEN on. Each of its new connections starts out listening. */
   readonly lane: Lane;
-  /** As an SQL identifier. */
+  /** The notification channel, quoted as an SQL identifier. */
   readonly channel: string;
   readonly isAppending: () => boolean;
   /** Called when a pause has ended, to read what was written during it. */

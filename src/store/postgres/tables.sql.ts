@@ -1,4 +1,4 @@
-/** Step 1 of the schema: the state as tables that people may read. Whatever they contain took effect on every node. */
+/** Step 1 of the schema: the state as tables that people can query. They contain only changes that also take effect on every node. */
 export const TABLES = `
 CREATE TYPE span_of_inet AS RANGE (subtype = inet);
 CREATE TYPE span_of_text AS RANGE (subtype = text, collation = "C");

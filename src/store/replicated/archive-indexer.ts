@@ -3,12 +3,12 @@ import { BlockIndex } from '../history-index/block-index.ts';
 import type { ArchiveFilter } from './history.ts';
 import type { ArchivedUnit } from './load.ts';
 
-/** Collects what an archive is about, while its chunks are written. */
+/** Builds the search index of an archive while its chunks are written. */
 export class ArchiveIndexer {
   readonly #indexer = new Indexer();
   readonly #places = new BlockIndex();
 
-  /** @param chunk number of the chunk with these units */
+  /** @param chunk the number of the chunk that contains these units */
   add(units: readonly ArchivedUnit[], chunk: number): void {
     for (const [, events] of units) {
       for (const event of events) {

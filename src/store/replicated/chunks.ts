@@ -5,11 +5,11 @@ import { nextSlice } from '../../time-slicer.ts';
 const deflate = promisify(deflateRaw);
 const inflate = promisify(inflateRaw);
 
-/** Characters of a chunk before it is compressed: far from the 1.5 MiB that etcd accepts, whatever is in it. */
+/** A chunk ends at this many characters before compression. Whatever its content, that stays far below etcd's request limit of 1.5 MiB. */
 const CHUNK = 512 * 1024;
 /** Chunks that are decompressed ahead. */
 const AHEAD = 4;
-/** Items between two turns of the event loop. */
+/** The number of items to encode before yielding to the event loop. */
 const TURN = 500;
 
 interface Chunk<T> {
@@ -40,12 +40,12 @@ export async function unpacked<T>(chunk: Buffer): Promise<T[]> {
   return itemsIn(await inflate(chunk));
 }
 
-/** The same for many chunks. Other threads decompress the next ones while the caller uses the items of one. */
+/** Like {@link unpacked}, for many chunks. The thread pool decompresses the next chunks while the caller processes the current one. */
 export async function* unpackedEach<T>(chunks: Iterable<{ readonly value: Buffer }>): AsyncGenerator<T[]> {
   const texts: Promise<Buffer>[] = [];
   for (const { value } of chunks) {
     const text = inflate(value);
-    text.catch(() => undefined); // it throws below, unless one before it does
+    text.catch(() => undefined); // the error is thrown where the promise is awaited below, unless an earlier chunk fails first
     const first = texts.push(text) > AHEAD ? texts.shift() : undefined;
     if (first) yield itemsIn(await first);
   }

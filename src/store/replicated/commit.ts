@@ -1,11 +1,11 @@
 import { PoolError } from '../../errors.ts';
 import { unitText, type Unit } from './record.ts';
 
-/** A change of this node on its way. It is settled once. */
+/** A commit of this node that is waiting for its outcome. Its promise settles only once. */
 export class Commit {
   readonly unit: Unit;
   readonly text: string;
-  /** Milliseconds of a monotonic clock. */
+  /** When the commit was queued, in milliseconds on a monotonic clock. */
   readonly since: number;
   readonly settled: Promise<void>;
   isSettled = false;
@@ -28,7 +28,7 @@ export class Commit {
     this.#resolve();
   }
 
-  /** @param error undefined: another node was first */
+  /** @param error defaults to `conflict`, which means that another node's change came first */
   reject(error = new PoolError('conflict', 'Another node made a conflicting change first: nothing was changed')): void {
     this.isSettled = true;
     this.#reject(error);

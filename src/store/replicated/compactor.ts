@@ -19,11 +19,11 @@ import type { Segment } from './tail.ts';
 
 /** Bytes of records after which a segment ends. */
 export const SEGMENT_BYTES = 2 * 1024 * 1024;
-/** Bytes of the log after which a snapshot is made, unless the last one is larger. */
+/** A snapshot is due after this many bytes of log, or after as many bytes as the last snapshot has, whichever is more. */
 export const SNAPSHOT_BYTES = 16 * 1024 * 1024;
-/** Bytes of records whose history is kept at most: more would fill an etcd with the usual quota, 2 GiB. */
+/** The maximum history to keep, measured in bytes of the original records. More would fill etcd's default quota of 2 GiB. */
 const HISTORY_BYTES = 1024 * 1024 * 1024;
-/** Another node does it when the one that ended a segment has not by then; milliseconds. */
+/** How long the other nodes leave the archiving of a segment to the node that ended it, in milliseconds. It is also the retry delay. */
 const DELAY_MS = 5000;
 /** A segment ends after a day in any case: only the history of ended segments can be deleted. */
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -33,11 +33,11 @@ export interface CompactorOptions extends LogStoreOptions {
   readonly replica: Replica;
   /** The state of all families at the moment of the call. */
   readonly snapshot: () => ReducersSnapshot;
-  /** Whether another node, if there is one, came to the same digest at the end of a segment. */
+  /** Whether another node computed the same digest at the end of a segment. Always true if there is no other node. */
   readonly isConfirmed: (segment: number) => boolean;
   /** The newest format that all nodes know. */
   readonly commonFormat: () => number;
-  /** Milliseconds since 1970, of the slowest clock. */
+  /** Returns the time on the slowest clock of any node, in milliseconds since 1970. */
   readonly slowest: () => number;
 }
 
@@ -52,13 +52,13 @@ export class Compactor {
   readonly #options: CompactorOptions;
   #ending = 0;
   #due: NodeJS.Timeout | undefined;
-  /** When the open segment began, or this node. */
+  /** When the open segment began, or when this node started if that was later. */
   #since = 0;
   #work: Promise<void> = Promise.resolve();
   #isClosed = false;
   /** Bytes of the log since the last snapshot. */
   #logged = 0;
-  /** Bytes of the log after which the next one is due. */
+  /** The value of `#logged` at which the next snapshot is due. */
   #limit = 0;
 
   constructor(options: CompactorOptions) {
@@ -72,14 +72,18 @@ export class Compactor {
     this.#tidyLater(DELAY_MS);
   }
 
-  /** Called after a record was applied. @param isOwn then this node ends the segment at once when it is full */
+  /**
+   * Ends the segment if it is full. Called after each record is applied.
+   *
+   * @param isOwn whether this node wrote the record; if not, it waits until the segment is 25% over the limit
+   */
   recorded(isOwn: boolean): void {
     const { replica, segmentBytes = SEGMENT_BYTES } = this.#options;
     const bytes = replica.segments.at(-1)?.bytes ?? 0;
     if (bytes >= segmentBytes * (isOwn ? 1 : 1.25)) this.#endSegment();
   }
 
-  /** Ends a segment that is old, or that has an older format than all nodes know. Called about every second. */
+  /** Ends the open segment if it is older than a day, or if all nodes support a newer format. Called about every second. */
   review(): void {
     const { replica, commonFormat, clock } = this.#options;
     const isOld = clock() - this.#since > DAY_MS && (replica.segments.at(-1)?.bytes ?? 0) > 0;
@@ -95,7 +99,7 @@ export class Compactor {
     this.#logged += ended.bytes;
     const isOwn = fence.isOwn(value.toString().split(' ')[0] ?? '');
     if (isOwn && this.#logged >= this.#limit) {
-      const state = snapshot(); // of this moment: the end of the segment
+      const state = snapshot(); // captures the state now, exactly at the end of the segment
       const { position } = replica;
       this.#do(() => this.#writeSnapshot(ended, position, state.events));
     }
@@ -108,7 +112,7 @@ export class Compactor {
     await this.#work;
   }
 
-  /** Archives what has ended and is confirmed, and deletes what nobody needs. */
+  /** Archives the finished segments whose digest is confirmed, and deletes old snapshots and expired archives. */
   async tidy(): Promise<void> {
     const { engine, replica, isConfirmed } = this.#options;
     const archives = await (await engine.view()).list(INDEX);
@@ -123,13 +127,16 @@ export class Compactor {
     await this.#trim();
   }
 
-  /** A node begins with the newest snapshot, or with the one before it. */
+  /**
+   * Deletes old snapshots and expired archives. It keeps the last two snapshots and all later archives, because a node may start from
+   * either.
+   */
   async #trim(): Promise<void> {
     const { engine, slowest, retentionMs, historyBytes = HISTORY_BYTES } = this.#options;
     const view = await engine.view();
     const snapshots = await snapshotsIn(view);
     const needed = snapshots.at(-2)?.number ?? 0;
-    // Also what is between them: a snapshot that was interrupted, or that of a node in error.
+    // Delete by number, to include untrusted snapshots in between: interrupted ones, and those of a node with a wrong state.
     for (let number = snapshots[0]?.number ?? 0; number < needed; number++)
       await this.#change({ remove: [numbered(SNAPSHOT, number), `${numbered(STATE, number)}/`] });
     const archives = await view.list(INDEX);
@@ -139,9 +146,10 @@ export class Compactor {
       const { to, bytes } = archiveHeadOf(document);
       if (number > needed || (to >= slowest() - retentionMs && left <= historyBytes)) return;
       left -= bytes;
-      // The segment's own document stays as long: what arrives late can neither begin nor fill the segment again.
+      // The segment's own document is deleted only now, with its archive, so that a delayed write can neither restart nor refill the
+      // segment.
       const names = [INDEX, FILTER, SEGMENT].map((kind) => numbered(kind, number));
-      const state = number < needed ? [`${numbered(STATE, number)}/`] : []; // of a process that was killed
+      const state = number < needed ? [`${numbered(STATE, number)}/`] : []; // left by a process that was killed
       await this.#change({ remove: [...names, `${numbered(ARCHIVE, number)}/`, ...state] });
     }
   }
@@ -224,7 +232,7 @@ export class Compactor {
     return { chunks, bytes };
   }
 
-  /** Only a process that may write: a suspended one must not bring back what was deleted since. */
+  /** Makes a change only if this process still holds its fence, so that a suspended process cannot bring back deleted documents. */
   async #change({ when = [], ...change }: Change): Promise<void> {
     const { engine, fence } = this.#options;
     if (this.#isClosed) throw new Error('closed');
@@ -238,7 +246,7 @@ export class Compactor {
     this.#due = setTimeout(() => this.#do(() => this.tidy()), delay).unref();
   }
 
-  /** One step after the other. */
+  /** Runs a step after all earlier steps. If it fails, logs a warning and schedules another cleanup. */
   #do(step: () => Promise<void>): void {
     this.#work = this.#work.then(step).catch((err: unknown) => {
       if (this.#isClosed) return;

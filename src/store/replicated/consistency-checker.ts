@@ -1,6 +1,6 @@
 import type { Ending, Registration } from './registration.ts';
 
-/** Segments whose digests are remembered: other nodes publish theirs a few seconds later. */
+/** The number of recent segments whose digests are kept, because other nodes publish their digests a few seconds later. */
 const REMEMBERED = 64;
 
 /** Compares the digest of this node at the end of a segment with those of the other nodes. All are equal unless one is damaged. */
@@ -20,27 +20,30 @@ export class ConsistencyChecker {
     this.#digests.delete(ending.segment - REMEMBERED);
   }
 
-  /** Whether another node, if there is one, came to the same digest at the end of a segment. */
+  /** Whether another node computed the same digest at the end of this segment or a later one. Always true if there is no other node. */
   confirms(segment: number): boolean {
     const others = this.#others();
     return others.length === 0 || others.some((other) => other && other.segment >= segment && this.#isSame(other));
   }
 
-  /** Whether most nodes have another digest than this one, or so many that nobody can tell which are right. */
+  /**
+   * Returns `by most` if a majority of the nodes disagrees with this node's digest, and `by half` for a tie, where nobody knows who is
+   * right.
+   */
   get dispute(): 'by half' | 'by most' | undefined {
     const { same, different } = this.replicas;
     if (different > same + 1) return 'by most';
     return different === same + 1 ? 'by half' : undefined;
   }
 
-  /** The other nodes whose last digest this node can compare, by whether it has the same. */
+  /** Counts the other nodes whose latest digest matches or differs from this node's. Nodes that cannot be compared are left out. */
   get replicas(): { readonly same: number; readonly different: number } {
     const known = this.#others().filter((other) => other && this.#digests.has(other.segment));
     const same = known.filter((other) => other && this.#isSame(other)).length;
     return { same, different: known.length - same };
   }
 
-  /** The digest covers everything before the segment, too. */
+  /** Compares digests. A digest also covers all earlier segments, so a match confirms those too. */
   #isSame({ segment, digest }: Ending): boolean {
     return this.#digests.get(segment) === digest;
   }

@@ -2,26 +2,26 @@ import { PoolError } from '../../errors.ts';
 import type { DomainEvent } from '../reducers.ts';
 import type { Unit } from './record.ts';
 
-/** A document, as it was put last. */
+/** The latest version of a document, which is a named value in the database. */
 export interface Document {
   readonly name: string;
-  /** When it was put: positions increase with every change of the store. */
+  /** The position at which the document was written. Positions increase with every change of the store. */
   readonly position: number;
   readonly value: Buffer;
-  /** Of a record, where the database judges its units, too: a character for each, 1 if it took effect, otherwise 0. */
+  /** Set for a record if the database also tests its claims: one character per unit, 1 if the unit took effect and otherwise 0. */
   readonly outcome?: string | undefined;
 }
 
-/** A document must have a value; undefined: it must not exist. */
+/** Requires a document to have this value, or not to exist if the value is undefined. */
 export type Condition = readonly [name: string, value: string | undefined];
 
 /** Changes documents together, if all conditions hold. */
 export interface Change {
   readonly when?: readonly Condition[];
   readonly put?: readonly (readonly [name: string, value: string | Buffer])[];
-  /** Names; one that ends with a slash stands for everything below it. */
+  /** The names of the documents to delete. A name that ends with a slash deletes everything with that prefix. */
   readonly remove?: readonly string[];
-  /** Events that lead to a part of the state before the first segment, for a database that has the state as tables, too. */
+  /** Snapshot events for part of the initial state, before the first segment. Used by a database that also keeps the state in tables. */
   readonly state?: readonly DomainEvent[];
 }
 
@@ -29,7 +29,7 @@ export interface Changed {
   readonly isDone: boolean;
   /** The position of the change, or at which it was refused. */
   readonly position: number;
-  /** When it was refused: the documents of the conditions, in their order. */
+  /** If the change was refused, the current document for each condition, in order. */
   readonly found: readonly (Document | undefined)[];
 }
 
@@ -37,36 +37,39 @@ export interface Changed {
 export interface NewRecord {
   readonly name: string;
   readonly value: Buffer;
-  /** What the value contains, for an engine that judges it. */
+  /** The decoded contents of `value`, for an engine that tests the claims itself. */
   readonly units: readonly Unit[];
-  /** The fence of the node, which must have this word. */
+  /** The node's fence document, and the word that it must contain for the append to succeed. */
   readonly fence: readonly [name: string, word: string];
   /** The document that would begin the next segment, which must not exist. */
   readonly next: string;
 }
 
-/** Everything as of one moment. */
+/** A consistent view of all documents at one position. */
 export interface View {
   readonly position: number;
   get(name: string): Promise<Document | undefined>;
-  /** The documents whose names begin with a text, in the order of their names. @param from the first name; undefined: the first there is */
+  /** Returns the documents whose names start with `prefix`, sorted by name. @param from if given, skips the names before it */
   list(prefix: string, from?: string): Promise<Document[]>;
 }
 
 export interface Listener {
   /** Called for every put below {@link WATCHED}, once and in order. */
   readonly put: (document: Document) => void;
-  /** Called once, unless the watch was closed. */
+  /** Called once when the watch fails, but not when the caller closes it. */
   readonly ended: (error: EngineError) => void;
 }
 
-/** What is below this name is delivered by the watch. Only one such document is put at a time. */
+/** The name prefix of the documents that a watch delivers. A change may put at most one such document. */
 export const WATCHED = 'log/';
 
 /**
- * Why a call failed. After `unknown`, nobody knows whether it took effect, or still will. After the others it certainly did
- * not: `refused`; `compacted`: the moment that was to be read is no longer kept; `full`: there is no space for changes, and
- * deletions continue; `distrusted`: one side does not accept the certificate of the other, and repeating does not help.
+ * Why a call failed. After `unknown`, the call may have taken effect, or may still do so. After the others, it certainly did not:
+ *
+ * - `refused`: the database rejected the request.
+ * - `compacted`: the position to be read is no longer kept.
+ * - `full`: the database has no space for changes; deletions still work.
+ * - `distrusted`: one side does not accept the other's certificate or login, and retrying does not help.
  */
 export type Failure = 'unknown' | 'refused' | 'compacted' | 'full' | 'distrusted';
 
@@ -74,10 +77,10 @@ export type Failure = 'unknown' | 'refused' | 'compacted' | 'full' | 'distrusted
 export class EngineError extends PoolError {
   readonly failure: Failure;
 
-  /** @param reason what the database, or the connection to it, says */
+  /** @param reason the error message from the database or the connection */
   constructor(failure: Failure, reason: string) {
     super('store_unavailable', reason, { retry_after: 1 });
-    this.stack = this.message; // the stack of the caller explains nothing about a database that is away
+    this.stack = this.message; // the caller's stack trace is no help when the database is unreachable
     this.failure = failure;
   }
 }
@@ -87,18 +90,26 @@ export class EngineError extends PoolError {
  * this folder. Every method rejects with an {@link EngineError}.
  */
 export interface Engine {
-  /** Prepares the place, or only looks at it. @throws PoolError `data_mismatch` when it has data that this version cannot read */
+  /**
+   * Initializes the database for ippool, or only checks it if `isReadOnly` is set.
+   *
+   * @throws PoolError `data_mismatch` when it has data that this version cannot read
+   */
   open(isReadOnly?: boolean): Promise<void>;
   /** Appends a record. Resolves with `appended` also when an earlier attempt had arrived. */
   append(record: NewRecord): Promise<'appended' | 'fenced' | 'closed'>;
   change(change: Change): Promise<Changed>;
-  /** A linearizable view: it contains every change that was acknowledged before the call. @param isLocal what one server has instead, without a majority */
+  /**
+   * Returns a linearizable view, which contains every change that was acknowledged before the call.
+   *
+   * @param isLocal reads from a single server without a quorum instead, so the view may be stale
+   */
   view(isLocal?: boolean): Promise<View>;
-  /** Delivers every put after a position. @returns ends the watch; `isFault`: the next one tries another server */
+  /** Delivers every put after a position. @returns a function that ends the watch; with `isFault`, the next watch tries another server */
   watch(after: number, listener: Listener): (isFault?: boolean) => void;
-  /** The position of the store, and that of the newest put below {@link WATCHED}. Linearizable. */
+  /** Returns the store's current position, and the position of the newest put below {@link WATCHED}. The read is linearizable. */
   last(): Promise<{ readonly position: number; readonly newest: number }>;
-  /** Puts a document that disappears unless this is repeated within 15 s. Keeps an existing one even if the store is full. */
+  /** Puts a document that expires unless the call is repeated within 15 s. An existing document is kept alive even if the store is full. */
   announce(name: string, value: string): Promise<void>;
   close(): Promise<void> | void;
 }

@@ -2,7 +2,7 @@ import { PoolError } from '../../errors.ts';
 import type { Document, Engine } from './engine.ts';
 import { FENCE, named } from './names.ts';
 
-/** The word of a node that was removed from the cluster. */
+/** The fence word that marks a node as removed from the cluster. */
 export const REMOVED = 'removed';
 
 /** Another process writes as this node, or the node was removed: this process must end. */
@@ -14,8 +14,8 @@ export class FenceLost extends PoolError {
 }
 
 /**
- * The word under which this process writes: a document of its node contains it, and every append compares it. After a move,
- * nothing that was sent under the previous word can take effect, however late it arrives.
+ * The fencing token of this process. The node's fence document holds a unique string, called the word, and every append is conditional on
+ * it. Moving the fence replaces the word, after which no write sent with the previous word can take effect, however late it arrives.
  */
 export class Fence {
   readonly name: string;
@@ -26,7 +26,7 @@ export class Fence {
   #next = '';
   readonly #words = new Set<string>();
 
-  /** @param makeWord returns a text that nobody has ever used */
+  /** @param makeWord returns a string that has never been used before */
   constructor(engine: Engine, node: string, makeWord: () => string) {
     this.#engine = engine;
     this.#node = node;
@@ -38,25 +38,25 @@ export class Fence {
     return this.#word;
   }
 
-  /** The part of a record's name that no other process, and no earlier word, has. */
+  /** The part of a record's name that is unique to this node and its current word. */
   get place(): string {
     return `${named('', this.#node)}/${this.#word}`;
   }
 
-  /** Takes the node over from whichever process had it. @throws FenceLost when another one does so at the same time; EngineError */
+  /** Takes over the node's fence from any earlier process. @throws FenceLost if another process does so at the same time; EngineError */
   async take(): Promise<void> {
     const before = await (await this.#engine.view()).get(this.name);
-    // One word for all attempts: an earlier one of unknown outcome may arrive between the read and this change.
+    // Reuse one word for all attempts, because an earlier attempt with an unknown outcome may arrive between the read and this change.
     await this.#set(before?.value.toString(), this.#next || this.nextWord());
   }
 
-  /** A word for {@link move}, which may have to be repeated with the same one. */
+  /** Creates a new word for {@link move}. A retry of the move must use the same word. */
   nextWord(): string {
     this.#words.add((this.#next = this.#makeWord()));
     return this.#next;
   }
 
-  /** @returns the position behind which nothing of the previous word can be @throws FenceLost, EngineError */
+  /** Replaces the word. @returns a position after which no write with the previous word can appear @throws FenceLost, EngineError */
   move(word: string): Promise<number> {
     return this.#set(this.#word, word);
   }
@@ -66,7 +66,7 @@ export class Fence {
     await this.#set(this.#word, this.#word);
   }
 
-  /** Whether a delivered word is one of this process: an earlier one may be delivered after the next move. */
+  /** Whether this process created a word. Earlier words count, because the watch may deliver one after the next move. */
   isOwn(word: string): boolean {
     return this.#words.has(word);
   }

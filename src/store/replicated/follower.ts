@@ -6,9 +6,9 @@ import type { LogStoreOptions } from './options.ts';
 export interface FollowerOptions extends Pick<LogStoreOptions, 'engine' | 'fatal' | 'clock' | 'log'> {
   /** Called for every document below {@link WATCHED}, once and in order. */
   readonly deliver: (document: Document) => void;
-  /** The newest record that was delivered, or the segment if it has none: a document that is never put again. */
+  /** Returns the newest delivered record, or the segment's start document if it has no records. Neither is ever overwritten. */
   readonly newest: () => Document | undefined;
-  /** Reads what a watch cannot deliver any more. @returns the position up to which everything has been delivered */
+  /** Reads the changes that a watch can no longer deliver. @returns the position up to which everything has been delivered */
   readonly readOn: () => Promise<number>;
 }
 
@@ -18,12 +18,15 @@ interface Waiting {
 }
 
 const RETRY_MS = 100;
-/** A watch that has not delivered for so long what is known to be written is at a server that has stopped. Each attempt takes twice as long. */
+/**
+ * If a watch delivers nothing for this long while a written change is awaited, its server is assumed to have stalled, and the follower
+ * switches servers. The timeout doubles with each attempt.
+ */
 const SILENCE_MS = 700;
 
 /**
- * Follows the log over every change of connection, without a gap. It advances by what was delivered and by nothing else: some
- * servers announce positions whose documents are still to come.
+ * Follows the log across reconnects, without gaps. It ignores a watch's progress notifications, because some servers announce positions
+ * whose documents they have not sent yet.
  */
 export class Follower {
   readonly #options: FollowerOptions;
@@ -67,12 +70,12 @@ export class Follower {
     }
   }
 
-  /** Resolves when the log is followed: then the store has everything that was delivered here. */
+  /** Resolves when the watch is running, which implies that the store still has everything that was delivered to this node. */
   async following(): Promise<void> {
     while (this.#isOpen && !this.#end) await new Promise<void>((resolve) => this.#idle.push(resolve));
   }
 
-  /** Resolves when everything that was written before the call has been delivered. One look serves all who wait for it. */
+  /** Resolves when everything that was written before the call has been delivered. Concurrent callers share one query. */
   async catchUp(): Promise<void> {
     this.#next ??= this.#begin();
     await this.#next;
@@ -87,7 +90,7 @@ export class Follower {
   }
 
   async #begin(): Promise<void> {
-    // A look that is under way may have missed what this caller knows of.
+    // Wait and start a new query, because the running one may have missed a write that this caller knows of.
     await this.#running?.catch(() => undefined);
     await Promise.resolve();
     this.#running = this.#next;
@@ -101,7 +104,7 @@ export class Follower {
       throw error;
     }
     await this.reached(newest);
-    this.#advance(position); // nothing else was put below `log/`
+    this.#advance(position); // safe, because nothing was put below `log/` after `newest`
     this.heard = this.#options.clock();
   }
 
@@ -149,13 +152,13 @@ export class Follower {
     }, RETRY_MS);
   }
 
-  /** Another server, or the same one after a restart, must have everything that was delivered here. */
+  /** Restarts the watch, after checking that the server, which may have changed or restarted, still has everything delivered so far. */
   async #resume(isCompacted: boolean): Promise<void> {
-    const [before, newest] = [this.#position, this.#options.newest()]; // a newer response may arrive first
+    const [before, newest] = [this.#position, this.#options.newest()]; // saved now, because a newer response may arrive meanwhile
     const view = await this.#options.engine.view();
     const there = newest && (await view.get(newest.name));
     if (view.position < before || (there && there.position !== newest.position)) throw restoredError();
-    // It was archived meanwhile, or an older copy of the data was restored and has grown since.
+    // If the newest document is gone, it was archived meanwhile, or an older copy of the data was restored and has grown since.
     if (isCompacted || (newest && !there)) this.#advance(await this.#options.readOn());
     if (this.#isOpen) this.#watch();
   }

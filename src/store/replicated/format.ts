@@ -8,7 +8,7 @@ import type { Document } from './engine.ts';
  */
 export const FORMAT: number = NEWEST.log;
 
-/** The value of the document that begins a segment. @param word of the process that put it */
+/** Returns the value of the document that begins a segment. @param word the fence word of the process that writes it */
 export function segmentText(word: string, format: number): string {
   return `${word} ${format}`;
 }
@@ -19,7 +19,7 @@ export function formatOf({ value }: Pick<Document, 'value'>): number {
   return Number(text.slice(text.lastIndexOf(' ') + 1));
 }
 
-/** @param what the cluster has */
+/** @param what describes the unsupported data that the cluster contains */
 export function newerVersionError(what: string): PoolError {
   return new PoolError(
     'data_mismatch',

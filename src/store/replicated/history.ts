@@ -16,17 +16,20 @@ import type { Admitted } from './tail.ts';
 /** The index of an archive, without the times that its head has. */
 export interface ArchiveFilter extends Pick<HistoryIndex, 'ranges' | 'spans'> {
   readonly bloom: string;
-  /** Absent: an earlier version made the archive. */
+  /** The hourly counts of each network. Absent in archives that an earlier version wrote. */
   readonly use?: StoredUse;
-  /** The chunks with events of each network. Absent: as for `use`. */
+  /** The chunks that contain events of each network. Absent in archives that an earlier version wrote. */
   readonly places?: StoredPlaces;
-  /** Absent: a split, merge, or move is indexed only under the network that it started from. */
+  /** If absent, a split, merge, or move is indexed only under the network that it started from. */
   readonly parts?: true;
 }
 
 const ID = /^(\d{16})-(\d{1,9})$/;
 
-/** What took effect: the segments that this node has in memory, and the archives before them. An id is a position and the event's place there. */
+/**
+ * The history of the changes that took effect, read from the segments in this node's memory and from the older archives. A record ID
+ * consists of a position and the event's index at that position.
+ */
 export class LogHistory implements History {
   readonly #engine: Engine;
   readonly #replica: Replica;
@@ -42,7 +45,7 @@ export class LogHistory implements History {
     if (query.after !== undefined && place === undefined) return;
     const before = place === undefined ? Number.POSITIVE_INFINITY : Number(position);
     const segments = [...this.#replica.segments].reverse();
-    if (segments.length === 0) return; // it is not open yet
+    if (segments.length === 0) return; // the store is not open yet
     const found = function* (units: readonly Admitted[]): Generator<Recorded> {
       for (const unit of units) {
         if (unit.position > before) continue;
@@ -141,7 +144,7 @@ async function archives(view: View) {
   }));
 }
 
-/** A chunk that is gone was older than the retention. */
+/** Reads a chunk of an archive. A missing chunk counts as empty, because it was deleted after the retention period. */
 async function chunkOf(view: View, segment: number, chunk: number): Promise<Admitted[]> {
   const document = await view.get(numbered(`${numbered(ARCHIVE, segment)}/`, chunk));
   return document ? admittedIn(document.value) : [];

@@ -11,11 +11,11 @@ import type { Admitted } from './tail.ts';
 
 /** Describes the state at the end of a segment. */
 export interface SnapshotHead {
-  /** Position of the last unit before it. */
+  /** The position of the last unit that the snapshot includes. */
   readonly position: number;
   readonly digest: string;
   readonly chunks: number;
-  /** Compressed. */
+  /** The compressed size of the snapshot. */
   readonly bytes: number;
 }
 
@@ -50,19 +50,19 @@ interface Snapshot {
   readonly chunks: readonly Document[];
 }
 
-/** Everything that leads to the current state. Nothing is applied yet, so that a failed read can be repeated. */
+/** All stored data needed to rebuild the current state. It is read in full before any of it is applied, so a failed read can be retried. */
 export interface Stored {
   readonly snapshot: Snapshot | undefined;
   readonly parts: readonly Part[];
 }
 
-/** The newest snapshot, and everything behind it. @throws EngineError, PoolError `data_corrupt` */
+/** Reads the newest snapshot and the log after it. @throws EngineError, PoolError `data_corrupt` */
 export async function readAll(view: View): Promise<Stored> {
   const snapshot = await readSnapshot(view);
   return { snapshot, parts: await readParts(view, (snapshot?.number ?? 0) + 1) };
 }
 
-/** Brings a replica without a state to the current one. */
+/** Loads the stored data into an empty replica. */
 export async function applyAll({ snapshot, parts }: Stored, replica: Replica, deliver: Deliver): Promise<void> {
   if (snapshot) {
     const { position, digest } = snapshot.head;
@@ -73,7 +73,10 @@ export async function applyAll({ snapshot, parts }: Stored, replica: Replica, de
   await applyParts(parts, replica, 'replay');
 }
 
-/** The snapshots that can be trusted, oldest first: until its segment is archived, one may be that of a node in error. */
+/**
+ * Returns the trusted snapshots, oldest first. A snapshot may come from a node with a wrong state, so it is trusted only once its segment
+ * has been archived with the same digest.
+ */
 export async function snapshotsIn(view: View): Promise<Pick<Snapshot, 'number' | 'head'>[]> {
   const trusted: Pick<Snapshot, 'number' | 'head'>[] = [];
   for (const document of await view.list(SNAPSHOT)) {
@@ -89,12 +92,12 @@ export async function snapshotsIn(view: View): Promise<Pick<Snapshot, 'number' |
   return trusted;
 }
 
-/** @throws PoolError `data_mismatch` while a migration writes it, or when one was interrupted */
+/** @throws PoolError `data_mismatch` while a migration is writing the initial state, or if a migration was interrupted */
 async function readSnapshot(view: View): Promise<Snapshot | undefined> {
   for (const { number, head } of (await snapshotsIn(view)).reverse()) {
     const chunks = await view.list(`${numbered(STATE, number)}/`);
     if (chunks.length === head.chunks) return { number, head, chunks };
-    // Damaged: the one before it, with the archives behind it, leads to the same state.
+    // This snapshot is damaged. The previous snapshot and the archives after it lead to the same state.
   }
   const first = await view.get(numbered(SEGMENT, 1));
   if (first?.value.toString().startsWith(MIGRATION) !== true) return undefined;
@@ -104,7 +107,7 @@ async function readSnapshot(view: View): Promise<Snapshot | undefined> {
   );
 }
 
-/** Everything that is stored behind a segment, or from the open segment of a replica on. @throws PoolError `data_corrupt` */
+/** Reads the segments from number `from` on, each as an archive or as records. @throws PoolError `data_corrupt` */
 export async function readParts(view: View, from: number): Promise<Part[]> {
   const [begins, heads] = await Promise.all([
     view.list(SEGMENT, numbered(SEGMENT, from)),
@@ -132,11 +135,11 @@ export async function readParts(view: View, from: number): Promise<Part[]> {
 }
 
 /**
- * Brings a replica forward.
+ * Applies stored segments to a replica.
  *
- * @param source undefined: records of this process settle its changes
- * @returns whether an archive was applied, which does not show the outcome of the changes of this process
- * @throws PoolError `store_unavailable` when the store has other changes than those that the replica has applied
+ * @param source if undefined, records that this process wrote settle their pending commits
+ * @returns whether an archive was applied; an archive does not reveal the outcome of this process's pending commits
+ * @throws PoolError `store_unavailable` when the stored log differs from the changes that the replica has already applied
  */
 export async function applyParts(parts: readonly Part[], replica: Replica, source?: Source): Promise<boolean> {
   let isBlind = false;
@@ -156,7 +159,7 @@ export async function applyParts(parts: readonly Part[], replica: Replica, sourc
   return isBlind;
 }
 
-/** Whether the part with the open segment of a replica has what was applied of it. */
+/** Whether the stored copy of the replica's open segment is consistent with what the replica has already applied. */
 async function isContinued(part: Part | undefined, replica: Replica): Promise<boolean> {
   const open = replica.segments.at(-1);
   if (!open || !part) return false;

@@ -1,12 +1,12 @@
 /*
  * The documents of a cluster:
  *
- *   log/fence/{node}                        word of the process that may write as a node; "removed" ends it
- *   log/record/{segment}/{node}/{word}/{n}  units that a node proposed together
+ *   log/fence/{node}                        the word of the process that may write as this node, or "removed"
+ *   log/record/{segment}/{node}/{word}/{n}  the units that a node appended together
  *   log/segment/{segment}                   begins a segment, ends the one before it, and names its format
  *     ------ the watch delivers all of the above
- *   archive/{segment}/{chunk}               what took effect in a segment that has ended
- *   index/{segment}, filter/{segment}       what its archive is about
+ *   archive/{segment}/{chunk}               the changes that took effect in a finished segment
+ *   index/{segment}, filter/{segment}       the description and the search index of that archive
  *   join/{node}                             the address of a member that was added, which has no name until it starts
  *   node/{node}                             a running node, its clock and its digests
  *   snapshot/{segment}                      describes the state at the end of a segment
@@ -23,27 +23,27 @@ export const NODE = 'node/';
 export const SNAPSHOT = 'snapshot/';
 export const STATE = 'state/';
 
-/** Begins the value of the first segment when a migration wrote the state before it, instead of a node. */
+/** The prefix of the first segment's value if a migration, instead of a node, wrote the initial state. */
 export const MIGRATION = 'migration ';
 
 const DIGITS = 10;
 
-/** A number in a name, so that names are in the order of numbers. */
+/** Appends a zero-padded number to a prefix, so that the names sort in numeric order. */
 export function numbered(prefix: string, number: number): string {
   return prefix + String(number).padStart(DIGITS, '0');
 }
 
-/** The number behind a prefix in a name. */
+/** Extracts the number that follows a prefix in a name. */
 export function numberIn(prefix: string, name: string): number {
   return Number(name.slice(prefix.length, prefix.length + DIGITS));
 }
 
-/** Two texts never become the same name, whatever they contain; half a surrogate pair included. */
+/** Appends escaped text to a prefix. Different texts always give different names, even if they contain unpaired surrogates. */
 export function named(prefix: string, text: string): string {
   return prefix + text.replaceAll(/[^\w-]/g, (char) => `%${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
-/** The text that {@link named} put behind a prefix. */
+/** Reverses {@link named}: returns the unescaped text after the prefix. */
 export function textIn(prefix: string, name: string): string {
   const escaped = name.slice(prefix.length);
   return escaped.replaceAll(/%([\da-f]{4})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16)));

@@ -5,7 +5,7 @@ import { FENCE, JOIN, named, NODE, textIn } from './names.ts';
 
 /** What a node publishes about itself; see {@link ./registration.ts}. */
 export interface PublishedNode extends LiveNode {
-  /** Its own member, if it has one that responds. */
+  /** The node's own etcd member, if it runs one and that member responds. */
   readonly member?: { readonly id: string; readonly state: MemberState };
 }
 
@@ -25,7 +25,7 @@ export async function fenceOff(engine: Engine, node: string): Promise<boolean> {
   return canWrite || places.some((place) => place !== undefined);
 }
 
-/** Undefined: no node publishes that. */
+/** Parses a node's registration. Returns undefined if the document is not a valid registration. */
 function publishedIn({ name, value }: Document): PublishedNode | undefined {
   try {
     const published = JSON.parse(value.toString()) as Omit<PublishedNode, 'process'> & { readonly process?: string };

@@ -3,13 +3,13 @@ import type { OnBatch } from '../batches.ts';
 import type { DomainEvent, Reducers } from '../reducers.ts';
 import type { Engine } from './engine.ts';
 
-/** This process, and whether another one has ended. */
+/** Identifies this process, and can tell whether the process with another name has exited. */
 export interface Self {
   readonly name: string;
   readonly hasEnded: (name: string) => boolean;
 }
 
-/** Of a store, and of its parts, which extend them. */
+/** The options of `LogStore`. The options of its components are derived from them. */
 export interface LogStoreOptions {
   readonly engine: Engine;
   /** Id of this node; one process at a time uses it. */
@@ -30,11 +30,11 @@ export interface LogStoreOptions {
   readonly now: () => number;
   /** A monotonic clock, in milliseconds. */
   readonly clock: () => number;
-  /** Returns a text that nobody has ever used. */
+  /** Returns a string that has never been used before, for use as a fence word. */
   readonly word: () => string;
   /** The newest format that this version knows. */
   readonly format?: number;
-  /** The first format that can hold an event. */
+  /** Returns the oldest log format that can store an event. */
   readonly formatOfEvent?: (event: DomainEvent) => number;
   readonly segmentBytes?: number;
   readonly snapshotBytes?: number;

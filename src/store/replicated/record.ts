@@ -3,7 +3,7 @@ import { type Claim, storedClaims } from '../../claim.ts';
 import { PoolError } from '../../errors.ts';
 import type { DomainEvent, Reducers } from '../reducers.ts';
 
-/** A change as a record of the log proposes it: all or nothing. */
+/** One commit inside a record of the log. It takes effect entirely or not at all. */
 export interface Unit {
   /** The position of the state that it was decided on. */
   readonly on: number;
@@ -23,14 +23,14 @@ export function unitOf(
   return { on, claims: storedClaims(claims, state), changes, events };
 }
 
-/** Units of a record at most. */
+/** The maximum number of units in a record. */
 export const MAX_UNITS = 1000;
 /** A record with several units is not larger than this. */
 export const RECORD_BYTES = 256 * 1024;
 /** etcd accepts requests of 1.5 MiB. */
 const MAX_BYTES = 1_400_000;
 
-/** Characters of a record that is worth compressing: with fewer, that would take longer than sending them. */
+/** A record is compressed if it has at least this many characters. Compressing a smaller record would take longer than sending it. */
 const LARGE = 2048;
 
 /** The text of a unit in a record. @throws PoolError `commit_too_large` */
@@ -44,7 +44,10 @@ export function unitText({ on, claims, changes, events }: Unit): string {
   );
 }
 
-/** Compressed, because the store copies each byte a dozen times: with 64 units it is a tenth of the text, within 40 µs. */
+/**
+ * Encodes units as a record. A large record is compressed, because the store copies each byte about a dozen times; 64 units shrink to a
+ * tenth of their size within 40 µs.
+ */
 export function recordOf(units: readonly string[]): Buffer {
   const text = `[${units.join(',')}]`;
   return text.length < LARGE ? Buffer.from(text) : deflateRawSync(text, { level: 2 });
@@ -58,8 +61,8 @@ export function parseRecord(value: Buffer): Unit[] {
 }
 
 /**
- * The position of a unit: that of its record, with room for its place in it. So positions strictly increase, and remain
- * exact up to 8.7 million million changes of the store.
+ * A unit's position is its record's position times this scale, plus its index in the record. Positions therefore strictly increase, and
+ * stay exact for up to 8.7 trillion changes of the store.
  */
 const SCALE = 1024;
 

@@ -34,7 +34,7 @@ interface Facts {
   readonly format?: number;
 }
 
-/** What another node has published, and when this node saw it first: it grows older from then on. */
+/** The facts that another node has published, and when this node first saw them, from which their age is computed. */
 interface Seen extends Facts {
   readonly position: number;
   readonly at: number;
@@ -45,10 +45,10 @@ export class Registration {
   readonly #options: RegistrationOptions;
   #others: ReadonlyMap<string, Seen> = new Map();
   #skew = 0;
-  /** The time of most clocks and of the slowest one, when this node looked last. */
+  /** The majority time and the slowest clock's time at the last poll, and the monotonic time of that poll. */
   #looked = { at: 0, most: 0, slowest: 0 };
   #commonFormat = 1;
-  /** When a node was seen last that knows nothing newer than that, or when this one started. */
+  /** When a node last supported nothing newer than `#commonFormat`, or else when this node started. */
   #limited: number;
   #timer: NodeJS.Timeout | undefined;
 
@@ -57,17 +57,20 @@ export class Registration {
     this.#limited = options.clock();
   }
 
-  /** The time of most clocks; the earlier one of two. A clock that jumps counts when others have been compared with it. */
+  /**
+   * The cluster's time: that of most clocks, or of the earlier clock if there are only two. A jump of the local clock has no effect until
+   * the next poll compares it with the others.
+   */
   get time(): number {
     return this.#looked.most + this.#options.clock() - this.#looked.at;
   }
 
-  /** The time of the slowest clock, which decides about what cannot be undone. */
+  /** The time on the slowest clock in the cluster, which is used for irreversible decisions. */
   get slowest(): number {
     return this.#looked.slowest + this.#options.clock() - this.#looked.at;
   }
 
-  /** The newest format that this node and all others know. It rises late: after an outage, other nodes need time to register. */
+  /** The newest format that all nodes support. It rises only after a delay, because after an outage other nodes need time to register. */
   get commonFormat(): number {
     return this.#commonFormat;
   }
@@ -78,9 +81,10 @@ export class Registration {
   }
 
   /**
-   * Waits until no other process runs as this node. A killed one stays registered for a while, unless it is known to have ended.
+   * Waits until no other process is registered with this node ID. A killed process stays registered for a while, and is waited for unless
+   * it is known to have exited.
    *
-   * @throws PoolError `data_locked` when another process does
+   * @throws PoolError `data_locked` when the other process is still running
    */
   async alone(): Promise<void> {
     const { engine, node, self, log } = this.#options;
@@ -110,7 +114,7 @@ export class Registration {
     const format = Math.min(this.#options.format, ...[...others.values()].map((other) => other.format ?? 1));
     if (format <= this.#commonFormat) this.#limited = clock();
     if (format < this.#commonFormat || clock() - this.#limited > RAISE_MS) this.#commonFormat = format;
-    const [own, at] = [now(), clock()]; // in this order: a pause in between would put the time ahead
+    const [own, at] = [now(), clock()]; // read in this order, or a pause in between would put the time ahead
     const theirs = [...others.values()].map((other) => (other.clock ?? Number.NaN) + at - other.at);
     const clocks = theirs.filter(Number.isFinite);
     const skew = skewOf(own, clocks);
@@ -136,7 +140,7 @@ export class Registration {
   async close(): Promise<void> {
     clearInterval(this.#timer);
     const { engine, node } = this.#options;
-    if (this.#timer) await engine.change({ remove: [named(NODE, node)] }).catch(() => undefined); // it disappears by itself
+    if (this.#timer) await engine.change({ remove: [named(NODE, node)] }).catch(() => undefined); // on failure, the document expires
   }
 
   async #renew(facts: () => object): Promise<void> {

@@ -15,7 +15,7 @@ export interface ReplicaOptions {
   readonly reducers: Pick<Reducers, 'hasType' | 'allocatedIn' | 'isOwned' | 'leftOf'>;
   /** Must apply the events at once: the next unit is tested against the state that they lead to. */
   readonly deliver: Deliver;
-  /** The changes of this process in a record, in the order of its units; undefined: another one wrote it. */
+  /** Returns this process's pending commits in a record, in the order of its units, or undefined if another process wrote the record. */
   readonly own: (record: string) => readonly Commit[] | undefined;
   /** Called with the events of this process that had no effect because another node was first. */
   readonly overtaken: (events: readonly DomainEvent[]) => void;
@@ -26,8 +26,8 @@ export interface ReplicaOptions {
 }
 
 /**
- * Applies the records of the log in their order. All nodes come to the same state and the same digest, because the rule and
- * the records are the same. Without clock, I/O, and waiting.
+ * Applies the records of the log in order. All nodes reach the same state and the same digest, because they apply the same rule to the same
+ * records. The class is synchronous, and uses no clock or I/O.
  */
 export class Replica {
   readonly #options: ReplicaOptions;
@@ -78,7 +78,7 @@ export class Replica {
     this.#segments.push(new Segment(number, document));
   }
 
-  /** Applies what took effect in a segment that ended while this node was away; end it with {@link endArchived}. */
+  /** Applies the archived changes of a segment that ended while this node was disconnected. Call {@link endArchived} afterwards. */
   archived(admitted: Iterable<Admitted>, source: Source): void {
     for (const { position, events } of admitted) if (position > this.#position) this.#deliver(position, source, events);
   }
@@ -89,20 +89,23 @@ export class Replica {
     this.#options.ended({ segment: number, digest });
   }
 
-  /** Whether a change may still be proposed: it was decided in the open segment. */
+  /** Whether a unit may still be appended, which requires that it was decided during the open segment. */
   accepts({ on }: Pick<Unit, 'on'>): boolean {
     return on >= this.#changes.since;
   }
 
   /**
-   * @returns whether this process wrote it
-   * @throws PoolError `data_mismatch` when a later version wrote it, `data_corrupt` when nobody can read it, or when the
-   *   database came to another outcome
+   * Tests each unit of a record, and applies those whose claims hold.
+   *
+   * @returns whether this process wrote the record
+   * @throws PoolError `data_mismatch` when a later version wrote it; `data_corrupt` when it is unreadable, or when the database reached a
+   * different outcome
    */
   record(document: Document, source?: Source): boolean {
     const own = source ? undefined : this.#options.own(document.name);
     if (numberIn(RECORD, document.name) !== this.number) {
-      // From a node that slept for longer than the retention: its segment is not even known to have ended.
+      // The record is for an old segment. Its node was suspended for so long that retention has deleted the evidence that the segment
+      // ended.
       for (const pending of own ?? []) pending.reject();
       return own !== undefined;
     }
@@ -111,7 +114,7 @@ export class Replica {
     for (const [place, unit] of units.entries()) {
       const pending = own?.[place];
       const isAdmitted = this.#isAdmissible(unit);
-      // The tables of the database are wrong, or the state of this node.
+      // If the outcomes differ, either the database's tables or this node's state is wrong.
       if (document.outcome !== undefined && (document.outcome[place] === '1') !== isAdmitted) {
         const error = divergedError(document.name);
         for (const commit of own ?? []) commit.reject(error);
@@ -162,7 +165,7 @@ export class Replica {
   }
 }
 
-/** Of a caller that has its error already, it counts as another node's. */
+/** A commit whose caller has already received an error counts as another node's commit. */
 const sourceOf = (pending: Commit | undefined): Source => (pending && !pending.isSettled ? 'own' : 'other');
 
 function unitsOf({ name, value }: Document): Unit[] {

@@ -2,11 +2,15 @@ import { EngineError } from './engine.ts';
 import type { LogStoreOptions } from './options.ts';
 import { retry } from '../../retry.ts';
 
-/** How long the store may be away when a node starts: all machines of a site may start together. */
+/** How long a starting node waits for an unreachable store, because all machines of a site may boot at the same time. */
 const START_MS = 30_000;
 const RETRY_MS = 500;
 
-/** Repeats a call while the store is away, or if it was compacted meanwhile. @throws PoolError `store_unavailable` when it stays away; EngineError when it refuses */
+/**
+ * Retries a call for up to START_MS, unless the store refuses the request or the certificate.
+ *
+ * @throws EngineError (`store_unavailable`) from the last attempt
+ */
 export function retryAtStart<T>(
   { clock, log }: Pick<LogStoreOptions, 'clock' | 'log'>,
   call: () => Promise<T>,

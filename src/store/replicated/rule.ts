@@ -17,7 +17,7 @@ export class Changes {
   readonly #keys = new Map<string, number>();
   /** The allocations that were changed or ended, in the order of their positions. */
   readonly #changed: Changed[] = [];
-  /** Those of them with more than one address. */
+  /** The entries of `#changed` that cover more than one address. */
   readonly #ranges: Changed[] = [];
 
   constructor(since: number) {

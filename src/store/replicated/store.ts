@@ -22,8 +22,19 @@ import { Replica } from './replica.ts';
 import { TIMEOUT_MS, Writer } from './writer.ts';
 import { sleep } from '../../retry.ts';
 
+/*
+ * This folder is the store for a cluster. It keeps a shared log in any database that implements `Engine` (engine.ts), a small key-value
+ * interface whose entries are called documents (names.ts lists them). Each commit is stored as a unit: its events and their claims. A
+ * record (record.ts) is one document with the units that a node appended together.
+ *
+ * `LogStore` (below) connects the parts. `Writer` appends records, guarded by the `Fence`, whose unique token is called its word.
+ * `Follower` watches the log, and `Replica` tests each unit with rule.ts and applies those that pass. `Compactor` turns finished segments
+ * into archives and snapshots, which load.ts reads at startup and history.ts searches. Through `Registration`, the nodes exchange their
+ * clocks, formats, and digests.
+ */
+
 const HEARTBEAT_MS = 1000;
-/** How often a node that reads from a standby looks for what a client has seen. */
+/** How often a read-only node polls its standby database for a revision that a client has already seen. */
 const BEHIND_MS = 50;
 const ASLEEP = 'this node was disconnected for longer than the history is kept: restart it';
 const OUTVOTED = "this node's state differs from that of most other nodes: restart it to load their state";
@@ -31,8 +42,8 @@ const READS_ONLY = 'this node is read-only: send changes to another node';
 const DISPUTED = "two nodes have different states: restart the node whose state is wrong, so that it loads the other's";
 
 /**
- * A store that several nodes share: a log of proposals. Every node decides on its own replica; a proposal takes effect if its
- * claims hold where it lands in the log.
+ * A store that several nodes share through a log of records. Every node decides on its own replica, and a commit takes effect if its claims
+ * hold at the position where it lands in the log.
  *
  *     commit ──► writer ──► engine orders the records ──► follower ──► replica: admit, apply ──► the commit resolves
  *                                      ▲
@@ -126,7 +137,7 @@ export class LogStore implements ReplicatedStore {
     });
     await applyAll(stored, this.#replica, deliver);
     this.#follower.open(position);
-    if (!readsOnly) await retryAtStart(this.#options, () => this.#fence.confirm()); // another process may have taken it before that
+    if (!readsOnly) await retryAtStart(this.#options, () => this.#fence.confirm()); // another process may have taken the fence meanwhile
     this.#state = 'open';
     await (readsOnly ? this.#compactor.close() : retryAtStart(this.#options, () => this.#compactor.open()));
     this.#heartbeat = setInterval(() => this.#beat(), HEARTBEAT_MS).unref();
@@ -161,7 +172,7 @@ export class LogStore implements ReplicatedStore {
     const { clock, readsOnly = false } = this.#options;
     for (const began = clock(); revision > this.#follower.position;) {
       await this.barrier();
-      if (!readsOnly) return; // a client can only know it from a node that has it
+      if (!readsOnly) return; // one barrier is enough: a client can only know a revision that was already written
       if (clock() - began > TIMEOUT_MS)
         throw unavailable('the standby has not yet caught up to the requested revision');
       await sleep(BEHIND_MS);
@@ -197,7 +208,7 @@ export class LogStore implements ReplicatedStore {
 
   async #beginLog(): Promise<void> {
     const { engine, format = FORMAT } = this.#options;
-    if ((await (await engine.view()).list(SEGMENT)).length > 0) return; // the first one is deleted after the retention
+    if ((await (await engine.view()).list(SEGMENT)).length > 0) return; // segment 1 may have expired, so look for any segment
     const first = numbered(SEGMENT, 1);
     await engine.change({
       when: [[first, undefined]],

@@ -4,13 +4,13 @@ import type { DomainEvent } from '../reducers.ts';
 import type { Where } from '../history.ts';
 import { BlockIndex } from '../history-index/block-index.ts';
 
-/** Events that took effect together, and where. */
+/** The events of one commit that took effect, and their position. */
 export interface Admitted {
   readonly position: number;
   readonly events: readonly DomainEvent[];
 }
 
-/** A record with the places of its units that had no effect. */
+/** A record, and the indexes of its units that had no effect. */
 interface Entry {
   readonly record: Document;
   readonly refused: readonly number[];
@@ -29,7 +29,7 @@ export class Segment {
   /** The entries with events of each network. */
   readonly #places = new BlockIndex();
   bytes = 0;
-  /** When it has ended: over the outcomes of all records up to its end. */
+  /** The digest of the outcomes of all records up to the segment's end. Undefined while the segment is open. */
   digest: string | undefined;
 
   constructor(number: number, begins: Document) {
@@ -39,7 +39,9 @@ export class Segment {
     this.newest = begins;
   }
 
-  /** Holds until the segment is deleted. A node that slept until then must not bring anything of it back. */
+  /**
+   * A condition that holds until the segment is deleted. It stops a node that was suspended until then from recreating the segment's data.
+   */
   get isStored(): Condition {
     return [this.begins.name, this.begins.value.toString()];
   }
@@ -50,7 +52,7 @@ export class Segment {
     return undefined;
   }
 
-  /** @param units of the record */
+  /** @param units the decoded units of the record */
   add(record: Document, units: readonly Unit[], refused: readonly number[]): void {
     for (const [place, { events }] of units.entries())
       if (!refused.includes(place)) for (const event of events) this.#places.add(event, this.#entries.length);
@@ -60,15 +62,16 @@ export class Segment {
   }
 
   /**
-   * What took effect, record by record. Parsed anew each time: it is read seldom, and text is smaller than objects.
+   * Yields the commits that took effect, record by record. Records are parsed again on each call, because they are seldom read and take
+   * less memory as bytes than as objects.
    *
-   * @param where leaves out the records without such events
+   * @param where skips the records that have no events for the selected networks
    */
   *admitted(where: Where = {}): Generator<Admitted[]> {
     for (const entry of this.#find(where)) yield admittedIn(entry);
   }
 
-  /** The same, newest first. */
+  /** Like {@link admitted}, but newest first. */
   *backwards(where: Where = {}): Generator<Admitted[]> {
     for (const entry of this.#find(where).reverse()) yield admittedIn(entry).reverse();
   }

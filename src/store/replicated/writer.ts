@@ -9,11 +9,11 @@ import { MAX_UNITS, RECORD_BYTES, recordOf, type Unit } from './record.ts';
 import type { Replica } from './replica.ts';
 import { sleep } from '../../retry.ts';
 
-/** A client gets its response within 3 s. */
+/** How long a commit may wait for its outcome, chosen so that a client gets its response within 3 s. */
 export const TIMEOUT_MS = 2500;
 const EXPIRE_MS = 250;
 const RETRY_MS = 200;
-/** Changes of a record that are not worth waiting for. */
+/** After a record with fewer commits than this, the writer does not wait to gather the next batch. */
 const FEW = 4;
 const GATHER_MS = 3;
 
@@ -22,18 +22,17 @@ export interface WriterOptions extends Pick<LogStoreOptions, 'engine' | 'fatal' 
   readonly replica: Pick<Replica, 'number' | 'accepts'>;
   /** Waits until a position, and everything before it, has been delivered. */
   readonly reached: (position: number) => Promise<void>;
-  /** Waits until the log is followed: a store that was restored from a backup gets no record before that is noticed. */
+  /** Waits until the watch is running, so that no record is written to a store that was restored from a backup before that is detected. */
   readonly following: () => Promise<void>;
   /** Waits until everything that is written now has been delivered. */
   readonly catchUp: () => Promise<void>;
 }
 
 /**
- * Appends changes to the log, all that arrived meanwhile in one record; one append is under way at a time.
+ * Appends commits to the log. Only one append runs at a time, and the commits that arrive meanwhile share the next record.
  *
- * A change took effect when its record is delivered and its claims hold, and at no other sign. No record is sent twice: when
- * the outcome of an append is unknown, the node moves its fence, behind which a late record cannot arrive any more, and waits
- * until the move is delivered.
+ * A commit counts as successful only when its record is delivered and its claims hold. No record is ever sent twice. If the outcome of an
+ * append is unknown, the node moves its fence so that the record can no longer arrive, and waits until that move is delivered.
  */
 export class Writer {
   readonly #options: WriterOptions;
@@ -50,7 +49,7 @@ export class Writer {
     this.#options = options;
   }
 
-  /** Why nothing can be written now. */
+  /** The reason why writes currently fail, or undefined if they work. */
   get trouble(): string | undefined {
     return this.#trouble;
   }
@@ -60,19 +59,19 @@ export class Writer {
     const commit = new Commit(unit, this.#options.clock());
     this.#queue.push(commit);
     this.#timer ??= setInterval(() => this.#expire(), EXPIRE_MS).unref();
-    // At the end of this turn of the event loop, so that all requests that it brought share a record.
+    // Send at the end of this turn of the event loop, so that all requests of the turn share a record.
     if (this.#queue.length === 1) setImmediate(() => this.#run());
     return commit.settled;
   }
 
-  /** The changes in a record of this process, which is being delivered. */
+  /** Removes and returns the pending commits of a record, or undefined if this process is not waiting for that record. */
   take(record: string): readonly Commit[] | undefined {
     const commits = this.#sent.get(record);
     this.#sent.delete(record);
     return commits;
   }
 
-  /** Called when records were missed: their outcome will never be known here. */
+  /** Rejects all sent commits. Called when this node has missed records, and so can never learn the outcome of those commits. */
   loseTrack(): void {
     for (const name of [...this.#sent.keys()])
       this.#drop(name, unavailable('this node missed records while it was disconnected'));
@@ -142,8 +141,8 @@ export class Writer {
   }
 
   /**
-   * Clients that get a response soon send their next request. Waiting for those of the last record makes records twice as
-   * large, and the store does half the work.
+   * Waits briefly for more commits, because the clients of the previous record usually send their next request soon. This makes records
+   * twice as large, and halves the store's work.
    */
   async #gather(last: readonly Commit[]): Promise<void> {
     await Promise.allSettled(last.map(({ settled }) => settled));
@@ -165,7 +164,7 @@ export class Writer {
       });
       onBatch?.(batch.length, appended);
       const outcome = await appended;
-      if (outcome === 'fenced') await fence.confirm(); // throws, and says who has it
+      if (outcome === 'fenced') await fence.confirm(); // throws FenceLost with the reason
       this.#recovered();
       if (outcome === 'appended') return;
       await catchUp();
@@ -175,7 +174,7 @@ export class Writer {
     }
   }
 
-  /** A database with rules of its own may refuse one change of several. */
+  /** Resends the commits of a refused record one by one, because a database with its own constraints may object to only one of them. */
   async #sendEach(name: string): Promise<void> {
     for (const commit of this.take(name) ?? []) if (!commit.isSettled) await this.#send([commit]);
   }
@@ -184,7 +183,7 @@ export class Writer {
     this.#troubled(error);
     const isDecided = error instanceof EngineError && error.failure !== 'unknown';
     try {
-      // The store has answered. One that is full may have applied the change nevertheless.
+      // If the store gave a definite error, catch up before rejecting, because a full store may have applied the change anyway.
       if (!isDecided) throw error;
       await this.#options.catchUp();
       if (error.failure === 'refused' && (this.#sent.get(name)?.length ?? 0) > 1) await this.#sendEach(name);
@@ -212,7 +211,7 @@ export class Writer {
     }
   }
 
-  /** What has not been delivered of a record by now never will be. */
+  /** Rejects the commits of a record that is still undelivered. Call it only once the record can no longer be delivered. */
   #drop(name: string, error?: PoolError): void {
     for (const commit of this.take(name) ?? []) commit.reject(error);
   }
@@ -221,7 +220,7 @@ export class Writer {
     return [...this.#queue, ...[...this.#sent.values()].flat()].filter(({ isSettled }) => !isSettled);
   }
 
-  /** Nobody waits longer than {@link TIMEOUT_MS}. What was sent may take effect nevertheless, and is delivered then. */
+  /** Rejects commits that have waited for {@link TIMEOUT_MS}. A commit that was already sent may still take effect and be delivered. */
   #expire(): void {
     const open = this.#open();
     const before = this.#options.clock() - TIMEOUT_MS;
