@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-// The URL of the node's API, for `cluster status`: the port is a flag of `serve` and not in cluster.json.
+// Saves the URL of the node's API for `cluster status`, because the port is a flag of `serve` and is not in cluster.json.
 
 const NAME = 'api-url';
 
 /** Writes the URL into the data folder. A failure is ignored: `cluster status` needs --server then. */
 export async function noteApiUrl(dataDir: string, url: string): Promise<void> {
-  // No certificate covers the address that stands for all addresses.
+  // No certificate covers a wildcard address, so use the loopback address instead.
   const reachable = url.replace(/^https:\/\/(?:0\.0\.0\.0|\[::\]):/, 'https://127.0.0.1:');
   await writeFile(join(dataDir, NAME), `${reachable}\n`).catch(() => undefined);
 }

@@ -10,7 +10,10 @@ export interface Beginning {
   readonly members: Readonly<Record<string, string>>;
 }
 
-/** What was deleted takes space until the next compaction. A node that was away for longer reads the archives instead. */
+/**
+ * How long etcd keeps old revisions, which take space until they are compacted. A node that was offline longer catches up from the
+ * archives.
+ */
 const HISTORY = '5m';
 const QUOTA_BYTES = 8 * 1024 * 1024 * 1024;
 
@@ -47,7 +50,7 @@ export function folderOf({ file }: MemberSettings): string {
   return join(file.data_dir, 'etcd');
 }
 
-/** Requires a certificate of the authority from clients and from other members. */
+/** Returns the flags that require clients, or peers, to present a certificate signed by the cluster's CA. */
 function secured(prefix: '' | 'peer-', { ca, cert, key }: NonNullable<MemberSettings['tls']>): string[] {
   return [
     `--${prefix}cert-file=${cert}`,
@@ -57,7 +60,7 @@ function secured(prefix: '' | 'peer-', { ca, cert, key }: NonNullable<MemberSett
   ];
 }
 
-/** etcd listens on an IP address or `localhost` only; for any other name it listens on all addresses of this machine. */
+/** etcd can bind only to an IP address or `localhost`, so for any other host name this returns the wildcard address. */
 function bound(address: string): string {
   const { host = '', port = 0 } = parseHostPort(address) ?? {};
   return isIP(host) !== 0 || host === 'localhost' ? address : `0.0.0.0:${port}`;

@@ -27,7 +27,7 @@ const SAY_AGAIN_MS = 10_000;
  *     they list the address of this node without a name      added to an existing cluster
  *     they do not list this node                             wait until an operator adds it
  *
- * A member with data continues with it, and etcd ignores the other arguments.
+ * A member that already has data resumes from it, and etcd then ignores these arguments.
  */
 export async function beginningOf(settings: MemberSettings, log: Log): Promise<Beginning> {
   const { file } = settings;
@@ -52,7 +52,7 @@ export async function beginningOf(settings: MemberSettings, log: Log): Promise<B
   }
 }
 
-/** etcd requires a name for every member, but compares the URLs. */
+/** Maps member names to peer URLs, with placeholders for unnamed members: etcd requires a name for each, but compares only the URLs. */
 function withNames(peers: readonly Peer[], own: string, ownName: string): Record<string, string> {
   return Object.fromEntries(
     peers.flatMap(({ name, peerURLs }, i) => {
@@ -66,7 +66,7 @@ async function firstResponse(requests: readonly Promise<Peer[]>[]): Promise<Peer
   return Promise.any(requests).catch(() => undefined);
 }
 
-/** Whether the member with a `raft_addr` responds to the others within a time in milliseconds. */
+/** Whether the member at a `raft_addr` responds on its peer port within `timeout` milliseconds. */
 export function memberResponds(settings: MemberSettings, address: string, timeout: number): Promise<boolean> {
   return requestMembers(settings, urlOf(settings, address), timeout).then(
     () => true,

@@ -3,7 +3,7 @@ import type { Header } from '../store/etcd/messages.ts';
 
 export interface Member {
   readonly ID: string;
-  /** Empty until it has started. */
+  /** The member's name, which is empty until the member has started. */
   readonly name: string;
   readonly peerURLs: readonly string[];
   readonly clientURLs: readonly string[];
@@ -18,7 +18,7 @@ export interface StatusResponse {
   readonly header: Header;
   readonly version: string;
   readonly dbSize: string;
-  /** "0": none is known. */
+  /** The leader's ID, or "0" if the member knows no leader. */
   readonly leader: string;
   readonly raftIndex: string;
   readonly raftTerm: string;
@@ -28,10 +28,10 @@ export interface StatusResponse {
   readonly isLearner: boolean;
 }
 
-/** etcd itself gives up a change of its members after 7 s: whoever asks for one waits until the outcome is known. */
+/** etcd gives up on a membership change after 7 s. This timeout is longer, so that the caller learns the outcome. */
 const CHANGE_TIMEOUT_MS = 10_000;
 
-/** The calls of etcd about its members. */
+/** A client for etcd's membership and status calls. */
 export class MemberCalls {
   readonly #client: EtcdClient;
 
@@ -39,12 +39,12 @@ export class MemberCalls {
     this.#client = client;
   }
 
-  /** @param linearizable false: what one member remembers, without a leader */
+  /** @param linearizable if false, returns one member's local list, which works without a leader */
   list(linearizable = true): Promise<MembersResponse> {
     return this.#client.read('Cluster', 'MemberList', { linearizable });
   }
 
-  /** A learner takes part in nothing until it is promoted. */
+  /** Adds a member. A learner does not vote until it is promoted. */
   add(peerUrls: readonly string[], isLearner: boolean): Promise<MembersResponse> {
     return this.#client.write('Cluster', 'MemberAdd', { peerURLs: peerUrls, isLearner }, CHANGE_TIMEOUT_MS);
   }
@@ -57,7 +57,7 @@ export class MemberCalls {
     return this.#client.write('Cluster', 'MemberPromote', { ID: id });
   }
 
-  /** How the member is that responds; with several endpoints it is any of them. */
+  /** Returns the status of the member that answers. If the client has several endpoints, that may be any of them. */
   status(): Promise<StatusResponse> {
     return this.#client.read('Maintenance', 'Status', {});
   }

@@ -1,10 +1,10 @@
 import type { MemberState } from '../store/membership.ts';
 import type { StatusResponse } from './member-calls.ts';
 
-/** What a member says of itself, in our words. @param quota of its database, in bytes */
+/** Converts etcd's status response to a `MemberState`. @param quota the size limit of the member's database, in bytes */
 export function stateOf(status: StatusResponse, quota: number | undefined): MemberState {
   const { header, leader, version, raftTerm, raftIndex, raftAppliedIndex, dbSize, dbSizeInUse, errors } = status;
-  // The list of alarms of its own goes through the leader, which may be what is missing.
+  // Take the alarms from the status errors, because etcd's call for listing alarms needs a leader, and there may be none.
   const alarms = errors.flatMap((error) => {
     const [, member, alarm] = /^memberID:(\d+) alarm:(\w+)/.exec(error) ?? [];
     return alarm !== undefined && member === header.member_id ? [alarm] : [];
@@ -22,7 +22,7 @@ export function stateOf(status: StatusResponse, quota: number | undefined): Memb
   };
 }
 
-/** Ids are 64 bits: decimal digits in messages of etcd, hex for people, as etcdctl shows them. */
+/** Converts a 64-bit ID from the decimal form in etcd's messages to the hexadecimal form that etcdctl shows. */
 export function hexOf(id: string): string {
   return /^\d+$/.test(id) ? BigInt(id).toString(16) : id;
 }

@@ -12,7 +12,7 @@ import { sleep } from '../retry.ts';
 
 export interface EtcdMembershipOptions {
   readonly client: EtcdClient;
-  /** The documents of the same cluster. */
+  /** The engine for the same etcd cluster, which stores the registrations of nodes. */
   readonly engine: Engine;
   readonly tls: Tls | undefined;
   /** Milliseconds since 1970. */
@@ -23,7 +23,7 @@ const TIMEOUT_MS = 1000;
 const AGAIN_MS = 100;
 const SAY_AGAIN = 50;
 
-/** What the member at an endpoint says. */
+/** The status that the member at an endpoint reports. */
 interface Response {
   readonly id: string;
   readonly isLearner: boolean;
@@ -31,8 +31,8 @@ interface Response {
 }
 
 /**
- * The members of an etcd cluster. How each one is it says itself, at its client port; or, where that is for its own machine
- * only, the node says it that brings it along.
+ * Lists and changes the members of an etcd cluster. A member's state is read from its client port. If that port is reachable only from the
+ * member's own machine, the state is taken from the registration of the node that runs the member.
  */
 export class EtcdMembership implements Membership {
   readonly #options: EtcdMembershipOptions;
@@ -47,7 +47,7 @@ export class EtcdMembership implements Membership {
   }
 
   async cluster(): Promise<{ id: string; members: Member[] }> {
-    // Without a leader the list is what one member remembers: better than none, for whoever looks what is wrong.
+    // Without a leader, fall back to one member's local list. It may be stale, but helps an operator to diagnose the outage.
     const [{ header, members }, published, places] = await Promise.all([
       this.#calls.list().catch(() => this.#calls.list(false)),
       this.#registered().catch(() => []),
@@ -75,14 +75,15 @@ export class EtcdMembership implements Membership {
   async add(node: string, address: string): Promise<void> {
     const { engine } = this.#options;
     const place = named(JOIN, node);
-    // With the scheme that the others have.
+    // The new member's URL uses the same scheme as the existing members.
     const { members } = await this.#calls.list();
     const scheme = members[0]?.peerURLs[0]?.startsWith('https:') === true ? 'https' : 'http';
     await engine.change({ put: [[place, address]] });
     try {
       await changing(this.#calls.add([`${scheme}://${address}`], true));
     } catch (error) {
-      // Refused: the node is not known. After an unknown outcome it may be a member, which keeps its name.
+      // After a refusal, delete the join entry. After an unknown outcome, keep it, because the member may have been added and needs its
+      // name.
       const isRefused = error instanceof PoolError && error.code !== 'store_unavailable';
       if (isRefused) await engine.change({ remove: [place] });
       throw error;
@@ -94,7 +95,7 @@ export class EtcdMembership implements Membership {
       await this.#calls.promote(decimalOf(id));
       return true;
     } catch (error) {
-      if (error instanceof EngineError) return false; // not yet
+      if (error instanceof EngineError) return false; // the caller tries again later, usually because the learner has not caught up
       throw error;
     }
   }
@@ -107,16 +108,16 @@ export class EtcdMembership implements Membership {
     return fenceOff(this.#options.engine, node);
   }
 
-  /** How a member says that it is; undefined when it does not respond. */
+  /** Returns the status of the member at a URL, or undefined if it does not respond. */
   async state(url: string): Promise<Response | undefined> {
     return this.#state(url, () => false);
   }
 
   /**
-   * Resolves when the member at an endpoint has a leader, and a vote.
+   * Resolves when the member at an endpoint has a leader and is a voting member.
    *
-   * @param waiting called again and again with what it lacks
-   * @throws PoolError `store_unavailable` when it does not accept the certificate, or we do not accept its own
+   * @param waiting called periodically with the reason for the wait
+   * @throws PoolError `store_unavailable` when either side rejects the other's certificate
    */
   async takesPart(url: string, waiting: (what: string) => void): Promise<void> {
     for (let attempt = 1; ; attempt++) {
@@ -145,7 +146,7 @@ export class EtcdMembership implements Membership {
     this.#clients.clear();
   }
 
-  /** At a loopback address another member may respond: ours. */
+  /** Asks a member for its state. The response's ID is checked, because a loopback URL reaches this node's own member instead. */
   async #ask({ ID, clientURLs }: EtcdMember): Promise<MemberState | undefined> {
     const responses = await Promise.all(clientURLs.map((url) => this.state(url)));
     return responses.find((response) => response?.id === hexOf(ID))?.state;
@@ -155,15 +156,15 @@ export class EtcdMembership implements Membership {
     return publishedNodes(await this.#view());
   }
 
-  /** Nodes that were added, by the address of a member that has not published its name yet. */
+  /** Maps peer addresses to the nodes that were added with them, to identify members that have not published their name yet. */
   async #places(): Promise<Map<string, string>> {
     const documents = await (await this.#view()).list(JOIN);
-    // One that etcd refused has left its name behind: whoever came last is there.
+    // A refused join can leave a stale entry, so the newest entry for an address wins.
     const inOrder = documents.sort((a, b) => a.position - b.position);
     return new Map(inOrder.map(({ name, value }) => [value.toString(), textIn(JOIN, name)]));
   }
 
-  /** Without a leader, as one member has it: like the list of members above. */
+  /** Returns a linearizable view, or one member's local view if there is no leader. */
   #view(): Promise<View> {
     const { engine } = this.#options;
     return engine.view().catch(() => engine.view(true));
@@ -179,7 +180,7 @@ export class EtcdMembership implements Membership {
   }
 }
 
-/** What etcd says of a change of its members, in our words. */
+/** Awaits a membership change, and translates etcd's known refusals to ippool's errors. */
 async function changing<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
@@ -212,7 +213,7 @@ const REFUSALS = [
 
 const nothing = () => undefined;
 
-/** A member is gone, too, when an attempt without a response has removed it. */
+/** Ignores the error that a member is already gone, because an earlier attempt may have removed it without a response. */
 function unlessGone(error: unknown): void {
   if (!(error instanceof EngineError) || !/member not found|permanently removed/.test(error.message)) throw error;
 }

@@ -7,6 +7,14 @@ import { argumentsOf, folderOf } from './arguments.ts';
 import { beginningOf } from './bootstrap.ts';
 import type { MemberSettings } from '../config/member-settings.ts';
 
+/*
+ * This folder runs a node's own etcd member, and manages the members of the etcd cluster. `Member` (below) starts and stops the child
+ * process: bootstrap.ts decides whether it forms a new cluster or joins a running one, and arguments.ts builds its command line.
+ *
+ * `EtcdMembership` (membership.ts) implements `Membership`: it lists, adds, promotes, and removes members through the calls in
+ * member-calls.ts. quota.ts and space-watch.ts warn before a member's database is full.
+ */
+
 export interface MemberOptions extends MemberSettings {
   /** Called when the member exits although nobody stopped it. */
   readonly fatal: (error: PoolError) => void;
@@ -18,17 +26,17 @@ export interface MemberOptions extends MemberSettings {
 /** Time for transferring leadership and closing the database. Then the member is killed, which loses no data. */
 const STOP_MS = 2000;
 const REPEAT_MS = 10_000;
-/** Different messages that are tracked at most. */
+/** The maximum number of distinct messages that are tracked to suppress repeats. */
 const MAX_MESSAGES = 100;
 const EXIT_NO_COMMAND: readonly number[] = [126, 127];
-/** What etcd logs, before it exits, when the other members have removed it: also at every later start with the same data. */
+/** The message that etcd logs before it exits once it has been removed from the cluster, and at every later start with the same data. */
 const REMOVED = /^server error: the member has been permanently removed/;
 
 /**
- * A shell between ippool and etcd that reads a pipe from ippool. A line stops etcd; the end of the pipe, which follows
- * when ippool ends in any way, kills it. So even after kill -9 of ippool, no etcd remains that uses the data and the ports.
- * prctl(PR_SET_PDEATHSIG) would do the same, but Node cannot call it, and setpriv is part of util-linux only. With a PID
- * file, the member would run until the next start of ippool.
+ * A shell script that runs etcd and watches a pipe from ippool. A line on the pipe stops etcd with SIGTERM. The end of the pipe, which
+ * occurs however ippool exits, kills etcd. So even after kill -9 of ippool, no etcd is left holding the data and the ports.
+ * prctl(PR_SET_PDEATHSIG) would do the same, but Node cannot call it, and setpriv exists only in util-linux. With a PID file, the member
+ * would keep running until the next start of ippool.
  */
 const WATCHED = `
 exec 3<&0 </dev/null
@@ -74,7 +82,7 @@ export class Member {
     const beginning = await beginningOf(this.#options, log);
     if (this.#isStopping) return;
     const words = [this.#options.binary, ...argumentsOf(this.#options, beginning)];
-    // A process group of its own: Ctrl-C goes to ippool, which finishes its requests before it stops etcd.
+    // Use a separate process group, so that Ctrl-C reaches only ippool, which finishes its requests before it stops etcd.
     const child = spawn('/bin/sh', ['-c', WATCHED, 'ippool-member', ...words], {
       stdio: ['pipe', 'ignore', 'pipe'],
       detached: true,
@@ -96,7 +104,7 @@ export class Member {
     log('info', { binary: this.#options.binary, ...beginning }, 'started the etcd member of this node');
   }
 
-  /** Resolves when the process has ended, after little more than 2 s at most. */
+  /** Stops etcd, and resolves when the process has exited. It is killed if it takes longer than 2 s. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     const child = this.#child;

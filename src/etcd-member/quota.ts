@@ -6,7 +6,7 @@ import type { Tls } from '../store/etcd/endpoint.ts';
 
 const METRIC = /^etcd_server_quota_backend_bytes (\S+)$/m;
 const TIMEOUT_MS = 1000;
-/** An operator may start a member with another quota. */
+/** How long a quota is cached. It must expire, because an operator may restart a member with another quota. */
 const KEEP_MS = 60_000;
 
 interface Known {
@@ -14,7 +14,7 @@ interface Known {
   readonly bytes: Promise<number | undefined>;
 }
 
-/** How large the databases of members may become. Before etcd 3.6, only their metrics say it. */
+/** Reads and caches the database size limits of members. Before etcd 3.6, the limit is available only from a member's metrics. */
 export class Quotas {
   readonly #tls: Tls | undefined;
   readonly #now: () => number;
@@ -26,7 +26,7 @@ export class Quotas {
     this.#now = now;
   }
 
-  /** The quota of the member at a URL for clients, in bytes; undefined when it does not say it. Asked once a minute. */
+  /** Returns the quota in bytes of the member at a client URL, or undefined if it reports none. The result is cached for a minute. */
   async of(url: string): Promise<number | undefined> {
     const known = this.#known.get(url);
     if (known && this.#now() - known.at < KEEP_MS) return known.bytes;

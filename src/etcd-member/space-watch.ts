@@ -1,6 +1,6 @@
 import { isNearlyFull, type Membership } from '../store/membership.ts';
 
-/** Warns in the log before the database of a member reaches its quota, and again with each percent more. */
+/** Logs a warning when a member's database nears its quota, and again for each further percentage point. */
 export class SpaceWatch {
   readonly #membership: Pick<Membership, 'cluster'>;
   readonly #log: (level: 'warn', facts: object, message: string) => void;
