@@ -19,7 +19,7 @@ export type Receive = (lines: AsyncIterable<string>) => Promise<void>;
 /**
  * Backs up a data folder that no server uses. The folder does not change, and stays locked until all lines are received.
  *
- * @param registry the families that may be in it; their state is not used
+ * @param registry the event families that the folder may contain; their state is not used
  * @throws PoolError `data_locked`, `data_corrupt`, `data_mismatch`
  */
 export function backupFolder(dir: string, registry: Reducers, how: OfflineBackup, receive: Receive): Promise<void> {

@@ -25,7 +25,7 @@ import {
 import { Replica } from '../store/replicated/replica.ts';
 import { retry } from '../retry.ts';
 
-/** The state before the first segment. */
+/** The names of the documents that a migration writes: the initial state and its history as segment 0, and the start of segment 1. */
 const FIRST = {
   state: `${numbered(STATE, 0)}/`,
   snapshot: numbered(SNAPSHOT, 0),
@@ -35,19 +35,21 @@ const FIRST = {
   filter: numbered(FILTER, 0),
 } as const;
 
-/** Units of the history at most: they have positions before that of the first segment, which is 1024 or later. */
+/**
+ * The imported history is grouped into at most this many units, so that their positions precede the first segment's, which is 1024 or more.
+ */
 const UNITS = 1000;
-/** How long a change is repeated whose outcome is unknown. */
+/** The maximum number of attempts for a change whose outcome is unknown. */
 const ATTEMPTS = 20;
 const RETRY_MS = 500;
 
-/** What led to the state of a cluster: everything up to a position. */
+/** The position of a cluster's state, and the history that leads up to it. */
 export interface ClusterOrigin {
   readonly position: string;
   readonly history: Pick<History, 'after'>;
   /** The events that are part of the state, but not of the history; see {@link Replay.correct}. */
   readonly corrections?: readonly DomainEvent[];
-  /** The history that a migration copies; undefined: none. */
+  /** The history for a migration to copy. If undefined, no history is copied. */
   readonly past?: Past;
 }
 
@@ -59,19 +61,19 @@ export interface ClusterSource {
 }
 
 /**
- * The whole state of a cluster, for a migration while no node runs.
+ * Reads or writes the whole state of a cluster, for a migration while no node is running.
  *
- * The first segment carries the word of the migration, which every write compares. So of two migrations only the later one
- * goes on, and no node starts on an incomplete state: see {@link ../store/replicated/load.ts}.
+ * The first segment's document holds the migration's unique word, and every write is conditional on it. So if two migrations run at once,
+ * only the later one continues. The word also keeps nodes from starting on an incomplete state: see {@link ../store/replicated/load.ts}.
  */
 export class ClusterState implements ClusterSource {
-  /** Where it is, for messages. */
+  /** Describes the cluster's database in error messages. */
   readonly place: string;
   readonly #engine: Engine;
   readonly #word: string;
   #read: number | undefined;
 
-  /** @param word a text that nobody has ever used */
+  /** @param word a string that has never been used before, which identifies this migration */
   constructor(engine: Engine, place: string, word: string) {
     this.#engine = engine;
     this.place = place;
@@ -79,7 +81,7 @@ export class ClusterState implements ClusterSource {
   }
 
   /**
-   * Writes a state, on which no node can start yet. Replaces that of a migration that was interrupted.
+   * Writes a state, replacing the leftovers of an interrupted migration. No node can start on it until {@link publish} is called.
    *
    * @throws PoolError `data_mismatch` when the cluster has data already
    */
@@ -102,13 +104,13 @@ export class ClusterState implements ClusterSource {
     }
   }
 
-  /** What {@link write} wrote, as it is stored. */
+  /** Reads back the events that {@link write} has stored. */
   async *written(): AsyncIterable<DomainEvent> {
     const view = await this.#engine.view();
     for await (const events of unpackedEach<DomainEvent>(await view.list(FIRST.state))) yield* events;
   }
 
-  /** Writes what led to the state, as the archive before the first segment. Call it after {@link write}. */
+  /** Writes the state's history as the archive before the first segment. Call it after {@link write}. */
   async writeHistory({ count, read }: Past): Promise<void> {
     if (count === 0) return;
     const indexer = new ArchiveIndexer();
@@ -133,7 +135,7 @@ export class ClusterState implements ClusterSource {
     });
     if (events.length > 0) await put([[++until, events]]);
     const { from, to, about } = await indexer.index(0);
-    // Its digest is that of the snapshot, which is trusted for that reason.
+    // The archive gets the same empty digest as the snapshot, because a snapshot is trusted only if the two digests match.
     const head: ArchiveHead = { since: 0, until, from, to, digest: '', chunks, bytes };
     const documents = [
       [FIRST.index, JSON.stringify(head)],
@@ -142,7 +144,7 @@ export class ClusterState implements ClusterSource {
     await this.#change({ when: [this.#isOwn], put: documents });
   }
 
-  /** From now on, nodes may start. @throws PoolError `data_mismatch` when another migration has begun meanwhile */
+  /** Completes the migration, so that nodes can start. @throws PoolError `data_mismatch` when another migration has begun meanwhile */
   async publish(): Promise<void> {
     const chunks = await (await this.#engine.view()).list(FIRST.state);
     const bytes = chunks.reduce((sum, { value }) => sum + value.length, 0);
@@ -156,7 +158,7 @@ export class ClusterState implements ClusterSource {
     return first !== undefined && first.value.toString() !== this.#word;
   }
 
-  /** Reads the newest state into families without a state. Nodes may run meanwhile. Returns what led to it. */
+  /** Loads the current state into empty reducers, and returns its position and history. Nodes may be running meanwhile. */
   async read(reducers: Reducers): Promise<ClusterOrigin> {
     const replay = new Replay(reducers);
     const deliver = ({ events }: { readonly events: readonly DomainEvent[] }) => {
@@ -175,7 +177,10 @@ export class ClusterState implements ClusterSource {
     return { position: formatPosition(replica.position), history, corrections: replay.correct() };
   }
 
-  /** @throws PoolError `data_locked` while nodes run, or when one has started since {@link read}: it registers late */
+  /**
+   * @throws PoolError `data_locked` if a node is registered, or has taken its fence since {@link read}. The fence is checked too, because a
+   * starting node registers only later.
+   */
   async refuseLive(): Promise<void> {
     await this.#engine.open(true);
     const view = await this.#engine.view();
@@ -187,7 +192,10 @@ export class ClusterState implements ClusterSource {
     throw new PoolError('data_locked', `Stop ippool first: it is running as node ${nodes.join(', ')}`, { nodes });
   }
 
-  /** The first condition is the word of this migration, so that a change whose outcome is unknown can be repeated. */
+  /**
+   * Makes a change, and retries it if its outcome is unknown. The change's first condition must be on the first segment's document, so that
+   * a retry can recognize this migration's word there.
+   */
   async #change(change: Change): Promise<void> {
     const send = async (): Promise<void> => {
       const { isDone, found } = await this.#engine.change({

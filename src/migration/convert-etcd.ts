@@ -25,7 +25,7 @@ const REGISTERED_MS = 20_000;
 /** How long another node's conversion may write nothing before this node takes over. Doubles with each attempt. */
 const SILENT_MS = 15_000;
 
-/** Writes the log while the mark still keeps all nodes away. */
+/** An engine that skips the layout check, so that it can write the log while the "converting" mark keeps all nodes from starting. */
 class ConvertingEngine extends EtcdEngine {
   override open(): Promise<void> {
     return Promise.resolve();
@@ -67,7 +67,7 @@ export class EtcdConversion {
     const { place } = this.#legacy;
     await this.#waitForLegacyNodes();
     log('info', {}, `converting the data of an older ippool in ${place}`);
-    // Data that cannot be read is refused before the mark, so that the older ippool still starts on it.
+    // Read the data before setting the mark, so that if it is unreadable, the older ippool can still start on it.
     let source = await this.#read();
     await this.#legacy.refuseLive();
     await this.#engine.change({

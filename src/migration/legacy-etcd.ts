@@ -10,9 +10,9 @@ import type { View } from '../store/replicated/engine.ts';
 import { NODE, textIn } from '../store/replicated/names.ts';
 import type { ClusterOrigin, ClusterSource } from './cluster-state.ts';
 
-/** Every commit of a legacy node requires its key below this name, and the node exits when the key is gone. */
+/** The prefix of the legacy nodes' fence keys. Every commit of such a node requires its key, and the node exits when the key is gone. */
 export const LEGACY_FENCE = 'fence/';
-/** Put by every commit of a legacy node. */
+/** The key that every commit of a legacy node updates. */
 const HEAD = 'head';
 
 /** The data of a cluster in the legacy layout of etcd, as the source of a backup, a migration, or a conversion. Only reads. */
@@ -66,7 +66,7 @@ export class LegacyEtcd implements ClusterSource {
   /** The nodes that run, or were killed within the last 15 seconds. */
   async nodes(): Promise<string[]> {
     const view = await this.#engine.view();
-    // Nodes on the log register under the same names.
+    // Once the layout mark exists, ignore the registrations: nodes of the current version register under the same prefix.
     return (await view.get(LAYOUT.key)) ? [] : namesIn(view, NODE, 0);
   }
 

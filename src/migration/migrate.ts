@@ -5,7 +5,12 @@ import { createFolder } from '../store/journal/create.ts';
 import { inspect, load } from '../store/journal/offline.ts';
 import { type Summary, summaryOf } from './checksum.ts';
 
-// Copies the state between data folders and the databases of clusters. The history is copied only from the legacy layout of etcd.
+// This folder moves a whole state between data folders, clusters, and backup files. This file copies the state between data folders and the
+// databases of clusters; the history is copied only from the legacy layout of etcd. Each copy is read back and compared with the original
+// by its `Summary` (checksum.ts).
+//
+// A cluster is read through a `ClusterSource`, and written through `ClusterState` (cluster-state.ts). backup.ts and restore.ts write and
+// load backups, and convert-etcd.ts converts the legacy layout (legacy-etcd.ts) in place.
 
 /**
  * Copies the state of a data folder to a cluster. The folder does not change, and stays locked until the end.

@@ -13,7 +13,7 @@ import { copy, verify } from './migrate.ts';
 
 export { checked } from '../store/backup/read.ts';
 
-/** A backup whose every line is sound, with its state. */
+/** A backup whose lines have all been verified, and the state loaded from it. */
 export interface LoadedBackup extends BackupFacts {
   readonly file: string;
   readonly reducers: Reducers;
@@ -27,8 +27,8 @@ const BATCH = 5000;
 /**
  * Reads a backup to its end before anything is restored.
  *
- * @param registry the families that may be in it; their state is not used
- * @param name of the file, for messages
+ * @param registry the event families that the backup may contain; their state is not used
+ * @param name the file's name in error messages
  * @throws PoolError as {@link readBackup}; `data_corrupt` when its state contradicts itself
  */
 export async function loadBackup(file: string, registry: Reducers, name = file): Promise<LoadedBackup> {
@@ -46,10 +46,11 @@ export async function loadBackup(file: string, registry: Reducers, name = file):
 }
 
 /**
- * Makes the state of a backup safe to serve; call it before a restore. Its summary stays that of the file.
+ * Applies the changes that make a backup's state safe to serve; see {@link Reducers.afterRestore}. Call it before a restore. The backup's
+ * `summary` still describes the unchanged file.
  *
  * @param at milliseconds since 1970
- * @returns the changes that it took
+ * @returns the events that were applied
  */
 export function disarm({ reducers }: LoadedBackup, at: number): DomainEvent[] {
   const events = reducers.afterRestore(at);
@@ -89,7 +90,7 @@ function pastOf({ file, head, counts: { history: count } }: LoadedBackup): Past 
   };
 }
 
-/** Passes on the history in larger parts than those of the file. */
+/** Reads a backup's history, and passes it to `receive` in batches that are larger than the file's lines. */
 async function readCommits(file: string, receive: (commits: readonly BackupCommit[]) => Promise<void>): Promise<void> {
   let batch: BackupCommit[] = [];
   let count = 0;
