@@ -1,30 +1,90 @@
+// Sends DISCOVERs and reads the offers. An offer changes no lease; RFC 2131, sections 2 and 3.1.
 import { randomBytes } from 'node:crypto';
-import type { Socket } from 'node:dgram';
-import { waitWhile } from '../retry.ts';
+import { createSocket, type Socket } from 'node:dgram';
+import { once } from 'node:events';
+import { sleep, waitWhile } from '../retry.ts';
 import { ipv4Message } from './leases.ts';
 
+export interface Offer {
+  /** The address of the DHCP server. */
+  readonly server: string;
+  readonly offered: string;
+}
+
 const DISCOVER = 1;
-const ATTEMPTS = 4;
+const [SERVER_PORT, CLIENT_PORT, BROADCAST] = [67, 68, '255.255.255.255'];
+const [OPTIONS_START, SERVER_ID, PAD, END] = [240, 54, 0, 255];
 const ANSWER_MS = 1500;
 const POLL_MS = 20;
+/** A locally administered MAC that no VM has. It is always the same, so that a server sets aside at most one address for it. */
+const UNKNOWN_MAC = '02:69:70:70:6f:6c';
+/** How long further servers may take after the first offer. */
+const STRAGGLERS_MS = 300;
 
 /**
- * Asks which IPv4 address DHCP offers to a MAC. An offer changes no lease; RFC 2131, sections 2 and 3.1.
+ * Asks which IPv4 address DHCP offers to a MAC.
  *
  * @param socket on port 68
  * @returns undefined if there is no answer
  */
 export async function discover(socket: Socket, mac: string): Promise<string | undefined> {
+  return (await ask([socket], mac, 4))[0]?.offered;
+}
+
+/**
+ * Finds the DHCP servers on a link that answer an unknown client, which ippool's dnsmasq never does. The request comes from this host's
+ * own address and MAC, because a switch or a hosting provider may block a port on which a new MAC appears.
+ *
+ * @param ownIp this host's address on the link, which makes Linux send the broadcast there
+ * @throws Error if port 68 cannot be opened
+ */
+export async function discoverServers(ownIp: string): Promise<Offer[]> {
+  // The host's own DHCP client may have the port too.
+  const open = () => createSocket({ type: 'udp4', reuseAddr: true });
+  const [sender, listener] = [open(), open()];
+  try {
+    await once(sender.bind(CLIENT_PORT, ownIp), 'listening');
+    await once(listener.bind(CLIENT_PORT, BROADCAST), 'listening');
+    sender.setBroadcast(true);
+    // Many routers run dnsmasq, which pings an address for three seconds before it offers it.
+    const offers = await ask([sender, listener], UNKNOWN_MAC, 3);
+    if (offers.length > 0) await sleep(STRAGGLERS_MS);
+    return [...new Map(offers.map((offer) => [offer.server, offer])).values()];
+  } finally {
+    sender.close();
+    listener.close();
+  }
+}
+
+/** Sends from the first socket until an offer arrives on any of them. Later offers are added to the returned list. */
+async function ask(sockets: readonly [Socket, ...Socket[]], mac: string, attempts: number): Promise<Offer[]> {
   const [message, transaction] = [ipv4Message(DISCOVER, mac), randomBytes(4)];
   message.set(transaction, 4);
   message.set([0x80], 10); // asks for a broadcast, because the reply would otherwise go to the owner of the MAC
-  let offered: string | undefined;
-  socket.on('message', (reply) => {
-    if (reply.subarray(4, 8).equals(transaction)) offered = reply.subarray(16, 20).join('.');
-  });
-  for (let attempt = 0; attempt < ATTEMPTS && offered === undefined; attempt++) {
-    socket.send(message, 67, '255.255.255.255');
-    await waitWhile(() => offered === undefined, ANSWER_MS, POLL_MS);
+  const offers: Offer[] = [];
+  for (const socket of sockets) {
+    socket.on('message', (reply, { address }) => {
+      if (reply.length < OPTIONS_START || !reply.subarray(4, 8).equals(transaction)) return;
+      const offered = reply.subarray(16, 20).join('.');
+      // A proxy DHCP server offers only a boot file.
+      if (offered !== '0.0.0.0') offers.push({ server: serverIdIn(reply) ?? address, offered });
+    });
   }
-  return offered;
+  for (let attempt = 0; attempt < attempts && offers.length === 0; attempt++) {
+    await new Promise<void>((resolve, reject) => {
+      sockets[0].send(message, SERVER_PORT, BROADCAST, (error) => (error ? reject(error) : resolve()));
+    });
+    await waitWhile(() => offers.length === 0, ANSWER_MS, POLL_MS);
+  }
+  return offers;
+}
+
+/** The sender of a reply may be a relay, so the server names itself in an option; RFC 2132, sections 2 and 9.7. */
+function serverIdIn(reply: Buffer): string | undefined {
+  for (let at = OPTIONS_START; at + 6 <= reply.length && reply[at] !== END;) {
+    const [code, length = 0] = reply.subarray(at, at + 2);
+    if (code === SERVER_ID && length === 4) return reply.subarray(at + 2, at + 6).join('.');
+    at += code === PAD ? 1 : 2 + length;
+  }
+  return undefined;
 }

@@ -18,6 +18,7 @@ import { checkFirewallOf } from './firewall/binding.ts';
 import { checkChecksums, checkConfinement, checkOffer, checkPorts } from './guests.ts';
 import { checkKeepDhcp } from './keep-dhcp.ts';
 import { checkLibvirt } from './libvirt.ts';
+import { checkOtherServers } from './other-dhcp.ts';
 import { checkProxmox } from './proxmox.ts';
 import { checkUnit } from './units.ts';
 
@@ -34,6 +35,8 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
     return [problem('Agent', (error as Error).message, 'correct the file')];
   }
   const programs = new Programs(env);
+  // The search takes seconds if no server answers, so it runs beside the other checks.
+  const otherServers = Promise.all(settings.bindings.map((binding) => checkOtherServers(binding, settings)));
   const status = await readAgentStatus(settings.socket);
   const service = await checkNodes(settings);
   const repair = repairOf(settings);
@@ -68,6 +71,7 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
     checkAgent(settings, status, isServiceFine),
     ...service,
     ...dnsmasqs,
+    ...(await otherServers).flat(),
     ...settings.bindings.flatMap((binding) => checkFilter(binding, status, repair)),
     ...(await checkLeftoverFilter(settings.bindings, programs)),
     ...(status ? checkPorts(status.agent) : []),

@@ -104,7 +104,7 @@ export function bridgeNotes(segment: Segment, ...more: readonly string[]): strin
   const { bridge } = segment;
   if (readRecord().segments.some((each) => labelOf(each) === labelOf(segment))) return [];
   return [
-    `Any other DHCP server on ${bridge} must ignore the MACs of your VMs, or a guest may accept its offer instead.`,
+    `ippool's range must lie outside the pool of any other DHCP server on ${bridge}, or two devices may get one address.`,
     `If this host has a firewall, let it accept UDP ports 67 and 547 (DHCP) and port 53 (DNS) from ${bridge}.`,
     `dnsmasq resolves names for anyone who can reach ${bridge}. If its address is public, let only the VMs' subnet reach port 53.`,
     ...more,

@@ -110,7 +110,10 @@ export function networkSteps(segment: Segment, existing: readonly Network[], cli
   });
 }
 
-function mayAllocate({ ranges, excluded }: Network, ip: string): boolean {
+export function mayAllocate(
+  { ranges, excluded }: Readonly<Record<'ranges' | 'excluded', readonly string[]>>,
+  ip: string,
+): boolean {
   return (ranges.length === 0 || isInRanges(ranges, ip)) && !isInRanges(excluded, ip);
 }
 

@@ -71,20 +71,19 @@ export async function planSetup(setup: Setup): Promise<SetupPlan> {
   const joining = { ...setup, others: join?.others ?? [], former: service.settings };
   const inherited = await Promise.all(segments.map((segment) => inherit(segment, networks ?? [], joining)));
   const conflicts = await checkPorts(segments, setup);
+  const defaultFilters = new Map(inherited.map(({ segment, filter }) => [labelOf(segment), filter]));
+  const wanted = withKeepDhcp(
+    inherited.map(({ segment }) => segment),
+    setup,
+  );
   const plan = await planSegments(
-    { ...setup, defaultFilters: new Map(inherited.map(({ segment, filter }) => [labelOf(segment), filter])) },
-    {
-      ...record,
-      segments: withKeepDhcp(
-        inherited.map(({ segment }) => segment),
-        setup,
-      ),
-    },
+    { ...setup, defaultFilters },
+    { ...record, segments: wanted },
     service.settings,
     networks,
   );
   const last = { steps: join?.lastSteps() ?? [], notes: [...inherited.flatMap(({ notes }) => notes), ...conflicts] };
-  return { first, segments, ...joined(plan, last) };
+  return { first, segments: wanted, ...joined(plan, last) };
 }
 
 /** A dry run only mentions a port that is in use, because the old DHCP server runs until the move. @throws PoolError */

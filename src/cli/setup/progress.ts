@@ -20,9 +20,14 @@ export class Progress {
 
   async run({ steps, notes }: Plan): Promise<void> {
     const announce = ({ text }: Step) => this.#print(`${this.#steps.push(text)}. ${text}`, 3);
-    this.#notes.push(...notes);
+    this.note(notes);
     if (this.#isDryRun) for (const step of steps) await announce(step);
     else this.#pending = await runSteps(steps, announce);
+  }
+
+  /** Adds notes, which {@link finish} prints. */
+  note(notes: readonly string[]): void {
+    this.#notes.push(...notes);
   }
 
   /**

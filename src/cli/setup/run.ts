@@ -7,6 +7,7 @@ import { seLinuxCommands } from './confinement.ts';
 import type { Hypervisor } from './hypervisor.ts';
 import { joinOf } from './join/flags.ts';
 import { inheritsAllGuests } from './join/inherit.ts';
+import { watchForOtherServers } from './other-dhcp.ts';
 import { planSetup, type Setup } from './plan.ts';
 import { Programs } from './programs.ts';
 import { Progress } from './progress.ts';
@@ -81,7 +82,13 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
   // Scripts recognize a setup that changes nothing by its first line.
   if (plan.first.steps.length + plan.steps.length > 0) await progress.run(plan.first);
   if (plan.first.steps.length > 0 && !input.on('dry-run')) plan = await planSetup(setup);
+  const changed = plan.steps.length > 0 ? plan.segments : [];
+  const searches = changed.map((segment) => watchForOtherServers(segment, setup.hypervisor.name, setup.service.client));
   await progress.run(plan);
+  for (const { notes, warnings } of await Promise.all(searches.map((finish) => finish()))) {
+    progress.note(notes);
+    for (const text of warnings) out.warn(text);
+  }
   return progress.finish(plan.segments.map(summaryOf), { vms: setup.adoption.rows });
 }
 

@@ -1,0 +1,94 @@
+// Looks for DHCP servers besides ippool's on a plain bridge, and words what setup and doctor say about them.
+import type { Binding, HypervisorName } from '../../agent/settings.ts';
+import { ApiError, type Client, Unreachable } from '../../client/client.ts';
+import { discoverServers, type Offer } from '../../dnsmasq/discover.ts';
+import { readOwnAddresses } from '../../dnsmasq/interfaces.ts';
+import { DEFAULT_VRF } from '../../net/vrf.ts';
+import { rangesOf } from '../../pool/ranges.ts';
+import { currentCidrOf, findNetwork, isInRanges, mayAllocate } from './networks.ts';
+import { bindingOf, type Segment } from './record.ts';
+
+export interface Advice {
+  readonly what: string;
+  readonly remedy: string;
+}
+
+/**
+ * The bridge of a libvirt network is local to this host, so it is not searched.
+ *
+ * @returns one offer of each server; undefined if there is nothing to search
+ * @throws Error if the request cannot be sent
+ */
+export async function findOtherServers({ bridge, libvirt_network, networks }: Binding): Promise<Offer[] | undefined> {
+  if (bridge === undefined || libvirt_network !== undefined) return undefined;
+  const own = readOwnAddresses().filter(({ family, devices }) => family === 4 && devices.includes(bridge));
+  const source = own.find(({ ip }) => isInRanges(networks ?? [], ip));
+  return source && discoverServers(source.ip);
+}
+
+/** What to do about a server that competes with ippool for the guests. */
+export function competition({ server }: Offer, bridge: string, hypervisor: HypervisorName): Advice {
+  return {
+    what: `DHCP server ${server} also answers on ${bridge}, so a guest may get its address instead of ippool's`,
+    remedy: `run ippool setup ${hypervisor} --bridge ${bridge} --keep-dhcp, which needs no change to that server; or switch it off`,
+  };
+}
+
+/**
+ * What to do if a server offers an address that ippool could give to a VM.
+ *
+ * @param planned the networks that setup would create, for a dry run
+ */
+export async function overlap(
+  { server, offered }: Offer,
+  { networks = [], vrf = DEFAULT_VRF }: Binding,
+  client: Client,
+  planned: Segment['networks'] = [],
+): Promise<Advice | undefined> {
+  const existing = (await ifAnswered(client.networks.list())) ?? [];
+  const cidr = networks.map((each) => currentCidrOf(existing, each, vrf)).find((each) => isInRanges([each], offered));
+  if (cidr === undefined) return undefined;
+  const stored = findNetwork(existing, cidr, vrf);
+  const network = stored ?? planned.find((each) => each.cidr === cidr);
+  if (!network) return undefined;
+  const ranges = stored ? rangesOf(stored) : (network.ranges ?? []);
+  const reserved = (stored && (await ifAnswered(client.networks.reservations(stored.id)))) ?? [];
+  const excluded = [...(network.excluded ?? []), ...reserved.map(({ range }) => range)];
+  if (!mayAllocate({ ranges, excluded }, offered)) return undefined;
+  return {
+    what: `DHCP server ${server} offers ${offered}, which is inside ippool's range ${ranges.join() || cidr}, so two devices may get one address`,
+    remedy: `shrink that server's pool, switch it off, or move the range: ippool network update ${stored?.id ?? cidr} --range FIRST-LAST`,
+  };
+}
+
+/** Begins the search, so that setup can run its steps meanwhile. @returns a function that gives the notes and the warnings */
+export function watchForOtherServers(
+  segment: Segment,
+  hypervisor: HypervisorName,
+  client: Client,
+): () => Promise<{ notes: string[]; warnings: string[] }> {
+  const binding = bindingOf(segment);
+  // Setup works without the answer, and doctor says why a search fails.
+  const search = findOtherServers(binding).catch(() => undefined);
+  const sentences = ({ what, remedy }: Advice) => `The ${what}. To fix that, ${remedy}`;
+  return async () => {
+    const offers = (await search) ?? [];
+    const overlaps = await Promise.all(offers.map((offer) => overlap(offer, binding, client, segment.networks)));
+    const rivals = segment.keep_dhcp ? [] : offers.map((offer) => competition(offer, segment.bridge, hypervisor));
+    const kept = segment.keep_dhcp ? offers : [];
+    return {
+      notes: kept.map(
+        ({ server }) => `The DHCP server ${server} keeps serving all other devices on ${segment.bridge}.`,
+      ),
+      warnings: [...rivals, ...overlaps.flatMap((each) => each ?? [])].map(sentences),
+    };
+  };
+}
+
+/** Other checks report a service that is down or refuses the token. */
+function ifAnswered<T>(call: Promise<T>): Promise<T | undefined> {
+  return call.catch((error: unknown) => {
+    if (error instanceof ApiError || error instanceof Unreachable) return undefined;
+    throw error;
+  });
+}
