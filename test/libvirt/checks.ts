@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Hypervisor } from '../support/programs/hypervisor.ts';
 
-export const mac = (number: number) => `52:54:00:00:00:0${number}`;
+export const mac = (number: number) => `52:54:00:00:00:${String(number).padStart(2, '0')}`;
 
 export const [CAP_KILL, CAP_NET_ADMIN] = [1n << 5n, 1n << 12n];
 

@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { scriptOf } from '../docs/guide-script.ts';
 import { followOn } from '../docs/terminal.ts';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
+import { Lan } from '../support/programs/lan.ts';
 import { macOf, nicOf } from './site.ts';
 
 const SERVER = 'http://10.1.0.12:8080';
@@ -18,11 +19,12 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     hv1 = await Hypervisor.make('hv1');
     hv2 = await Hypervisor.make('hv2');
     await Hypervisor.connect([hv1, hv2], ['10.1.0.11/24', '10.1.0.12/24']);
+    await Lan.attach(hv1, { prefix: '10.1.0' });
     await hv2.machine.start('ippool serve --host 10.1.0.12 --insecure-no-auth', 'ippool.log');
     await hv1.machine.until(`curl --silent --fail ${SERVER}/readyz`);
     const settings = '--gateway 10.1.0.1 --range 10.1.0.100-10.1.0.199 --unique-mac --domain vm.test';
     await hv2.run(`${IPPOOL} network add 10.1.0.0/24 --name lan ${settings}`);
-    for (const host of [hv1, hv2]) await host.run(`${IPPOOL} setup libvirt --bridge br0`);
+    for (const host of [hv1, hv2]) await host.run(`${IPPOOL} setup libvirt --bridge br0 --keep-dhcp`);
     await hv1.define(WEB1);
     await hv1.run('virsh start web1');
   });

@@ -21,7 +21,7 @@ describe('a VM of a fenced group', { skip }, () => {
   let site: Site;
   let isFenced = false;
   before(async () => {
-    site = await Site.make();
+    site = await Site.makeForEarlierAgents();
     await site.serve();
     await site.setUp(`${IP}-10.50.0.199`);
     for (const host of site.hosts) {

@@ -12,7 +12,7 @@ describe('ippool force', { skip: missingUpgrade() }, () => {
   let site: Site;
   let hv1: Hypervisor;
   before(async () => {
-    site = await Site.make();
+    site = await Site.makeForEarlierAgents();
     ({ hv1 } = site);
     // Nothing can be added to sysfs, so a folder of links takes the place of /sys/class.
     await hv1.run(`mkdir /run/sys; mount -t sysfs none /run/sys; mount -t tmpfs none /sys/class

@@ -10,7 +10,7 @@ describeMixes('old');
 describe('a cluster with a current node for hv1, and an old one for hv2', { skip: missingUpgrade() }, () => {
   let site: Site;
   before(async () => {
-    site = await Site.make();
+    site = await Site.makeForEarlierAgents();
     // This folder is in RAM. If other tests kept the disk busy for a second, the nodes would refuse requests.
     await site.hv1.machine.start('etcd --data-dir /var/lib/etcd', 'etcd.log');
     const etcd = '--etcd http://127.0.0.1:2379';

@@ -16,7 +16,7 @@ export function describeMixes(release: Earlier): void {
   describe(`release ${EARLIER[release]} and the current one`, { skip: missingUpgrade() }, () => {
     let site: Site;
     before(async () => {
-      site = await Site.make();
+      site = await Site.makeForEarlierAgents();
       await site.serve({ release: folderOf(release) });
       await site.setUp(RANGE);
     });

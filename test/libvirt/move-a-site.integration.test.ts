@@ -32,7 +32,7 @@ describe('a site that moves to ippool', { skip: missingHypervisor() }, () => {
   let hv1: Hypervisor;
   let hv2: Hypervisor;
   before(async () => {
-    site = await Site.make();
+    site = await Site.makeEmpty();
     ({ hv1, hv2 } = site);
     for (const host of site.hosts) await host.run(STATIC_GUEST);
     await hv1.run(

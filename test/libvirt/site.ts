@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { note } from '../support/notes.ts';
 import { Hypervisor, nicXml, PACKAGE } from '../support/programs/hypervisor.ts';
+import { Lan } from '../support/programs/lan.ts';
 import { quoted } from '../support/programs/machine.ts';
+import { mac } from './checks.ts';
 
 export const HOOK = '/etc/libvirt/hooks/qemu.d/ippool';
 export const SERVER = 'http://10.50.0.11:8080';
@@ -10,25 +12,57 @@ const STATUS = 'curl --silent --fail --unix-socket /run/ippool-agent/agent.sock 
 const PASSES = String.raw`${STATUS} | grep -oP '"passes":\K\d+'`;
 
 export const uuidOf = (number: number) => `00000000-0000-4000-8000-${String(number).padStart(12, '0')}`;
-export const macOf = (number: number) => `52:54:00:00:00:${String(number).padStart(2, '0')}`;
+export const macOf = mac;
 export const nicOf = (number: number) => nicXml('bridge', 'br0', macOf(number));
 /** The domain `vmN`, with one NIC on the bridge. */
 export const domainOf = (number: number) => ({ name: `vm${number}`, uuid: uuidOf(number), nics: nicOf(number) });
+
+/** The guest that runs on hv2 before the setup, with a lease of the router. */
+const [EXISTING, EXISTING_IP] = [90, '10.50.0.37'];
 
 /** Two hosts, hv1 and hv2, whose bridges br0 are joined as 10.50.0.0/24. The service runs on hv1, without tokens. */
 export class Site {
   readonly hv1: Hypervisor;
   readonly hv2: Hypervisor;
+  #keepsDhcp = false;
 
   private constructor(hv1: Hypervisor, hv2: Hypervisor) {
     [this.hv1, this.hv2] = [hv1, hv2];
   }
 
+  /** A site with a router that serves DHCP, a laptop, and an existing guest. {@link setUp} uses `--keep-dhcp`. */
   static async make(): Promise<Site> {
+    const site = await Site.makeEmpty();
+    await site.#populate();
+    site.#keepsDhcp = true;
+    return site;
+  }
+
+  /** Like {@link make}, for agents that lack `--keep-dhcp`: the router ignores new VMs. */
+  static async makeForEarlierAgents(): Promise<Site> {
+    const site = await Site.makeEmpty();
+    const lan = await site.#populate();
+    await lan.stopDhcp();
+    await lan.startDhcp('--dhcp-host=52:54:00:*:*:*,ignore');
+    return site;
+  }
+
+  /** Only the two hosts. */
+  static async makeEmpty(): Promise<Site> {
     const site = new Site(await Hypervisor.make('hv1'), await Hypervisor.make('hv2'));
     await Hypervisor.connect([site.hv1, site.hv2], ['10.50.0.11/24', '10.50.0.12/24']);
     for (const host of site.hosts) await host.run(String.raw`printf '10.50.0.11 hv1\n10.50.0.12 hv2\n' >> /etc/hosts`);
     return site;
+  }
+
+  /** The guest runs no system, so a device with its MAC takes the lease. hv2 talks to it, which lets setup find its address. */
+  async #populate(): Promise<Lan> {
+    const lan = await Lan.attach(this.hv2, { prefix: '10.50.0', leases: { [macOf(EXISTING)]: EXISTING_IP } });
+    await this.hv2.define({ ...domainOf(EXISTING), name: 'existing' });
+    await this.hv2.run('virsh start --paused existing');
+    await lan.plugIn('existing', macOf(EXISTING));
+    await this.hv2.ping(await lan.lease('existing'));
+    return lan;
   }
 
   get hosts(): Hypervisor[] {
@@ -49,7 +83,7 @@ export class Site {
 
   /** Runs `ippool setup` on both hosts. @param secondServer the one that hv2 uses */
   async setUp(range: string, secondServer = SERVER): Promise<void> {
-    const setup = 'ippool setup libvirt --bridge br0';
+    const setup = `ippool setup libvirt --bridge br0${this.#keepsDhcp ? ' --keep-dhcp' : ''}`;
     await this.hv1.run(`${setup} --server ${SERVER} --range ${range} --gateway 10.50.0.1 --domain vm.test`);
     await this.hv2.run(`${setup} --server ${secondServer}`);
   }

@@ -14,7 +14,7 @@ describe('an upgrade in place', { skip: missingUpgrade() }, () => {
   let hv1: Hypervisor;
   const ips: string[] = [];
   before(async () => {
-    site = await Site.make();
+    site = await Site.makeForEarlierAgents();
     ({ hv1 } = site);
     for (const host of site.hosts) await host.install(folderOf('old'));
     await site.serve({ release: folderOf('old') });

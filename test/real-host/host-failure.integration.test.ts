@@ -21,7 +21,7 @@ describe('the hypervisor that survives the host of the service', { skip: missing
 
   it("takes over the service, and starts the failed host's VM with its address", async () => {
     const advice = await hv1.run(
-      'ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199; ippool setup server',
+      'ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --keep-dhcp; ippool setup server',
     );
     const [join] = /--join \S+/.exec(await hv1.run('ippool host add hv2 --network 10.1.0.0/24'))!;
     await hv2.run(`ippool setup libvirt --bridge br0 ${join}`);

@@ -7,22 +7,11 @@ import { mac } from '../libvirt/checks.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { cached } from '../support/programs/cache.ts';
 import { guestScript, KERNEL_FLAGS } from '../support/programs/guest.ts';
-import { nicXml } from '../support/programs/hypervisor.ts';
+import { CHEAPER_STARTS, nicXml } from '../support/programs/hypervisor.ts';
+import { Lan } from '../support/programs/lan.ts';
 import type { RealHost } from './host.ts';
 
 export const GUEST_IP = '10.1.0.50';
-
-/** The guest is only a kernel and busybox, which boot many times faster than Debian. */
-const GUEST = `<domain type="qemu"><name>db1</name><memory unit="MiB">128</memory>
-  <os><type arch="x86_64" machine="pc">hvm</type>
-    <kernel>/opt/vmlinuz</kernel><initrd>/opt/initrd.cpio</initrd><cmdline>${KERNEL_FLAGS}</cmdline></os>
-  <devices>${nicXml('bridge', 'br0', mac(9))}<controller type="usb" model="none"/><memballoon model="none"/></devices></domain>`;
-
-/** The LAN's router and DHCP server. It runs in a namespace of hv1. */
-const ROUTER = `ip link add router up type veth peer name uplink netns 1
-  nsenter --target 1 --net ip link set uplink master br0 up
-  ip address add 10.1.0.1/24 dev router
-  exec dnsmasq -k -C /dev/null -p 0 -F 10.1.0.0,static -G ${mac(9)},${GUEST_IP} -l /run/router.leases -x /run/router.pid`;
 
 /** What {@link buildLan} needs in the /srv of both hosts. */
 export function lanFiles(): Record<string, string> {
@@ -31,33 +20,44 @@ export function lanFiles(): Record<string, string> {
   return { guest, openssh: cached('real-host-ssh') };
 }
 
-/** Connects the bridges br0 of two hosts, as 10.1.0.11 and 10.1.0.12. */
-export async function joinBridges(hv1: RealHost, hv2: RealHost): Promise<void> {
+/** Connects the bridges br0 of two hosts, as 10.1.0.11 and 10.1.0.12, and plugs a router and a laptop into that of hv2. */
+export async function joinBridges(hv1: RealHost, hv2: RealHost): Promise<Lan> {
   hv1.connect(hv2);
   for (const [index, host] of [hv1, hv2].entries()) {
     await host.run(String.raw`ip link add br0 up address 02:00:00:00:00:0${index + 1} type bridge; ip link set lan0 master br0 up
       ip address add 10.1.0.1${index + 1}/24 dev br0; ip route add default via 10.1.0.1
       printf '10.1.0.11 hv1\n10.1.0.12 hv2\n' | grep -v $HOSTNAME >> /etc/hosts`);
   }
+  return Lan.attach(hv2, { prefix: '10.1.0', leases: { [mac(9)]: GUEST_IP } });
 }
 
-export async function buildLan(hv1: RealHost, hv2: RealHost): Promise<void> {
-  await joinBridges(hv1, hv2);
+export async function buildLan(hv1: RealHost, hv2: RealHost): Promise<Lan> {
+  const lan = await joinBridges(hv1, hv2);
   for (const host of [hv1, hv2]) {
     // libvirt refuses to migrate between hosts with the same DMI UUID.
-    await host.run(`echo 'host_uuid_source = "machine-id"' >> /etc/libvirt/libvirtd.conf; systemctl restart libvirtd
+    await host.run(`echo 'host_uuid_source = "machine-id"' >> /etc/libvirt/libvirtd.conf; ${CHEAPER_STARTS}; systemctl restart libvirtd
       cp /srv/guest/{vmlinuz,initrd.cpio} /opt; cp -a /srv/openssh/usr /; mkdir -p .ssh /etc/ssh`);
   }
   await allowSsh(hv2, hv1);
-  await hv1.write('router', ROUTER);
-  await hv1.run('systemd-run --unit router unshare --net sh -e /root/router');
-  await hv2.write('db1.xml', GUEST);
-  await hv2.run('virsh define db1.xml; virsh start db1');
+  await startGuest(hv2, 'db1', mac(9));
   // From hv1, so that hv2's neighbor table does not give the address away.
   await hv1.until(`ping -c 1 ${GUEST_IP}`, 3 * LIMIT_MS);
+  return lan;
 }
 
-/** Runs a line of shell in the guest. */
+/** Defines and starts a guest that is only a kernel and busybox, which boot many times faster than Debian. */
+export async function startGuest(host: RealHost, name: string, address: string): Promise<void> {
+  await host.write(
+    'guest.xml',
+    `<domain type="qemu"><name>${name}</name><memory unit="MiB">128</memory>
+      <os><type arch="x86_64" machine="pc">hvm</type>
+        <kernel>/opt/vmlinuz</kernel><initrd>/opt/initrd.cpio</initrd><cmdline>${KERNEL_FLAGS}</cmdline></os>
+      <devices>${nicXml('bridge', 'br0', address)}<controller type="usb" model="none"/><memballoon model="none"/></devices></domain>`,
+  );
+  await host.run(`virsh define guest.xml; virsh start ${name}`);
+}
+
+/** Runs a line of shell in the guest db1. */
 export function inGuest(line: string): string {
   return `echo '${line}' | busybox nc ${GUEST_IP} 23`;
 }

@@ -2,14 +2,20 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { mac } from '../libvirt/checks.ts';
 import { sharedPackage } from '../package/shared.ts';
+import { LIMIT_MS } from '../support/limit.ts';
 import { pageText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
+import type { Lan } from '../support/programs/lan.ts';
 import { missingRealHost, RealHost } from './host.ts';
-import { buildLan, GUEST_IP, inGuest, lanFiles } from './lan.ts';
+import { buildLan, GUEST_IP, inGuest, lanFiles, startGuest } from './lan.ts';
 import { commandsIn, complaints, define, failure, lease, unitsInUse } from './libvirt.ts';
 
 const INSTALL = 'dpkg --no-triggers --install /srv/ippool.deb 2>&1';
+const NEW_VMS = Array.from({ length: 20 }, (_, index) => 10 + index);
+/** Makes the guest's DHCP client renew its lease, and prints what it has logged about that. */
+const RENEW = ': > /dhcp.log; killall -USR1 udhcpc; until grep event /dhcp.log; do sleep 1; done';
 const AS_NOBODY = 'setpriv --reuid 65534 --regid 65534 --clear-groups env --chdir / HOME=/tmp/nobody';
 const EXPIRY = 'openssl s_client -connect hv1:8080 | openssl x509 -noout -enddate | cut -d = -f 2 | date -f - +%s';
 
@@ -25,13 +31,15 @@ const FAKE_CLOCK = String.raw`echo +0 > /etc/faketimerc
 describe('two hypervisors with the package', { skip: missingRealHost() }, () => {
   let hv1: RealHost;
   let hv2: RealHost;
+  let lan: Lan;
+  const hostOf = (number: number) => (number % 2 === 0 ? hv1 : hv2);
   before(async () => {
     const deb = await sharedPackage();
     const shared = { 'ippool.deb': deb, faketime: cached('libfaketime'), old: cached('npm-568267cc'), ...lanFiles() };
     hv1 = await RealHost.make(shared, 'hv1');
     hv2 = await RealHost.make(shared, 'hv2');
     for (const host of [hv1, hv2]) await host.run(`ln -s /srv/ippool.deb ${basename(deb)}`);
-    await buildLan(hv1, hv2);
+    lan = await buildLan(hv1, hv2);
   });
   after(() => Promise.all([hv1?.stop(), hv2?.stop()]));
 
@@ -49,8 +57,47 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
     assert.match(await hv1.run('virsh domstate db1'), /^running/);
   });
 
-  it("renew the guest's lease on its new host, without the former DHCP server", async () => {
-    await hv1.run('systemctl stop router');
+  async function assertUndisturbed(): Promise<void> {
+    const renewal = await hv1.run(inGuest(RENEW));
+    assert.ok(renewal.includes(`event renew ip=${GUEST_IP} server=${lan.routerIp}`), renewal);
+    assert.equal(await lan.lease('laptop'), lan.laptopIp);
+    await lan.run('laptop', `busybox ping -c 1 ${GUEST_IP}`);
+    for (const host of [hv1, hv2]) {
+      await host.run('ippool status');
+      assert.equal(await complaints(host), '');
+    }
+  }
+
+  /** The router answers each guest first. */
+  async function assertServed(): Promise<void> {
+    for (const number of NEW_VMS) {
+      const host = hostOf(number);
+      assert.equal(await lan.routerFirst(host, () => lease(host, number, 'br0')), `10.1.0.${90 + number}`);
+    }
+  }
+
+  it("give twenty new VMs ippool's addresses, and leave the router its guest and its laptop", async () => {
+    for (const number of NEW_VMS) {
+      await define(hostOf(number), number, 'bridge', 'br0');
+      await hostOf(number).run(`virsh start --paused vm${number}`);
+    }
+    await assertServed();
+    await assertUndisturbed();
+  });
+
+  it('do the same under --filter enforce, also for a guest that boots', async () => {
+    for (const host of [hv1, hv2]) await host.run('ippool setup libvirt --filter enforce');
+    await assertServed();
+    await startGuest(hv2, 'web1', mac(30));
+    await hv1.until('ping -c 1 10.1.0.120', 3 * LIMIT_MS);
+    await assertUndisturbed();
+    await hv2.run('virsh destroy web1; virsh undefine web1');
+    for (const number of NEW_VMS) await hostOf(number).run(`virsh 'destroy vm${number}; undefine vm${number}'`);
+  });
+
+  it("take over the existing guest's lease when the router stops serving DHCP", async () => {
+    await lan.stopDhcp();
+    for (const host of [hv1, hv2]) await host.run('ippool setup libvirt --no-keep-dhcp --filter report');
     const reply = await hv1.run(inGuest('udhcpc -q -n -f -T 20 -i eth0 -s /bin/true 2>&1'));
     assert.ok(reply.includes(`lease of ${GUEST_IP} obtained from 10.1.0.11`), reply);
     for (const host of [hv1, hv2]) assert.equal(await complaints(host), '');
@@ -122,7 +169,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
       await host.run('systemctl restart ippool-agent');
       await define(host, index + 1, 'bridge', 'br0');
       await host.run(`virsh start --paused vm${index + 1}`);
-      assert.equal(await lease(host, index + 1, 'br0'), `10.1.0.10${index}`);
+      assert.equal(await lease(host, index + 1, 'br0'), `10.1.0.${121 + index}`);
     }
   });
 

@@ -23,6 +23,9 @@ const IPTABLES = ['iptables-legacy', 'iptables-nft', 'ip6tables-legacy'].flatMap
 const HOST_PROGRAMS = ['dnsmasq', 'nft', 'systemd-analyze', ...IPTABLES];
 const LIBVIRT_PROGRAMS = ['libvirtd', 'qemu-img', 'virsh'];
 
+/** A line of shell. Without it, libvirt asks QEMU for each of some 300 CPU features, which takes four fifths of a start's CPU time. */
+export const CHEAPER_STARTS = `echo 'capability_filters=["cpu-unavailable-features"]' >> /etc/libvirt/qemu.conf`;
+
 /** For `skip`: why a hypervisor cannot be made, or false. */
 export function missingHypervisor(): string | false {
   return (
@@ -232,8 +235,7 @@ exec /usr/libexec/qemu-system-x86_64 "$@"`;
     for name in libvirt-qemu kvm; do echo $name:x:64055:64055::/:/bin/false >> /etc/passwd; echo $name:x:64055: >> /etc/group; done
     printf '%s\n' 'auth_unix_ro="none"' 'auth_unix_rw="none"' 'auth_tcp="none"' listen_tls=0 listen_tcp=1 'host_uuid="${randomUUID()}"' > /etc/libvirt/libvirtd.conf
     printf '%s\n' 'user="root"' 'group="root"' 'security_driver="none"' 'stdio_handler="file"' 'namespaces=[]' 'cgroup_controllers=[]' > /etc/libvirt/qemu.conf
-    # With this capability, libvirt asks QEMU for each of some 300 CPU features, which takes four fifths of a start's CPU time.
-    echo 'capability_filters=["cpu-unavailable-features"]' >> /etc/libvirt/qemu.conf
+    ${CHEAPER_STARTS}
     mkdir /var/lib/usbutils; touch /var/lib/usbutils/usb.ids
 
     # virt-install would use KVM if there is any, and under some nested hypervisors the guest then never boots.
