@@ -52,7 +52,10 @@ export function refuseOrphans(
   const canKeep = recordsOutsideRanges({ cidr, settings: after });
   const orphans = orphansIn(canKeep && keepsAllocations ? [] : ranges);
   if (orphans.length === 0) return;
-  const or = canKeep && orphansIn().length === 0 ? ', or keep them with keep_allocations (--keep-allocations)' : '';
+  const or =
+    canKeep && orphansIn().length === 0
+      ? ', or keep them with keep_allocations (ippool network update --keep-allocations)'
+      : '';
   throw inUseError(
     network,
     orphans,
