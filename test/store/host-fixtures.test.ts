@@ -140,6 +140,32 @@ function assertFormat9({ pool, reducers }: State): void {
   assert.equal(stored('fenced_group_set', 'gone'), undefined);
 }
 
+/**
+ * `m1` and `m2` have subnets of their own, and a script has made them. `old` has an address outside the range, which it got from the
+ * router, and so had `gone`. `pve1` has reported its settings, a template, and a past finding of its filter.
+ */
+function assertFormat10({ pool, reducers }: State): void {
+  const scripted = ['m1', 'm2'].map((id) => pool.ofVm(id)[0]!);
+  assert.deepEqual(
+    scripted.map(({ network, allocation }) => [network.gatewayAt(allocation.offset), allocation.attributes.lifetime]),
+    [
+      ['10.200.0.1', 'run'],
+      ['10.200.0.5', 'kept'],
+    ],
+  );
+  const { network, allocation } = pool.ofVm('old')[0]!;
+  assert.deepEqual(
+    [network.ipAt(allocation.offset), network.settings.ranges],
+    ['10.1.0.37', ['10.1.0.100-10.1.0.199']],
+  );
+  const stored = (type: string) => [...reducers.snapshot().events].filter((event) => event.type === type);
+  assert.equal(stored('ip_remembered')[0].ip, '10.1.0.38');
+  const [{ settings, inventory, filter }] = stored('host_reported');
+  assert.deepEqual([settings[0].keep_dhcp, inventory[0].skipped, filter[0].past], [true, 'template', true]);
+  const [guest] = stored('guests_reported').flatMap(({ addresses = [] }) => addresses);
+  assert.deepEqual([guest.external, guest.other_lease.server], [true, '10.1.0.1']);
+}
+
 describe('stored hosts and their held addresses', () => {
   it('are read from a journal of format 5', async (t) => assertFormat5(await fromJournal(t, 'fixture-v5-hosts')));
   it('are read from a backup of format 5', async () => assertFormat5(await fromBackup('fixture-v1-hosts.gz')));
@@ -151,6 +177,8 @@ describe('stored hosts and their held addresses', () => {
   it('are read from a backup of format 8', async () => assertFormat8(await fromBackup('fixture-v8.gz')));
   it('are read from a journal of format 9', async (t) => assertFormat9(await fromJournal(t, 'fixture-v9')));
   it('are read from a backup of format 9', async () => assertFormat9(await fromBackup('fixture-v9.gz')));
+  it('are read from a journal of format 10', async (t) => assertFormat10(await fromJournal(t, 'fixture-v10')));
+  it('are read from a backup of format 10', async () => assertFormat10(await fromBackup('fixture-v10.gz')));
   it('are read with the guests of a Proxmox node', async (t) => {
     const { reducers } = await fromJournal(t, 'fixture-v9-inventory');
     const [guest] = [...reducers.snapshot().events].find(({ type }) => type === 'host_reported').inventory;

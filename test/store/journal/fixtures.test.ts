@@ -93,10 +93,10 @@ const EXPECTED: Readonly<Record<string, Readonly<Record<keyof typeof TYPES | 'hi
     history: '26180e10d951b3ea4db87d00088cb4fee9ae009aa5ffa447bc6e7dc6f2d0805b',
   },
   'fixture-v10': {
-    allocations: '9efddbac451aecc731437c3527aabf2a5689dacb6f912a38071288e813604b2e',
-    cooling: NOTHING,
-    history: '103b80a2b936c680e4aa222506fc420eda8264958e3f7e037ee47112b2935fd6',
-    networks: '9cba4a3924a5b26095985157551648141097978497293badd59fe38d68cb77b3',
+    allocations: '5236a08295f9c0b7f55f0da3cd36bff134ea06750caf0889a70d8e7a5805721a',
+    cooling: 'a7352dfb67a8590d7cfdcf8d5ad86d43907dbe51a2a8fd6f485aa183a8c62878',
+    history: '0fd366bbc8904716215978242c43276167cc86611a81b094b65fa27cfa9c42f9',
+    networks: '1ec8f6ebc46975e0061995cc823893605beeec3f643c8b2813b4439818b953eb',
     reservations: NOTHING,
   },
 };

@@ -78,6 +78,17 @@ for (let format = 1; format <= FORMAT; format++) {
       });
     }
 
+    if (format === 11) {
+      it('has an allocation with a lifetime, and the settings of a host', () => {
+        const events = unitsOf(true).flatMap((unit) => unit.events);
+        for (const field of ['lifetime', 'settings'])
+          assert.ok(
+            events.some((event) => field in event),
+            field,
+          );
+      });
+    }
+
     if (format < 6) return;
     it('has every event of hosts, admitted and refused', () => {
       const types = (isAdmitted: boolean) =>

@@ -30,6 +30,10 @@ function withFieldsOf10(event: PoolEvent): PoolEvent[] {
   ];
 }
 
+function withFieldsOf11(event: PoolEvent): PoolEvent {
+  return event.type === 'ip_allocated' ? { ...event, lifetime: 'run' } : event;
+}
+
 /** A log as several nodes write it that are behind it: their changes are late, contradict each other, or come twice. */
 export class RandomLog {
   readonly documents: Document[] = [];
@@ -74,7 +78,8 @@ export class RandomLog {
       if (this.#format > 5 && this.#random.below(4) === 0) return this.#decideHost(at);
       node.reducer.pool.advance(at);
       const events = decideAny(node.reducer.pool, this.#random, { at, actor: 'test', request_id: `q${this.#steps}` });
-      return this.#format > 9 ? events.flatMap(withFieldsOf10) : events;
+      const ofFormat10 = this.#format > 9 ? events.flatMap(withFieldsOf10) : events;
+      return this.#format > 10 ? ofFormat10.map(withFieldsOf11) : ofFormat10;
     } catch (error) {
       if (error instanceof PoolError) return [];
       throw error;
@@ -130,8 +135,9 @@ export class RandomLog {
     if (this.#format > 9 && this.#random.below(3) === 0) {
       const [vm_id, ip] = ['web', '10.0.0.2'];
       const disputed = [{ vm_id, vrf: 'default', ip, mac: '52:54:00:00:00:01' }];
+      const settings = [{ network: 'n0', filter: 'report', keep_dhcp: true }];
       return [
-        { ...report, peers: ['hv1', 'hv2'], former_networks: ['n1'], disputed },
+        { ...report, peers: ['hv1', 'hv2'], former_networks: ['n1'], disputed, ...(this.#format > 10 && { settings }) },
         { type: 'start_forced', vm_id, started_at: at, addresses: [ip], disputed: [ip], other_host: 'hv2', ...origin },
         this.#random.pick([
           { type: 'fenced_group_set', hosts: ['hv1', 'hv2'], vms: [vm_id], ...origin },
