@@ -54,8 +54,8 @@ describe('the form of a network', () => {
     await visit(`#/networks/${id}`);
     await press('Edit');
     await preview();
-    // A change accepts only the current kind and VRF.
-    assert.deepEqual(await namesIn(page), settingsIn(NetworkChange, 'dry_run', 'kind', 'vrf'));
+    // A change accepts only the current kind and VRF. keep_allocations is an option of the request, not a setting.
+    assert.deepEqual(await namesIn(page), settingsIn(NetworkChange, 'dry_run', 'kind', 'vrf', 'keep_allocations'));
   });
 
   it('begins with the first address as gateway and sticky addresses, and folds rare settings away', async () => {

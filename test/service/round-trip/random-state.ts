@@ -55,6 +55,7 @@ const GUEST_SETTINGS = {
   ...{ gateway_on_link: true, point_to_point: true, search_domains: ['b.test', 'a.test'], ntp_servers: ['10.9.0.123'] },
   ...{ dhcp_lease_seconds: 600, boot_server: '10.9.0.69', boot_file: 'a, "b"', boot_file_uefi: 'ipxe.efi' },
 };
+const LIFETIMES = [undefined, 'run', 'kept'] as const;
 const STEPS = 60;
 const STEP_NAMES = [
   'add',
@@ -246,7 +247,11 @@ class World implements RandomState {
     const isPrefix = cidr.family === 6 && dice.chance(0.3);
     const spec = {
       owner: { vm_id, nic, ...(key === undefined ? {} : { key }) },
-      attributes: { ...this.#attributes(), mac: dice.maybe(() => dice.pick(['auto', SHARED_MAC])) },
+      attributes: {
+        ...this.#attributes(),
+        mac: dice.maybe(() => dice.pick(['auto', SHARED_MAC])),
+        lifetime: vm_id === '' ? undefined : LIFETIMES[this.#count % LIFETIMES.length],
+      },
       ttl: dice.maybe(() => dice.pick([1, 30, 3600])),
       ip: dice.chance(0.3) ? network.ipAt(this.#address(cidr).value - network.origin) : undefined,
       count: isPrefix ? undefined : dice.pick([undefined, 1, 3, 8]),
