@@ -16,10 +16,10 @@ import type { Surroundings } from './surroundings.ts';
 const BLOCK = 30;
 
 /**
- * Adds all that a plan has found room for, exactly as planned. What else has changed since then does not matter.
+ * Returns the events that add the blocks of a plan, exactly as planned. Unrelated changes since the plan was made do not matter.
  *
- * @throws PoolError `plan_outdated` when a block is no longer free, or its container is gone; `network_draining` unless that is
- *   active; `network_exists` for a name that is in use by now
+ * @throws PoolError `plan_outdated` if a block is no longer free or its container is gone; `network_draining` if the container is not
+ *   active; `network_exists` if a name has been taken in the meantime
  */
 export function* decideApply(around: Surroundings, plan: PlanSet, origin: Origin): Steps<PoolEvent[]> {
   const { pool } = around;
@@ -36,10 +36,10 @@ export function* decideApply(around: Surroundings, plan: PlanSet, origin: Origin
       ? pool.tree.free(container).has(cidr)
       : !(pool.tree.at(cidr, vrf) ?? pool.tree.within(cidr, vrf) ?? pool.overlapping(cidr, vrf)) &&
         !pool.tree.parent({ kind: 'container', vrf, cidr })?.settings.drain;
-  /** The new container of the whole plan, if other blocks lie in it. */
+  /** The plan's new outermost container and its free space, if that container encloses existing blocks. */
   let enclosing: { readonly ref: string; readonly free: FreeBlocks } | undefined;
   const hasRoom = function* ({ ref, parent, within, added }: PlannedBlock, cidr: Cidr): Steps<boolean> {
-    // What lies in any other container of the plan is free if that is.
+    // Any other new container is empty, so its children are free if the container itself is.
     if (parent !== undefined) return parent !== enclosing?.ref || enclosing.free.has(cidr);
     if (isFreeIn(within ? containerOf(within.id) : outer, cidr)) return true;
     if (added.type === 'network_added' || added.cidr !== inside || !canEnclose(pool, vrf, cidr, outer)) return false;
@@ -56,7 +56,7 @@ export function* decideApply(around: Surroundings, plan: PlanSet, origin: Origin
       const own = 'If the subnet was created from this plan, import it instead (ippool drift import)';
       throw outdatedError(plan, `a provider reports addresses of ${added.cidr} in use`, `. ${own}`);
     }
-    const same = pool.find(added.network) ?? pool.tree.find(added.network); // from an import
+    const same = pool.find(added.network) ?? pool.tree.find(added.network); // an import may have added it
     if (same) throw outdatedError(plan, `${same.kind} ${same.id} already exists`);
     assertUniqueName(pool, undefined, vrf, added.name);
     events.push({ ...added, ...origin });
@@ -65,7 +65,7 @@ export function* decideApply(around: Surroundings, plan: PlanSet, origin: Origin
   return events;
 }
 
-/** Makes the test of whether the plan would no longer choose a block, because a part of it is observed in use. */
+/** Returns a function that tests whether a block that the plan chose has since been observed in use, in whole or in part. */
 function occupancyTest({ pool, findOccupied }: Surroundings, { vrf, blocks, inside }: PlanSet) {
   const byRef = new Map(blocks.map((block) => [block.ref, block]));
   const inUse = new Map<string, FreeBlocks>();
@@ -80,7 +80,7 @@ function occupancyTest({ pool, findOccupied }: Surroundings, { vrf, blocks, insi
   };
 }
 
-/** Whether a new container would lie directly in `outer`, with only smaller blocks in it. */
+/** Whether a new container with this CIDR would be a direct child of `outer`, and would enclose only smaller blocks. */
 function canEnclose(pool: AddressSpace, vrf: string, cidr: Cidr, outer: Container | undefined): boolean {
   const network = pool.overlapping(cidr, vrf);
   if (pool.tree.at(cidr, vrf) ?? (network && network.cidr.prefixLength <= cidr.prefixLength)) return false;

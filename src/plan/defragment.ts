@@ -10,15 +10,16 @@ interface Move {
   readonly to: Cidr;
 }
 
-/** Free blocks that are tried, and networks that one plan moves. */
+/** The maximum number of free blocks to try, and also of networks to move in one plan. */
 const MAX_MOVES = 16;
 
 /**
- * Finds the moves with the fewest allocations that double a largest free block of a container, by emptying the other half.
+ * Finds networks to move so that one of a container's largest free blocks doubles in size, by emptying the other half of the doubled block.
+ * Chooses the moves that affect the fewest allocations.
  *
- * @param pinned the ids of networks that must stay
- * @param occupied blocks that are in use whether or not a network has them
- * @returns none if each such half has a container or a network that cannot move, or if there is no room for its networks
+ * @param pinned the IDs of networks that must not move
+ * @param occupied blocks that are in use even if no network covers them
+ * @returns an empty list if every such half contains a container or a network that cannot move, or if its networks fit nowhere else
  */
 export function findMoves(
   { tree }: AddressSpace,
@@ -51,7 +52,7 @@ export function findMoves(
       if (to) free.delete(to);
       return to ? [{ network, to }] : [];
     });
-    for (const each of [...cleared, ...moves.map(({ to }) => to)]) free.add(each); // these are the pool's own free blocks
+    for (const each of [...cleared, ...moves.map(({ to }) => to)]) free.add(each); // restore the pool's free blocks
     return moves.length === networks.length ? moves : [];
   };
   const possible = free.without(occupied, () => {

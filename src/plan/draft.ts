@@ -1,3 +1,15 @@
+/*
+ * This folder gives advice about networks and changes nothing by itself. Its main job is to turn a list of requirements, such as "a network
+ * for 200 hosts", into a plan. In this folder, a block is a network or a container, and a ref is the key of a requirement.
+ *
+ * `draft` is the entry point. outline.ts arranges the requirements in a tree and computes their sizes, layout.ts matches them with existing
+ * blocks, and place.ts finds a free CIDR for each of the others. The resulting `Draft` can be saved (events.ts, plan-table.ts), and
+ * apply.ts later turns it into events of the pool.
+ *
+ * The other files serve reports: check/ has the health checks, recommend.ts and steps.ts turn their findings into recommendations, and
+ * use-over-time.ts and forecast.ts compute past and future usage. renumbering/ moves all VMs of a network to another network.
+ */
+
 import { mapStepwise, type Steps } from '../collections/steps.ts';
 import { PoolError } from '../errors.ts';
 import { type Cidr, sizeOf } from '../net/cidr.ts';
@@ -10,47 +22,47 @@ import { layOut, type LayoutOptions } from './layout.ts';
 import type { Shortage, Unplaced } from './place.ts';
 import type { PlannedNetwork, PlannedSubnet } from './planned-network.ts';
 
-/** A network or container as a plan adds it: the event, without who does so, and when. */
+/** The event that adds a planned network or container, without its time, actor, and request ID. */
 export type Addition = Omit<NetworkAdded, keyof Origin> | Omit<ContainerChanged, keyof Origin>;
 
 export interface PlannedBlock {
   readonly ref: string;
-  /** The ref of the container in the plan that it lies in. */
+  /** The ref of the block's parent container, if the plan adds that container too. */
   readonly parent?: string | undefined;
-  /** Instead of `parent`, if that container exists already. An earlier release then refuses to apply the plan. */
+  /** Replaces `parent` if the parent container already exists. An earlier release then refuses to apply the plan. */
   readonly within?: { readonly ref: string; readonly id: string };
   readonly priority?: number | undefined;
   readonly added: Addition;
-  /** The plan has chosen its place. Absent: it was requested by its CIDR, or planned by an earlier release. */
+  /** Set if the plan chose the CIDR. Absent if the request named the CIDR, or if an earlier release made the plan. */
   readonly chosen?: true;
-  /** The number of VMs that it is sized for. */
+  /** The number of VMs that the network is sized for. */
   readonly hosts?: number;
   readonly subnet?: PlannedSubnet;
 }
 
-/** What a plan adds, and what has no place. */
+/** The result of planning: the blocks to add, and the requirements that did not fit. */
 export interface Draft {
-  /** In the order of their addresses, each container before what lies in it. */
+  /** The blocks to add, sorted by address, with each container before its children. */
   readonly blocks: readonly PlannedBlock[];
   readonly unplaced: readonly (Omit<Unplaced<PlannedNetwork>, 'requirement'> & { readonly ref: string })[];
   readonly shortages: readonly Shortage[];
-  /** What a declarative plan does not add, because it is there. */
+  /** The blocks that a declarative plan does not add because they already exist. */
   readonly existing?: readonly ExistingBlock[];
 }
 
 export interface DraftOptions extends LayoutOptions {
-  /** Makes an id that nobody else has. */
+  /** Generates a unique ID. */
   readonly newId: () => string;
-  /** Of a network that says nothing about its gateway. */
+  /** The gateway for networks whose settings do not specify one. */
   readonly defaultGateway: 'first' | 'last' | undefined;
 }
 
 /**
- * Finds places for what is wanted, and decides what would be added there. The pool stays as it is, and its networks must not
- * change between two steps.
+ * Finds a CIDR for each requirement, and builds the events that would add the blocks. It does not change the pool. The pool's networks must
+ * not change while the generator is paused.
  *
- * @throws PoolError `network_draining` unless the container is active; `invalid_request`, `network_exists` for what could not be
- *   added anywhere
+ * @throws PoolError `network_draining` if the container is not active; `invalid_request` or `network_exists` for a requirement that
+ *   would be invalid at any address
  */
 export function* draft(options: DraftOptions): Steps<Draft> {
   const { pool, vrf, newId, defaultGateway } = options;
@@ -84,7 +96,7 @@ export function* draft(options: DraftOptions): Steps<Draft> {
 const BLOCK = 80;
 const NOBODY: Origin = { at: 0, actor: '', request_id: '' };
 
-/** A container that has the same CIDR as the only network in it was placed first, and stays there. */
+/** A container and a network with the same CIDR compare as equal. The container was placed first, so the stable sort keeps it first. */
 function byAddress(a: Cidr, b: Cidr): number {
   if (a.base === b.base) return a.prefixLength - b.prefixLength;
   return a.base < b.base ? -1 : 1;

@@ -3,30 +3,30 @@ import type { Draft } from './draft.ts';
 import type { PlanStrategy } from './place.ts';
 import type { RenumberingEvent } from './renumbering/events.ts';
 
-/** Where a plan is, and what it adds. */
+/** A draft, together with the VRF and the address space that it was made for. */
 export interface Planned extends Draft {
   readonly vrf: string;
-  /** The id of the container that has the space; absent: none. */
+  /** The ID of the existing container that provides the address space, if there is one. */
   readonly container?: string;
-  /** The CIDR that everything lies in; absent: none. */
+  /** The CIDR that contains all blocks of the plan, if there is one. */
   readonly inside?: string;
   readonly strategy: PlanStrategy;
 }
 
-/** A plan as it is from now on: new, or made again for the space that is free now. */
+/** Creates a plan, or replaces it with a version that was recomputed for the current free space. */
 export interface PlanSet extends Origin, Planned {
   readonly type: 'plan_set';
-  /** Its id. */
+  /** The ID of the plan. */
   readonly plan: string;
   readonly name?: string;
   readonly description?: string;
-  /** What was requested, in the form of the API, so that the plan can be made again. */
+  /** The original API request, which is kept so that the plan can be recomputed. */
   readonly request: object;
-  /** Only in the snapshot of a plan that was made again: when it was first made; milliseconds since 1970. */
+  /** When the plan was first created, in milliseconds since 1970. Set only in snapshots, and only for a recomputed plan. */
   readonly created_at?: number;
 }
 
-/** Its networks are added by the other events of the same commit. */
+/** Marks a plan as applied. Other events in the same commit add its networks. */
 export interface PlanApplied extends Origin {
   readonly type: 'plan_applied';
   readonly plan: string;
@@ -37,5 +37,5 @@ export interface PlanDiscarded extends Origin {
   readonly plan: string;
 }
 
-/** Every type of this family that was ever written stays readable. */
+/** The events of plans and renumberings. Every event type that was ever written must stay readable. */
 export type PlanEvent = PlanSet | PlanApplied | PlanDiscarded | RenumberingEvent;

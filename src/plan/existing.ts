@@ -6,10 +6,10 @@ import type { Block } from '../pool/tree/tree.ts';
 import type { Part } from './outline.ts';
 import type { PlannedNetwork } from './planned-network.ts';
 
-/** A network or container that meets a requirement of a declarative plan, and stays as it is. */
+/** An existing network or container that already meets a requirement of a declarative plan. The plan leaves it unchanged. */
 export interface ExistingBlock {
   readonly ref: string;
-  /** The ref of its container in the plan. */
+  /** The ref of the block's parent container in the plan. */
   readonly parent?: string | undefined;
   readonly priority?: number | undefined;
   readonly id: string;
@@ -19,12 +19,12 @@ export interface ExistingBlock {
   readonly purpose?: string | undefined;
 }
 
-/** What a block is for. */
+/** The settings that describe the purpose of a block. */
 type Use = Pick<NetworkSettings, 'meta' | 'tags'>;
 
-/** Where a declarative plan looks for what it asks for. */
+/** The input that a declarative plan needs to find blocks that already meet its requirements. */
 export interface Declared {
-  /** What earlier runs of the same plan have added or found. */
+  /** The blocks that earlier runs of the same plan added or found. */
   readonly earlier: readonly { readonly ref: string; readonly id: string; readonly added?: Use }[];
   readonly canSee: (block: Block) => boolean;
 }
@@ -41,7 +41,7 @@ export class ExistingBlocks {
   readonly #canSee: Declared['canSee'];
   readonly #byRef = new Map<string, Set<Block>>();
   readonly #byStem = new Map<string, Set<Block>>();
-  /** As they were planned: a later edit of a block does not take it away from its requirement. */
+  /** The metadata and tags of each block as originally planned, so that a block still matches its requirement after an edit. */
   readonly #uses = new Map<Block, Use>();
   readonly #taken = new Set<Block>();
 
@@ -58,7 +58,11 @@ export class ExistingBlocks {
     }
   }
 
-  /** Matches requirements of one container. No block is returned twice. @param inside undefined: anywhere in the VRF */
+  /**
+   * Finds existing blocks for the requirements of one container. No block is returned twice.
+   *
+   * @param inside the CIDR to search, or undefined to search the whole VRF
+   */
   match(parts: readonly Wanted[], inside: Cidr | undefined): Map<Wanted, Block> {
     const found = new Map<Wanted, Block>();
     const take = (part: Wanted, candidates: Iterable<Block> = []) => {
@@ -80,18 +84,18 @@ export class ExistingBlocks {
       else take(part, [...this.#pool.labelled(label), ...this.#pool.tree.labelled(label)]);
     }
     for (const part of anonymous) take(part, this.#byRef.get(part.requirement.ref));
-    // A line that is inserted into the file changes the numbers in the refs after it.
+    // Inserting a line into the plan's file renumbers the refs after it, so also try a match without the numbers.
     for (const part of anonymous) if (!found.has(part)) take(part, this.#byStem.get(stemOf(part.requirement.ref)));
     return found;
   }
 }
 
-/** `web` for `web#2`. */
+/** Removes the numbers at the end of a ref: `web#2` becomes `web`. */
 function stemOf(ref: string): string {
   return ref.replace(/(?:#\d+)+$/, '');
 }
 
-/** A network may be all of its container. */
+/** Whether a block lies inside `outer`. A network may fill `outer` completely, but a container must be smaller. */
 function liesIn({ kind, cidr }: Block, outer: Cidr): boolean {
   return contains(outer, cidr) && (kind === 'network' || cidr.prefixLength > outer.prefixLength);
 }
@@ -101,14 +105,14 @@ function meets(block: Block, use: Use, { requirement, prefixLength }: Wanted): b
   if (block.kind !== kind) return false;
   if (cidr) return block.cidrText === formatCidr(cidr) && block.settings.name === name;
   if (name === undefined && !isSameUse(use, requirement)) return false;
-  // The size that a container gets from its contents changes with them.
+  // A container without an explicit size is sized by its contents, which may have changed, so any size matches.
   if (kind === 'container' && requirement.prefixLength === undefined) return true;
   return name === undefined ? block.cidr.prefixLength === prefixLength : block.cidr.prefixLength <= prefixLength;
 }
 
-/** What tells apart the unnamed networks of different plans, which may have the same refs. */
+/** The metadata fields that distinguish unnamed networks of different plans, whose refs may be the same. */
 const USE = ['role', 'purpose', 'environment', 'tier', 'site', 'platform', 'owner', 'vlan', 'labels'] as const;
-/** Applying a plan may fill these in. */
+/** Applying a plan may fill in these fields, so they are compared only if the requirement sets them. */
 const PLACE = ['account', 'region'] as const;
 
 function isSameUse(own: Use, { settings: wanted }: PlannedNetwork): boolean {

@@ -1,36 +1,36 @@
-/** A level in addresses, and between what it lies with a probability of about 90 %. */
+/** The predicted number of allocated addresses, with a prediction interval of about 90 %. */
 export interface Expected {
   readonly allocated: number;
   readonly low: number;
   readonly high: number;
 }
 
-/** How many days from now a level is reached. Infinity: not within {@link HORIZON_DAYS}. */
+/** The number of days until usage reaches a level. A value is Infinity if that takes more than {@link HORIZON_DAYS}. */
 export interface Reached {
   readonly earliest: number;
   readonly expected: number;
   readonly latest: number;
 }
 
-/** How the use of a network goes on. */
+/** The predicted usage of a network. */
 export interface Forecast {
-  /** Addresses a day. */
+  /** The trend, in addresses per day. */
   readonly growth: number;
-  /** @param days from now, at least 0 */
+  /** Predicts the usage on a future day. @param days the number of days from now, at least 0 */
   at(days: number): Expected;
-  /** @param level in addresses */
+  /** Predicts when the usage will reach a level. @param level a number of allocated addresses */
   reaches(level: number): Reached;
 }
 
-/** Two weeks are the least that tell a trend from the ups and downs of a week. */
+/** At least two weeks of data are needed to tell a trend from the variation within a week. */
 export const MIN_DAYS = 14;
-/** Further than this, no forecast is of use. */
+/** A forecast that looks further ahead than this is useless. */
 export const HORIZON_DAYS = 730;
 
 const WEEK = 7;
-/** Weeks that a trend is taken from. Which of them would have served best lately, the levels themselves say. */
+/** The candidate lengths, in weeks, of the period from which the trend is computed. {@link bestWindow} chooses among them. */
 const WINDOWS = [4, 8, 16, 26] as const;
-/** Weeks ahead, and how many times, that a window is tried. */
+/** Each window is tested against past data: it predicts `AHEAD` weeks ahead, from up to `TRIALS` starting points. */
 const AHEAD = 4;
 const TRIALS = 6;
 /** 90 % of a normal distribution lie within this many standard deviations. */
@@ -58,13 +58,13 @@ export function forecast(levels: readonly number[]): Forecast | undefined {
   const growth = slope / WEEK;
   const today = levels.at(-1) ?? 0;
   const [drift, daily] = [driftOf(weeks, slope), dailyDeviation(steady, weeks)];
-  // A jump is no trend, but another one may come, so it widens the interval.
+  // A jump is not a trend, but another jump may come, so it widens the interval.
   const walk = walkOf(weeksOf(levels), slope, daily);
   const allocatedAt = (days: number) => Math.max(0, today + growth * days);
   const at = (days: number): Expected => {
     const allocated = allocatedAt(days);
     const ahead = days / WEEK;
-    // Today differs from its week by as much as the day ahead does from its own.
+    // The daily noise counts twice: once for today's level, and once for the predicted day.
     const error = WIDTH * Math.hypot(daily, daily, walk * Math.sqrt(ahead), drift * ahead);
     return { allocated, low: Math.max(0, allocated - error), high: allocated + error };
   };
@@ -74,7 +74,7 @@ export function forecast(levels: readonly number[]): Forecast | undefined {
   };
   const reaches = (level: number): Reached => {
     if (today >= level) return { earliest: 0, expected: 0, latest: 0 };
-    // The bounds take far longer, and a ranking of all networks does not read them.
+    // The bounds are lazy, because they take much longer to compute and the ranking of all networks does not need them.
     return {
       get earliest() {
         return firstDay((day) => at(day).high >= level);
@@ -106,7 +106,7 @@ function weeksOf(levels: readonly number[]): number[] {
   return weeks;
 }
 
-/** The window with the smallest errors in forecasts of what is known by now. */
+/** Returns the window that would have predicted the recent weeks with the smallest mean error. */
 function bestWindow(weeks: readonly number[]): number {
   let best = { window: weeks.length, error: Infinity };
   for (const window of WINDOWS) {
@@ -122,7 +122,7 @@ function bestWindow(weeks: readonly number[]): number {
   return best.window;
 }
 
-/** Addresses a week. */
+/** Returns the trend of the last `window` weeks, in addresses per week. */
 function slopeOf(weeks: readonly number[], window: number): number {
   const recent = weeks.slice(-window);
   const slopes: number[] = [];
@@ -130,7 +130,7 @@ function slopeOf(weeks: readonly number[], window: number): number {
   return median(slopes);
 }
 
-/** By how much the trends of the windows differ. */
+/** Estimates the uncertainty of the trend: the largest difference between `slope` and the trend of any window. */
 function driftOf(weeks: readonly number[], slope: number): number {
   const slopes = WINDOWS.filter((window) => window <= weeks.length).map((window) => slopeOf(weeks, window));
   return slopes.length < 2 ? Math.abs(slope) / 2 : Math.max(...slopes.map((other) => Math.abs(other - slope)));
@@ -145,7 +145,7 @@ function walkOf(weeks: readonly number[], slope: number, daily: number): number 
   return Math.sqrt(Math.max(0, rootMeanSquare(errors) ** 2 - (Math.PI * daily ** 2) / WEEK));
 }
 
-/** Of the days from their week. */
+/** Returns the root mean square deviation of the daily levels from the median of their week. */
 function dailyDeviation(levels: readonly number[], weeks: readonly number[]): number {
   const days = levels.slice(-weeks.length * WEEK);
   return rootMeanSquare(days.map((level, day) => level - (weeks[Math.floor(day / WEEK)] ?? 0)));

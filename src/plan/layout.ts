@@ -13,13 +13,15 @@ import type { PlannedNetwork } from './planned-network.ts';
 export interface LayoutOptions extends Pick<Space, 'findOccupied'> {
   readonly pool: AddressSpace;
   readonly vrf: string;
-  /** The container that has the space; undefined: each outermost requirement has a CIDR, or none has, and the space is 10.0.0.0/8. */
+  /**
+   * The container to allocate from. Without it, either every top-level requirement has a CIDR, or none has and the plan uses 10.0.0.0/8.
+   */
   readonly container: Container | undefined;
   readonly strategy: PlanStrategy;
   readonly wanted: readonly PlannedNetwork[];
   /** The ref of a new container that is to enclose existing blocks. */
   readonly enclosing?: string | undefined;
-  /** Undefined: every requirement gets a new block. */
+  /** Set for a declarative plan, which reuses existing blocks. Otherwise, every requirement gets a new block. */
   readonly declared?: Declared | undefined;
 }
 
@@ -35,7 +37,7 @@ export const DEFAULT_SPACE: Cidr = { family: 4, base: 10n << 24n, prefixLength: 
 /** The cost of visiting a requirement or a block; see {@link Steps}. */
 const VISIT = 8;
 
-/** A space that may have blocks already, and the requirement that stands for it. */
+/** An address space that may already contain blocks, and the ref of the requirement that corresponds to it, if any. */
 interface Site {
   readonly ref?: string;
   readonly cidr: Cidr | undefined;

@@ -5,7 +5,7 @@ import { invalid, lengthOfNetwork, readable, type Requirement } from './requirem
 /** The cost of visiting a requirement; see {@link Steps}. */
 const VISIT = 6;
 
-/** A requirement with its size, and with what lies in it. */
+/** A node in the tree of requirements: a requirement, its computed size, and its children. */
 export interface Part<R extends Requirement = Requirement> {
   readonly requirement: R;
   readonly prefixLength: number;
@@ -14,11 +14,11 @@ export interface Part<R extends Requirement = Requirement> {
 }
 
 /**
- * Puts requirements into the containers that they name, and makes those containers large enough that have no size of their own.
- * Blocks of powers of two fill a larger one without gaps, so the sum of their sizes is sufficient.
+ * Arranges requirements in a tree by their `parent`, and sizes each container that has no explicit size to fit its children. Block sizes
+ * are powers of two, so the children pack without gaps and the sum of their sizes is enough.
  *
- * @returns those that lie in no container of the plan
- * @throws PoolError `invalid_request` for a ref that is missing, repeated, or leads in a circle, and for an unknown size
+ * @returns the top-level requirements
+ * @throws PoolError `invalid_request` for a ref that is missing, duplicated, or part of a cycle, and for an unknown size
  */
 export function* outline<R extends Requirement>(requirements: readonly R[], family: Family): Steps<Part<R>[]> {
   const byRef = new Map<string, R>();
@@ -87,7 +87,7 @@ function lengthOfContainer(requirement: Requirement, family: Family, parts: read
   const sum = parts.reduce((size, { prefixLength }) => size + (1n << BigInt(bits - prefixLength)), 0n);
   const thousandths = BigInt(Math.round((requirement.growth ?? 1) * 1000));
   const needed = (sum * thousandths + 999n) / 1000n;
-  // A container is larger than each container in it.
+  // A container must be strictly larger than any container inside it.
   const longest = Math.min(...parts.map((part) => part.prefixLength - (part.requirement.kind === 'container' ? 1 : 0)));
   let length = longest;
   while (length > 0 && 1n << BigInt(bits - length) < needed) length--;

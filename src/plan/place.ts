@@ -10,25 +10,24 @@ const PLACE = 20;
 
 export const PLAN_STRATEGIES = ['priority', 'size', 'balanced'] as const;
 /**
- * What has a place when there is no room for all of it:
+ * Decides which requirements are placed first, which matters if they do not all fit:
  *
- * - `priority`: the most important first, whatever room it takes
+ * - `priority`: the most important first, regardless of size
  * - `size`: the largest first
- * - `balanced`: as many as possible, so the smallest first
+ * - `balanced`: the smallest first, so that as many as possible fit
  *
- * Priority decides between equally large ones, and size between equally important ones. What has a CIDR of its own comes before
- * everything else.
+ * Priority breaks ties in size, and size breaks ties in priority. Requirements with an explicit CIDR always come first.
  */
 export type PlanStrategy = (typeof PLAN_STRATEGIES)[number];
 
 /** The free space that a plan begins with. */
 export interface Space {
-  /** It is not changed, and must not change between two steps. */
+  /** The free blocks. Planning does not modify them, and they must not change while the generator is paused. */
   readonly free: FreeBlocks;
-  /** The container that has it; undefined: none, so that everything in it needs a CIDR. */
+  /** The CIDR of the enclosing container. If it is undefined, every top-level requirement needs an explicit CIDR. */
   readonly cidr: Cidr | undefined;
   readonly family: Family;
-  /** The blocks in a container that are in use although they are free here. Only a requirement with a CIDR can get one. */
+  /** Returns the blocks of a container that are in use although `free` includes them. Only a requirement with a CIDR may use them. */
   readonly findOccupied?: ((container: Cidr) => readonly Cidr[]) | undefined;
 }
 
@@ -40,34 +39,37 @@ export interface Placed<R extends Requirement> {
 export interface Unplaced<R extends Requirement> {
   readonly requirement: R;
   readonly prefixLength: number;
-  /** `no_room`: no free block is large enough. `not_free`: its CIDR is in use, or outside. `no_parent`: its container has no place. */
+  /**
+   * `no_room`: no free block is large enough. `not_free`: the requested CIDR is in use or outside the container. `no_parent`: the parent
+   * container could not be placed.
+   */
   readonly reason: 'no_room' | 'not_free' | 'no_parent';
-  /** The prefix length that would still fit, instead; undefined: none. */
+  /** The prefix length of the largest block that is still free, if there is one. */
   readonly fits?: number | undefined;
 }
 
-/** One more free block of this size, and everything in a container has a place. */
+/** The size of one additional free block with which all requirements of a container would fit. */
 export interface Shortage {
-  /** The ref of the container; undefined: the one that the whole plan lies in. */
+  /** The ref of the container, or undefined for the container around the whole plan. */
   readonly parent?: string | undefined;
   readonly prefixLength: number;
 }
 
 export interface Placement<R extends Requirement> {
-  /** Each container before what lies in it. */
+  /** The placed requirements, with each container before its children. */
   readonly placed: Placed<R>[];
   readonly unplaced: Unplaced<R>[];
   readonly shortages: Shortage[];
 }
 
 /**
- * Finds places for requirements.
+ * Finds a CIDR for each requirement.
  *
- * Each gets the smallest free block that has room. All blocks are powers of two, so this leaves as many blocks of every larger size
- * as any other choice would: what fits at all fits in every order, and a requirement has no place only if there is none next to
- * those before it.
+ * Each requirement is cut from the smallest free block that fits it. Block sizes are powers of two, so no other choice leaves more blocks
+ * of any larger size. Therefore, requirements that fit in one order fit in every order, and a requirement stays unplaced only if it cannot
+ * fit together with those that were placed before it.
  *
- * @throws PoolError `invalid_request` as {@link outline}
+ * @throws PoolError `invalid_request`; see {@link outline}
  */
 export function* place<R extends Requirement>(
   requirements: readonly R[],
@@ -94,7 +96,7 @@ interface Step<R extends Requirement> extends Omit<Space, 'family'> {
   readonly placement: Placement<R>;
 }
 
-/** Takes what it places from the free blocks. */
+/** Places the children of one container, recursively, and removes their blocks from `step.free`. */
 function* placeIn<R extends Requirement>(step: Step<R>): Steps {
   const { free, cidr, findOccupied, parts, parent, strategy, placement } = step;
   const put = function* (part: Part<R>, block: Cidr): Steps {
@@ -105,7 +107,7 @@ function* placeIn<R extends Requirement>(step: Step<R>): Steps {
     const whole = new FreeBlocks(block);
     whole.learn(undefined);
     const { parts: inner, requirement } = part;
-    // A block that was chosen here has nothing occupied in it.
+    // A block that the plan chose already avoids all occupied blocks, so its children need no such check.
     const space = { free: whole, cidr: block, findOccupied: requirement.cidr ? findOccupied : undefined };
     yield* placeIn({ ...space, parts: inner, parent: requirement.ref, strategy, placement });
   };
@@ -135,17 +137,17 @@ function* placeIn<R extends Requirement>(step: Step<R>): Steps {
   const length = cidr?.prefixLength ?? 0;
   const isTaken = ({ requirement, prefixLength }: Part<R>) => requirement.kind === 'network' && prefixLength === length;
   if (sizes[length] && lost.some(isWhole) && !flexible.some(isTaken)) {
-    sizes[length] = 0; // no container can be all of another one, so there are two halves
+    sizes[length] = 0; // a container cannot fill its parent, so count the space as two halves
     sizes[length + 1] = 2;
   }
   placement.shortages.push({ ...(parent !== undefined && { parent }), prefixLength: shortageOf(flexible, sizes) });
 }
 
 /**
- * The prefix length of the smallest further block with which everything has a place. Blocks have a place if, for every size, those
- * that are as large or larger need no more addresses than the free blocks of these sizes have.
+ * Returns the prefix length of the smallest additional free block with which all parts would fit. Parts fit if, for every size, the parts
+ * of at least that size need no more addresses than the free blocks of at least that size provide.
  *
- * @param sizes how many blocks of each prefix length are free
+ * @param sizes the number of free blocks, indexed by prefix length
  */
 function shortageOf(parts: readonly Part[], sizes: readonly number[]): number {
   const needed: number[] = [];

@@ -1,24 +1,27 @@
 import type { PlanApplied, PlanEvent, PlanSet } from './events.ts';
 import { RenumberingTable } from './renumbering/table.ts';
 
-/** A plan that is kept. */
+/** A saved plan and its status. */
 export interface SavedPlan {
   readonly set: PlanSet;
-  /** When it was first made; milliseconds since 1970. */
+  /** When the plan was first created, in milliseconds since 1970. */
   readonly created_at: number;
-  /** Undefined: its networks are not added yet. */
+  /** The event that applied the plan, or undefined if it has not been applied yet. */
   readonly applied: PlanApplied | undefined;
 }
 
-/** How many plans are kept of a VRF, so that no tenant takes the room of another. The oldest ones that are applied are forgotten first. */
+/**
+ * The maximum number of saved plans. The limit is per VRF, so that no tenant can crowd out another. When it is exceeded, the oldest applied
+ * plan is dropped.
+ */
 export const MAX_PLANS = 100;
 
-/** The plans that are kept, and the renumberings. */
+/** The saved plans and the renumberings. */
 export class PlanTable {
   readonly renumberings = new RenumberingTable();
   readonly #plans = new Map<string, SavedPlan>();
 
-  /** By id, oldest first. */
+  /** All plans by ID, oldest first. */
   get all(): ReadonlyMap<string, SavedPlan> {
     return this.#plans;
   }
@@ -37,7 +40,7 @@ export class PlanTable {
     else if (known) this.#plans.set(event.plan, { ...known, applied: event });
   }
 
-  /** The shortest history that leads here. */
+  /** Yields the fewest events that recreate the current state. */
   *snapshot(): Generator<PlanEvent> {
     for (const { set, created_at, applied } of [...this.#plans.values()]) {
       yield created_at === set.at ? set : { ...set, created_at };

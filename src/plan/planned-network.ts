@@ -1,7 +1,10 @@
 import type { NetworkSpec } from '../pool/decide/network.ts';
 import { invalid, type Requirement } from './requirement.ts';
 
-/** Where the subnet of a planned network is to be. Plans store it as it is. Undefined: it follows from the rest. */
+/**
+ * Where to create the provider's subnet for a planned network. Plans store this object unchanged. A missing field gets its default when the
+ * plan is applied.
+ */
 export interface PlannedSubnet {
   readonly provider?: string | undefined;
   readonly parent?: string | undefined;
@@ -12,15 +15,15 @@ export interface PlannedSubnet {
 export interface PlannedNetwork extends Requirement {
   readonly name?: string | undefined;
   readonly settings: Omit<NetworkSpec, 'cidr' | 'name' | 'vrf'>;
-  /** Undefined: the network is only in the plan. */
+  /** If undefined, the requirement does not ask for a subnet at a provider. */
   readonly subnet?: PlannedSubnet | undefined;
 }
 
-/** What a blueprint has containers for. */
+/** The dimensions by which a blueprint can group networks into containers. */
 export const DIMENSIONS = ['region', 'environment', 'account'] as const;
 export type Dimension = (typeof DIMENSIONS)[number];
 
-/** A container for each value, in each container of the level before. */
+/** One level of a blueprint. It adds a container for each value, inside each container of the previous level. */
 export interface Level {
   readonly dimension: Dimension;
   readonly values: readonly string[];
@@ -28,7 +31,7 @@ export interface Level {
 
 const NAME_LENGTH = 64;
 
-/** A requirement as often as requested: `web` three times is `web#1` to `web#3`, with the names `web-1` to `web-3`. */
+/** Makes `count` copies of a requirement: three copies of `web` have the refs `web#1` to `web#3` and the names `web-1` to `web-3`. */
 export function times(wanted: PlannedNetwork, count: number): PlannedNetwork[] {
   const { ref, name } = wanted;
   return Array.from({ length: count }, (_, nth) =>
@@ -48,7 +51,7 @@ export function repeated(levels: readonly Level[], all: readonly PlannedNetwork[
   if (!level) return [...all];
   return level.values.flatMap((value) => {
     const meta = { [level.dimension]: value };
-    const name = value.replaceAll(':', '-'); // that of an account
+    const name = value.replaceAll(':', '-'); // an account's key contains a colon
     const container: PlannedNetwork = { ref: value, kind: 'container', name, settings: { meta } };
     const parts = repeated(inner, all).map((part) =>
       named(

@@ -6,26 +6,26 @@ import { capacityOf, DAY_MS, type Finding, type RuleName, type FindingSubject, s
 export const KINDS = ['resize', 'allocate', 'reclaim', 'consolidate', 'defragment'] as const;
 export type Kind = (typeof KINDS)[number];
 
-/** Something that would make better use of the addresses. */
+/** A suggested change that would make better use of the address space. */
 export interface Recommendation {
-  /** The same as long as it is recommended. */
+  /** Stays the same for as long as the recommendation applies. */
   readonly id: string;
   readonly kind: Kind;
   /** 1 to 100: 100 is urgent. */
   readonly score: number;
   readonly reasons: readonly string[];
   readonly objects: readonly FindingSubject[];
-  /** The command that does it, or shows what it would do. */
+  /** The CLI command that makes the change, or shows a dry run of it. */
   readonly command: string;
-  /** What it depends on. A dismissal ends when this changes. */
+  /** The facts that the recommendation is based on. A dismissed recommendation reappears when they change. */
   readonly facts: string;
-  /** The id of the network or container that its finding is about. */
+  /** The ID of the network or container that the underlying finding is about. */
   readonly subject?: string;
-  /** The CIDR of the network that it resizes or adds. */
+  /** The CIDR that the resized or added network would have. */
   readonly block?: string | undefined;
 }
 
-/** What follows from the findings of a check, and how much it matters. docs/reference/health-checks.md has the scores, too. */
+/** The kind and score of the recommendation for each health check rule. docs/reference/health-checks.md also lists the scores. */
 const OF_RULES: Readonly<Partial<Record<RuleName, readonly [Kind, number]>>> = {
   undersized: ['resize', 90],
   long_drain: ['reclaim', 60],
@@ -38,11 +38,11 @@ const ALLOCATE = 80;
 /** The score of all {@link consolidations}. */
 export const CONSOLIDATE = 30;
 
-/** Networks are merged when they need at most this part of their addresses, in this time. */
+/** Merging is recommended only for networks that use at most 1/`USED` of their addresses and are at least `GROWN_MS` old. */
 const USED = 8n;
 const GROWN_MS = 90 * DAY_MS;
 
-/** @returns undefined for a finding that has nothing to do with the use of addresses */
+/** Turns a finding into a recommendation. Returns undefined for a finding that is not about the use of address space. */
 export function recommendationOf({
   id,
   rule,
@@ -70,7 +70,7 @@ export function recommendationOf({
   };
 }
 
-/** A further network for one that is nearly full. @param block what is free in its container */
+/** Recommends adding a network beside one that is nearly full. @param block a free CIDR in the container */
 export function furtherNetwork(network: Network, container: FindingSubject, block: string): Recommendation {
   const { id, cidr, cidrText } = network;
   return {

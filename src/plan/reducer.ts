@@ -2,7 +2,7 @@ import { NOTHING_CLAIMED, type Requirements } from '../claim.ts';
 import type { PlanEvent } from './events.ts';
 import { PlanTable } from './plan-table.ts';
 
-/** The kind under which a summary counts an event of a snapshot. */
+/** The category under which a summary counts each type of event in a snapshot. Types without a category are not counted. */
 const KINDS: Readonly<Record<PlanEvent['type'], string | undefined>> = {
   plan_set: 'plans',
   plan_applied: undefined,
@@ -10,9 +10,9 @@ const KINDS: Readonly<Record<PlanEvent['type'], string | undefined>> = {
   renumbering_set: 'renumberings',
   renumbering_removed: undefined,
 };
-/** The aspect of the state that every change of a plan changes. */
+/** The aspect that every change of a plan claims, so that such changes take effect one at a time; see claim.ts. */
 const PLANS = 'plans';
-/** The same for renumberings, whose many commits must not hold up a plan. */
+/** Renumberings claim a separate aspect, so that their many commits do not delay a plan. */
 const RENUMBERINGS = 'renumberings';
 
 /** Whether an event belongs to this family. */
@@ -31,13 +31,13 @@ export class PlanReducer {
     this.plans = plans;
   }
 
-  /** A plan is applied once, and its networks in the same commit have claims of their own. */
+  /** The claim ensures that a plan is applied only once. The events that add its networks in the same commit have their own claims. */
   requirementsOf(events: readonly PlanEvent[]): Requirements {
     const changes = [...new Set(events.map((event) => ('source' in event ? RENUMBERINGS : PLANS)))];
     return { claims: changes.map((aspect) => ['same', aspect]), changes };
   }
 
-  /** Nothing contradicts the state: what is unknown is ignored. */
+  /** No event can violate the state, because events about unknown plans or renumberings are ignored. */
   violation(): undefined {
     return undefined;
   }
@@ -50,7 +50,7 @@ export class PlanReducer {
     return [...this.plans.snapshot()];
   }
 
-  /** Only a backup has plans: they belong to the networks of their moment. */
+  /** Exports omit plans, which are valid only for the networks as they were at the time. Backups include them. */
   export(): Readonly<Record<string, Iterable<object>>> {
     return {};
   }

@@ -3,37 +3,37 @@ import type { Family } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
 import { type Overhead, prefixLengthFor } from '../pool/decide/carve.ts';
 
-/** Something that a plan finds a place for: a network, or a container with what lies in it. */
+/** A network or container for which a plan must find a CIDR. */
 export interface Requirement {
   /** Unique in the plan; `parent` refers to it. */
   readonly ref: string;
-  /** The container of the plan that it lies in; undefined: it lies in no other one of the plan. */
+  /** The ref of the parent container in the plan, or undefined for a top-level requirement. */
   readonly parent?: string | undefined;
   readonly kind: 'network' | 'container';
-  /** This block and no other. */
+  /** Requests exactly this CIDR. */
   readonly cidr?: Cidr | undefined;
   /** Takes precedence over the number of hosts. */
   readonly prefixLength?: number | undefined;
   readonly minHosts?: number | undefined;
-  /** What the hosts cannot have. */
+  /** The settings that make addresses unavailable to hosts, such as the gateway. */
   readonly overhead?: Overhead | undefined;
-  /** However much growth there is room for. */
+  /** An upper limit on the number of hosts after `growth` is applied. */
   readonly maxHosts?: number | undefined;
-  /** For how much growth there is room: 1.5 for half as many hosts again. Of a container: as many networks. */
+  /** The growth factor to leave room for: 1.5 means 50 % more hosts, or for a container, 50 % more space for its children. */
   readonly growth?: number | undefined;
   readonly purpose?: string | undefined;
-  /** The highest is the most important. Undefined: 1, or that of the most important part of a container. */
+  /** A higher number is more important. The default is 1, or for a container, the highest priority of its children. */
   readonly priority?: number | undefined;
 }
 
 interface Purpose {
-  /** Of the smallest IPv4 network. */
+  /** The prefix length of the smallest IPv4 network for this purpose. */
   readonly prefixLength: number;
-  /** The least that there is room for. */
+  /** The minimum growth factor. */
   readonly growth: number;
 }
 
-/** What DotMac's planner assumes: https://github.com/michaelayoade/dotmac_framework */
+/** The defaults for each purpose, taken from DotMac's planner: https://github.com/michaelayoade/dotmac_framework */
 const PURPOSES: ReadonlyMap<string, Purpose> = new Map([
   ['customer', { prefixLength: 24, growth: 1.5 }],
   ['infrastructure', { prefixLength: 26, growth: 1.2 }],
@@ -46,10 +46,10 @@ const PURPOSES: ReadonlyMap<string, Purpose> = new Map([
 ]);
 /** An IPv6 prefix that ends between two hexadecimal digits is hard to read and to delegate in DNS (RFC 6177, RFC 3596). */
 const NIBBLE = 4;
-/** With more, no IPv4 network is large enough; nor is one with as many. */
+/** Caps the number of hosts. Any larger number would also need the whole IPv4 address space. */
 const MAX_HOSTS = 2 ** 31;
 
-/** The prefix length of a network that a plan needs. @throws PoolError `invalid_request` when nothing says how large it is */
+/** Returns the prefix length for a planned network. @throws PoolError `invalid_request` if the requirement gives no size */
 export function lengthOfNetwork(requirement: Requirement, family: Family): number {
   const { cidr, prefixLength, purpose = '', minHosts, maxHosts = Infinity, growth = 1 } = requirement;
   const known = cidr?.prefixLength ?? prefixLength;
@@ -67,7 +67,7 @@ export function lengthOfNetwork(requirement: Requirement, family: Family): numbe
   return family === 4 ? Math.min(length, usual?.prefixLength ?? length) : readable(length, family);
 }
 
-/** The prefix length of the smallest block that has this one, and may be planned without a request for its length. */
+/** Rounds an IPv6 prefix length down to a multiple of four, which enlarges the block. An IPv4 prefix length is returned unchanged. */
 export function readable(prefixLength: number, family: Family): number {
   return family === 6 ? prefixLength - (prefixLength % NIBBLE) : prefixLength;
 }

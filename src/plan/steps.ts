@@ -20,9 +20,10 @@ export interface PlanStep {
 }
 
 /**
- * The steps that carry out a recommendation; none if they would be refused now, or if a person has to decide something first.
+ * Returns the steps that carry out a recommendation. The list is empty if the steps would be refused now, or if a person has to decide
+ * something first.
  *
- * @param pinned the ids of networks that a token, tenant, renumbering, or subnet refers to: no other network can take their place
+ * @param pinned the IDs of networks that cannot be replaced, because a token, tenant, renumbering, or subnet refers to them
  */
 export function stepsOf(
   around: Surroundings,
@@ -83,7 +84,7 @@ function decideSteps(
   }
 }
 
-/** Adds a network that selectors and guests treat like another one. */
+/** Returns the step that adds a network with the same settings for selectors and guests as the network `like`. */
 function carve(container: string, cidr: string, like: Network): PlanStep {
   const { site, role, environment, region, account, vlan } = like.settings.meta ?? {};
   // The new network is on the same host. All other marks describe only the existing network.

@@ -3,14 +3,14 @@ import type { AddressSpace } from '../pool/address-space.ts';
 import type { Network } from '../pool/network.ts';
 import type { Container } from '../pool/tree/container.ts';
 
-/** The state of the networks, with what the providers know: advice must respect both. */
+/** The pool, together with the blocks that providers report in use. Plans and recommendations must respect both. */
 export interface Surroundings {
   readonly pool: AddressSpace;
   /** The blocks in a CIDR that are observed in use. */
   readonly findOccupied: (vrf: string, cidr: Cidr) => readonly Cidr[];
 }
 
-/** The block that carving would choose in a container; undefined: there is no room. */
+/** Returns the block that carving would choose in a container, or undefined if there is no room. */
 export function findRoom(
   { pool, findOccupied }: Surroundings,
   container: Container,
@@ -20,7 +20,7 @@ export function findRoom(
   return free.without(findOccupied(container.vrf, container.cidr), () => free.choose(prefixLength, 'best', () => 0));
 }
 
-/** Whether a larger CIDR would give a network addresses that are in use. A subnet that contains the network is its own. */
+/** Whether growing a network to `larger` would add addresses that are in use. A subnet that contains the network counts as its own. */
 export function growsIntoOccupied({ findOccupied }: Surroundings, { vrf, cidr }: Network, larger: Cidr): boolean {
   return findOccupied(vrf, larger).some((block) => !contains(cidr, block) && !contains(block, cidr));
 }

@@ -1,51 +1,51 @@
 import type { HourOfUse } from '../pool/use-by-hour.ts';
 
-/** Hours of a step. Steps begin at 00:00 UTC, weeks on Monday. */
+/** The length of each step size, in hours. Days begin at 00:00 UTC, and weeks on Monday. */
 export const STEPS = { hour: 1, day: 24, week: 168 } as const;
 export type Step = keyof typeof STEPS;
 
-/** The addresses of one or more networks in a step. */
+/** The address usage of one or more networks during one step: an hour, a day, or a week. */
 export interface UseOfStep {
-  /** When it begins; milliseconds since 1970. */
+  /** The start of the step, in milliseconds since 1970. */
   readonly at: number;
-  /** At its end, or now. */
+  /** The number of allocated addresses at the end of the step, or now for the current step. */
   allocated: number;
   cooling: number;
-  /** How many were allocated and released in it. */
+  /** The numbers of addresses that were allocated and released during the step. */
   added: number;
   released: number;
 }
 
-/** The present of a network, in addresses. */
+/** The current numbers of allocated and cooling addresses in a network. */
 export interface Present {
   readonly allocated: number;
   readonly cooling: number;
 }
 
-/** The hours to describe, all counted since 1970. */
+/** The period to report. All values are hours since 1970. */
 export interface Hours {
   readonly first: number;
   readonly last: number;
-  /** The current one. */
+  /** The current hour. */
   readonly now: number;
-  /** Of what was allocated and released before this one, nothing is said. */
+  /** Allocations and releases before this hour are not counted in `added` and `released`. */
   readonly countedFrom?: number;
 }
 
 const HOUR_MS = 60 * 60 * 1000;
-/** 1970 began on a Thursday. */
+/** The offset, in hours, that makes weeks begin on Monday. 1970 began on a Thursday. */
 const TO_MONDAY = { hour: 0, day: 0, week: 72 } as const;
 
-/** The number of the step that has an hour. */
+/** Returns the number of the step that contains an hour. */
 export function stepOf(step: Step, hour: number): number {
   return Math.floor((hour + TO_MONDAY[step]) / STEPS[step]);
 }
 
 /**
- * The use in steps, oldest first. It is counted back from the present: what happened before the oldest change that is known has no
- * effect on it.
+ * Returns the usage for each step, oldest first. The levels are computed backwards from the present, so they do not depend on anything that
+ * happened before the oldest known change.
  *
- * @param changes by hour; those of the future are ends of cool-downs
+ * @param changes the changes by hour; those in the future are cool-downs that will end
  */
 export function useInSteps(
   { allocated, cooling }: Present,
@@ -59,7 +59,7 @@ export function useInSteps(
     const at = (number * STEPS[step] - TO_MONDAY[step]) * HOUR_MS;
     steps.push({ at, allocated: 0, cooling: 0, added: 0, released: 0 });
   }
-  // What changed after each step, and all of it before that.
+  // Sum up the net change within each step (`later`) and after the last step (`end`).
   const later = steps.map(() => ({ allocated: 0, cooling: 0 }));
   const end = { allocated: 0, cooling: 0 };
   for (const [hour, change] of changes) {
@@ -87,7 +87,7 @@ export function useInSteps(
   return steps;
 }
 
-/** Adds the use of one network to that of others, with steps that end together. */
+/** Adds the usage of one network to `sum`, in place. The two lists must end with the same step. */
 export function addUse(sum: UseOfStep[], steps: readonly UseOfStep[]): void {
   const missing = steps.length - sum.length;
   if (missing > 0) sum.unshift(...steps.slice(0, missing).map((step) => ({ ...step })));

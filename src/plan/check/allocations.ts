@@ -17,9 +17,9 @@ import {
 import { ownSpanOf } from './name-hashes.ts';
 import { type Lack, LACKS, type Part } from './survey.ts';
 
-/** A network in use for this time shows what it needs. */
+/** A network is reported as oversized only after this many days, when its usage shows how much it needs. */
 const GROWN_DAYS = 90;
-/** It should have room for this many times its allocations. */
+/** A smaller size is suggested only if it has room for this many times the network's allocations. */
 const ROOM = 4n;
 
 /** Finds what is wrong with the allocations of a network. */
@@ -31,12 +31,17 @@ export class AllocationCheck {
     this.#network = network;
   }
 
-  /** Finds MACs that several VMs have. @returns undefined for each step without a finding */
+  /** Finds MAC addresses that several VMs share. Yields undefined for each step without a finding. */
   *macs(): Generator<Finding | undefined, void, void> {
     for (const mac of [...this.#network.sharedMacs].sort()) yield this.#checkMac(mac);
   }
 
-  /** What all allocations together show. @param parts of the network @param now milliseconds since 1970 */
+  /**
+   * Returns the findings about the network's allocations as a whole.
+   *
+   * @param parts the survey of the network
+   * @param now milliseconds since 1970
+   */
   findings(parts: readonly Part[], now: number): Finding[] {
     const network = this.#network;
     const { id, cidrText } = network;
@@ -90,7 +95,7 @@ export class AllocationCheck {
     return findingOf('duplicate_mac', [first, ...others], problem, remedy, { key: `${id}:${mac}` });
   }
 
-  /** Finds a network that could be at most half as large with all that is in it. */
+  /** Reports a network that could shrink to half its size or less and still contain all its allocations and reservations. */
   #checkSize(now: number): Finding | undefined {
     const network = this.#network;
     const { cidr, created_at, allocated, origin, reservations, cidrText, settings, subnets } = network;
@@ -119,7 +124,7 @@ export class AllocationCheck {
   }
 }
 
-/** The first names of a list that may be long. */
+/** Joins the first three names of a list, and counts the rest. */
 export function someOf(names: readonly string[]): string {
   const more = names.length - 3;
   return more > 0 ? `${names.slice(0, 3).join(', ')}, and ${more} more` : names.join(', ');

@@ -4,17 +4,19 @@ import type { Container } from '../../pool/tree/container.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import { type Finding, findingOf, subjectOf } from './finding.ts';
 
-/** The free space of a container could be a block this many times as large as the largest one. */
+/**
+ * A container counts as fragmented if its free addresses could form a block at least this many times as large as its largest free block.
+ */
 const SCATTERED = 4n;
 
-/** A container, as far as its children are known. */
+/** A container whose children are being visited, with the totals so far. */
 interface Opened {
   readonly container: Container;
   children: number;
-  /** What is free up to `next`, and the largest CIDR in it; addresses. */
+  /** The number of free addresses before `next`, and the size of the largest free CIDR among them. */
   free: bigint;
   largest: bigint;
-  /** The address behind the last child. */
+  /** The first address after the last child that was visited. */
   next: bigint;
 }
 
@@ -75,12 +77,12 @@ function judge(opened: Opened): Finding | undefined {
   );
 }
 
-/** Counts what is free from the last child on, up to an address. */
+/** Adds the free gap between the last visited child and the address `end` to the totals. */
 function addGap(opened: Opened, end: bigint): void {
   const { next: start } = opened;
   if (end <= start) return;
   opened.free += end - start;
   let size = 1n << BigInt((end - start).toString(2).length - 1);
-  while (((start + size - 1n) / size + 1n) * size > end) size >>= 1n; // at most twice
+  while (((start + size - 1n) / size + 1n) * size > end) size >>= 1n; // loops at most twice
   if (size > opened.largest) opened.largest = size;
 }

@@ -9,7 +9,7 @@ import { blockAt } from '../../pool/tree/blocks.ts';
 import { findRoom, growsIntoOccupied, type Surroundings } from '../surroundings.ts';
 import { capacityOf, type Finding, findingOf, type Remedy, subjectOf } from './finding.ts';
 
-/** Percent of the capacity. */
+/** A network counts as nearly full from this percentage of its capacity. */
 const FULL = 90n;
 /** Smaller networks, such as those between two routers, are meant to be full. */
 const MIN_CAPACITY = 8n;
@@ -18,11 +18,11 @@ const MIN_CAPACITY = 8n;
 export interface Shortage {
   readonly allocated: bigint;
   readonly capacity: bigint;
-  /** Whether only the addresses outside the pools do. */
+  /** Whether only the addresses outside the pools are running out. */
   readonly isOutsidePools: boolean;
 }
 
-/** Undefined: a network has enough room, also for requests that name no pool. */
+/** Returns the network's shortage, or undefined if it has enough room, both overall and for requests that name no pool. */
 export function shortageOf(network: Network): Shortage | undefined {
   const isShort = (allocated: bigint, capacity: bigint) => allocated > 0n && allocated * 100n >= capacity * FULL;
   const whole = { allocated: network.allocated, capacity: capacityOf(network), isOutsidePools: false };
@@ -35,8 +35,10 @@ export function shortageOf(network: Network): Shortage | undefined {
 }
 
 /**
- * @param around undefined: the caller does not see the neighbors of the network, and cannot add or enlarge networks
- * @param isRealized whether the network must keep the CIDR of its subnet
+ * Builds the finding for a network that is running out of addresses.
+ *
+ * @param around undefined if the caller may not see the network's neighbors, and cannot add or enlarge networks
+ * @param isRealized whether the network must keep the CIDR of its subnet at a provider
  */
 export function undersized(
   network: Network,
@@ -57,7 +59,7 @@ export function undersized(
   );
 }
 
-/** @param larger undefined: the network cannot grow */
+/** @param larger the CIDR that the network can grow to, or undefined if it cannot grow */
 function remedyFor(network: Network, larger: string | undefined, around: Surroundings | undefined): Remedy {
   const { id, vrf, cidr } = network;
   if (!around) return ['Release unused addresses, or ask for a larger network', `ippool list -n ${id}`];

@@ -1,3 +1,10 @@
+/*
+ * The health checks. Each rule looks at the pool and returns `Finding`s, which describe a problem and a command that helps.
+ * service/reports/checks.ts runs the rules. networks.ts, containers.ts, fill.ts, overlaps.ts, and former-addresses.ts check networks and
+ * containers; allocations.ts and names.ts check allocations. Reading every allocation is slow, so survey.ts caches counts and name hashes,
+ * and rereads only the parts of a network that have changed. switches.ts turns rules on and off.
+ */
+
 import type { Network } from '../../pool/network.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 
@@ -33,29 +40,29 @@ export interface FindingSubject {
   readonly kind: 'network' | 'container' | 'allocation' | 'reservation';
   readonly id: string;
   readonly vrf: string;
-  /** A CIDR, an address, or a range. */
+  /** The object's CIDR, address, or range. */
   readonly at: string;
 }
 
 /** Something that an operator should look at. */
 export interface Finding {
-  /** The same as long as the problem lasts. */
+  /** Stays the same for as long as the problem lasts. */
   readonly id: string;
   readonly rule: RuleName;
   readonly severity: Severity;
-  /** The first one has the problem. At most {@link MAX_SUBJECTS}. */
+  /** The objects involved, at most {@link MAX_SUBJECTS}. The first is the object that has the problem. */
   readonly objects: readonly FindingSubject[];
   readonly problem: string;
   readonly remedy: string;
-  /** The command that helps, with words in capitals for what only a person knows. */
+  /** A CLI command that helps. Words in capitals are placeholders that the user must fill in. */
   readonly command: string;
-  /** What it depends on, without numbers that change all the time. */
+  /** The facts that the finding is based on, without numbers that change constantly. */
   readonly facts: string;
   /** The CIDR that a network of the wrong size should have. */
   readonly block?: string | undefined;
 }
 
-/** Of one finding: the first ones show what is wrong. */
+/** The maximum number of objects in one finding. A few are enough to show the problem. */
 export const MAX_SUBJECTS = 10;
 
 export const DAY_MS = 24 * 60 * 60 * 1000;
@@ -63,7 +70,7 @@ export const DAY_MS = 24 * 60 * 60 * 1000;
 /** What to do: in words, and as a command. */
 export type Remedy = readonly [remedy: string, command: string];
 
-/** @param options `key`: what the finding is about, if that is not its first object; `facts`: if they are not the command */
+/** Builds a finding. The option `key` identifies it and defaults to the ID of the first object; `facts` defaults to the command. */
 export function findingOf(
   rule: RuleName,
   objects: readonly [FindingSubject, ...FindingSubject[]],
@@ -89,7 +96,7 @@ export function capacityOf({ allocated, available, released }: Network): bigint 
   return allocated + available + (released?.cooling ?? 0n);
 }
 
-/** `1 VM`, `2 VMs`. */
+/** Formats a count with its noun, such as `1 VM` or `2 VMs`. */
 export function amount(count: number | bigint, noun: string): string {
   return `${count} ${noun}${Number(count) === 1 ? '' : 's'}`;
 }

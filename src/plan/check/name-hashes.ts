@@ -8,15 +8,15 @@ import { NUMBER_OF, WIDE } from '../../pool/table/record-format.ts';
 const HOSTNAME = factsOf('hostname');
 const DOT = 0x2e;
 const HAS_DOT = 0x100;
-/** The bit by which letters of ASCII differ from their capitals. */
+/** The bit in which lowercase and uppercase ASCII letters differ. */
 const CASE = 0x20;
-/** Names that can be noted before their hashes have to be taken. */
+/** The maximum number of names that can be hashed between two calls of {@link NameHashes.take}. */
 export const MAX_NOTED = 128;
-/** Hashes that are compared in the time of a glance. */
+/** Comparing this many hashes counts as one unit of work for the time slicer. */
 const COMPARED = 8;
-/** Searches that are remembered. Each may keep as many replaced hashes alive as it has compared. */
+/** The maximum number of cached searches. Each may keep as many outdated hashes in memory as it has compared. */
 const MAX_VIEWS = 4;
-/** With fewer spans, to begin anew takes a millisecond or two. */
+/** A search of fewer spans is not cached, because starting from scratch takes only a millisecond or two. */
 const MIN_SPANS = 256;
 
 /** The hashes of the names of the allocations that begin in a span. */
@@ -25,37 +25,37 @@ export interface NamedSpan extends Span {
   readonly hashes: HashList;
 }
 
-/** The whole DNS name of a VM, in lower case; undefined: it has none. */
+/** Returns the fully qualified DNS name of an allocation's VM in lower case, or undefined if it has no VM or no host name. */
 export function nameOf({ settings }: Network, { vm_id, attributes: { hostname } }: Allocation): string | undefined {
   if (hostname === undefined || vm_id === '') return undefined;
   const domain = settings.meta?.domain;
   return (domain === undefined || hostname.includes('.') ? hostname : `${hostname}.${domain}`).toLowerCase();
 }
 
-/** A span without the rest of a range that begins before it. */
+/** Trims the start of a span to exclude an allocated range that begins before the span. */
 export function ownSpanOf(network: Network, { first, last }: Span): Span {
   const range = network.byOffset(first);
   return { first: range && range.offset < first ? range.last + 1n : first, last };
 }
 
-/** Finds the allocations whose DNS name may occur twice in a VRF, by hashes: 8 bytes for each name. */
+/** Finds the allocations whose DNS name may occur twice in a VRF. It compares hashes, which take only 8 bytes for each name. */
 export class NameHashes {
   readonly #seed: number;
   readonly #encoder = new TextEncoder();
-  /** Of the name that was hashed last. */
+  /** The hash of the most recent name. */
   readonly #hash = new Int32Array(2);
-  /** The hashes since the last {@link take}, and how many words of it they fill. */
+  /** The hashes collected since the last {@link take}. `#length` is the number of words in use. */
   readonly #noted = new Int32Array(2 * MAX_NOTED);
   #length = 0;
-  /** By view, the least recently used first. */
+  /** The cached search of each view, least recently used first. */
   readonly #searches = new Map<string, RepeatedHashes>();
 
-  /** @param seed if it is secret, clients cannot choose names that collide */
+  /** @param seed should be secret, so that clients cannot choose names that collide */
   constructor(seed: number) {
     this.#seed = seed;
   }
 
-  /** Returns what notes the name of an allocation of a network, for {@link take}. */
+  /** Returns a function that hashes the name of one of the network's allocations, and collects the hash for {@link take}. */
   noter(network: Network): (cursor: RecordCursor) => void {
     const [hash, hasName] = [this.#hash, this.#hasher(network)];
     return (cursor) => {
@@ -65,7 +65,7 @@ export class NameHashes {
     };
   }
 
-  /** The hashes that were noted since the previous call. */
+  /** Returns the hashes collected since the previous call. */
   take(): HashList {
     const hashes = this.#noted.slice(0, this.#length);
     this.#length = 0;
@@ -73,10 +73,11 @@ export class NameHashes {
   }
 
   /**
-   * The allocations whose hash occurs more than once in some spans, in order; between them, the work done, in glances.
+   * Yields, in order, the allocations whose hash occurs more than once in the spans. In between, it yields the units of work done, so that
+   * the caller can pause.
    *
-   * @param view the same for calls with mostly the same spans; only the speed depends on it
-   * @param passing how many of the spans the next call will have anew, even if nothing changes
+   * @param view a cache key, which should be the same for calls with mostly the same spans; it affects only the speed
+   * @param passing the number of spans that will be new objects in the next call, even if nothing changes
    */
   *repeated(
     spans: readonly NamedSpan[],
@@ -108,7 +109,10 @@ export class NameHashes {
     return search;
   }
 
-  /** Returns what hashes the VRF and {@link nameOf}, if possible without a text, and tells whether there is a name. */
+  /**
+   * Returns a function that hashes a record's VRF and {@link nameOf} into `#hash`, if possible without creating a string. The function
+   * returns false if the record has no name.
+   */
   #hasher(network: Network): (cursor: RecordCursor) => boolean {
     const hash = this.#hash;
     const encode = (text: string) => this.#encoder.encode(text.toLowerCase()).map((byte) => byte & 0x7f);
@@ -134,7 +138,11 @@ export class NameHashes {
   }
 }
 
-/** Continues two multiplicative hashes with letters in any case. @returns the union of the bytes, and {@link HAS_DOT} */
+/**
+ * Feeds bytes into two multiplicative hashes, ignoring case.
+ *
+ * @returns the bitwise OR of the bytes, in which a dot counts as {@link HAS_DOT}
+ */
 function mix(hash: Int32Array, bytes: Uint8Array, from: number, until: number): number {
   let low = hash[0] as number;
   let high = hash[1] as number;

@@ -4,36 +4,39 @@ import { type Finding, findingOf, MAX_SUBJECTS, type FindingSubject } from './fi
 import { nameOf } from './name-hashes.ts';
 import { someOf } from './allocations.ts';
 
-/** Names that are compared exactly; more than any person reads about. */
+/** The maximum number of names that are compared exactly. Nobody would read more findings than this. */
 const MAX_NAMES = 100_000;
 
 interface Named {
-  /** Of the first VM. */
+  /** The network of the first VM with this name. */
   readonly network: Network;
   readonly name: string;
-  /** The VMs that have it, and their addresses; at most {@link MAX_SUBJECTS}. */
+  /** The VMs with this name, and their allocations. Collecting stops at about {@link MAX_SUBJECTS}. */
   readonly vms: Set<string>;
   readonly objects: FindingSubject[];
 }
 
-/** Finds VMs with the same DNS name. The names of a million VMs take 100 MB, so it gets only those that {@link ./name-hashes.ts} finds. */
+/**
+ * Finds VMs with the same DNS name. The names of a million VMs would take 100 MB, so this class gets only the candidates that {@link
+ * ./name-hashes.ts} finds.
+ */
 export class NameCheck {
   readonly #names = new Map<string, Named>();
 
-  /** Call it with the allocations in order. */
+  /** Records the name of one allocation. Call it for the allocations in order. */
   compare(network: Network, allocation: Allocation, subjectOf: (allocation: Allocation) => FindingSubject): void {
     const name = nameOf(network, allocation);
     if (name === undefined) return;
     const key = `${network.vrf}:${name}`;
     const known = this.#names.get(key) ?? { network, name, vms: new Set(), objects: [] };
     if (known.objects.length === 0 && this.#names.size < MAX_NAMES) this.#names.set(key, known);
-    // One VM may have more addresses than a finding lists.
+    // One VM may have more addresses than a finding lists, so a second VM is recorded even if the list is full.
     if (known.objects.length >= MAX_SUBJECTS && (known.vms.size > 1 || known.vms.has(allocation.vm_id))) return;
     known.vms.add(allocation.vm_id);
     known.objects.push(subjectOf(allocation));
   }
 
-  /** Each with the network of the first VM. */
+  /** Yields each finding with the network of its first VM, and undefined for each name without a finding. */
   *findings(): Generator<readonly [Finding, Network] | undefined, void, void> {
     for (const [key, { network, name, vms, objects }] of this.#names) {
       const [first, another] = objects;

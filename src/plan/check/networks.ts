@@ -8,7 +8,7 @@ import type { Reservation } from '../../pool/reservation.ts';
 import { blocksOf } from '../../pool/scattered.ts';
 import { amount, DAY_MS, type Finding, findingOf, type FindingSubject, subjectOf } from './finding.ts';
 
-/** After this time, a network that gives no new addresses should be empty, and a VM should use what is reserved for it. */
+/** After this many days, a deprecated network should be empty, and a VM should be using the addresses reserved for it. */
 const LONG_DAYS = 30;
 
 const PRIVATE: readonly (Cidr | undefined)[] = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'].map(parseCidr);
@@ -17,9 +17,9 @@ const UNIQUE_LOCAL = parseCidr('fc00::/7');
 const ASSIGNED = parseCidr('2000::/3');
 
 /**
- * What the settings of a network or container show.
+ * Runs the checks of a single network or container that need no scan of its allocations.
  *
- * @param names what the names of all must match; undefined: anything
+ * @param names the pattern that every name must match; undefined allows any name
  * @param now milliseconds since 1970
  */
 export function checkBlock(block: Block, names: RegExp | undefined, now: number): Finding[] {
@@ -73,7 +73,7 @@ function problemOfSpace(cidr: Cidr): string | undefined {
     : 'is unique local without a random id (RFC 4193, section 3.2.2): other sites may have chosen it, too';
 }
 
-/** Whether at most two of the five bytes after `fd` are zero: of random ones, one in 1.7 million has three. */
+/** Whether at most two of the five bytes after `fd` are zero. Only one random ID in 1.7 million has three zero bytes. */
 function hasRandomId({ base }: Cidr): boolean {
   if (base >> 120n !== 0xfdn) return false;
   const bytes = [80n, 88n, 96n, 104n, 112n].map((shift) => (base >> shift) & 255n);
@@ -121,7 +121,7 @@ function checkReservations(network: Network, now: number): Finding | undefined {
   );
 }
 
-/** Whether a reservation without an end is for a VM that has no address in it. What is for nobody is kept free on purpose. */
+/** Whether a permanent reservation belongs to a VM that has no address in it. A reservation without an owner is kept free on purpose. */
 function isUnused(network: Network, { owner, expires_at, first, last }: Reservation): boolean {
   if (!owner || expires_at !== undefined) return false;
   return !network.ofVm(owner.vm_id).some(({ offset }) => offset >= first && offset <= last);

@@ -4,14 +4,14 @@ import { isScattered } from '../../pool/scattered.ts';
 import { type Finding, findingOf, subjectOf } from './finding.ts';
 
 /**
- * Finds networks whose addresses another VRF has, too. VRFs that belong together may be joined one day, by a VPN, a peering, or a
- * merger, and then such networks cannot reach each other.
+ * Finds networks that overlap a network of another VRF. Related VRFs may be joined one day, by a VPN, a peering, or a merger, and
+ * overlapping networks then cannot reach each other.
  *
- * @param networks of VRFs that belong together, in the order of {@link byAddress}
+ * @param networks the networks of related VRFs, sorted with {@link byAddress}
  * @returns undefined for each step without a finding
  */
 export function* checkOverlaps(networks: readonly Network[]): Generator<Finding | undefined, void, void> {
-  /** Each is around the next one, so they are of different VRFs. */
+  /** A stack of nested networks. Each contains the next, so they belong to different VRFs. */
   const around: Network[] = [];
   for (const network of networks) {
     if (isScattered(network.cidr, network.settings)) continue; // its CIDR says nothing about its addresses

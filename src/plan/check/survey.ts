@@ -3,37 +3,40 @@ import { factsOf, type RecordCursor } from '../../pool/table/record-cursor.ts';
 import type { Network } from '../../pool/network.ts';
 import { MAX_NOTED, type NamedSpan, type NameHashes, ownSpanOf } from './name-hashes.ts';
 
-/** Allocations of a full part. Fewer make a change cheaper, and the parts larger in all. */
+/** The number of allocations in a full part. Smaller parts are cheaper to reread after a change, but take more memory in total. */
 const PART = MAX_NOTED;
-/** A part with fewer is joined to a neighbor that is read. */
+/** A part with fewer allocations is merged into a neighbor when that neighbor is reread. */
 const SMALL = PART / 2;
-/** Glances after which a step ends with the next part: about a millisecond. */
+/** After this many units of work, about a millisecond, a step ends at the next boundary between parts. */
 const STEP = 4000;
 
 const LEASE = factsOf('expires_at');
-/** What tells who uses an address without a VM. */
+/** The attributes that identify the user of an address that has no VM. */
 const OWNER = factsOf('hostname', 'description', 'host');
 
-/** What an allocation can lack. They get the facts, because V8 would compile the parser of records into each. */
+/**
+ * Tests for what an allocation lacks. They take the record's attribute bits instead of the cursor, because V8 would otherwise inline the
+ * record parser into each test.
+ */
 export const LACKS = {
   withoutOwner: (facts: number, hasVm: boolean) => (facts & OWNER) === 0 && !hasVm,
   withoutLease: (facts: number) => (facts & LEASE) === 0,
 } as const;
 export type Lack = keyof typeof LACKS;
 
-/** What the rules need to know of the allocations that begin in a span. Nothing in it depends on the time or on the caller. */
+/** The counts and name hashes of the allocations that begin in a span. They do not depend on the time or on the caller. */
 export interface Part extends NamedSpan, Readonly<Record<Lack, number>> {
   readonly count: number;
 }
 
-/** A span, and what it had when it was read. */
+/** A span of the network, with the cached result of reading it. */
 interface Entry extends Span {
-  /** Undefined: it has to be read. */
+  /** Undefined if the span must be read. */
   part: Part | undefined;
   hasChanged: boolean;
 }
 
-/** Remembers the allocations of networks in parts, so that a check reads only the parts that have changed since the last one. */
+/** Caches a summary of each network's allocations in parts, so that a check rereads only the parts that changed since the last check. */
 export class Surveys {
   readonly #hashes: NameHashes;
   /** Weak, so that a survey ends with its network. A split, merge, or move makes new networks. */
@@ -43,21 +46,19 @@ export class Surveys {
     this.#hashes = hashes;
   }
 
-  /** Whether something is remembered of a network. */
+  /** Whether a survey of the network is cached. */
   has(network: Network): boolean {
     return this.#surveys.has(network);
   }
 
   /**
-   * The parts of a network in order, with every change before the call and perhaps later ones. Several callers may take turns, and
-   * each may stop at any step.
-   *
-   * @returns between its steps, the work done, in glances
+   * Returns the parts of a network in order. They include every change before the call, and may include later ones. Several callers may
+   * interleave, and each may stop at any step. After each step, the generator yields the units of work done.
    */
   partsOf(network: Network): Generator<number, Part[], void> {
     const known = this.#surveys.get(network);
     const survey = known ?? new Survey(network, this.#hashes);
-    // A small network is read in no time, and a site may have 100,000.
+    // Small networks are not cached: they are quick to read, and a site may have 100,000 of them.
     if (!known && network.count >= SMALL) {
       this.#surveys.set(network, survey);
       network.watch((offset) => survey.noteChange(offset));
@@ -75,7 +76,7 @@ class Survey {
   readonly #network: Network;
   readonly #hashes: NameHashes;
   #entries: Entry[] = [];
-  /** The CIDR that the spans cover, and the domain that is in the hashes. */
+  /** The CIDR and the DNS domain for which the entries were computed. If either changes, the whole network is reread. */
   #cidrText = '';
   #domain: string | undefined;
 
@@ -104,7 +105,7 @@ class Survey {
     return this.#entries.map(({ part }) => part as Part);
   }
 
-  /** The index of an entry that has to be read, if possible from an index on; -1: there is none. */
+  /** Returns the index of an entry that must be read, preferably at or after `from`, or -1 if there is none. */
   #findUnread(from: number): number {
     const { cidrText, settings, assignable } = this.#network;
     if (cidrText !== this.#cidrText || settings.meta?.domain !== this.#domain) {
@@ -116,7 +117,7 @@ class Survey {
     return entries.findIndex(({ part }) => !part); // entries move when they are joined, also by another caller
   }
 
-  /** Reads an entry with its small and unread neighbors, or the beginning of them. @returns the work, in glances */
+  /** Reads an entry together with its small or unread neighbors, as far as one step gets. Returns the units of work done. */
   #readAround(at: number): number {
     const entries = this.#entries;
     const isSmall = (entry: Entry | undefined) => entry !== undefined && (entry.part?.count ?? 0) < SMALL;
@@ -128,7 +129,7 @@ class Survey {
     return work;
   }
 
-  /** Entries that cover a span. The last one is unread if there is more than a step can do. */
+  /** Reads a span and returns the entries that cover it. If the span is too large for one step, the last entry is left unread. */
   #read({ first, last }: Span): { read: Entry[]; work: number } {
     const network = this.#network;
     const read: Entry[] = [];

@@ -3,7 +3,7 @@ import { RULE_NAMES, type RuleName } from './finding.ts';
 
 /** Which rules are off, for everybody or for a tenant. */
 export class RuleSwitches {
-  /** By `RULE`, or `TENANT/RULE`, which takes precedence. */
+  /** The switches by `RULE` or `TENANT/RULE`. A tenant's switch takes precedence. */
   readonly #isOn = new Map<string, boolean>();
 
   /** @param texts such as `naming=off`, or `acme/naming=on` @throws PoolError `usage` */
@@ -19,7 +19,7 @@ export class RuleSwitches {
     }
   }
 
-  /** @param tenant undefined: nobody has the network */
+  /** @param tenant undefined if the network belongs to no tenant */
   isOn(rule: RuleName, tenant: string | undefined): boolean {
     return this.#isOn.get(`${tenant ?? ''}/${rule}`) ?? this.#isOn.get(rule) ?? true;
   }

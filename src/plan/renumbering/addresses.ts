@@ -11,13 +11,13 @@ import { spellingsOf, storedOwner } from '../../pool/normalize.ts';
 import { strategyNamed } from '../../pool/space/strategy.ts';
 import { isInBothCases } from '../../pool/uuid.ts';
 
-/** Of an old address: its VM is `waiting` for a new one, or holds `both`; a `manual` one is left to the operator. */
+/** The progress of an old address: its VM is `waiting` for a new address or has `both`, or the operator must move it (`manual`). */
 export type Stage = 'waiting' | 'both' | 'manual';
 
 /** The attributes that decide when, and by whom, an address is released. */
 const SHARED = ['host', 'migrating_to', 'epoch', 'linked_uuid', 'expires_at', 'ttl', 'lifetime'] as const;
 
-/** Only the owner links an old address to its new one, so it has to be a VM, and to stay the same. */
+/** An old address is matched with its new address only by the owner, so the owner must be a VM and the address must not be floating. */
 function isMovable({ vm_id, attributes }: Allocation): boolean {
   return vm_id !== '' && !attributes.floating;
 }
@@ -42,7 +42,7 @@ export function findTwin(
   return own.length === 1 && own[0]?.vm_id === allocation.vm_id ? twin : undefined;
 }
 
-/** How far an old address has got. @param target undefined: it was deleted */
+/** Returns the progress of an old address. @param target the new network, or undefined if it was deleted */
 export function stageOf(target: Network | undefined, old: LocatedAllocation): Stage {
   if (findTwin(target, old)) return 'both';
   const { network, allocation } = old;
@@ -66,7 +66,7 @@ export function decideNewAddress(
   const name = old.network.pools?.at(offset)?.settings.name;
   const owner = ownerOf(old.allocation);
   const spec = {
-    // No other spelling leads back to a UUID in mixed case.
+    // A UUID in mixed case keeps its spelling, because a lookup under any other spelling would not find the old address.
     owner: isInBothCases(owner.vm_id) ? owner : storedOwner(target, owner),
     // Nobody renews a permanent address, so the default lease of a pool would end while the VM runs.
     attributes: { expires_at: null, ttl: null, ...attributes },
@@ -77,7 +77,7 @@ export function decideNewAddress(
   return [...decideAllocate(pool, target, spec, strategy, origin), touch(old, origin)];
 }
 
-/** Releases an address if its VM has one in the other network; otherwise, there is no event. */
+/** Releases an address if its VM also has an address in the other network. Otherwise, returns no events. */
 export function decideReleaseTwin(
   { network, allocation }: LocatedAllocation,
   other: Network,
@@ -103,8 +103,8 @@ export function decideMirror(network: Network, event: IpUpdated, other: Network,
 }
 
 /**
- * An update that changes nothing. Its claim makes the commit conflict with a release of this address on another node, after which
- * a destroyed VM would have an address, or a running one none.
+ * Returns an update that changes nothing. Its claim makes the commit conflict with a concurrent release of this address on another node.
+ * Without that conflict, a destroyed VM could keep an address, or a running VM could lose both.
  */
 function touch({ network, allocation }: LocatedAllocation, origin: Origin): IpUpdated {
   return updateOf(network, allocation, allocation.attributes, origin);

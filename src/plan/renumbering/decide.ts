@@ -60,7 +60,7 @@ export function decideStart(pool: AddressSpace, table: RenumberingTable, start: 
   };
 }
 
-/** Changes a renumbering together with events of the pool. Without events and without a difference, there is nothing to commit. */
+/** Updates a renumbering in the same commit as some events of the pool. Returns `NO_STEP` if there are no events and nothing changes. */
 export function decideChange(
   before: Renumbering,
   change: Partial<Renumbering>,
@@ -71,7 +71,7 @@ export function decideChange(
   return isSame && events.length === 0 ? NO_STEP : { events, also: [toEvent({ ...before, ...change }, origin)] };
 }
 
-/** Releases those of some old addresses whose VMs have a new one. The last one completes the renumbering. */
+/** Releases each address in `old` whose VM has a new address. Releasing the last address of the source completes the renumbering. */
 export function decideMoved(
   pool: AddressSpace,
   renumbering: Renumbering,
@@ -85,7 +85,7 @@ export function decideMoved(
   return decideChange(renumbering, { moved: renumbering.moved + count, ...end }, origin, events);
 }
 
-/** Releases the new addresses that belong to some old ones. */
+/** Releases the new addresses that correspond to the addresses in `old`. */
 export function decideUndo(
   pool: AddressSpace,
   renumbering: Renumbering,
@@ -99,7 +99,7 @@ export function decideUndo(
   return decideChange(renumbering, {}, origin, events);
 }
 
-/** Ends an abort. The source is active again, unless an operator has chosen its status. */
+/** Finishes an abort. The source network becomes active again, unless an operator has set its status. */
 export function decideAborted(pool: AddressSpace, renumbering: Renumbering, origin: Origin): Step {
   const source = pool.network(renumbering.source);
   const isOurs = renumbering.was_active && statusOf(source.settings) === 'deprecated';
@@ -107,14 +107,14 @@ export function decideAborted(pool: AddressSpace, renumbering: Renumbering, orig
   return decideChange(renumbering, { status: 'aborted', problem: undefined }, origin, events);
 }
 
-/** @throws PoolError `renumbering_conflict` unless it is running or paused */
+/** @throws PoolError `renumbering_conflict` unless the renumbering is running or paused */
 export function requireRunningOrPaused(renumbering: Renumbering): void {
   if (canChange(renumbering)) return;
   const { source, status } = renumbering;
   throw conflict(source, `The renumbering of network ${source} is ${status}: start a new one instead`);
 }
 
-/** @throws PoolError `renumbering_conflict` when one of some networks is part of a renumbering that is under way */
+/** @throws PoolError `renumbering_conflict` if any of the networks is part of a renumbering that is under way */
 export function refuseRenumbering({ partners }: RenumberingTable, ids: readonly string[]): void {
   const id = ids.find((each) => partners.has(each));
   if (id === undefined) return;
@@ -122,9 +122,9 @@ export function refuseRenumbering({ partners }: RenumberingTable, ids: readonly 
 }
 
 /**
- * After a split, a merge, or a move, a forwarded request would miss the address of its VM.
+ * Refuses to split, merge, or move the target of a renumbering, because a forwarded request would then miss the address of its VM.
  *
- * @throws PoolError `renumbering_conflict` when requests are forwarded to one of some networks
+ * @throws PoolError `renumbering_conflict` if requests are forwarded to any of the networks
  */
 export function refuseForwardedTo({ all }: RenumberingTable, ids: readonly string[]): void {
   const id = [...all.values()].find(({ target }) => ids.includes(target))?.target;
@@ -133,13 +133,13 @@ export function refuseForwardedTo({ all }: RenumberingTable, ids: readonly strin
   throw conflict(id, `A renumbering still forwards requests to network ${id}: ${remedy}`);
 }
 
-/** A typo in the year would release every old address at once. @throws PoolError `invalid_request` */
+/** Refuses a time in the past: a typo in the year would release every old address at once. @throws PoolError `invalid_request` */
 export function refusePast(release_at: number | undefined, { at }: Origin): void {
   if (release_at === undefined || release_at > at) return;
   throw new PoolError('invalid_request', 'release_at is invalid: it must be in the future', { field: 'release_at' });
 }
 
-/** An abort could not tell an address that a VM had before from one that the renumbering has allocated. */
+/** Refuses to start if a NIC has addresses in both networks. An abort could not tell its address from one that the renumbering added. */
 function refuseTwins(source: Network, target: Network): void {
   const [smaller, larger] = source.count < target.count ? [source, target] : [target, source];
   for (const allocation of smaller.allocations()) {
@@ -152,7 +152,7 @@ function canChange({ status }: Renumbering): boolean {
   return status === 'running' || status === 'paused';
 }
 
-/** Without undefined members, as it is after a replay. */
+/** Omits undefined fields, so that the event is identical to its replayed form. */
 function toEvent({ release_at, problem, ...facts }: Renumbering, origin: Origin): RenumberingSet {
   const optional = { ...(release_at !== undefined && { release_at }), ...(problem !== undefined && { problem }) };
   return { type: 'renumbering_set', ...facts, ...optional, ...origin };

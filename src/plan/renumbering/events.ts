@@ -21,15 +21,15 @@ export interface Renumbering {
   readonly created_at: number;
   /** When old addresses are released without a confirmation; milliseconds since 1970. Absent: never. */
   readonly release_at?: number | undefined;
-  /** How many old addresses it has released. */
+  /** The number of old addresses released so far. */
   readonly moved: number;
   /** Why some VMs have no new address. */
   readonly problem?: string | undefined;
-  /** Whether it has deprecated the source, so that an abort has to undo that. */
+  /** Whether the source was active at the start. If so, the renumbering deprecated it, and an abort must reactivate it. */
   readonly was_active: boolean;
 }
 
-/** A renumbering as it is from now on. Each of its commits ends with this event, so they take effect one at a time. */
+/** Stores the full state of a renumbering. Each commit of a renumbering ends with this event, so the commits take effect one at a time. */
 export interface RenumberingSet extends Origin, Renumbering {
   readonly type: 'renumbering_set';
 }

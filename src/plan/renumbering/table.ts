@@ -5,12 +5,12 @@ export class RenumberingTable {
   readonly #bySource = new Map<string, RenumberingSet>();
   readonly #partners = new Map<string, string>();
 
-  /** By the id of the old network, oldest first. */
+  /** The renumberings by the ID of their old network, oldest first. */
   get all(): ReadonlyMap<string, RenumberingSet> {
     return this.#bySource;
   }
 
-  /** For both networks of each renumbering that is under way, the other one; ids. */
+  /** Maps the ID of each network in an unfinished renumbering to the ID of the other network. */
   get partners(): ReadonlyMap<string, string> {
     return this.#partners;
   }
