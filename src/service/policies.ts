@@ -31,7 +31,7 @@ export interface PoliciesOptions {
   readonly renewals: MissedRenewals;
   readonly growth: GrowthGuard;
   readonly guestWarnings: GuestWarnings;
-  /** How much of the heap's limit is in use, from 0 to 1. Without it, the heap is not watched. */
+  /** Returns the fraction of the heap's limit that is in use, from 0 to 1. If this is absent, the heap is not watched. */
   readonly heapShare?: (() => number) | undefined;
 }
 
@@ -52,7 +52,9 @@ export class Policies implements DecisionChecks {
     return quotas.length === 0 ? affected : { networks: affected.networks, owners: [...affected.owners, ...quotas] };
   }
 
-  /** An agent may have been unable to renew an expired lease, and may still serve its address. */
+  /**
+   * Adds lease extensions and holds to an expiry, because an agent may have been unable to renew a lease and may still serve its address.
+   */
   runExpiry(releases: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
     const { agents, renewals } = this.#options;
     return agents.protect(renewals.extend(releases, origin), origin);

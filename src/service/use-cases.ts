@@ -1,3 +1,11 @@
+/*
+ * The service layer contains the use cases that HTTP and the other protocols call. This file creates them and connects them: `useCases`
+ * returns `UseCases`, which requests call, together with `BackgroundTasks`, which the server runs by itself.
+ *
+ * A use case takes a `Scope`, which describes the caller, and looks up networks through `Visibility`. It commits changes of the pool
+ * through `Transactions`, which runs the checks of policies.ts, and other changes through `SerialChanges`.
+ */
+
 import type { TokenTable } from '../access/token-table.ts';
 import { Observed } from '../drift/observed/observed.ts';
 import { ProposalTable } from '../drift/proposals/table.ts';
@@ -104,7 +112,7 @@ export interface UseCases
     VmUseCases,
     HostUseCases {
   readonly allocations: Allocations;
-  /** Says what these changes would do, and does nothing. */
+  /** Dry-run versions of these use cases, which return the result but commit nothing. */
   readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'renew' | 'releaseById'>;
   readonly bulk: Bulk;
   readonly guestWarnings: GuestWarnings;
@@ -145,7 +153,7 @@ export interface UseCases
   readonly chains: Chains;
 }
 
-/** What the server does and counts by itself, without a request. */
+/** The background jobs and counters of the server, which work without a request. */
 export interface BackgroundTasks extends DiscoveryTasks, DriftTasks, ExecutionTasks, ProposalTasks, RealizationTasks {
   readonly clockCorrection: ClockCorrection;
   readonly changes: SerialChanges;
@@ -164,9 +172,9 @@ export interface UseCasesOptions {
   readonly records?: DriftRecords;
   readonly proposalTable?: ProposalTable;
   readonly hosts?: HostTable;
-  /** Everything that exports and backups include; the state of `pool` is in it. */
+  /** The reducers of all state that exports and backups include, among them the reducer of `pool`. */
   readonly reducers: GateOptions['reducers'] & Pick<Reducers, 'export' | 'snapshot'>;
-  /** That of the last delivery that was applied. */
+  /** Returns the position of the last delivery that was applied. */
   readonly position: () => string;
   readonly store: Store;
   readonly feed: Feed;
@@ -180,23 +188,23 @@ export interface UseCasesOptions {
   readonly clock: Clock;
   /** Uniform in [0, 1). */
   readonly random: () => number;
-  /** Of networks that are added without a gateway; undefined: none. */
+  /** The gateway for networks that are added without one. If undefined, such networks have no gateway. */
   readonly defaultGateway?: 'first' | 'last' | undefined;
-  /** Allocations that one commit changes at most when they need not change together; undefined: the store sets no limit. */
+  /** The store's limit on the allocations in one commit, for work that need not be atomic. Undefined if the store has no limit. */
   readonly atOnce?: number | undefined;
-  /** Absent: {@link THRESHOLDS}. */
+  /** Defaults to {@link THRESHOLDS}. */
   readonly thresholds?: Thresholds | undefined;
-  /** For how long deleted networks can be restored; milliseconds. Absent: they cannot. */
+  /** How long deleted networks can be restored, in milliseconds. If this is absent, they cannot be restored. */
   readonly keepDeletedMs?: number | undefined;
-  /** How many other nodes have the same state. Absent: a single node. */
+  /** Reports how many other nodes have the same state. It is absent on a single server. */
   readonly replicas?: (() => Replicas) | undefined;
-  /** Of background jobs, by name. Absent: none runs by itself. */
+  /** The schedules of background jobs, by job name. If this is absent, no job runs automatically. */
   readonly schedules?: ReadonlyMap<string, Schedule | undefined> | undefined;
-  /** Whether users can sign in, which an approval requires. Absent: they can. */
+  /** Whether users can sign in, which an approval requires. Defaults to true. */
   readonly hasSignIn?: boolean | undefined;
-  /** Absent: all rules are on. */
+  /** The settings of the health checks. If they are absent, all rules are on. */
   readonly checks?: CheckSettings | undefined;
-  /** For how long a change may take; milliseconds. Absent: as long as the store does. */
+  /** The time limit of a change, in milliseconds. If this is absent, only the store's own limits apply. */
   readonly timeoutMs?: number | undefined;
 }
 

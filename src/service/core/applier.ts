@@ -17,11 +17,11 @@ export interface Receivers {
   readonly publish: Deliver;
 }
 
-/** Applies what the store delivers, in the order of the store. Nothing else in a running service changes the state. */
+/** Applies the store's deliveries to the state, in the store's order. Nothing else in a running service changes the state. */
 export class Applier {
   readonly #reducers: Pick<Reducers, 'apply'>;
   readonly #searchOrigin: SearchOrigin | undefined;
-  /** See {@link applyInSlices}. */
+  /** The event lists that were marked by {@link applyInSlices}. */
   readonly #large = new WeakSet<readonly DomainEvent[]>();
   #isEmpty = true;
 
@@ -36,7 +36,10 @@ export class Applier {
     return this.#isEmpty;
   }
 
-  /** Marks a list of events before it is committed. The gate lets no other commit pass until the store's backlog is empty again. */
+  /**
+   * Marks a list of events, before it is committed, to be applied in time slices. The gate lets no other commit pass until the store's
+   * backlog is empty again.
+   */
   applyInSlices(events: readonly DomainEvent[]): void {
     this.#large.add(events);
   }

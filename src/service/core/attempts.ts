@@ -3,7 +3,7 @@ import { PoolError } from '../../errors.ts';
 /** The maximum number of decisions for one change while other nodes keep overtaking it. */
 const MAX_ATTEMPTS = 16;
 
-/** The gate has refused a commit because it touches what another commit of this process was changing. That one has ended by now. */
+/** Means that a commit touched data that another commit of this process was changing. The other commit has ended when this is thrown. */
 export class LocalConflict extends PoolError {
   constructor() {
     super('conflict', 'Another request has just changed the same data: repeat this request');

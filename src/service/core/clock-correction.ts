@@ -13,8 +13,8 @@ export interface ClockCorrectionOptions {
 }
 
 /**
- * Lets what began while the wall clock was not set begin once it is: a lease of an hour from 1970 has not expired when the
- * clock jumps to today.
+ * Restarts the leases, reservations, and cool-downs that began while the wall clock was unset, once the clock has been set. Otherwise a
+ * one-hour lease from 1970 would expire when the clock jumps to today.
  */
 export class ClockCorrection {
   readonly #options: ClockCorrectionOptions;
@@ -24,10 +24,11 @@ export class ClockCorrection {
   }
 
   /**
-   * Does nothing unless the wall clock was set a moment ago. Until this has succeeded, time continues as before.
+   * Applies the correction if the wall clock has just been set, and otherwise does nothing. The service's clock does not follow the jump
+   * until the correction has succeeded.
    *
-   * @returns the new time in milliseconds since 1970, and how many leases, reservations, and cool-downs begin at it
-   * @throws PoolError if that cannot be committed
+   * @returns the new time in milliseconds since 1970, and how many leases, reservations, and cool-downs were restarted at that time
+   * @throws PoolError if the correction cannot be committed
    */
   async run(scope: Scope): Promise<{ readonly now: number; readonly begun: number } | undefined> {
     const { pool, transactions, clock } = this.#options;
@@ -36,7 +37,7 @@ export class ClockCorrection {
     const { from, to: now } = jump;
     const set: ClockSet = { now, isWrong: (time) => time < FIRST_SET || (time > from && time < now) };
     let begun = 0;
-    // Once more after each commit: another request may have had the old time until then.
+    // Check again after each commit, because another request may have used the old time in the meantime.
     while (clock.jump) {
       const decide: DecideExclusive<number> = (origin) => {
         const groups = [...pool.networks].flatMap((network) => [...decideClockSet(network, set, origin)]);

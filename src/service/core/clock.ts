@@ -1,23 +1,23 @@
 /**
- * A wall clock before this time was never set: a machine without a battery for it boots in 1970. No lease of ippool is older.
- * Milliseconds since 1970.
+ * A wall clock that shows an earlier time than this was never set: a machine without a clock battery boots in 1970. No lease of ippool is
+ * older. The unit is milliseconds since 1970.
  */
 export const FIRST_SET = Date.UTC(2020, 0, 1);
 
-/** A jump of the wall clock from a time at which it was not set. Milliseconds since 1970. */
+/** The jump that a wall clock makes when it is finally set. Both times are in milliseconds since 1970. */
 export interface Jump {
-  /** The last time of {@link Clock} that was right. */
+  /** The last time of {@link Clock} that is known to be correct. */
   readonly from: number;
   /** The wall clock now. */
   readonly to: number;
 }
 
 /**
- * The time by which leases expire. It follows the wall clock and never goes back: while the wall clock is behind, it
- * advances by the time that has passed, so that a lease lasts as long as it was granted for.
+ * The clock by which leases expire. It follows the wall clock but never goes back: while the wall clock is behind, it advances by the
+ * elapsed time, so that a lease lasts as long as it was granted for.
  *
- * When a wall clock that was not set jumps to the right time, this clock follows only after {@link follow}. Until then,
- * nothing expires that was granted for an hour in 1970.
+ * When an unset wall clock jumps to the correct time, this clock makes the jump only after {@link follow} is called. That keeps a one-hour
+ * lease from 1970 from expiring at once.
  */
 export class Clock {
   readonly #wall: () => number;
@@ -25,7 +25,7 @@ export class Clock {
   /** The time that was returned last, and the reading of `elapsed` at that moment. */
   #last = 0;
   #lastElapsed: number;
-  /** The last time that is known to be right, from when the wall clock was found not to be set until {@link follow}. */
+  /** The last time that is known to be correct. It is defined from when the wall clock is found to be unset until {@link follow}. */
   #unsetSince: number | undefined;
 
   /**
@@ -41,11 +41,11 @@ export class Clock {
   /** Whole milliseconds since 1970; never less than the last result. */
   now(): number {
     const wall = Math.floor(this.#wall());
-    const elapsed = this.#elapsed(); // after it: a pause in between would count twice, and put this clock ahead
+    const elapsed = this.#elapsed(); // read second, or a pause between the two reads would count twice and put this clock ahead
     const passed = Math.max(0, Math.floor(elapsed - this.#lastElapsed));
     if (wall < FIRST_SET) this.#unsetSince ??= this.#last;
     const isAhead = wall > this.#last + passed;
-    if (wall >= FIRST_SET && !isAhead) this.#unsetSince = undefined; // set, without a jump
+    if (wall >= FIRST_SET && !isAhead) this.#unsetSince = undefined; // the wall clock is set, and has not jumped ahead
     if (isAhead && (wall < FIRST_SET || this.#unsetSince === undefined)) {
       this.#last = wall;
       this.#lastElapsed = elapsed;
@@ -56,7 +56,7 @@ export class Clock {
     return this.#last;
   }
 
-  /** Milliseconds since some moment of this process. It never jumps, and so measures waits that no wall clock may shorten. */
+  /** Returns monotonic time in milliseconds. Use it to measure waits that a change of the wall clock must not shorten. */
   elapsed(): number {
     return this.#elapsed();
   }
@@ -78,14 +78,14 @@ export class Clock {
     else if (this.#unsetSince !== undefined) this.#unsetSince = time;
   }
 
-  /** Present from the moment when the wall clock is set, after it was not, until {@link follow}. */
+  /** The pending jump. It is defined from the moment when an unset wall clock is set until {@link follow} is called. */
   get jump(): Jump | undefined {
     this.now();
     const to = Math.floor(this.#wall());
     return this.#unsetSince === undefined || to < FIRST_SET ? undefined : { from: this.#unsetSince, to };
   }
 
-  /** Follows the wall clock again. Call it when nothing is left that began while that was not set. */
+  /** Lets this clock follow the wall clock again. Call it after correcting everything that began while the wall clock was unset. */
   follow(): void {
     this.#unsetSince = undefined;
   }

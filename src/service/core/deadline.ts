@@ -1,14 +1,14 @@
 import { PoolError } from '../../errors.ts';
 import { within } from '../../retry.ts';
 
-/** The commit that is under way may still take effect. */
+/** The message for a timeout. The outcome is unknown because the commit that is under way may still take effect. */
 const UNKNOWN = 'The store did not respond in time, so the outcome is unknown: repeat the request';
 
 /**
  * Limits how long a request waits for its work.
  *
- * @param ms milliseconds; undefined: no limit
- * @param work begins nothing new once `isLate` returns true, because the caller already has an error
+ * @param ms the limit in milliseconds, or undefined for no limit
+ * @param work must begin nothing new once `isLate` returns true, because the caller already has an error
  * @throws PoolError `store_unavailable`
  */
 export function withTimeout<T>(ms: number | undefined, work: (isLate: () => boolean) => Promise<T>): Promise<T> {

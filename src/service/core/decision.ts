@@ -9,19 +9,19 @@ export type { Affected };
 export interface Assurances {
   /** A host that has already stopped serving the addresses which the transaction takes from it. */
   readonly withdrawnOn?: string;
-  /** The addresses that the transaction allocates are already in use, and the pool has lost them. */
+  /** The transaction restores allocations that the pool has lost, so their addresses are already in use. */
   readonly isRecovery?: boolean;
 }
 
 /** The events of a transaction, and what its caller receives once they are durable. */
 export interface Decision<T> {
-  /** It is empty if nothing has to change. */
+  /** The events of the pool; empty if nothing has to change in the pool. */
   readonly events: readonly PoolEvent[];
-  /** Events of other families, which are stored in the same commit. */
+  /** Events of other state than the pool, which are stored in the same commit. */
   readonly also?: readonly DomainEvent[];
   /** The IDs of networks that an exclusive change concerns even if it has no events in them. */
   readonly concerns?: readonly string[] | undefined;
-  /** The events pass the same checks as those of a real request, and are then dropped. */
+  /** If true, the events pass the same checks as those of a real request, and are then dropped. */
   readonly isDryRun?: boolean | undefined;
   readonly assurances?: Assurances | undefined;
   readonly result: T;
@@ -32,25 +32,25 @@ export function hasEvents({ events, also }: Decision<unknown>): boolean {
   return events.length > 0 || (also !== undefined && also.length > 0);
 }
 
-/** The events of all families, in the order in which they are stored. */
+/** Returns the events of the pool followed by the other events, which is the order in which they are stored. */
 export function allEventsOf({ events, also }: Decision<unknown>): readonly DomainEvent[] {
   return also?.length ? [...events, ...also] : events;
 }
 
-/** Keeps the addresses of some events from the later parts of the same decision. */
+/** Earmarks the addresses that these events allocate, so that later parts of the same decision do not choose them. */
 export type Earmark = (events: readonly PoolEvent[]) => void;
 
 /**
  * Makes a decision. It may be called several times, and only its last decision is committed.
  *
- * @param affected what was computed for the locks of this attempt
+ * @param affected the value that the transaction's `affected` callback returned for this attempt
  */
 export type Decide<T, A = undefined> = (origin: Origin, earmark: Earmark, affected: A) => Decision<T>;
 
 /** As {@link Decide}, while a network or all networks are closed to other changes. */
 export type DecideExclusive<T> = (origin: Origin, earmark: Earmark) => Decision<T> | Promise<Decision<T>>;
 
-/** Locks the network and the owner of an allocation, and the owner that it will have. */
+/** Returns the `affected` callback for a change of one allocation, which locks its network, its current owner, and its next owner. */
 export function affectedBy(
   find: () => LocatedAllocation,
   nextOwner: (found: LocatedAllocation) => Owner = ({ allocation }) => allocation,

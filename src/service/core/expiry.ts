@@ -37,7 +37,7 @@ export class Expiry {
     return leases.hasExpired(now);
   }
 
-  /** The networks in which something may have expired. */
+  /** Returns the networks in which a lease or a reservation may have expired. */
   dueNetworks(): Iterable<Network> {
     const { pool, now } = this.#options;
     // eslint-disable-next-line ippool/no-unfiltered-lookup -- leases expire for all tenants, and no caller sees this list
@@ -61,7 +61,7 @@ export class Expiry {
     return expired.slice(0, this.#options.batch);
   }
 
-  /** Releases expired allocations in one commit, under some locks. @throws PoolError the errors of the gate */
+  /** Releases expired allocations in one commit, and holds the given locks meanwhile. @throws PoolError the errors of the gate */
   release(expired: readonly LocatedAllocation[], locked: Affected): Promise<void> {
     const { inFlight, checks, gate, originOf } = this.#options;
     const origin = originOf(SWEEPER);

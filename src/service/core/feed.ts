@@ -9,18 +9,19 @@ import { THRESHOLDS } from './thresholds.ts';
 export interface Listener {
   /** For the log. */
   readonly name: string;
-  /** Which events of the history it needs; undefined: all. */
+  /** Selects the events that the listener needs when it catches up from the history. If undefined, it gets all events. */
   readonly where?: Where | undefined;
   /**
    * Called for one delivery at a time, in order, and again only when the returned promise has settled. An exception or a
    * rejection is logged, and the next delivery follows.
    */
   receive(delivered: Delivered): unknown;
-  /** Called when everything that was delivered so far has been received, before the next delivery is. */
+  /** Called when the listener has received every delivery so far, before it receives the next one. */
   caughtUp?(): void;
   /**
-   * Called once when nothing more can follow without a gap: `position_gone` when the history no longer goes back as far as
-   * this listener, or whatever the history throws. The subscription is closed then. Without an error, the feed is closed.
+   * Called once when the feed ends the subscription. If the feed cannot continue without a gap, the error says why: `position_gone` if the
+   * history no longer reaches back to the listener's position, or any error of the history. There is no error if the feed itself was
+   * closed.
    */
   ended?(error?: unknown): void;
 }
@@ -33,7 +34,7 @@ export interface Subscription {
 
 export interface FeedOptions {
   readonly history: Pick<History, 'after'>;
-  /** Resolves when everything committed anywhere has been delivered; for positions of another node that is ahead of this one. */
+  /** Resolves when all commits of all nodes have been delivered. It is needed for a position from a node that is ahead of this one. */
   readonly barrier: () => Promise<void>;
   readonly log: { warn(facts: object, message: string): void };
   /** How many deliveries are kept in memory for listeners that lag. */
@@ -43,9 +44,9 @@ export interface FeedOptions {
 const RING_SIZE = 4096;
 /** How many events are kept, since one delivery may have thousands: enough for the largest import. */
 const RING_EVENTS = 65_536;
-/** Before the first delivery. */
+/** The position before the first delivery. */
 const START = formatPosition(0);
-/** Deliveries to one listener between two turns of the event loop. */
+/** How many deliveries a listener receives before it yields to the event loop. */
 const TURN = 64;
 
 /**
@@ -67,7 +68,7 @@ export class Feed {
   #ring: Delivered[] = [];
   /** How many events the ring holds. */
   #events = 0;
-  /** The number of the first delivery in the ring: how many have left it. */
+  /** The sequence number of the first delivery in the ring, which equals the count of deliveries that have left the ring. */
   #first = 0;
   /** The last delivery before the ring: everything after it is in the ring. */
   #before: Delivered | undefined;
@@ -79,7 +80,7 @@ export class Feed {
     this.#ringSize = options.ringSize ?? RING_SIZE;
   }
 
-  /** That of the last delivery, which has been applied. */
+  /** The position of the last delivery. That delivery has already been applied. */
   get position(): string {
     return this.#last?.position ?? START;
   }
@@ -110,12 +111,16 @@ export class Feed {
     this.#keepsRecent = true;
   }
 
-  /** The last delivery; undefined: there was none. */
+  /** The last delivery, or undefined if there has been none. */
   get last(): Delivered | undefined {
     return this.#last;
   }
 
-  /** Resolves when this node has a position, which may be of one that is ahead. @throws PoolError `position_gone`: of a lost journal */
+  /**
+   * Resolves when this node has reached a position, which may come from a node that is ahead.
+   *
+   * @throws PoolError `position_gone` if the position does not exist, for example because it comes from a journal that was lost
+   */
   async reached(position: string): Promise<void> {
     if (position > this.position) await this.#options.barrier();
     if (position <= this.position) return;
@@ -184,7 +189,7 @@ export class Feed {
   };
 }
 
-/** What a cursor needs of its feed. */
+/** The parts of the feed that a cursor uses. */
 interface CursorSource {
   log(facts: object, message: string): void;
   remove(cursor: Cursor): void;
@@ -226,7 +231,7 @@ class Cursor implements Subscription {
     this.#source.remove(this);
   }
 
-  /** Closes it and says so to the listener. */
+  /** Closes the subscription and notifies the listener. */
   end(error?: unknown): void {
     this.close();
     this.#listener.ended?.(error);
@@ -269,7 +274,8 @@ class Cursor implements Subscription {
       if (++count % TURN === 0) await nextSlice();
       if (this.#source.numberAfter(this.position) !== undefined) return;
     }
-    // A position without a record, such as the revision of a replay: nothing is missing in between.
+    // The history may have no record at the position before the ring, such as the revision of a replay. Nothing is missing then, so skip
+    // ahead to that position.
     if (this.position < covered) this.position = covered;
   }
 

@@ -10,7 +10,7 @@ import { PendingClaims } from './pending-claims.ts';
 export interface GateOptions {
   readonly store: Store;
   readonly reducers: Pick<Reducers, 'check' | 'checkStepwise' | 'requirementsOf'>;
-  /** Without it, a large commit is applied in one step. */
+  /** If this is absent, a large commit is applied in one step. */
   readonly applier?: Pick<Applier, 'applyInSlices'> | undefined;
   readonly log?: { error(facts: object, message: string): void } | undefined;
 }
@@ -105,7 +105,7 @@ export class Gate {
   }
 }
 
-/** The outcome of the earlier commit is left to its own caller. */
+/** Waits for an earlier commit, and then throws a conflict. A failure of the earlier commit is reported only to its own caller. */
 async function conflictAfter(earlier: Promise<void>): Promise<never> {
   await earlier.catch(nothing);
   throw new LocalConflict();

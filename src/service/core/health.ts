@@ -25,7 +25,7 @@ export class Health {
     return Math.max(0, Math.floor((this.#now() - this.#started) / 1000));
   }
 
-  /** Each condition with "ok" or the reason why it is not met; text for people. */
+  /** The result of each readiness check, as text for people: "ok", or the reason why the check fails. */
   get checks(): Readonly<Record<'loaded' | 'accepting' | 'store', string>> {
     return {
       loaded:

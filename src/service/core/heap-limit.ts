@@ -4,15 +4,15 @@ import type { PoolEvent } from '../../pool/events.ts';
 
 // A server that has run out of heap would do so again after a restart, so it stops growing well before.
 
-/** Above it, nothing of {@link GROWTH} is added. */
+/** Above this share of the heap's limit, the events in {@link GROWTH} are refused. */
 const MAX_SHARE = 0.5;
-/** Above it, no unused network comes into use. The rest of the heap is for requests, exports, and backups. */
+/** Above this share, an unused network cannot get its first allocation. The rest of the heap is for requests, exports, and backups. */
 const MAX_SHARE_IN_USE = 0.65;
 /** The types of the events that take much of the heap. */
 const GROWTH: ReadonlySet<string> = new Set(['network_added', 'container_added', 'resources_observed']);
 
 /**
- * Refuses new networks and the resources of providers.
+ * Refuses new networks, containers, and resources of providers while the heap is too full.
  *
  * @param heapShare how much of the heap's limit is in use, 0 to 1
  * @throws PoolError `storage_full`
@@ -22,7 +22,7 @@ export function refuseGrowth(events: readonly { readonly type: string }[], heapS
 }
 
 /**
- * Refuses the first allocation of a network, which creates its tables. Later ones are mostly stored outside the heap.
+ * While the heap is too full, refuses a network's first allocation, which creates its tables. Later allocations use little heap.
  *
  * @throws PoolError `storage_full`
  */

@@ -2,10 +2,14 @@ import type { PoolEvent } from '../../pool/events.ts';
 import type { Network } from '../../pool/network.ts';
 import type { Reservation } from '../../pool/reservation.ts';
 
-/** @param chargedTo the name of a token */
+/** Decides whether a hold counts against a limit. @param chargedTo the name of the token that the hold is charged to */
 export type HoldFilter = (offset: bigint, chargedTo: string | undefined) => boolean;
 
-/** Whether more than `limit` addresses of a network are held, but not allocated, after some events. @param holds those that may count */
+/**
+ * Whether more than `limit` addresses of a network would be held, but not allocated, after these events.
+ *
+ * @param holds the existing holds that may count against the limit
+ */
 export function hasMoreHolds(
   network: Network,
   holds: Iterable<Reservation>,

@@ -1,4 +1,4 @@
-/** Makes an id of a kind and eight random digits, such as `net-4f0k2m9z`. @param random uniform in [0, 1) */
+/** Makes an ID from a prefix and eight random base-36 digits, such as `net-4f0k2m9z`. @param random uniform in [0, 1) */
 export function newId(kind: string, random: () => number): string {
   const digits = Array.from({ length: 8 }, () => Math.floor(random() * 36).toString(36));
   return `${kind}-${digits.join('')}`;
@@ -13,8 +13,8 @@ export function newUuid(random: () => number): string {
 }
 
 /**
- * Numbers in [0, 1) that only depend on a text, as a source for {@link newId}. Two states of 32 bits (FNV-1a, mixed as in MurmurHash3)
- * are more than an id has. Not for secrets.
+ * Returns a deterministic generator of numbers in [0, 1), seeded with a text, as a source for {@link newId}. Its two 32-bit states (FNV-1a,
+ * mixed as in MurmurHash3) hold more bits than an ID does. Do not use it for secrets.
  */
 export function numbersFrom(text: string): () => number {
   const states = [0x811c9dc5, 0x9747b28c].map((start) => {

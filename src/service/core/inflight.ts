@@ -5,10 +5,10 @@ import type { Network } from '../../pool/network.ts';
 import { foldCapitals, spellingsOf } from '../../pool/normalize.ts';
 import type { Earmarks } from './earmarks.ts';
 
-/** Every network. */
+/** Stands for every network where a network ID is expected. */
 export const ALL = '*';
 
-/** Names an owner in a network, whatever the case of its UUID, or an address that has no owner. */
+/** The key of a lock on an owner in a network, ignoring the case of its UUID, or on an address that has no owner. */
 export type LockKey = string;
 
 /** What a change locks. It is computed again before each attempt, because it may depend on the state. */
@@ -70,7 +70,7 @@ export class InFlight {
     return this.#closed?.ids[0] === ALL ? this.#closed.opened : undefined;
   }
 
-  /** The end of a change that this one has to wait for, if there is any. */
+  /** Returns a promise for the end of a change that a change with these locks must wait for, or undefined if it can proceed. */
   before({ networks, owners }: Affected): Promise<void> | undefined {
     if (this.#closed && includesAny(this.#closed.ids, networks)) return this.#closed.opened;
     for (const owner of owners) {
@@ -80,7 +80,7 @@ export class InFlight {
     return undefined;
   }
 
-  /** The end of any change in flight in some networks. @param ids of the networks, or {@link ALL} */
+  /** Returns a promise for the end of one change in flight in these networks, if there is any. @param ids network IDs, or {@link ALL} */
   anyIn(ids: readonly string[]): Promise<void> | undefined {
     for (const { networks, ended } of this.#changes) if (includesAny(ids, networks)) return ended;
     return undefined;

@@ -14,7 +14,7 @@ export function isKnownAs({ network, allocation }: LocatedAllocation, text: stri
   return readings.some((reading) => reading !== undefined && names.some((name) => isSameHost(name, reading)));
 }
 
-/** A part of a name that each allocation mentions which {@link isKnownAs} that name; in lower case. */
+/** Returns a lowercase substring to search for. Every allocation for which {@link isKnownAs} accepts the text contains this substring. */
 export function stemOf(text: string): string {
   const [label = ''] = text.toLowerCase().slice(0, 63).split('.');
   if (isLabel(label)) return label;

@@ -6,7 +6,7 @@ import type { Block } from '../../pool/tree/tree.ts';
 import { isDescribedBy } from './network-filter.ts';
 import { readCidr, readPartOfAddress } from './search-text.ts';
 
-/** Returns the test of whether a search for a text finds a network or a container. */
+/** Returns a predicate that tells whether a network or container matches a search text. */
 export function blockTest(text: string): (block: Block) => boolean {
   const address = parseAddress(text);
   const cidr = address

@@ -2,13 +2,13 @@ import { PoolError } from '../../errors.ts';
 import type { Container } from '../../pool/tree/container.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 
-/** For a request that needs addresses. */
+/** Returns the error for a request that needs a network with addresses, but names a container. */
 export function containerError({ id, cidrText }: Container): PoolError {
   const text = `${cidrText} is a container; use one of its networks (GET /api/v1/networks?tree=true or ippool network tree)`;
   return new PoolError('network_not_found', text, { network: id, kind: 'container' });
 }
 
-/** @param network as requested */
+/** @param network the ID, name, or CIDR as the request gave it */
 export function networkNotFoundError(network: string, vrf?: string): PoolError {
   const text = network.slice(0, 64);
   const where = vrf === undefined ? '' : ` in VRF ${vrf}`;
@@ -25,7 +25,7 @@ export function networkNotFoundError(network: string, vrf?: string): PoolError {
 /** How many networks an `ambiguous_vrf` error lists at most. */
 const MAX_CANDIDATES = 100;
 
-/** The only one of the networks that a text refers to; undefined when there is none. @throws PoolError `ambiguous_vrf` */
+/** Returns the single match for a text, or undefined if there is none. @throws PoolError `ambiguous_vrf` if there are several */
 export function onlyNetwork<T extends Block>(found: readonly T[], text: string): T | undefined {
   if (found.length <= 1) return found[0];
   const shown = text.slice(0, 64);

@@ -9,7 +9,7 @@ import { readCidr } from './search-text.ts';
 export interface MetadataFilter extends MetadataQuery {
   readonly platform?: string | undefined;
   readonly tier?: string | undefined;
-  /** Any of these, separated by commas. */
+  /** A comma-separated list of regions, any of which matches. */
   readonly region?: string | undefined;
   readonly owner?: string | undefined;
   readonly vlan?: number | undefined;
@@ -27,7 +27,7 @@ export interface NetworkFilter extends Placement, MetadataFilter {
 
 const EXACT = ['platform', 'tier', 'owner', 'vlan'] as const;
 
-/** Returns the test of a filter. It reads of a block only what the filter is about, because there may be 100,000. */
+/** Returns a predicate for a filter. It reads only the fields that the filter uses, because it may run on 100,000 networks. */
 export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
   const { kind, status, has_room = false, within, containing } = filter;
   const tests: ((block: Block) => boolean)[] = [];
@@ -47,7 +47,7 @@ export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
   return tests.length === 0 ? () => true : (block) => tests.every((test) => test(block));
 }
 
-/** Returns the test of a filter for metadata alone, such as those of a network that is only planned. */
+/** Returns a predicate that tests only metadata, so that it also works for a network that is only planned. */
 export function metadataMatcherOf(filter: MetadataFilter): (meta: Metadata | undefined) => boolean {
   const isInRegion = regionMatcherOf(filter.region);
   const fields = EXACT.filter((name) => filter[name] !== undefined);
@@ -55,7 +55,7 @@ export function metadataMatcherOf(filter: MetadataFilter): (meta: Metadata | und
     fields.every((name) => meta?.[name] === filter[name]) && isInRegion(meta?.region) && hasMetadata(meta, filter);
 }
 
-/** Returns the test for one of some regions. @param list separated by commas; undefined: any region, or none */
+/** Returns a predicate that accepts the listed regions. @param list comma-separated; if undefined, the predicate accepts everything */
 export function regionMatcherOf(list: string | undefined): (region: string | undefined) => boolean {
   const regions = list?.split(',').map((region) => region.trim());
   return (region) => regions?.some((each) => each === region) ?? true;
@@ -65,7 +65,7 @@ function hasWord(block: Block, word: string): boolean {
   return block.vrf.toLowerCase().includes(word) || isDescribedBy(block, word);
 }
 
-/** Whether the CIDR, the name, the description, or a tag has a text. @param folded in lower case */
+/** Whether the CIDR, the name, the description, or a tag contains a text. @param folded the text in lower case */
 export function isDescribedBy({ cidrText, settings: { name, description, tags } }: Block, folded: string): boolean {
   if (name?.toLowerCase().includes(folded) === true || cidrText.includes(folded)) return true;
   if (description?.toLowerCase().includes(folded) === true) return true;

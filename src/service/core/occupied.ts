@@ -3,7 +3,7 @@ import type { Cidr } from '../../net/cidr.ts';
 /** The blocks that providers report in use inside a container. They may overlap each other, and networks of ippool. */
 export type FindOccupied = (vrf: string, container: Cidr) => Cidr[];
 
-/** What the choice of a free block needs to know about the real network. */
+/** Tells the search for a free block which blocks are already in use at the providers. */
 export interface Occupancy {
   /** Catches up with the last sync, so that a synchronous decision can use the result. */
   load(): Promise<FindOccupied>;

@@ -72,7 +72,7 @@ function setsOnLink(event: PoolEvent): boolean {
   return (event.type === 'network_added' || event.type === 'network_updated') && event.meta?.gateway_on_link === true;
 }
 
-/** The networks that some events change, by ID. Undefined: it is removed. */
+/** Returns the new shape of each network that the events change, by ID. The value is undefined for a removed network. */
 function changesOf(pool: AddressSpace, events: readonly PoolEvent[]): Map<string, Shape | undefined> {
   const changes = new Map<string, Shape | undefined>();
   const set = (settings: NetworkPart | NetworkUpdated, vrf = DEFAULT_VRF, before?: Shape) => {
@@ -92,7 +92,7 @@ function changesOf(pool: AddressSpace, events: readonly PoolEvent[]): Map<string
   return changes;
 }
 
-/** Reservations and announced addresses do not count, because a VM can still get those. */
+/** Whether a network's settings keep VMs from an address. Reservations and announced addresses do not count: a VM can still get those. */
 function withholds({ cidr, gateway, settings }: Shape, address: bigint): boolean {
   const assignable = new Assignable(cidr, gateway, { ...settings, meta: {} }, [], 0n);
   return assignable.unassignableAt(assignable.subnets?.vmAt(address) ?? address) !== undefined;

@@ -12,15 +12,16 @@ import type { Block } from '../../pool/tree/tree.ts';
 import type { Within } from '../../store/history.ts';
 import type { Scope } from './scope.ts';
 
-/** A VRF in which a scope may see something. */
+/** A VRF in which a scope may see at least some networks or containers. */
 export interface OwnVrf {
   readonly vrf: string;
-  /** The networks and containers that it may see there, in the order of {@link byPosition}; undefined: all. */
+  /** The networks and containers that the scope may see there, in the order of {@link byPosition}. Undefined if it may see all. */
   readonly only?: readonly Block[];
 }
 
 /**
- * What a scope may see, by VRF, `default` first. It looks at nothing else, because the time for that would show how much others have.
+ * Lists the networks and containers that a scope may see, by VRF, `default` first. It does not visit the networks of others, because the
+ * response time would reveal how many they have.
  *
  * @returns undefined for a scope that may see every network
  */
@@ -57,8 +58,9 @@ export function containersIn(pool: AddressSpace, { vrf, only }: OwnVrf): readonl
 }
 
 /**
- * Where all events are that a scope may see, for the same reason; undefined: anywhere. What is read of it is always that of the
- * moment: a search that has begun leaves out nothing of a network that a tenant gets meanwhile.
+ * Returns the networks and VRFs whose events a scope may see, or undefined if it may see all. A history search reads only these, so that
+ * its duration reveals nothing about others. The getters always return the current state, so a running search misses no event of a network
+ * that the tenant gets meanwhile.
  */
 export function ownEvents(tenants: TenantTable, scope: Pick<Scope, 'networks' | 'tenant'>): Within | undefined {
   const { networks, tenant } = scope;
@@ -67,7 +69,7 @@ export function ownEvents(tenants: TenantTable, scope: Pick<Scope, 'networks' | 
   let known = find();
   let own = eventsOf(known, scope);
   const current = () => {
-    const found = find(); // a change replaces it
+    const found = find(); // every change of a tenant replaces this object
     if (found !== known) [known, own] = [found, eventsOf(found, scope)];
     return own;
   };
@@ -89,8 +91,8 @@ function eventsOf(tenant: TenantSet | undefined, scope: Pick<Scope, 'networks' |
 }
 
 /**
- * Refuses to name an account that none of a caller's networks has. Whoever has a network in an account sees what is known about it, so
- * that an operator of a tenant could otherwise look up those of others.
+ * Refuses events that name an account which none of the caller's networks uses. A caller can read the account of any of its networks, so a
+ * tenant's operator could otherwise look up the accounts of other tenants.
  *
  * @param blocks the networks and containers that the caller sees
  * @throws PoolError `forbidden`

@@ -116,7 +116,7 @@ function isRange(claim: Requirement): claim is SpanClaim & { readonly 3: Encoded
   return claim.length === 4;
 }
 
-/** A claim on an aspect or a counter keeps nothing from later commits. */
+/** Whether a claim belongs in the index of keys. A claim on an aspect or a counter reserves nothing that later commits could want. */
 function hasKey(claim: Requirement): claim is KeyClaim {
   return claim[0] !== 'same' && claim[0] !== 'count';
 }

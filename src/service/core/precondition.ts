@@ -10,10 +10,10 @@ import type { PoolEvent } from '../../pool/events.ts';
 export type Precondition<T> = (current: T) => PoolError | undefined;
 
 /**
- * Decides a change that has a precondition. A refused change that finds nothing left to do succeeds: it repeats one whose
- * response was lost (RFC 9110, section 13.1.1).
+ * Decides a change that has a precondition. If the precondition fails but the change is already in effect, the request succeeds, because it
+ * is taken as the retry of a request whose response was lost (RFC 9110, section 13.1.1).
  *
- * @throws PoolError the refusal, which takes precedence over what `decide` throws
+ * @throws PoolError the refusal, which takes precedence over any error of `decide`
  */
 export function decideIf(refusal: PoolError | undefined, decide: () => PoolEvent[]): PoolEvent[] {
   if (!refusal) return decide();

@@ -18,14 +18,14 @@ import type { Scope } from './scope.ts';
 interface Limited {
   readonly kind: 'network' | 'pool' | 'tenant' | 'token';
   readonly name: string;
-  /** That of a pool. */
+  /** For a pool, the ID of its network. */
   readonly network?: string;
   readonly quota: Quota;
-  /** What it has already. */
+  /** Returns the amount that already counts against the quota. */
   readonly amount: () => Readonly<Amount>;
 }
 
-/** Limits how many addresses and delegated prefixes a network has, a tenant in all of its networks together, and a token. */
+/** Enforces the quotas on addresses and delegated prefixes: for a network or pool, for a tenant across its networks, and for a token. */
 export class Quotas {
   readonly #pool: AddressSpace;
   readonly #tokens: TokenTable;
@@ -36,8 +36,8 @@ export class Quotas {
   }
 
   /**
-   * Those of a change that have a quota: the token of its scope, its networks, and their tenants. Their changes
-   * wait for each other, because each depends on the sum.
+   * Returns a lock key for each quota that applies to a change: that of the caller's token, and those of the networks, their pools, and
+   * their tenants. Changes under one quota wait for each other, because each depends on the total.
    */
   lockKeysOf(scope: Scope, networks: Iterable<InNetwork>): LockKey[] {
     const token = this.#tokenOf(scope);
@@ -56,7 +56,11 @@ export class Quotas {
     return this.lockKeysOf(scope, networks.values());
   }
 
-  /** The events as they are stored: each allocation names the token whose quota it counts against. @throws PoolError `quota_exceeded` */
+  /**
+   * Checks the quotas, and returns the events to store, in which each allocation names the token whose quota it counts against.
+   *
+   * @throws PoolError `quota_exceeded`
+   */
   charge(scope: Scope, events: readonly PoolEvent[], assurances?: Assurances): readonly PoolEvent[] {
     const token = this.#tokenOf(scope);
     let changes: Map<LockKey, { readonly limited: Limited; readonly added: Amount }> | undefined;
@@ -78,11 +82,11 @@ export class Quotas {
     }
     for (const { limited, added } of changes?.values() ?? []) refuseExcess(scope, limited, added);
     if (changes && !assurances?.isRecovery) this.#refuseExcessHolds(token, events);
-    if (!token || token.own) return events; // the allocations of a hypervisor name it as their host
+    if (!token || token.own) return events; // a hypervisor's token is charged through the `host` of its allocations
     return events.map((event) => (event.type === 'ip_allocated' ? { ...event, allocated_by: token.name } : event));
   }
 
-  /** @throws PoolError `quota_exceeded` when the tenant of a VRF would get more than its quota with a network of another one */
+  /** @throws PoolError `quota_exceeded` if moving a network into a VRF would put the VRF's tenant over its quota */
   refuseMove(scope: Scope, { id, amount }: Network, vrf: string): void {
     const added = Object.assign(new Amount(), amount);
     for (const limited of this.#limitedIn(id, vrf)) if (limited.kind === 'tenant') refuseExcess(scope, limited, added);
@@ -121,9 +125,10 @@ export class Quotas {
   }
 
   /**
-   * The network, unless the same change adds it, its pools, and the tenant that has it, if they have a quota.
+   * Returns the quotas that apply in a network: those of its tenant, of the network, and of its pools. A network that the same change adds
+   * does not exist yet, so only the tenant's quota applies to it.
    *
-   * @param ip only the pool with this address; undefined: all
+   * @param ip limits the pools to the one that contains this address; if undefined, all pools are included
    */
   #limitedIn(id: string, vrf = DEFAULT_VRF, ip?: string): readonly Limited[] {
     const network = this.#pool.find(id);
@@ -159,7 +164,7 @@ export function refuseFull(scope: Scope, network: Network, event: IpAllocated): 
   }
 }
 
-/** A network and its pools, if they have a quota. @param ip only the pool with this address; undefined: all */
+/** Returns the quotas of a network and its pools. @param ip if defined, only the pool that contains this address is included */
 function limitsOf(network: Network, ip: string | undefined): readonly Limited[] {
   const { id: name, settings, pools } = network;
   const quota = { addresses: settings.max_addresses, prefixes: settings.max_prefixes };
@@ -179,7 +184,7 @@ function* limitedPools(network: Network, ip: string | undefined): Generator<Limi
   }
 }
 
-/** A network may have more than its quota, if that was lowered, and a restore repeats it. */
+/** Whether an event restores an allocation. A network may exceed a quota that was lowered, and a restore must be able to reproduce that. */
 function isRestored({ type, allocated_at }: IpAllocated | IpReleased): boolean {
   return type === 'ip_allocated' && allocated_at !== undefined;
 }

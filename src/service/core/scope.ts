@@ -3,34 +3,34 @@ import type { Role } from '../../access/roles.ts';
 import { PoolError } from '../../errors.ts';
 import type { IsAbandoned } from '../../time-slicer.ts';
 
-/** Who sends a request, its id, and what it may see; an argument of every use case. */
+/** Describes a request: its caller, its ID, and what the caller may see. Every use case takes a scope as an argument. */
 export interface Scope {
   readonly actor: string;
   readonly requestId: string;
-  /** Issuer and subject of the person who has signed in; undefined: the caller is no person, and approves nothing. */
+  /** The OIDC issuer and subject of the signed-in user. Undefined if the caller is not a person, and so cannot approve anything. */
   readonly person?: string | undefined;
   /** The people who have had the secret of the caller's token, because they created or rotated it. */
   readonly behind?: readonly string[] | undefined;
-  /** Undefined: nobody needs a token, or the caller is not a client of the service. */
+  /** The caller's role. Undefined if no token is required, or if the caller is not a client of the service. */
   readonly role?: Role | undefined;
-  /** A person who has the role `approver` besides that one. */
+  /** Whether the caller is a person who has the role `approver` in addition to `role`. */
   readonly isApprover?: boolean | undefined;
   /**
-   * Ids of the networks that the caller may see and change; undefined: all networks. Ids, so that it also applies to the
-   * history of a network that no longer exists.
+   * The IDs of the networks that the caller may see and change, or undefined for all networks. They are IDs so that the limit also applies
+   * to the history of a network that no longer exists.
    */
   readonly networks?: ReadonlySet<string> | undefined;
-  /** The tenant whose networks the caller may see and change, among `networks`; undefined: those of all. */
+  /** Limits the caller to the networks of this tenant, in addition to the limit of `networks`. Undefined if there is no such limit. */
   readonly tenant?: string | undefined;
-  /** The host whose VMs the caller may see and change; undefined: all. It allocates for no other host. */
+  /** Limits the caller to seeing, changing, and allocating for the VMs of this host. Undefined if there is no such limit. */
   readonly host?: string | undefined;
   /** Present if the caller has a join token; `token` is its ID. */
   readonly join?: (Join & { readonly token: string }) | undefined;
-  /** Only a request that changes nothing has it, so a change is never stopped halfway. */
+  /** Tells whether the client has left. It is set only for requests that change nothing, so a change is never stopped halfway. */
   readonly isAbandoned?: IsAbandoned | undefined;
 }
 
-/** The people who control the caller; undefined: none are known. */
+/** Returns the people who control the caller, or undefined if none are known. */
 export function peopleOf({ person, behind }: Scope): readonly string[] | undefined {
   return person === undefined ? behind : [person];
 }
@@ -40,18 +40,18 @@ export function isLimited({ networks, tenant, host }: Pick<Scope, 'networks' | '
   return (networks ?? tenant ?? host) !== undefined;
 }
 
-/** Whether two scopes see the same networks and allocations. Those of two tokens with networks never do. */
+/** Whether two scopes see the same networks and allocations. It is always false for two different tokens that are limited to networks. */
 export function hasSameLimits(a: Scope, b: Scope): boolean {
   return a.networks === b.networks && a.tenant === b.tenant && a.host === b.host;
 }
 
-/** Whether two scopes may also do the same. */
+/** Whether two scopes have the same roles as well as the same limits. */
 export function hasSameRights(a: Scope, b: Scope): boolean {
   return a.role === b.role && a.isApprover === b.isApprover && hasSameLimits(a, b);
 }
 
 /**
- * For what belongs to the whole site, and so to no tenant, network, or host.
+ * Guards objects that belong to the whole site rather than to a tenant, network, or host.
  *
  * @param subject in the plural, for the message: `accounts`
  * @throws PoolError `forbidden` for a scope that sees less than everything

@@ -3,7 +3,7 @@ import { cursorAt, regionsOf } from '../../pool/space/network-pools.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import { randomStrategy } from '../../pool/space/strategy.ts';
 
-/** In addresses: another node that allocates this close behind our search would soon collide with it. */
+/** If another node allocates within this many addresses after our search position, the two nodes would soon collide. */
 const NEAR = 256n;
 
 /**
@@ -13,7 +13,7 @@ const NEAR = 256n;
 export class SearchOrigin {
   readonly #pool: AddressSpace;
   readonly #random: () => number;
-  /** Commits that lost against another node. */
+  /** The number of commits that lost a race against another node. */
   conflicts = 0;
 
   /** @param random uniform in [0, 1) */
@@ -22,12 +22,12 @@ export class SearchOrigin {
     this.#random = random;
   }
 
-  /** Continues elsewhere in every network, after a replay has shown where other nodes allocated. */
+  /** Moves the search to a random position in every network. A replay leaves it where other nodes have allocated. */
   moveAll(): void {
     for (const { id } of this.#pool.networks) this.move(id);
   }
 
-  /** Continues at a random place in a network. */
+  /** Moves the search to a random position in a network. */
   move(id: string): void {
     const network = this.#pool.find(id);
     if (!network) return;
@@ -38,7 +38,7 @@ export class SearchOrigin {
     }
   }
 
-  /** Moves away after a conflict. @param events of our commit that lost */
+  /** Moves the search elsewhere after a conflict with another node. @param events the events of our commit that lost */
   overtaken(events: readonly PoolEvent[]): void {
     this.conflicts++;
     for (const event of events) if (event.type === 'ip_allocated') this.move(event.network);

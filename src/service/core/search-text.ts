@@ -21,7 +21,7 @@ export function readCidr(text: string): Prefixed | undefined {
   return address && cidr && { address, cidr };
 }
 
-/** Empty: it is not a netmask. */
+/** Returns the prefix length of a netmask, or an empty string if the text is not a netmask. */
 function lengthOfMask(mask: string): string {
   const bits = parseAddress(mask)?.value.toString(2) ?? '';
   return bits.length === BITS[4] && /^1+0*$/.test(bits) ? String(bits.lastIndexOf('1') + 1) : '';
@@ -33,7 +33,7 @@ export function readMac(text: string): string | undefined {
   return parseMac((octets.length === 6 ? octets.map((octet) => octet.padStart(2, '0')) : octets).join(''));
 }
 
-/** A part of a MAC with hyphens, as ippool stores it: `0a-bc` is `0a:bc`. */
+/** Converts part of a MAC with hyphens to the form that ippool stores: `0a-bc` becomes `0a:bc`. */
 export function readPartOfMac(text: string): string | undefined {
   return /^[\da-f]{2}(?:-[\da-f]{2}){1,4}$/i.test(text) ? text.replaceAll('-', ':') : undefined;
 }

@@ -40,7 +40,7 @@ export class SerialChanges {
     return this.#mutex.runExclusive(() => this.runUnordered(scope, decide));
   }
 
-  /** As {@link run}, but beside other changes. It is for frequent events on which no decision depends. */
+  /** As {@link run}, but without waiting for other changes. It is for frequent events on which no decision depends. */
   runUnordered<E extends DomainEvent>({ actor, requestId }: Scope, decide: (origin: Origin) => E[]): Promise<E[]> {
     const attempt = async () => {
       await this.#transactions.latest();

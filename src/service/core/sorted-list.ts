@@ -1,6 +1,6 @@
 import { TimeSlicer } from '../../time-slicer.ts';
 
-/** The place of an entry in a sorted list: its value, and a text that no other entry has. An empty value comes last in both orders. */
+/** The position of an entry in a sorted list: the value to sort by, and a unique ID. An empty value comes last in both directions. */
 export type SortKey = readonly [value: string | number, id: string];
 
 export interface Keyed<Entry> {
@@ -15,9 +15,9 @@ export interface SortedPage {
   readonly limit?: number | undefined;
 }
 
-/** Entries that one pass over a list finds. */
+/** The maximum page size of one pass over the list. */
 const MOST = 10_000;
-/** Sorted entries that the caller gets in one turn of the event loop. */
+/** How many sorted entries the caller gets in one turn of the event loop. */
 const SLICE = 250;
 
 /**
@@ -38,7 +38,7 @@ export async function* sortList<Entry>(
     (await slicer.sort(entries, (a, b) => compare(a.key, b.key))).slice(0, count);
   for (let last = after; ;) {
     let found: Keyed<Entry>[] = [];
-    let bound: SortKey | undefined; // only what comes before it can be among the first
+    let bound: SortKey | undefined; // only keys before this bound can be among the first `count`
     for await (const slice of list()) {
       for (const keyed of slice) {
         const { key } = keyed;
@@ -58,7 +58,7 @@ export async function* sortList<Entry>(
   }
 }
 
-/** Numbers in texts count as such: `web-9` comes before `web-10`. */
+/** Returns a comparator that sorts numbers inside texts numerically: `web-9` comes before `web-10`. */
 function comparerFor(sign: number): (a: SortKey, b: SortKey) => number {
   const collator = new Intl.Collator('en', { numeric: true });
   return ([a, aId], [b, bId]) => {
@@ -69,7 +69,7 @@ function comparerFor(sign: number): (a: SortKey, b: SortKey) => number {
   };
 }
 
-/** A key in ASCII, for a cursor. */
+/** Encodes a key as ASCII, for use in a cursor. */
 export function formatSortKey(key: SortKey): string {
   return encodeURIComponent(JSON.stringify(key));
 }

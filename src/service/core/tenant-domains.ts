@@ -39,9 +39,9 @@ function refuseOverlap({ pool, tenants }: TenantDomainsOptions, id: string, vrf 
     const each = dnsName(network.settings.meta?.domain);
     if (each !== undefined) (tenants.nameOf(network) === tenant ? own : foreign).add(each);
   }
-  // A domain that the tenant already has changes nobody's names, even if it overlaps.
+  // A domain that the tenant already uses changes nobody's names, even if it overlaps.
   if (own.has(domain)) return;
-  // Nor does a subdomain of its own part of another tenant's domain.
+  // The same holds for a new domain below one of the tenant's own domains, even if that one lies inside another tenant's domain.
   const isInOwnPartOf = (other: string) =>
     [...own].some((each) => each !== other && isInDomain(each, other) && isInDomain(domain, each));
   const overlaps = (other: string) => isInDomain(other, domain) || (isInDomain(domain, other) && !isInOwnPartOf(other));

@@ -6,5 +6,5 @@ export interface Thresholds {
   readonly batch: number;
 }
 
-/** Either number of events takes a few milliseconds. */
+/** Processing 500 events takes a few milliseconds. */
 export const THRESHOLDS: Thresholds = { largeCommit: 500, batch: 500 };

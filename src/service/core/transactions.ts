@@ -1,3 +1,14 @@
+/*
+ * The core provides what all use cases share, and knows no feature. This file is its center: a use case passes `Transactions` a function
+ * that returns a `Decision` (decision.ts), and gets the result when the decision's events are durable.
+ *
+ * On the way, a change waits for its locks (inflight.ts), passes the checks of the features (checks.ts), earmarks its addresses
+ * (earmarks.ts), and enters the store through gate.ts. Then applier.ts applies the stored events, and feed.ts passes them to listeners.
+ * Changes outside the pool use serial-changes.ts instead of a transaction.
+ *
+ * A `Scope` (scope.ts) describes the caller, and `Visibility` (visibility.ts) finds the networks and allocations that the caller may see.
+ */
+
 import { finish, type Steps } from '../../collections/steps.ts';
 import { PoolError } from '../../errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
@@ -37,7 +48,7 @@ export interface TransactionsOptions {
 /** Predicts the split, merge, or move that a decision will return. */
 type Draft = (origin: Origin) => NetworksReshaped | undefined;
 
-/** What one attempt knows about its transaction. */
+/** The state of a transaction, which all its attempts share. */
 interface Run {
   readonly scope: Scope;
   /** Whether the caller has already received a timeout. */
@@ -72,8 +83,9 @@ export class Transactions {
   }
 
   /**
-   * The time by which leases end, in milliseconds since 1970. A single server never goes back behind its newest event. A node of a
-   * cluster ignores the times of events, because the clock of another node may have been a day ahead, and all leases would end at once.
+   * Returns the time by which leases expire, in milliseconds since 1970. On a single server, it is never earlier than the newest event. A
+   * node of a cluster ignores the times of events, because another node's clock may have been a day ahead, and all leases would then expire
+   * at once.
    */
   now(): number {
     const { store, clock, pool } = this.#options;
@@ -149,14 +161,14 @@ export class Transactions {
   }
 
   /**
-   * Takes the steps of an exclusive decision. A node of a cluster takes them at once, because other nodes do not wait for it, and its
-   * claims must describe the state on which it has decided.
+   * Runs the steps of an exclusive decision in time slices. A node of a cluster runs them without pausing, because other nodes do not wait
+   * for it, and its claims must describe the state on which it has decided.
    */
   inSlices<T>(steps: Steps<T>, isAbandoned?: IsAbandoned): T | Promise<T> {
     return this.#options.store.isShared ? finish(steps) : new TimeSlicer(isAbandoned).run(steps);
   }
 
-  /** Takes steps during which no network or container changes. Allocations do not wait for them. */
+  /** Runs the steps of a long read while this node changes no network or container. Allocations do not wait for it. */
   study<T>(scope: Scope, steps: Steps<T>): Promise<T> {
     return this.#inFlight.exclusively(async () => this.inSlices(steps, scope.isAbandoned));
   }
@@ -298,7 +310,7 @@ export class Transactions {
     }
   }
 
-  /** The networks with expired leases. @param id that of the only network to consider, or {@link ALL} */
+  /** Yields the networks with expired leases. @param id the ID of the only network to consider, or {@link ALL} */
   *#expiredIn(id: string): Generator<Network, void, void> {
     for (const each of id === ALL ? this.#expiry.dueNetworks() : [this.#options.pool.find(id)])
       if (each && this.#expiry.hasExpired(each)) yield each;

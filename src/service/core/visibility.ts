@@ -26,13 +26,13 @@ import { containersIn, networksIn, ownEvents, type OwnVrf, ownVrfs, refuseForeig
 import { GLANCE } from '../../time-slicer.ts';
 import { isLimited, type Scope } from './scope.ts';
 
-/** What a conflict with a network outside the scope says. */
+/** The replacement messages for conflicts with a network outside the caller's scope. */
 const CONCEALED: Readonly<Partial<Record<ErrorCode, string>>> = {
   network_overlap: 'cidr overlaps a network that is not visible to the caller: choose another CIDR, or another VRF',
   network_exists: 'name is already in use: choose another',
 };
 
-/** Of conflicts with an allocation, for a scope that does not see all of them. */
+/** The replacement messages for conflicts with an allocation, for a caller that sees only the allocations of one host. */
 const TAKEN: Readonly<Partial<Record<ErrorCode, string>>> = {
   address_taken: 'ip is not free: choose another',
   mac_taken: 'mac is in use: choose another',
@@ -74,15 +74,16 @@ export class Visibility {
     return tenant === undefined || this.#tenants.has(tenant, network);
   }
 
-  /** Since when a scope may see what happens in a network that it sees now; milliseconds since 1970. */
+  /** Returns the time from which a scope may see the events of a network, in milliseconds since 1970. */
   seesSince({ tenant }: Pick<Scope, 'tenant'>, network: InNetwork): number {
     return tenant === undefined ? -Infinity : (this.#tenants.since(tenant, network) ?? Infinity);
   }
 
   /**
-   * For what takes space that nobody has yet: networks and containers that are added, and networks that grow.
+   * Guards changes that take unused address space in a VRF: adding a network or container, and enlarging a network.
    *
-   * @throws PoolError `forbidden` for a tenant that has not the whole VRF, whoever has it, and for a token with certain networks
+   * @throws PoolError `forbidden` for a tenant that does not own the whole VRF, whether or not another tenant does, and for a token that is
+   * limited to certain networks
    */
   requireVrf({ tenant, networks }: Scope, vrf = DEFAULT_VRF): void {
     if (tenant !== undefined && this.#tenants.ownerOf(vrf) !== tenant) {
@@ -95,7 +96,7 @@ export class Visibility {
     throw new PoolError('forbidden', text, { field: 'network' });
   }
 
-  /** The events that a scope is about to commit. @throws PoolError as {@link refuseForeignAccount} */
+  /** Checks the accounts that the events name, and returns the events unchanged. @throws PoolError as {@link refuseForeignAccount} */
   requireAccounts(scope: Scope, events: readonly PoolEvent[]): readonly PoolEvent[] {
     if (isLimited(scope)) refuseForeignAccount(events, () => this.blocks(scope));
     return events;
@@ -107,8 +108,8 @@ export class Visibility {
   }
 
   /**
-   * Whether a join secret must not learn who has an address: with the ID and a MAC of a VM, its host could take that VM over. An
-   * address that names no host is hidden if its VM has another one on another host.
+   * Whether the owner of an address must be hidden from a caller with a join secret: knowing the ID and a MAC of a VM, the joining host
+   * could take that VM over. An address that names no host is hidden if its VM has another address on another host.
    */
   hidesOwner(
     scope: Scope,
@@ -123,7 +124,7 @@ export class Visibility {
       .some(({ network, allocation }) => this.canSee(scope, network) && isElsewhere(allocation.attributes));
   }
 
-  /** Whether a scope may see an event. A limited one sees none that belongs to no network. */
+  /** Whether a scope may see an event. A limited scope cannot see events that belong to no network. */
   canSeeEvent(scope: Pick<Scope, 'networks' | 'tenant' | 'host'>, event: DomainEvent): boolean {
     if (!isLimited(scope)) return true;
     if (!isPoolEvent(event) || !('network' in event)) return false;
@@ -137,14 +138,18 @@ export class Visibility {
     return ownEvents(this.#tenants, scope);
   }
 
-  /** The VRFs in which a scope may see something, `default` first. @param vrf only this one */
+  /** Returns the VRFs in which a scope may see networks or containers, `default` first. @param vrf limits the result to this VRF */
   vrfs(scope: Scope, vrf?: string): OwnVrf[] {
     const own = ownVrfs(this.#pool, this.#tenants, scope);
     if (own) return own.filter((each) => vrf === undefined || each.vrf === vrf);
     return (vrf === undefined ? this.#pool.tree.vrfs : [vrf]).map((each) => ({ vrf: each }));
   }
 
-  /** The networks in the order of their addresses. It only copies references, so it needs no steps. @param vrf undefined: of all VRFs */
+  /**
+   * Returns the visible networks in address order. It only copies references, so it is fast enough without time slices.
+   *
+   * @param vrf if undefined, all VRFs are included
+   */
   ordered(scope: Scope, vrf?: string): Network[] {
     return joined(this.vrfs(scope, vrf).map((each) => networksIn(this.#pool, each)));
   }
@@ -156,7 +161,7 @@ export class Visibility {
     return (filter ? own.filter(({ settings }) => hasMetadata(settings.meta, filter)) : own).sort(byAge);
   }
 
-  /** As {@link networks}, in steps. The networks are those of the first step. */
+  /** As {@link networks}, but in steps. The set of networks is fixed at the first step. */
   *listNetworks(scope: Scope, vrf?: string): Steps<Network[]> {
     if (!seesAll(scope)) return yield* sortStepwise(this.ordered(scope, vrf), byAge);
     const all = [...this.#pool.networks];
@@ -180,7 +185,10 @@ export class Visibility {
     return blocks;
   }
 
-  /** What `capture` returns for each network of {@link listNetworks} as it is at the first step, however late it is read. */
+  /**
+   * Returns the result of `capture` for each network of {@link listNetworks}. The results are a snapshot of the state at the first step,
+   * however late the caller reads them.
+   */
   *view<T>(scope: Scope, capture: (network: Network) => T): Steps<Generator<T, void, void>> {
     let networks: readonly Network[] = [];
     const view = this.#pool.view({ [Symbol.iterator]: () => networks.values() }, capture);
@@ -188,12 +196,12 @@ export class Visibility {
     return view;
   }
 
-  /** The networks in which a lease or a reservation has expired by a time, and perhaps others. @param vrf undefined: of all VRFs */
+  /** Returns the networks in which a lease or reservation has expired by `now`, and possibly others. @param vrf undefined for all VRFs */
   expiring(scope: Scope, now: number, vrf?: string): Network[] {
     return this.#visible(scope, this.#pool.timed.at(now), vrf);
   }
 
-  /** The networks and containers, for callers to whom the order means nothing. @param vrf undefined: of all VRFs */
+  /** Returns the visible networks and containers, for callers that need no particular order. @param vrf undefined for all VRFs */
   blocks(scope: Scope, vrf?: string): Block[] {
     return joined<Block>([this.ordered(scope, vrf), this.#containers(scope, vrf)]);
   }
@@ -202,14 +210,19 @@ export class Visibility {
     return joined(this.vrfs(scope, vrf).map((each) => containersIn(this.#pool, each)));
   }
 
-  /** What was deleted and can be restored. @param now milliseconds since 1970 @param vrf undefined: in all VRFs */
+  /**
+   * Returns the deleted networks and containers that can be restored.
+   *
+   * @param now milliseconds since 1970
+   * @param vrf undefined for all VRFs
+   */
   deleted(scope: Scope, now: number, vrf?: string): Deletion[] {
     return this.#pool.deleted.at(now).filter(({ network: id, vrf: own = DEFAULT_VRF, at }) => {
       return (vrf === undefined || own === vrf) && this.canSee(scope, { id, vrf: own, at });
     });
   }
 
-  /** The network of an id; undefined when there is none. */
+  /** Returns the network with an ID, or undefined if it does not exist or the scope may not see it. */
   find(scope: Scope, id: string): Network | undefined {
     const network = this.#pool.find(id);
     return network && this.canSee(scope, network) ? network : undefined;
@@ -223,7 +236,7 @@ export class Visibility {
   /**
    * The network with an id, name, or CIDR; or the container, if there is no such network.
    *
-   * @param vrf undefined: the only VRF that has one
+   * @param vrf may be omitted if only one VRF has a match
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
   resolveBlock(scope: Scope, text: string, vrf?: string): Block {
@@ -266,7 +279,7 @@ export class Visibility {
   /**
    * The network with an id, name, or CIDR.
    *
-   * @param vrf undefined: the only VRF that has such a network
+   * @param vrf may be omitted if only one VRF has such a network
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
   resolveNetwork(scope: Scope, text: string, vrf?: string): Network {
@@ -308,8 +321,8 @@ export class Visibility {
   }
 
   /**
-   * Removes from a conflict with a network outside the scope what it says about that network. The conflict itself cannot be
-   * hidden: CIDRs and names are unique within a VRF, including hidden networks.
+   * Removes from an error the details of networks and owners that the scope may not see. A conflict itself cannot be hidden, because CIDRs
+   * and names are unique within a VRF, including hidden networks.
    */
   conceal(scope: Scope, error: unknown): unknown {
     if (!(error instanceof PoolError)) return error;
