@@ -1,38 +1,41 @@
 import type { Location } from './resource.ts';
 
-// What ippool can change at a provider. These objects are stored as they are: add members, and never rename one.
+// The changes that ippool can make at a provider. These objects are stored unchanged, so you may add fields but never rename one.
 
 /**
- * The tag by which ippool knows a subnet that it has created. Its value, the mark, is a UUID that is new for each subnet, so that
- * another installation's subnet is not taken for ours. No action sets it on an existing subnet, or removes it.
+ * The tag by which ippool recognizes the subnets that it has created. Its value, the mark, is a new UUID for each subnet, so that another
+ * installation's subnet is not mistaken for ours. No action sets this tag on an existing subnet, or removes it.
  */
 export const MARK_TAG = 'ippool';
 
 interface AtProvider extends Location {
-  /** The name under which it was added. */
+  /** The name under which the provider was added to ippool. */
   readonly provider: string;
-  /** Of the subnet or the range; canonical text. */
+  /** The CIDR of the subnet or range, in canonical form. */
   readonly cidr: string;
-  /** The id of the network in the plan that it is for, if there is one. */
+  /** The ID of the ippool network that the action is for, if there is one. */
   readonly block?: string;
 }
 
 interface OnSubnet extends AtProvider {
-  /** The provider's id of it. */
+  /** The provider's ID of the subnet. */
   readonly subnet: string;
-  /** What its {@link MARK_TAG} must be, from ippool's own records and never from a request. Absent: ippool has not created it. */
+  /**
+   * The value that the subnet's {@link MARK_TAG} must have. It comes from ippool's own records, never from a request. Absent if ippool did
+   * not create the subnet.
+   */
   readonly mark?: string;
 }
 
 export interface CreateSubnet extends AtProvider {
   readonly kind: 'create_subnet';
-  /** The provider's id of the network that it will be in, such as a VPC. Absent where each subnet has its own, as in libvirt. */
+  /** The provider's ID of the parent network, such as a VPC. Absent if each subnet is a network of its own, as in libvirt. */
   readonly parent?: string;
   readonly name: string;
   readonly gateway?: string;
   readonly zone?: string;
   readonly mark: string;
-  /** Without the mark. */
+  /** The tags to set, not including {@link MARK_TAG}. */
   readonly tags?: Readonly<Record<string, string>>;
 }
 
@@ -57,23 +60,23 @@ export interface RemoveRange extends OnSubnet {
   readonly kind: 'remove_range';
 }
 
-/** None of them creates or deletes a VPC. */
+/** A change at a provider. No action creates or deletes a VPC. */
 export type ProviderAction = CreateSubnet | DeleteSubnet | TagSubnet | AddRange | RemoveRange;
 
 export const DESTRUCTIONS = ['delete_network', 'purge_network', 'release_addresses'] as const;
 
-/** What ippool can destroy of its own state. Approving it only permits it: it happens when its request is repeated. */
+/** A destructive change to ippool's own state. Approval only permits the change, which happens when the request is repeated. */
 export interface Destruction {
   readonly kind: (typeof DESTRUCTIONS)[number];
-  /** No provider takes part. */
+  /** Always undefined, because no provider is involved. */
   readonly provider?: undefined;
-  /** What the request names: the id of a network or container, or how it selects addresses. */
+  /** The target of the request: the ID of a network or container, or the criteria that select the addresses. */
   readonly subject: string;
-  /** How many allocations it takes at most. Absent: unknown, so that policies of all sizes apply. */
+  /** The maximum number of allocations that it removes. If absent, the number is unknown and policies for every size apply. */
   readonly size?: number;
-  /** A digest of exactly these allocations, unless the subject says which they are. */
+  /** A digest of the exact allocations to remove. Absent if `subject` already identifies them. */
   readonly digest?: string;
-  /** Of the network, if there is one. */
+  /** The account and the CIDR of the affected network, if there is one. */
   readonly account?: string;
   readonly cidr?: string;
 }

@@ -1,7 +1,7 @@
 import { KeyedHash } from '../collections/keyed-hash.ts';
 import { hex32 } from '../net/hex.ts';
 
-/** A hash of 64 bits, as 16 digits. Stored keys and ids are made of it, so it never changes. Not for secrets. */
+/** Returns a 64-bit hash as 16 hex digits. Stored keys and IDs depend on it, so it must never change. Do not use it for secrets. */
 export function digestOf(text: string): string {
   return hex32(new KeyedHash(1).of(text)) + hex32(new KeyedHash(2).of(text));
 }

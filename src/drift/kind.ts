@@ -21,5 +21,5 @@ export const DEFAULT_SEVERITIES = {
 export type DriftKind = keyof typeof DEFAULT_SEVERITIES;
 export const DRIFT_KINDS = Object.keys(DEFAULT_SEVERITIES) as readonly DriftKind[];
 
-/** What ippool can do about a drift. Each changes the plan, and none the real network. */
+/** The ways to resolve a drift. Each changes only ippool's own state, never the real network. */
 export type Remedy = 'import' | 'link' | 'unlink' | 'correct' | 'adopt' | 'decline' | 'release';

@@ -1,6 +1,15 @@
-// What a cloud or a hypervisor has, in words that are the same for all of them. These objects are stored as they are: add
-// members, and never rename one. Addresses, CIDRs, and MAC addresses are canonical text (net/); lists are sorted, so that two
-// readings of an unchanged resource are equal.
+/*
+ * This folder holds the state and the decisions for comparing ippool with clouds and hypervisors; service/cloud/ does the I/O. Throughout
+ * the folder, "the plan" means the networks and allocations in ippool, and a "block" is one of its networks or containers.
+ *
+ * A provider reports `Resource`s, which observed/ stores as `Observation`s. diff/ compares them with the plan, using the links and rules in
+ * records/. To change a provider, an action (action.ts) becomes a proposal in proposals/, and execution/ decides its calls once it is
+ * approved. realizations/ tracks the subnets that ippool creates for its networks.
+ */
+
+// The provider-independent description of the resources of a cloud or hypervisor. These objects are stored unchanged, so you may add fields
+// but never rename one. Addresses, CIDRs, and MAC addresses are in canonical form (net/), and lists are sorted, so that two reads of an
+// unchanged resource are equal.
 
 interface Named {
   /** The provider's own id. It is unique among the resources of its kind in one account and region, and never changes. */
@@ -15,23 +24,23 @@ export interface ObservedNetwork extends Named {
   readonly kind: 'network';
   /** Empty if only its subnets have addresses, as in Google Cloud and Neutron. */
   readonly cidrs: readonly string[];
-  /** The provider made it by itself, as AWS does in every region. */
+  /** The provider created this network automatically, as AWS does in every region. */
   readonly is_default?: true;
-  /** It plans addresses and routes none, so that other networks lie in it by design. */
+  /** The network is an IPAM pool: it only plans addresses and routes no traffic, so other networks lie inside it by design. */
   readonly is_pool?: true;
 }
 
 /** Prefixes from which interfaces get addresses. */
 export interface ObservedSubnet extends Named {
   readonly kind: 'subnet';
-  /** The id of its network, which is in the same account: in the same region, or in none. */
+  /** The ID of the subnet's network. That network is in the same account, and either in the same region or global. */
   readonly network: string;
-  /** At least one; more with a second family, or with secondary ranges. */
+  /** At least one CIDR. A dual-stack subnet, or a subnet with secondary ranges, has several. */
   readonly cidrs: readonly string[];
   readonly gateway?: string;
   /** Addresses that the provider keeps for itself, such as the first four and the last one of a subnet of AWS. */
   readonly reserved?: readonly string[];
-  /** The provider keeps all of it for a service, such as proxies or NAT, so that no VM can have an address in it. */
+  /** The provider reserves the whole subnet for a service, such as proxies or NAT, so no VM can have an address in it. */
   readonly is_reserved?: true;
   readonly zone?: string;
 }
@@ -41,17 +50,17 @@ export interface ObservedAddress extends Named {
   readonly kind: 'address';
   readonly ip: string;
   /**
-   * How it is known: `interface`, a machine is configured with it; `lease`, a DHCP server has given it out; `neighbor`, it has
-   * responded on the wire; `static`, the account holds it, attached or not, such as an elastic address.
+   * How the address was discovered. `interface`: a machine is configured with it. `lease`: a DHCP server has leased it. `neighbor`: it has
+   * responded on the network. `static`: the account owns it, attached or not, as with an elastic IP.
    */
   readonly source: 'interface' | 'lease' | 'neighbor' | 'static';
-  /** The id of its network; absent for a public address, and where the provider does not tell. */
+  /** The ID of the address's network. Absent for a public address, and if the provider does not report the network. */
   readonly network?: string;
-  /** The account of that network, if it is another one, as with a shared VPC. */
+  /** The account that owns the network, if it differs from the address's account, as with a shared VPC. */
   readonly network_account?: string;
   readonly subnet?: string;
   readonly mac?: string;
-  /** The id of the VM that has it. */
+  /** The ID of the VM that uses the address. */
   readonly vm?: string;
   readonly hostname?: string;
 }
@@ -64,36 +73,36 @@ export interface ObservedVm extends Named {
 export type Resource = ObservedNetwork | ObservedSubnet | ObservedAddress | ObservedVm;
 export type ResourceKind = Resource['kind'];
 
-/** Where resources are. */
+/** The account and region of a resource. */
 export interface Location {
   /** The key of an account, such as `aws:123456789012`, `gcp:shop`, or `onprem:ams1`. */
   readonly account: string;
-  /** Empty where the provider has no regions, or for what is in all of them. */
+  /** Empty if the provider has no regions, or if the resource is global. */
   readonly region: string;
 }
 
 /** A resource as ippool last saw it. */
 export interface Observation<R extends Resource = Resource> extends Location {
-  /** Names it in the API and in links. It follows from provider, location, kind, and id. */
+  /** Identifies the observation in the API and in links. It is derived from the provider, location, kind, and ID. */
   readonly key: string;
-  /** The name under which its provider was added, or under which it was pushed. */
+  /** The name of the provider that reported or pushed the resource. */
   readonly provider: string;
   readonly resource: R;
   /** Milliseconds since 1970. */
   readonly first_seen: number;
-  /** When a complete listing first missed it; absent: it is there. */
+  /** When the resource was first missing from a complete listing. Absent while the resource exists. */
   readonly stale_since?: number;
 }
 
-/** All that is known of the real network. */
+/** Read access to everything that providers have reported. */
 export interface ObservedState {
-  /** Rises with every change, so that what follows from the state can be cached. The expected sightings of agents do not raise it. */
+  /** Increases with every change, so that derived results can be cached. Expected sightings by agents do not increase it. */
   readonly version: number;
   find(key: string): Observation | undefined;
-  /** Including those that are stale, but not the sightings of agents. */
+  /** Returns all observations, including stale ones, except for the sightings of agents. */
   all(): Iterable<Observation>;
   /** When its provider last reported it; milliseconds since 1970. */
   lastSeen(observation: Observation): number;
-  /** When the resources of a kind were last listed completely; undefined: never, so that the absence of one means nothing. */
+  /** When the resources of a kind were last listed completely. Undefined if they never were; a missing resource may then still exist. */
   listedAt(provider: string, location: Location, kind: ResourceKind): number | undefined;
 }

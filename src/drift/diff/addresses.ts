@@ -7,7 +7,7 @@ import type { DesiredAllocation, DesiredBlock } from './desired.ts';
 import { isUntouched, type MappedDomain } from './domain.ts';
 import type { Difference, DiffInput, Steps } from './drift.ts';
 
-/** For how long an allocated address may be out of use, unless a rule says otherwise. */
+/** An allocated address is reported as unseen after this many days without use, unless a rule sets another number. */
 const UNSEEN_DAYS = 7;
 const DAY_MS = 86_400_000;
 
@@ -18,13 +18,13 @@ export interface Unplanned {
   readonly address: Address;
 }
 
-/** What is known of the use of one address of the plan, or of one allocation. */
+/** The collected reports about one address or allocation of the plan. */
 interface Use {
-  /** The report that contradicts the plan and tells the most. */
+  /** The most informative report that contradicts the plan. */
   difference: Difference | undefined;
   /** Whether a report has the MAC of the allocation. */
   isOwnerSeen: boolean;
-  /** Since when nothing reports it; Infinity while something does. Milliseconds since 1970. */
+  /** Since when no provider has reported the address, in milliseconds since 1970. Infinity while a provider still reports it. */
   unseenSince: number;
 }
 
@@ -32,18 +32,21 @@ interface Use {
 export class AddressDiff {
   readonly unplanned: Unplanned[] = [];
   readonly #input: DiffInput;
-  /** By the id of the network, and by address. */
+  /** The collected reports, by network ID and then by address. */
   readonly #uses = new Map<string, Map<string, Use>>();
-  /** As {@link Use.unseenSince}, by address, of reports that name no network, and so may be about any VRF. */
+  /** {@link Use.unseenSince} by address, for reports that name no network and so may concern any VRF. */
   readonly #loose = new Map<string, number>();
-  /** By the id of a linked network: the oldest of the last complete listings that have addresses in it. Milliseconds since 1970. */
+  /**
+   * By the ID of a linked network: the oldest time at which another account with addresses in that network was last listed completely.
+   * Milliseconds since 1970.
+   */
   readonly #listedAt = new Map<string, number>();
 
   constructor(input: DiffInput) {
     this.#input = input;
   }
 
-  /** Takes note of the addresses of a domain. @param isContested whether it overlaps another domain of its VRF */
+  /** Collects the addresses of a domain. @param isContested whether the domain overlaps another domain in its VRF */
   *collect(domain: MappedDomain, isContested: boolean): Steps {
     if (domain.addresses.length === 0) return;
     const { desired, records } = this.#input;
@@ -137,7 +140,7 @@ export class AddressDiff {
     this.#loose.set(ip, Math.max(stale_since, this.#loose.get(ip) ?? 0));
   }
 
-  /** Other accounts have addresses in a shared network, and their listings may fail while that of its own account does not. */
+  /** Records when another account with addresses in a shared network was listed. Its listings may fail while the owner's succeed. */
   #noteListing({ block }: Link, observation: Observation): void {
     if (observation.stale_since !== undefined) return;
     const at = this.#input.observed.listedAt(observation.provider, observation, 'address') ?? Infinity;
@@ -160,7 +163,7 @@ export class AddressDiff {
     if (allocation) {
       if (mac === allocation.mac) use.isOwnerSeen = true;
       if (mac === undefined || (allocation.mac ?? mac) === mac || allocation.isShared) return;
-      if (observed.lastSeen(observation) < allocation.allocated_at) return; // that was the previous owner
+      if (observed.lastSeen(observation) < allocation.allocated_at) return; // the report is about the previous owner
     }
     if (use.difference?.observation && !tellsMore(observation, use.difference.observation)) return;
     const kind = allocation ? 'mac_mismatch' : 'in_use_but_free';
@@ -172,17 +175,20 @@ export class AddressDiff {
     if (!difference?.block || !address) return undefined;
     const { desired } = this.#input;
     if (!difference.allocation) {
-      // A sighting of an agent is known to be later than the release, so it also counts during the cool-down.
+      // An agent's sighting is known to be newer than the release of the address, so it also counts during the cool-down.
       const isOpen =
         desired.isFree(difference.block, address) || (difference.observation && isSighted(difference.observation));
       return isOpen ? { ...difference, remedies: ['import', 'decline'] } : undefined;
     }
-    // While the owner responds too, two machines have the address, and the other one must not get it.
+    // If the owner responds too, two machines are using the address, and the second machine must not adopt it.
     const adopt = isOwnerSeen ? [] : (['adopt'] as const);
     return { ...difference, remedies: desired.isExcluded(difference.block, address) ? adopt : [...adopt, 'decline'] };
   }
 
-  /** Time is that of the listings: a provider that cannot be reached makes nothing unseen. */
+  /**
+   * Finds allocations that have not been seen for too long. Time is measured up to the last complete listing, so an unreachable provider
+   * does not make addresses look unused.
+   */
   *#findUnseen(): Steps {
     const { desired, records } = this.#input;
     let vms: Set<string> | undefined;
@@ -211,7 +217,10 @@ export class AddressDiff {
     }
   }
 
-  /** The first link of a network whose addresses are listed completely, and the time by which an address must have been seen. */
+  /**
+   * Returns the network's first link whose addresses have been listed completely, and the cutoff time: an address that was last seen at or
+   * before `latest` counts as unseen.
+   */
   #findWatch({ id }: DesiredBlock): { readonly link: Link; readonly latest: number } | undefined {
     const { observed, records } = this.#input;
     for (const link of records.links.get(id) ?? []) {
@@ -249,7 +258,7 @@ function hasVm(vms: ReadonlySet<string>, { vm_id }: DesiredAllocation): boolean 
   return vms.has(vm_id.toLowerCase());
 }
 
-/** Of two reports of one address, the one with a VM, then with a MAC. The choice does not depend on their order. */
+/** Whether report `a` is more informative than `b`. A VM counts more than a MAC, and the key breaks ties so that order does not matter. */
 function tellsMore(a: Observation, b: Observation): boolean {
   const rank = ({ resource }: Observation) => ('vm' in resource ? 2 : 0) + ('mac' in resource ? 1 : 0);
   return rank(a) === rank(b) ? a.key < b.key : rank(a) > rank(b);

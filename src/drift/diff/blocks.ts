@@ -11,24 +11,24 @@ import { cidrsOf, type Routed } from './overlaps.ts';
 const IMPORT = ['import'] as const;
 const LINK = ['link', 'import'] as const;
 
-/** What the links of a domain leave to do. */
+/** The result of the first pass over a domain, which the second pass needs. */
 interface Rest {
-  /** Those of its linked blocks. */
+  /** The VRFs of the blocks that the domain is linked to. */
   readonly vrfs: ReadonlySet<string>;
   readonly unlinked: readonly Prefix[];
 }
 
 /**
- * Compares observed networks and subnets with the containers and networks of the plan. A lookup in a map of 200,000 entries takes
- * about a microsecond, so a linked subnet that has not changed gets only two.
+ * Compares observed networks and subnets with the containers and networks of the plan. A lookup in a map of 200,000 entries takes about a
+ * microsecond, so an unchanged linked subnet is handled with only two lookups.
  */
 export class BlockDiff {
   readonly #input: DiffInput;
-  /** Ids of the blocks with the CIDR of something observed that is not linked to them. */
+  /** The IDs of blocks that have the same CIDR as an observed resource, but are not linked to it. */
   readonly #matched = new Set<string>();
-  /** Ids of the blocks with a link to what is stale, or has lost their CIDR. */
+  /** The IDs of blocks whose linked resource is stale or no longer has the block's CIDR. */
   readonly #suspects = new Set<string>();
-  /** How many links lead to an observation. */
+  /** The number of links whose observation was found. */
   #reached = 0;
   /** When subnets were listed completely, by account and region. */
   readonly #listed = new Map<string, number>();
@@ -37,7 +37,7 @@ export class BlockDiff {
     this.#input = input;
   }
 
-  /** The first pass, which needs no VRF. */
+  /** The first pass: compares the linked resources, for which the domain's VRF need not be known. */
   *compareLinked(domain: Domain): Steps<Rest> {
     const { network, subnets } = domain;
     const [vrfs, unlinked] = [new Set<string>(), [] as Prefix[]];
@@ -63,7 +63,7 @@ export class BlockDiff {
     return { vrfs, unlinked };
   }
 
-  /** The second pass. @param contested its prefixes that overlap those of another domain */
+  /** The second pass: compares the unlinked resources. @param contested the domain's prefixes that overlap another domain */
   *compareUnlinked(domain: MappedDomain, unlinked: readonly Prefix[], contested: readonly Routed[]): Steps {
     const { network, vrf } = domain;
     if (network && isUntouched(domain)) {
@@ -79,7 +79,7 @@ export class BlockDiff {
     }
     const keyOf = ({ observation, text }: Prefix) => `${observation.key} ${text}`;
     const keys = new Set(contested.map(keyOf));
-    // Without a link, nobody knows which of the networks the plan means until they are in different VRFs.
+    // Without a link, it is unclear which of the overlapping networks the plan refers to, until they are mapped to different VRFs.
     const outer = domain.mappedBy === 'link' ? [] : contested.filter(({ observation }) => observation === network);
     for (const prefix of unlinked) {
       const difference = this.#compare(prefix, vrf);
@@ -87,10 +87,10 @@ export class BlockDiff {
     }
   }
 
-  /** What the plan has and no provider reports. Call it after both passes. */
+  /** Finds the blocks of the plan that no provider reports. Call it after both passes. */
   *findMissing(): Steps {
     const { desired, records, observed } = this.#input;
-    // A link to what is forgotten is not among the suspects.
+    // `#suspects` misses links to forgotten observations, so all links are checked if any link was not reached.
     for (const id of this.#reached === records.linkCount ? this.#suspects : records.links.keys()) {
       const links = this.#matched.has(id) ? [] : (records.links.get(id) ?? []);
       const link = links.some((each) => this.#isThere(each)) ? undefined : links.find((each) => this.#isGone(each));
@@ -117,7 +117,7 @@ export class BlockDiff {
   #compare({ observation, text: subject }: Prefix, vrf: string): Difference | undefined {
     const { desired, records, realizations } = this.#input;
     const cidr = parseCidr(subject);
-    // What ippool is creating is linked as soon as that is done.
+    // Skip a subnet that ippool is creating: it will be linked as soon as the creation is done.
     if (!cidr || realizations?.expected.has(observation.resource.tags?.[MARK_TAG] ?? '')) return undefined;
     const kind = blockKindOf(observation);
     const block = desired.findExact(kind, cidr, vrf);
@@ -127,7 +127,7 @@ export class BlockDiff {
       return { kind: 'unmanaged', vrf, subject, remedies: IMPORT, observation };
     }
     const links = records.links.get(block.id);
-    if (links ?? block.settings.meta?.account) this.#matched.add(block.id); // no other could be missing
+    if (links ?? block.settings.meta?.account) this.#matched.add(block.id); // only such blocks can be reported as missing
     const realization = realizations?.all.get(block.id);
     if (realization?.phase === 'creating' && realization.subnet === observation.resource.id) return undefined;
     const isMoved = isElsewhere(block, observation) && links?.every((link) => this.#isGone(link));
@@ -135,7 +135,7 @@ export class BlockDiff {
     return { kind: 'unlinked', vrf, subject, remedies: LINK, observation, block };
   }
 
-  /** Whether a provider has shown that a linked resource, or the CIDR of it, no longer exists. */
+  /** Whether the provider has shown that a linked resource no longer exists, or no longer has the linked CIDR. */
   #isGone(link: Link): boolean {
     const { observed } = this.#input;
     if (link.is_new && isAwaited(observed, link)) return false;
@@ -159,7 +159,7 @@ export class BlockDiff {
   }
 }
 
-/** A network that is one subnet, as in libvirt, needs no container. */
+/** Whether a subnet has the same CIDR as its network, as in libvirt. Such a network needs no container. */
 function isAllOfSubnet({ subnets }: Domain, text: string): boolean {
   return subnets.some((subnet) => cidrsOf(subnet).includes(text));
 }

@@ -13,7 +13,7 @@ export interface DesiredBlock {
   readonly created_at: number;
   readonly settings: {
     readonly name?: string;
-    /** It is not active: it need not exist yet, or any more. */
+    /** Set if the block is not active. The provider then need not have it yet, or may already have deleted it. */
     readonly drain?: true;
     readonly meta?: {
       readonly account?: string;
@@ -24,26 +24,26 @@ export interface DesiredBlock {
 }
 
 export interface DesiredAllocation {
-  /** Its first address. */
+  /** The first address of the allocation. */
   readonly ip: string;
-  /** Empty: it has no VM. */
+  /** Empty if the allocation has no VM. */
   readonly vm_id: string;
   readonly hostname: string | undefined;
   readonly mac: string | undefined;
-  /** Several machines may use it: a range, a prefix, or a floating address. */
+  /** Whether several machines may use the allocation, which is true of a range, a prefix, or a floating address. */
   readonly isShared: boolean;
   /** Milliseconds since 1970. */
   readonly allocated_at: number;
 }
 
-/** The plan, as far as it is compared with the real network. It may change between two calls. */
+/** The view of the plan that is compared with the real network. The plan may change between two calls. */
 export interface DesiredState {
   find(id: string): DesiredBlock | undefined;
-  /** Each with the number of its allocations. */
+  /** Returns all networks, each with its number of allocations. */
   networks(): Iterable<DesiredBlock & { readonly count: number }>;
   /** The block of a kind with exactly this CIDR. */
   findExact(kind: DesiredBlock['kind'], cidr: Cidr, vrf: string): DesiredBlock | undefined;
-  /** A block that leaves no room for a new one of a kind, given that none has exactly this CIDR. */
+  /** Returns a block that would conflict with a new block of this kind and CIDR. Assumes that no block has exactly this CIDR. */
   findConflict(kind: DesiredBlock['kind'], cidr: Cidr, vrf: string): DesiredBlock | undefined;
   findNetworkAt(address: Address, vrf: string): DesiredBlock | undefined;
   findAllocation(network: DesiredBlock, address: Address): DesiredAllocation | undefined;

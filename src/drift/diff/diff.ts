@@ -1,3 +1,12 @@
+/*
+ * Compares the observed state with the plan, which here means the networks, containers, and allocations in ippool (desired.ts). The result
+ * is a list of `Drift`s (drift.ts), each with a kind, a severity, and its possible remedies.
+ *
+ * `diff` first groups the observations by routing domain and assigns a VRF to each domain (domain.ts). blocks.ts and linked.ts then compare
+ * networks and subnets, overlaps.ts finds domains that collide in one VRF, and addresses.ts compares single addresses. problem.ts describes
+ * a drift in words.
+ */
+
 import { digestOf } from '../digest.ts';
 import { DEFAULT_SEVERITIES } from '../kind.ts';
 import { findEffect } from '../records/rules.ts';
@@ -8,11 +17,11 @@ import type { Difference, DiffInput, Drift, Prefix, Steps } from './drift.ts';
 import { findOverlaps } from './overlaps.ts';
 
 export interface Diff {
-  /** In no order that means anything. */
+  /** The drifts, in no particular order. */
   readonly drifts: readonly Drift[];
   /** The observed networks with their VRFs. */
   readonly domains: readonly MappedDomain[];
-  /** They are no drift of their own: their subnet is, or they are public. */
+  /** The addresses in use outside every planned network. They are not drifts: either their subnet is reported, or they are public. */
   readonly unplanned: readonly Unplanned[];
 }
 
@@ -60,12 +69,15 @@ function toDrift({ records }: DiffInput, difference: Difference): Drift {
   const subject = observation ?? link ?? declined ?? block?.settings.meta ?? {};
   const usual = difference.isDoubted ? 'info' : DEFAULT_SEVERITIES[kind];
   const severity = findEffect(records.rules, 'severity', subject, kind) ?? usual;
-  // Joined, because a concatenation keeps its parts, which take several times the RAM.
+  // Use join(), because a concatenated string keeps its parts alive, which takes several times the memory.
   const id = ['drift-', digestOf(`${kind} ${identityOf(difference)}`)].join('');
   return Object.assign(difference, { id, severity });
 }
 
-/** What a drift is about. Which of several providers reports an address does not matter, nor how a linked block differs. */
+/**
+ * Returns the text from which a drift's ID is derived. It does not depend on which provider reports an address, or on how a linked block
+ * differs.
+ */
 function identityOf({ kind, subject, observation, block, link }: Difference): string {
   if (kind === 'default_network') return observation?.key ?? '';
   if (kind === 'missing') return block?.id ?? '';

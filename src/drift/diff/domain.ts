@@ -6,14 +6,14 @@ import type { DesiredBlock } from './desired.ts';
 import type { DiffInput, Steps } from './drift.ts';
 import { toName } from './naming.ts';
 
-/** An observed network with all that is in it: a routing domain. */
+/** A routing domain: an observed network with its subnets and addresses. */
 export interface Domain extends Location {
   readonly provider: string;
   /** The provider's id of the network; empty for addresses that name none. */
   readonly id: string;
-  /** Undefined: it is not observed, or not yet. */
+  /** Undefined if the network itself has not been observed. */
   network: Observation<ObservedNetwork> | undefined;
-  /** Including those that are stale, as do the addresses. */
+  /** This list and `addresses` include stale observations. */
   readonly subnets: Observation<ObservedSubnet>[];
   readonly addresses: Observation<ObservedAddress>[];
 }
@@ -21,14 +21,14 @@ export interface Domain extends Location {
 export interface MappedDomain extends Domain {
   readonly vrf: string;
   readonly mappedBy: 'link' | 'hand' | 'rule' | 'default';
-  /** Those of its linked blocks: one, unless somebody has moved a part of them. */
+  /** The VRFs of the linked blocks. There are several only if a user has moved some of the blocks to another VRF. */
   readonly linkedVrfs: readonly string[];
 }
 
-/** The VRF of a network that the provider has made by itself, often with the same CIDR in every region. */
+/** The template of the VRF name for a provider's default network, which often has the same CIDR in every region. */
 const OWN_VRF = '{account}-{region}-{id}';
 
-/** Groups what is observed by its network. */
+/** Groups the observations by their network. */
 export function* findDomains(input: DiffInput): Steps<Iterable<Domain>> {
   const index = new DomainIndex();
   for (const observation of input.observed.all()) {
@@ -51,9 +51,9 @@ export function* findDomains(input: DiffInput): Steps<Iterable<Domain>> {
 }
 
 /**
- * Chooses the VRF. A link is a fact, so it comes before the mapping by hand, and that before the rules.
+ * Chooses the VRF of a domain. Links take precedence, then a manual mapping, and then the rules.
  *
- * @param vrfs those of the blocks that its network and subnets are linked to
+ * @param vrfs the VRFs of the blocks that the domain's network and subnets are linked to
  */
 export function mapDomain(
   { records }: Pick<DiffInput, 'records'>,
@@ -73,7 +73,10 @@ export function mapDomain(
   return template === undefined ? mapped(DEFAULT_VRF, 'default') : mapped(expandVrf(template, domain), 'rule');
 }
 
-/** Whether a reported address belongs to a network that includes it, and not to another VRF. It takes a few lookups instead of a diff. */
+/**
+ * Whether a reported address belongs to `block`, rather than to a network with the same addresses in another VRF. This needs only a few
+ * lookups instead of a full diff.
+ */
 export function isObservedIn(
   { observed, records }: Pick<DiffInput, 'observed' | 'records'>,
   { provider, region, resource, account: own }: Observation<ObservedAddress>,
@@ -92,7 +95,7 @@ export function isObservedIn(
       ? undefined
       : (observed.find(observationKey(provider, { account, region }, kind, name)) ??
         observed.find(observationKey(provider, { account, region: '' }, kind, name)));
-  // Its subnet is another network of ippool.
+  // The address's subnet is linked to a different network of ippool.
   if (records.linksOf(find('subnet', resource.subnet)?.key ?? '').length > 0 && linked.length === 0) return false;
   const network = find('network', id) as Observation<ObservedNetwork> | undefined;
   const domain = { provider, account, region: network?.region ?? region, id, network, subnets: [], addresses: [] };
@@ -104,14 +107,14 @@ function expandVrf(template: string, values: Pick<Domain, 'provider' | 'account'
   return toName(text.replace(/-+/g, '-')) ?? DEFAULT_VRF;
 }
 
-/** Whether a domain is a default network that nobody has linked or mapped. It is one note, and its content no drift. */
+/** Whether a domain is a default network that nobody has linked or mapped. It is reported as a single drift, without its contents. */
 export function isUntouched({ network, mappedBy }: MappedDomain): boolean {
   return network?.resource.is_default === true && mappedBy === 'default';
 }
 
 class DomainIndex {
   readonly all = new Map<string, Domain>();
-  /** The resources of one network often follow each other. */
+  /** Caches the last result, because the resources of one network often follow each other. */
   #last: Domain | undefined;
 
   add(provider: string, account: string, region: string, id: string): Domain {
@@ -124,7 +127,7 @@ class DomainIndex {
     return domain;
   }
 
-  /** The network that a resource names is in its region, or in none. */
+  /** Returns the domain of the network that a resource names: the network in the resource's region, or else a global network. */
   near(provider: string, account: string, region: string, id: string): Domain {
     const last = this.#last;
     if (last?.id === id && last.region === region && last.account === account && last.provider === provider)

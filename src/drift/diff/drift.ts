@@ -5,14 +5,14 @@ import type { DriftRecords } from '../records/records.ts';
 import type { Observation, ObservedAddress, ObservedState } from '../resource.ts';
 import type { DesiredAllocation, DesiredBlock, DesiredState } from './desired.ts';
 
-/** What is compared. */
+/** The inputs of a comparison. */
 export interface DiffInput {
   readonly observed: ObservedState;
   readonly desired: DesiredState;
   readonly records: DriftRecords;
-  /** Absent: ippool creates nothing. */
+  /** The subnets that ippool creates. If absent, ippool is assumed to create none. */
   readonly realizations?: Pick<RealizationTable, 'all' | 'expected'>;
-  /** Absent: no agent reports what it sees. */
+  /** The sightings of agents. If absent, no agent reports any. */
   readonly wire?: WireState;
 }
 
@@ -23,15 +23,15 @@ export interface WireState {
   lastSeen(network: DesiredBlock, ip: string): number;
 }
 
-/** A device at an address that ippool could give out, or has given to another MAC. */
+/** A device that uses an address which is free in ippool, or is allocated to another MAC. */
 export interface WireFinding {
   readonly observation: Observation<ObservedAddress>;
   readonly block: DesiredBlock;
-  /** Whether it probably comes from proxy ARP or from a faulty host. */
+  /** Whether the sighting probably comes from proxy ARP or from a faulty host. */
   readonly isDoubted: boolean;
   /** Whether the owner of the address answers too. */
   readonly isOwnerSeen: boolean;
-  /** If the device is a known VM: the words for it, and for the owner of the address. */
+  /** If the device is a known VM: the display names of that VM and of the address's owner. */
   readonly vms?: { readonly user: string; readonly owner: string | undefined } | undefined;
 }
 
@@ -39,33 +39,33 @@ export interface WireFinding {
 export interface Difference {
   readonly kind: DriftKind;
   readonly vrf: string;
-  /** The CIDR or the address; the observed one, if there are two. Empty for a default network without any. */
+  /** The CIDR or address concerned. If the two sides differ, this is the observed value. Empty for a default network without a CIDR. */
   readonly subject: string;
-  /** What may be done about it, the usual first. */
+  /** The possible remedies, with the usual one first. */
   readonly remedies: readonly Remedy[];
-  /** The observed side; stale if the difference is that it is gone. */
+  /** The observed side. It is stale if the difference is that the resource has disappeared. */
   readonly observation?: Observation | undefined;
   /** The desired side. */
   readonly block?: DesiredBlock | undefined;
   readonly allocation?: DesiredAllocation | undefined;
-  /** What ties the two sides together; absent: only their addresses. */
+  /** The link between the two sides. Absent if they were matched only by their addresses. */
   readonly link?: Link | undefined;
-  /** Of `overlap`: what it overlaps, unless that is the block. */
+  /** For `overlap`: the other observed prefix. Absent if the overlap is with `block`. */
   readonly other?: Pick<Prefix, 'observation' | 'text'> | undefined;
-  /** Of `overlap`: one of the two networks that can be mapped to another VRF, because it has no link. */
+  /** For `overlap`: one of the two networks that has no link, and so can be mapped to another VRF. */
   readonly movable?: Observation | undefined;
-  /** Of `default_network`: all that an import adds. */
+  /** For `default_network`: the prefixes that an import would add. */
   readonly prefixes?: readonly Prefix[];
   readonly declined?: AddressDeclined;
-  /** Of `in_use_but_free`: see {@link WireFinding.isDoubted}. */
+  /** For `in_use_but_free`: see {@link WireFinding.isDoubted}. */
   readonly isDoubted?: boolean;
   readonly vms?: WireFinding['vms'];
-  /** Of `unseen`: since when; milliseconds since 1970. */
+  /** For `unseen`: since when the address has not been seen, in milliseconds since 1970. */
   readonly since?: number;
 }
 
 export interface Drift extends Difference {
-  /** The same as long as the drift lasts, on every node. */
+  /** Is the same on every node, and for as long as the drift lasts. */
   readonly id: string;
   readonly severity: Severity;
 }
@@ -76,10 +76,13 @@ export interface Prefix {
   readonly text: string;
 }
 
-/** Work in steps, between which the caller may do other things. Each yields what it has found, or how many entries it has handled; one by default. */
+/**
+ * A generator that lets its caller pause between steps. Each step yields a difference that it found, the number of entries that it handled,
+ * or undefined for one entry.
+ */
 export type Steps<Result = void> = Generator<Difference | number | undefined, Result, void>;
 
-/** What an observed resource is in the plan: a network holds subnets, as a container holds networks. */
+/** Returns the kind of block that corresponds to a resource: a provider's network is a container, and its subnets are networks. */
 export function blockKindOf({ resource }: Observation): DesiredBlock['kind'] {
   return resource.kind === 'network' ? 'container' : 'network';
 }

@@ -17,7 +17,7 @@ export interface Linked {
 const CORRECT = ['correct'] as const;
 const LINK = ['link'] as const;
 
-/** How well a CIDR fits a block, the best first. */
+/** The tests that match a CIDR with a block, from the strictest to the loosest. */
 const FITS: readonly ((text: string, block: DesiredBlock) => boolean)[] = [
   (text, block) => text === block.cidrText,
   (text, block) => {
@@ -27,7 +27,7 @@ const FITS: readonly ((text: string, block: DesiredBlock) => boolean)[] = [
   (text, block) => parseCidr(text)?.family === block.cidr.family,
 ];
 
-/** Those links whose blocks exist. */
+/** Pairs each link with its block, and drops the links whose block no longer exists. */
 export function resolveLinks({ desired }: DiffInput, links: readonly Link[]): Linked[] {
   const linked: Linked[] = [];
   for (const link of links) {
@@ -37,10 +37,10 @@ export function resolveLinks({ desired }: DiffInput, links: readonly Link[]): Li
   return linked;
 }
 
-/** For each CIDR of an observation, the one of its linked blocks that stands for it; undefined: none does. */
+/** Returns the linked block that corresponds to each CIDR of an observation, or undefined for a CIDR without a block. */
 export function pairCidrs(cidrs: readonly string[], linked: readonly Linked[]): readonly (Linked | undefined)[] {
   if (linked.length === 0) return linked;
-  if (cidrs.length === 1 && linked.length === 1 && linked[0]?.block.cidrText === cidrs[0]) return linked; // nearly always
+  if (cidrs.length === 1 && linked.length === 1 && linked[0]?.block.cidrText === cidrs[0]) return linked; // the usual case
   const pairs: (Linked | undefined)[] = cidrs.map(() => undefined);
   const rest = [...linked];
   for (const fits of FITS) {
@@ -52,7 +52,7 @@ export function pairCidrs(cidrs: readonly string[], linked: readonly Linked[]): 
   return pairs;
 }
 
-/** How a block differs from the CIDR of an observation that it is linked to. */
+/** Returns the differences between a block and the observed CIDR that it is linked to. */
 export function compareLinked(
   input: DiffInput,
   observation: Observation,
@@ -60,7 +60,7 @@ export function compareLinked(
   linked: Linked,
 ): Difference[] {
   const { block, link } = linked;
-  // A listing of that time may show it half done, such as without its tags.
+  // A listing from the time of creation may show the subnet half finished, for example without its tags.
   if (link.is_new && isAwaited(input.observed, link)) return [];
   const kinds: Difference['kind'][] = subject === block.cidrText ? [] : ['cidr_mismatch'];
   const details: Difference['kind'][] = [];
@@ -87,8 +87,8 @@ export function compareLinked(
 }
 
 /**
- * A link excludes the gateway, and stops a network from allocating if the provider keeps all of it. Both may change afterwards, and
- * the diff of addresses passes over them.
+ * Returns an address that the provider reserves but ippool could still allocate. Linking excludes the gateway, and stops a network from
+ * allocating if the provider reserves the whole subnet. Both may change later, and the comparison of addresses skips them.
  */
 function findFreeReserved({ desired }: DiffInput, { resource }: Observation, block: DesiredBlock): string | undefined {
   if (resource.kind === 'subnet' && resource.is_reserved)
@@ -99,7 +99,7 @@ function findFreeReserved({ desired }: DiffInput, { resource }: Observation, blo
   return isOwn && desired.isFree(block, address) ? text : undefined;
 }
 
-/** Of several providers that see one block, the one that was linked first describes it. They would never agree on a name. */
+/** If several providers report one block, only the first one that was linked is compared with it, because their names would never agree. */
 function isDescribedBy({ observed, records }: DiffInput, link: Link): boolean {
   const isThere = (each: Link) => {
     const observation = observed.find(each.observation);
@@ -108,7 +108,7 @@ function isDescribedBy({ observed, records }: DiffInput, link: Link): boolean {
   return records.links.get(link.block)?.find((each) => each === link || isThere(each)) === link;
 }
 
-/** Whether the plan names another account or region. What it does not name may be anywhere. */
+/** Whether the plan names a different account or region than the observation. An unset account or region matches anything. */
 export function isElsewhere({ settings: { meta } }: DesiredBlock, { account, region }: Observation): boolean {
   return (meta?.account ?? account) !== account || (region !== '' && (meta?.region ?? region) !== region);
 }

@@ -4,7 +4,7 @@ import type { Observation, ObservedNetwork, ObservedSubnet } from '../resource.t
 import { isUntouched, type MappedDomain } from './domain.ts';
 import type { Prefix, Steps } from './drift.ts';
 
-/** A prefix that a domain routes: a CIDR of its network, or one of a subnet that lies in none of those. */
+/** A prefix that a domain routes: a CIDR of its network, or a CIDR of a subnet that lies outside the network's CIDRs. */
 export interface Routed extends Prefix {
   readonly cidr: Cidr;
   readonly domain: MappedDomain;
@@ -12,12 +12,12 @@ export interface Routed extends Prefix {
   rival: Routed | undefined;
 }
 
-/** The CIDRs of a network or subnet that is there; none if it is stale. */
+/** Returns the CIDRs of a network or subnet, or an empty list if it is stale. */
 export function cidrsOf(observation: Observation<ObservedNetwork | ObservedSubnet> | undefined): readonly string[] {
   return observation && observation.stale_since === undefined ? observation.resource.cidrs : [];
 }
 
-/** The prefixes that overlap one of another domain in their VRF, by their domain. Pools and untouched default networks overlap nothing. */
+/** Returns, for each domain, its prefixes that overlap another domain in the same VRF. Pools and untouched default networks are skipped. */
 export function* findOverlaps(domains: readonly MappedDomain[]): Steps<Map<MappedDomain, Routed[]>> {
   const byVrf = new Map<string, MappedDomain[]>();
   for (const domain of domains) {
@@ -53,7 +53,7 @@ function* collectRouted(domain: MappedDomain, routed: Routed[]): Steps {
   }
 }
 
-/** Each prefix comes before those in it. Equal ones are in an order that is the same on every node. */
+/** Sorts each prefix before the prefixes inside it. Equal prefixes get the same order on every node. */
 function compareRouted(a: Routed, b: Routed): number {
   if (a.cidr.family !== b.cidr.family) return a.cidr.family - b.cidr.family;
   if (a.cidr.base !== b.cidr.base) return a.cidr.base < b.cidr.base ? -1 : 1;
@@ -63,18 +63,19 @@ function compareRouted(a: Routed, b: Routed): number {
 }
 
 /**
- * CIDRs nest or are disjoint, so those around a prefix are a stack. As long as one on it has no rival, all of them are of one
- * domain: no loop goes deep, even if thousands of networks or subnets have the same CIDR.
+ * Sets `rival` on each overlapping prefix. CIDRs either nest or are disjoint, so the prefixes that enclose the current one form a stack.
+ * While a prefix on the stack has no rival, the whole stack belongs to one domain. So the loops stay short, even if thousands of networks
+ * or subnets have the same CIDR.
  */
 function* markRivals(sorted: readonly Routed[]): Steps {
   const around: Routed[] = [];
-  /** For each of those, the nearest one around it that is of another network. */
+  /** For each prefix in `around`, the nearest enclosing prefix that belongs to another network. */
   const foreign: (Routed | undefined)[] = [];
   let onPremises: Routed | undefined;
   for (const prefix of sorted) {
     yield;
     if (prefix.domain.account.startsWith('onprem:')) {
-      // A hypervisor and the neighbor tables of many hosts all report the same wire. The first provider speaks for it.
+      // A hypervisor and the neighbor tables of many hosts all report the same segment, so only the first provider counts.
       if (onPremises?.text === prefix.text && onPremises.domain.provider !== prefix.domain.provider) continue;
       onPremises = prefix;
     }
@@ -90,7 +91,7 @@ function* markRivals(sorted: readonly Routed[]): Steps {
   }
 }
 
-/** Also when two providers read the same account. */
+/** Two domains are the same network even if different providers report them, because both may read the same account. */
 function isSameNetwork(a: MappedDomain, b: MappedDomain): boolean {
   return a.id === b.id && a.account === b.account && a.region === b.region;
 }

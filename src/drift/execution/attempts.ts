@@ -1,14 +1,14 @@
 import type { CallBegun, CallEnded } from '../proposals/events.ts';
 import { callsOf, eventsOf, type Proposal } from '../proposals/proposal.ts';
 
-/** A call that was begun, with what is known of it. */
+/** A call to a provider that was begun, and its outcome. */
 export interface Attempt extends Pick<CallBegun, 'call' | 'operation' | 'undoes' | 'at'> {
-  /** `unknown` also while none is recorded. */
+  /** Also `unknown` while no outcome has been recorded. */
   readonly outcome: CallEnded['outcome'];
   readonly reason: string | undefined;
 }
 
-/** In their order. */
+/** Returns the attempts of a proposal, oldest first. */
 export function attemptsOf(proposal: Proposal): Attempt[] {
   const ends = eventsOf(proposal, 'call_ended');
   return callsOf(proposal).map((begun) => {
@@ -17,7 +17,7 @@ export function attemptsOf(proposal: Proposal): Attempt[] {
   });
 }
 
-/** Whether it has changed the provider, or may have. */
+/** Whether an attempt has changed the provider, or may have changed it. */
 export function mayHaveEffect({ outcome }: Attempt): boolean {
   return outcome === 'ok' || outcome === 'unknown';
 }
@@ -27,7 +27,7 @@ export function mayHaveChanged(proposal: Proposal): boolean {
   return attemptsOf(proposal).some(mayHaveEffect);
 }
 
-/** Rises with each intent and each outcome. What was read of a provider is valid for one count. */
+/** Counts the recorded intents and outcomes. A read of the provider is valid only while this count is unchanged. */
 export function countCallEvents({ events }: Proposal): number {
   return events.filter(({ type }) => type === 'call_begun' || type === 'call_ended').length;
 }

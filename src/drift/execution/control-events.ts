@@ -1,36 +1,36 @@
 import type { Origin } from '../records/events.ts';
 
-/** No call begins until it is lifted. */
+/** Freezes a provider: no call to it begins until the freeze is lifted. */
 export interface FreezeSet extends Origin {
   readonly type: 'freeze_set';
-  /** Absent: all providers, also those that are added later. */
+  /** If absent, the freeze applies to all providers, including those that are added later. */
   readonly provider?: string;
   readonly reason?: string;
 }
 
 export interface FreezeLifted extends Origin {
   readonly type: 'freeze_lifted';
-  /** Absent: every freeze. */
+  /** If absent, every freeze is lifted. */
   readonly provider?: string;
 }
 
-/** A time of each day, by the wall clock of a time zone. */
+/** A daily period, in the local time of a time zone. */
 export interface QuietHours {
-  /** `HH:MM`, inclusive. If it is after `to`, the time includes midnight. */
+  /** `HH:MM`, inclusive. If it is later than `to`, the period spans midnight. */
   readonly from: string;
   /** `HH:MM`, exclusive. */
   readonly to: string;
-  /** Of the IANA database, such as `Europe/Berlin`. */
+  /** An IANA time zone name, such as `Europe/Berlin`. */
   readonly time_zone: string;
 }
 
-/** When, and how often, proposals may begin to change a provider. Absent: the default. */
+/** Limits when, and how often, proposals may begin to change a provider. An absent field means the default. */
 export interface ChangeLimits {
   readonly changes_per_hour?: number;
   readonly quiet_hours?: QuietHours;
 }
 
-/** It replaces the limits of a provider. */
+/** Replaces the limits of a provider. */
 export interface LimitsSet extends Origin, ChangeLimits {
   readonly type: 'provider_limits_set';
   readonly provider: string;

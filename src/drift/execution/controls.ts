@@ -1,13 +1,13 @@
 import type { ControlEvent, FreezeSet, LimitsSet } from './control-events.ts';
 
-/** The freezes and the limits of providers. They belong to a name, so that removing a provider and adding it again evades none. */
+/** The freezes and limits of providers. They are stored by name, so removing a provider and adding it again does not clear them. */
 export class Controls {
-  /** By the name of the provider; undefined: that of all. */
+  /** The freezes by provider name. The key undefined holds the freeze of all providers. */
   readonly freezes = new Map<string | undefined, FreezeSet>();
-  /** Those that differ from the defaults. */
+  /** The limits by provider name, only for providers that override the defaults. */
   readonly limits = new Map<string, LimitsSet>();
 
-  /** The freeze that stops a provider; undefined: none. */
+  /** Returns the freeze that applies to a provider, if any. */
   findFreeze(provider: string): FreezeSet | undefined {
     return this.freezes.get(undefined) ?? this.freezes.get(provider);
   }

@@ -14,7 +14,7 @@ interface State {
   readonly observed: Observed;
 }
 
-/** Freezes, and limits. Beyond so many, a new one displaces that of a provider that has been removed. */
+/** Once there are this many freezes, or this many limits, a new entry evicts the entry of a provider that has been removed. */
 const MAX_NAMES = 1000;
 
 /** Freezes a provider, or all; no event if that freeze is set. @throws PoolError `provider_not_found` */
@@ -69,10 +69,11 @@ export function decideSetLimits(
 }
 
 /**
- * What a restore adds to the state of a backup. The providers have moved on since: what was approved then may have been done and
- * undone, and the plan is an old one. So no approval of the backup is acted on, and no new one until an admin has looked.
+ * Returns the events that a restore adds to the state of a backup. The providers have changed since the backup: an approved action may have
+ * been carried out and undone, and the plan is outdated. So approved proposals are ended, and all providers are frozen until an admin has
+ * reviewed them.
  *
- * @param at of the restore; milliseconds since 1970
+ * @param at the time of the restore, in milliseconds since 1970
  */
 export function decideAfterRestore(table: ProposalTable, at: number): ProposalEvent[] {
   if (table.all.size + table.policies.length + table.realizations.all.size === 0) return [];
@@ -80,7 +81,7 @@ export function decideAfterRestore(table: ProposalTable, at: number): ProposalEv
   const ends = [...table.open.values()]
     .filter((proposal) => statusOf(proposal) !== 'pending' || approvalsOf(proposal).length > 0)
     .map(({ made: { proposal, action } }): ProposalEvent => {
-      // ippool's own state is that of the backup again, so nothing of a destruction is left.
+      // The restore has reset ippool's own state, so a destruction cannot be half done.
       const status = action.provider === undefined ? 'withdrawn' : 'half_done';
       const reason = 'It was approved before a backup that has been restored, and may have been carried out since';
       return { type: 'proposal_ended', proposal, status, reason, ...origin };

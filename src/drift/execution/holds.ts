@@ -5,10 +5,10 @@ import { findPredecessor } from './neighbors.ts';
 import { isQuiet } from './quiet-hours.ts';
 import { HOUR_MS } from './timing.ts';
 
-/** Unless a provider has another limit: enough for a plan of a hundred subnets, and a brake on a program that runs wild. */
+/** The default limit per provider. It is enough for a plan of a hundred subnets, and slows down a runaway program. */
 export const DEFAULT_CHANGES_PER_HOUR = 100;
 
-/** What keeps approved proposals from sending a call, at one moment. It computes what concerns a provider once. */
+/** Finds the reasons why approved proposals must not send a call at a given moment. It caches the results for each provider. */
 export class Holds {
   readonly #table: ProposalTable;
   readonly #now: number;
@@ -20,7 +20,10 @@ export class Holds {
     this.#now = now;
   }
 
-  /** Why a proposal may send no call now; undefined: it may. Only a freeze stops one that has begun, and so leaves it half way. */
+  /**
+   * Returns why a proposal may not send a call now, or undefined if it may. Once a proposal may have changed the provider, only a freeze
+   * stops it, because stopping leaves the change half finished.
+   */
   find(proposal: ProviderProposal): string | undefined {
     const { controls } = this.#table;
     const { provider } = proposal.made.action;
@@ -40,7 +43,7 @@ export class Holds {
     return predecessor === undefined ? undefined : `Waiting for proposal ${predecessor}, which changes the same subnet`;
   }
 
-  /** The proposals that have begun a call to a provider within the last hour. */
+  /** Counts the proposals that have begun a call to a provider within the last hour. */
   countChanges(provider: string): number {
     return this.#of(provider).changes.size;
   }

@@ -6,7 +6,7 @@ import { mayHaveChanged } from './attempts.ts';
 import type { Situation } from './step.ts';
 import { LAG_MS, UNKNOWN_MS } from './timing.ts';
 
-/** The proposal that must end before one begins: one for the same subnet that is running, or approved and older. */
+/** Returns a proposal that must end before this one begins: it changes the same subnet, and is running, or is approved and older. */
 export function findPredecessor({ open }: ProposalTable, { made }: Proposal): Proposal | undefined {
   let isOlder = true;
   for (const other of open.values()) {
@@ -18,7 +18,7 @@ export function findPredecessor({ open }: ProposalTable, { made }: Proposal): Pr
   return undefined;
 }
 
-/** What the proposals that have changed the same subnet mean for a read of it. @param now milliseconds since 1970 */
+/** Determines how ended proposals for the same subnet affect a read of that subnet. @param now milliseconds since 1970 */
 export function aftermathOf(
   { all }: ProposalTable,
   action: Action,
@@ -35,7 +35,7 @@ export function aftermathOf(
   return { isInDoubt, isSequel };
 }
 
-/** How many proposals are half done, without a comment since, and without a later one for their subnet that is done. */
+/** Counts the half-done proposals that nobody has commented on since they ended, and whose subnet has no later successful proposal. */
 export function countUnattended({ all }: ProposalTable): number {
   let unattended: Action[] = [];
   for (const proposal of all.values()) {
@@ -49,7 +49,10 @@ export function countUnattended({ all }: ProposalTable): number {
   return unattended.length;
 }
 
-/** A subnet has no id until it is created. Two providers may reach the same account. */
+/**
+ * Whether two actions concern the same subnet. A subnet has no ID until it is created, so a creation is matched by its mark or CIDR. The
+ * provider's name is ignored, because two providers may reach the same account.
+ */
 function isSameSubnet(first: Action, second: Action): boolean {
   if (first.provider === undefined || second.provider === undefined) return false;
   if (first.account !== second.account || first.region !== second.region) return false;

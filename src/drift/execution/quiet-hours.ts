@@ -2,8 +2,8 @@ import { PoolError } from '../../errors.ts';
 import type { QuietHours } from './control-events.ts';
 
 /**
- * Whether a time is within quiet hours. They follow the wall clock: an hour that daylight saving time repeats is quiet twice, and
- * one that it leaves out never.
+ * Whether a time is within quiet hours. Quiet hours follow local time: an hour that daylight saving time repeats is quiet twice, and an
+ * hour that it skips is never quiet.
  *
  * @param at milliseconds since 1970
  */

@@ -3,21 +3,21 @@ import type { Policy } from '../proposals/policy-events.ts';
 import { findPermit } from '../proposals/policy.ts';
 import type { ObservedSubnet } from '../resource.ts';
 
-/** Whether a subnet is the one that was created with a mark. No subnet has an absent one. */
+/** Whether a subnet carries the given mark. An undefined mark matches no subnet. */
 function hasMark(subnet: ObservedSubnet | undefined, mark: string | undefined): subnet is ObservedSubnet {
   return mark !== undefined && subnet?.tags?.[MARK_TAG] === mark;
 }
 
-/** Whether a creation has made a subnet. Whoever can read the proposal knows the mark, and may have copied it to another one. */
+/** Whether this action created the subnet. The mark alone is no proof: anyone who can read the proposal could copy it to another subnet. */
 export function isCreatedBy(subnet: ObservedSubnet | undefined, action: CreateSubnet): subnet is ObservedSubnet {
   if (!hasMark(subnet, action.mark) || subnet.network !== (action.parent ?? subnet.network)) return false;
   return subnet.cidrs.includes(action.cidr);
 }
 
 /**
- * Why an action must not touch a subnet as it has just been read; undefined: it may.
+ * Returns why an action must not touch a subnet that has just been read, or undefined if it is safe.
  *
- * @param usedBy what is in the subnet or the range, in words; undefined: nothing
+ * @param usedBy a description of what uses the subnet or range, or undefined if it is empty
  */
 export function findDanger(
   action: ProviderAction,

@@ -1,3 +1,12 @@
+/*
+ * Decides how to carry out an approved proposal so that no call to a provider takes effect twice. The executor in service/cloud/execution/
+ * repeatedly reads the subnet from the provider and passes the `Reading` to `decideStep`, which answers with a `Step`: send the next call,
+ * wait, undo, or end.
+ *
+ * An intent is stored before each call, and the outcome after it (attempts.ts). timing.ts has the time bounds that make a retry safe, and
+ * safety.ts checks that the action may touch the subnet. holds.ts delays calls for freezes, quiet hours, and hourly limits.
+ */
+
 import type { CreateSubnet, DeleteSubnet, ProviderAction } from '../action.ts';
 import type { ProposalEnded } from '../proposals/events.ts';
 import type { Policy } from '../proposals/policy-events.ts';
@@ -6,7 +15,7 @@ import { type Attempt, mayHaveEffect } from './attempts.ts';
 import { findDanger, isCreatedBy } from './safety.ts';
 import { LAG_MS, READ_BACK_MS, UNKNOWN_MS } from './timing.ts';
 
-/** What a writer has just read. */
+/** The state of the subnet, as the provider's writer has just read it. */
 export interface Reading {
   readonly subnet?: ObservedSubnet | undefined;
   readonly usedBy?: string | undefined;
@@ -15,17 +24,17 @@ export interface Reading {
   readonly next?: { readonly operation: string } | undefined;
 }
 
-/** What is known besides. */
+/** The facts besides the reading that decide the next step. */
 export interface Situation {
-  /** That of a proposal, or the deletion that undoes it. */
+  /** The proposal's action, or the deletion that undoes it. */
   readonly action: ProviderAction;
-  /** Those for this action. */
+  /** The attempts that were made for this action. */
   readonly attempts: readonly Attempt[];
-  /** From the last intent or outcome to the beginning of the read, at least; milliseconds. */
+  /** A lower bound on the time from the last intent or outcome to the start of the read, in milliseconds. */
   readonly ageMs: number;
   /** Another action has changed the subnet so recently that the read may not show that. */
   readonly isInDoubt: boolean;
-  /** It continues what another action has left half done. */
+  /** Whether this action continues work that another action left half done. */
   readonly isSequel: boolean;
   readonly policies: readonly Policy[];
 }
@@ -39,19 +48,19 @@ export type Step =
   /** A creation cannot be completed: its subnet is to be deleted again. */
   | { readonly to: 'undo'; readonly subnet: string; readonly reason: string };
 
-/** Of one operation; with the executor's back-off, they take about an hour. So the record of a proposal is bounded. */
+/** The maximum number of attempts of one operation, which bounds the size of a proposal. With backoff, they take about an hour. */
 export const MAX_ATTEMPTS = 24;
-/** Of them, those whose outcome is unknown. */
+/** The maximum number of attempts of one operation whose outcome is unknown. */
 const MAX_UNKNOWN = 3;
 
 const IN_DOUBT = { to: 'wait', reason: 'The subnet has just been changed, and reads may not show that yet' } as const;
 
-/** What to do next for an action. It never says `send` for a call that has had an effect, or that may still have one. */
+/** Decides the next step of an action. It never returns `send` for a call that has taken effect, or still may. */
 export function decideStep(situation: Situation, reading: Reading): Step {
   const { action } = situation;
   const step = decide(situation, reading);
   if (step.to !== 'end') return step;
-  // Also what is half done names its subnet, so that ippool knows it as its own.
+  // A half-done creation also records its subnet, so that ippool recognizes the subnet as its own.
   const created =
     action.kind === 'create_subnet' && isCreatedBy(reading.subnet, action) ? reading.subnet.id : undefined;
   const subnet = action.kind === 'create_subnet' ? created : action.subnet;
@@ -63,12 +72,12 @@ export function inverseOf({ provider, account, region, cidr, mark }: CreateSubne
   return { kind: 'delete_subnet', provider, account, region, cidr, mark, subnet };
 }
 
-/** The end of an action that cannot continue: `failed` only if it has certainly changed nothing. */
+/** Ends an action that cannot continue. The status is `failed` only if the action has certainly changed nothing. */
 export function abandon(attempts: readonly Attempt[], reason: string): End {
   return { status: attempts.some(mayHaveEffect) ? 'half_done' : 'failed', reason };
 }
 
-/** What an attempt waits for, if it is the last one. */
+/** Describes what a proposal is waiting for after its latest attempt. */
 export function waitAfter({ operation, outcome }: Attempt): string {
   if (outcome === 'ok') return `${operation} has succeeded, and no read shows that yet`;
   if (outcome === 'throttled' || outcome === 'unsent') return `${operation} was ${outcome}, and will be repeated`;
@@ -87,7 +96,7 @@ function decide(situation: Situation, reading: Reading): Step {
     if (danger !== undefined) return isInDoubt && action.kind === 'create_subnet' ? IN_DOUBT : stop(situation, danger);
     if (!next) return finish(situation);
   } else if (!next || !(action.kind === 'create_subnet' || (isRemoval && (isSequel || attempts.some(mayHaveEffect))))) {
-    // Only the last calls of a deletion are sent for a subnet that can no longer be checked.
+    // If the subnet cannot be read, it cannot be checked, so only a creation or the remaining calls of a removal may be sent.
     return isInDoubt ? IN_DOUBT : stop(situation, `The provider has no such subnet as ${action.cidr}`);
   }
   return decideCall(situation, next.operation, subnet);
@@ -98,7 +107,7 @@ function decideCall(situation: Situation, operation: string, subnet: ObservedSub
   const tried = attempts.filter((each) => each.operation === operation);
   const last = tried.at(-1);
   if (!last) return isInDoubt && isSequel && action.kind === 'create_subnet' ? IN_DOUBT : { to: 'send' };
-  // A writer names a later call only after it has read the effect of this one.
+  // A writer moves on to a later call only after it has read the effect of this call, so a later attempt proves that this call worked.
   const unknown = tried.filter(({ outcome }) => outcome === 'unknown').length;
   if (tried.some(({ outcome }) => outcome === 'ok') || (unknown > 0 && last !== attempts.at(-1))) {
     return awaitRead(situation, waitAfter({ ...last, outcome: 'ok' }));
@@ -112,25 +121,28 @@ function decideCall(situation: Situation, operation: string, subnet: ObservedSub
   if (action.kind !== 'create_subnet' || !isCreatedBy(subnet, action)) {
     return { to: 'end', end: abandon(attempts, reason) };
   }
-  // What an earlier proposal has created is deleted only by a proposal of its own.
+  // If an earlier proposal created the subnet, do not undo that: deleting it needs a separate proposal.
   if (!attempts.some(mayHaveEffect)) return { to: 'end', end: { status: 'half_done', reason } };
   return { to: 'undo', subnet: subnet.id, reason };
 }
 
-/** A stale read can show a goal that only seems reached, such as the absence of a new subnet. A mark is always proof. */
+/**
+ * Ends an action whose goal is reached, unless the read may be stale: a new subnet that is not listed yet looks deleted, for example. For a
+ * creation, the mark is always proof.
+ */
 function finish({ action, attempts, isInDoubt }: Situation): Step {
   if (isInDoubt && action.kind !== 'create_subnet' && attempts.at(-1)?.outcome !== 'ok') return IN_DOUBT;
   return { to: 'end', end: { status: 'done' } };
 }
 
-/** Sends nothing more. A read that follows a call closely may be stale, and so does not end the action. */
+/** Gives up on an action. A read soon after a call may be stale, so in that case the action waits instead. */
 function stop({ attempts, ageMs }: Situation, reason: string): Step {
   const last = attempts.findLast(mayHaveEffect);
   if (last && ageMs < (last.outcome === 'ok' ? LAG_MS : UNKNOWN_MS)) return { to: 'wait', reason };
   return { to: 'end', end: abandon(attempts, reason) };
 }
 
-/** Without a call of its own, an action waits until its proposal expires. */
+/** Waits for a later read, for at most {@link READ_BACK_MS}. An action that has changed nothing waits until its proposal expires. */
 function awaitRead({ attempts, ageMs }: Situation, reason: string): Step {
   if (ageMs < READ_BACK_MS || !attempts.some(mayHaveEffect)) return { to: 'wait', reason };
   return { to: 'end', end: abandon(attempts, `${reason}, after ${READ_BACK_MS / 60_000} minutes`) };

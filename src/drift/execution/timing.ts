@@ -1,6 +1,6 @@
 /*
- * The bounds on which "once" rests; milliseconds. A node measures each on its own monotonic clock, from when it has learned of
- * the last intent or outcome. That is never before the event, so that clocks need not agree.
+ * The time bounds, in milliseconds, that keep a call from taking effect twice. A node measures each on its own monotonic clock, from
+ * when it learned of the last intent or outcome. That is never before the event itself, so the nodes' clocks need not agree.
  *
  *   intent       last moment    timeout       last moment            every read
  *   decided      to send        of the call   to take effect         shows it
@@ -8,16 +8,16 @@
  *     |------------------------- UNKNOWN_MS ----------------------------|
  */
 
-/** A call is sent only so long after its intent was decided. */
+/** A call may be sent only within this time after its intent was decided. */
 export const INTENT_MS = 10_000;
 
-/** A read may not show a change for so long: https://docs.aws.amazon.com/ec2/latest/devguide/eventual-consistency.html */
+/** A read may miss a change for up to this long: https://docs.aws.amazon.com/ec2/latest/devguide/eventual-consistency.html */
 export const LAG_MS = 5 * 60_000;
 
-/** A call whose outcome is unknown, and whose effect no read shows after so long, has had none. */
+/** If a call's outcome is unknown and no read shows its effect after this time, the call is assumed to have had no effect. */
 export const UNKNOWN_MS = 12 * 60_000;
 
-/** A proposal that cannot be read back for so long needs an operator. */
+/** If the result of a call cannot be confirmed by a read within this time, the proposal needs an operator. */
 export const READ_BACK_MS = 30 * 60_000;
 
 /** The time in which the changes of a provider are counted against its limit. */

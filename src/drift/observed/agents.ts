@@ -14,7 +14,7 @@ export interface SightedAddress extends ObservedAddress {
   readonly mac: string;
   readonly tags: {
     readonly host: string;
-    /** Identifies the owner that the address had in ippool. The sighting counts only while that is unchanged. */
+    /** Identifies the owner that the address had in ippool when it was seen. The sighting counts only while the owner is unchanged. */
     readonly tenure: string;
     /** `no` if that owner does not explain the MAC, or if there was none. */
     readonly expected: 'yes' | 'no';
@@ -34,7 +34,10 @@ interface GuestNetwork {
   readonly vrf: string;
 }
 
-/** A guest is stored for each network, because tenants may share a VRF, and a host speaks only for the networks that it serves. */
+/**
+ * Returns the ID under which a guest is stored. It includes the network, because tenants may share a VRF and a host may report only on the
+ * networks that it serves.
+ */
 export function guestId(network: GuestNetwork, mac: string): string {
   return `${network.id}/${mac}`;
 }

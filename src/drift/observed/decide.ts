@@ -5,7 +5,7 @@ import type { Observed } from './observed.ts';
 import { isSame } from './reading.ts';
 import { runningSync, type Source } from './source.ts';
 
-/** Enough for one for each hypervisor of a large site. */
+/** The limit allows one provider for each hypervisor of a large site. */
 const MAX_PROVIDERS = 1000;
 
 /** @throws PoolError `provider_not_found` */
@@ -17,9 +17,9 @@ export function resolveSource({ sources }: Observed, name: string): Source {
 }
 
 /**
- * Adds a provider, or replaces its spec and cancels its sync; no event if nothing is different.
+ * Adds a provider, or replaces its spec and cancels its running sync. Returns no event if nothing changes.
  *
- * @throws PoolError `provider_conflict` if it has another type, or if there are too many
+ * @throws PoolError `provider_conflict` if the provider exists with another type, or if there are too many providers
  */
 export function decideSetProvider({ sources }: Observed, spec: ProviderSpec, origin: Origin): ProviderEvent[] {
   const event = { type: 'provider_set', ...spec, ...origin } as const;
@@ -46,7 +46,7 @@ export function requireType({ spec: { provider, provider_type } }: Source, type:
   throw new PoolError('provider_conflict', text, { provider });
 }
 
-/** Begins a sync in the place of one that is running. @param accounts undefined: all */
+/** Begins a sync, and cancels the running one, if any. @param accounts the accounts to read, or undefined for all */
 export function decideBeginSync(source: Source, origin: Origin, accounts?: readonly string[]): SyncEvent[] {
   const begun: SyncEvent = {
     type: 'sync_recorded',
@@ -61,13 +61,15 @@ export function decideBeginSync(source: Source, origin: Origin, accounts?: reado
   return [...decideCancelSync(source, origin.at), begun];
 }
 
-/** What it has recorded stays. No event if none is running. */
+/** Cancels the running sync, if there is one. The observations that it has already recorded are kept. */
 export function decideCancelSync(source: Source, at: number): SyncEvent[] {
   const running = runningSync(source);
   return running ? [{ ...running, type: 'provider_synced', at, status: 'cancelled' }] : [];
 }
 
-/** The end of a sync. People learn of it if it has found a change, or has ended otherwise than the one before. */
+/**
+ * Ends a sync. The end appears in the audit log only if the sync found a change, or if its status differs from that of the previous sync.
+ */
 export function decideEndSync(
   { syncs }: Source,
   running: SyncEvent,

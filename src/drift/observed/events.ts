@@ -9,54 +9,54 @@ export interface Origin {
   readonly request_id: string;
 }
 
-/** The type of a provider that ippool does not ask: a program elsewhere pushes what it sees. */
+/** The type of a provider that ippool does not poll, because an external program pushes its resources. */
 export const PUSH = 'push';
 
-/** How a provider is read, and what follows from its resources. */
+/** The configuration of a provider: how it is read, and whether its VM lists release addresses. */
 export interface ProviderSpec {
-  /** Its name. */
+  /** The name of the provider. */
   readonly provider: string;
   /** Such as `aws`, or {@link PUSH}. */
   readonly provider_type: string;
   readonly settings: Readonly<Record<string, string>>;
-  /** From the beginning of one sync to that of the next; absent: it is synced on request only. */
+  /** The time from the start of one sync to the start of the next. If absent, the provider is synced only on request. */
   readonly interval_seconds?: number;
-  /** Absent: its lists of VMs release nothing. */
+  /** If absent, addresses are never released because their VM is missing from the provider's list. */
   readonly reclaim?: ReclaimRule;
 }
 
-/** Which addresses the lists of VMs of a provider may release. */
+/** Selects the addresses that may be released when their VM is missing from a provider's list. */
 export interface ReclaimRule {
   /** Only allocations whose `host` is one of these. */
   readonly hosts: readonly string[];
   readonly grace_seconds: number;
 }
 
-/** It replaces the spec of a provider with that name, whose observations stay. */
+/** Adds a provider, or replaces the spec of the provider with this name and keeps its observations. */
 export interface ProviderSet extends Origin, ProviderSpec {
   readonly type: 'provider_set';
 }
 
-/** With all its observations. */
+/** Removes a provider and all its observations. */
 export interface ProviderRemoved extends Origin {
   readonly type: 'provider_removed';
   readonly provider: string;
 }
 
-/** `partial`: something could not be read. `failed`: nothing could. */
+/** A sync is `partial` if some listings could not be read, and `failed` if none could be read. */
 export type SyncStatus = 'running' | 'succeeded' | 'partial' | 'failed' | 'cancelled';
 
 export interface SyncCounts {
-  /** How many it has to read: one for each kind in each location. */
+  /** The number of listings to read: one for each kind of resource in each location. */
   readonly listings: number;
-  /** Those that were read completely. */
+  /** The number of listings that were read completely. */
   readonly listed: number;
-  /** Resources that are new, or back. */
+  /** The number of resources that are new or have reappeared. */
   readonly created: number;
   readonly updated: number;
   /** Resources that have become stale. */
   readonly stale: number;
-  /** Addresses that its lists of VMs have released. */
+  /** The number of addresses that were released because their VM was missing from the provider's list. */
   readonly reclaimed: number;
 }
 
@@ -68,20 +68,20 @@ export interface SyncProblem extends Partial<ListingId> {
 }
 
 /**
- * All that is known of a sync; its origin is the request for it. `provider_synced` is the end of one that people should learn of,
- * and `sync_recorded` everything else.
+ * The full state of a sync. Its origin fields describe the request that started the sync. The type is `provider_synced` for an end that
+ * belongs in the audit log, and `sync_recorded` otherwise.
  */
 export interface SyncEvent extends Origin {
   readonly type: 'sync_recorded' | 'provider_synced';
   readonly provider: string;
-  /** Its number, from 1 for each provider. */
+  /** The number of the sync, counted from 1 for each provider. */
   readonly sync: number;
   readonly status: SyncStatus;
   readonly began_at: number;
-  /** It reads only these; absent: all. */
+  /** The accounts that the sync reads. If absent, it reads all accounts. */
   readonly accounts?: readonly string[];
   readonly counts: SyncCounts;
-  /** The first ones. */
+  /** The first problems that occurred; the list may be truncated. */
   readonly problems?: readonly SyncProblem[];
 }
 
@@ -95,16 +95,19 @@ interface OfListing extends ListingId {
   readonly provider: string;
 }
 
-/** Resources that are new, different, or back. */
+/** Records resources that are new, have changed, or have reappeared. */
 export interface ResourcesObserved extends OfListing {
   readonly type: 'resources_observed';
   readonly resources: readonly Resource[];
-  /** In a snapshot only, where `at` is when they were last seen. */
+  /** Set only in a snapshot, where `at` is the time when the resources were last seen. */
   readonly first_seen?: number;
   readonly stale_since?: number;
 }
 
-/** `seen`: unchanged in a partial listing. `missed`: absent from a complete one, and so stale. `forgotten`: stale, or silent, for long. */
+/**
+ * Updates known resources. `seen`: a partial listing showed them unchanged. `missed`: a complete listing lacked them, so they are stale.
+ * `forgotten`: they have been stale or unreported for a long time, and are removed.
+ */
 export interface ResourcesMarked extends OfListing {
   readonly type: 'resources_seen' | 'resources_missed' | 'resources_forgotten';
   readonly ids: readonly string[];
@@ -113,21 +116,21 @@ export interface ResourcesMarked extends OfListing {
 /** How far the running sync has got in a long listing. */
 export interface ListingAdvanced extends OfListing {
   readonly type: 'listing_advanced';
-  /** Of the resources since the event before. */
+  /** The IDs of the resources read since the previous event of this type. */
   readonly ids: readonly string[];
-  /** Absent: it is in one of the next events. */
+  /** Where to resume the listing. If absent, one of the following events carries the checkpoint. */
   readonly checkpoint?: string;
   readonly is_partial?: true;
 }
 
-/** Every kind in every region of every account. So thousands of listings take a few kilobytes. */
+/** Stands for every combination of these accounts, regions, and kinds, so that thousands of listings take only a few kilobytes. */
 export interface ListingBlock {
   readonly accounts: readonly string[];
   readonly regions: readonly string[];
   readonly kinds: readonly ResourceKind[];
 }
 
-/** Listings that a sync has read completely: whatever they have that is not stale was there at `listed_at`. */
+/** Records listings that a sync has read completely. Each of their resources that is not stale existed at `listed_at`. */
 export interface ListingsCompleted extends ListingBlock {
   readonly type: 'listings_completed';
   readonly at: number;

@@ -3,8 +3,8 @@ import type { Location, ResourceKind } from '../resource.ts';
 import type { ListingId } from './events.ts';
 
 /**
- * The key of an observation: `res-` and a hash of 64 bits. Among a million resources, two have the same with a probability of
- * 3e-8. Links store it, so it never changes.
+ * Returns the key of an observation: `res-` and a 64-bit hash. Among a million resources, the probability of a collision is 3e-8. Links
+ * store the key, so its derivation must never change.
  */
 export function observationKey(
   provider: string,
@@ -12,7 +12,7 @@ export function observationKey(
   kind: ResourceKind,
   id: string,
 ): string {
-  // Joined, because that makes one flat text: `+` would keep its parts in RAM, too.
+  // join() produces one flat string, whereas `+` would also keep the parts in memory.
   return ['res-', digestOf([provider, account, region, kind, id].join('\0'))].join('');
 }
 

@@ -1,3 +1,11 @@
+/*
+ * Stores what providers have reported. A `Source` (source.ts) is one provider. A sync reads its listings, each of which holds the resources
+ * of one kind in one account and region. A resource that is missing from a complete listing becomes stale, and is later forgotten.
+ *
+ * reading.ts compares the pages of a listing with the stored state and returns the events of events.ts. `Observed` applies those events and
+ * answers queries. decide.ts adds providers, and begins and ends syncs.
+ */
+
 import { SetMap } from '../../collections/set-map.ts';
 import type { Location, Observation, ObservedAddress, ObservedState, ResourceKind } from '../resource.ts';
 import { AGENTS, isSighted, type SightedAddress } from './agents.ts';
@@ -22,7 +30,7 @@ export type AgentSighting = Sighting & Observation<SightedAddress>;
 export class Observed implements ObservedState {
   readonly #sources = new Map<string, Source>();
   readonly #byKey = new Map<string, Sighting>();
-  /** Apart from the others, so that a comparison need not visit the many sightings that agree with ippool. */
+  /** The sightings of agents are stored separately, so that a comparison need not visit the many that agree with ippool. */
   readonly #ofAgents = new Map<string, Sighting>();
   readonly #unexpected = new Set<AgentSighting>();
   /** The addresses that are not stale, of all providers and VRFs. */
@@ -34,7 +42,7 @@ export class Observed implements ObservedState {
     return this.#version;
   }
 
-  /** By the names of the providers. */
+  /** The providers by name. */
   get sources(): ReadonlyMap<string, Source> {
     return this.#sources;
   }
@@ -117,7 +125,7 @@ export class Observed implements ObservedState {
 
   #observe(source: Source, event: ResourcesObserved): void {
     const listing = listingOf(source, event);
-    // The same texts for all resources of a listing, which saves RAM.
+    // All resources of a listing share these strings, which saves memory.
     const { account, region, kind } = listing;
     const { provider } = source.spec;
     const { at: seen_at, stale_since } = event;
@@ -143,7 +151,7 @@ export class Observed implements ObservedState {
       else if (event.type === 'resources_seen') this.#put(listing, { ...known, seen_at: event.at });
       else this.#put(listing, { ...known, seen_at: lastSeenIn(listing, known), stale_since: event.at });
     }
-    // One that still exists is completed by the same sync, and so is back.
+    // Drop an empty listing. If it still exists at the provider, the same sync completes it, which adds it again.
     if (listing.sightings.size === 0) source.listings.delete(listingKey(event));
   }
 

@@ -1,9 +1,9 @@
 import type { ListingBlock, ListingId } from './events.ts';
 
-/** Characters of JSON in the list of one event, so that no event delays other requests, or is too large for etcd. */
+/** The maximum length of one event's list, in characters of JSON, so that no event delays other requests or is too large for etcd. */
 const PART_LENGTH = 32 * 1024;
 
-/** Divides a list into those of several events. An item that is too large for a part is alone in its own. @param most characters */
+/** Splits a list into parts that each fit into one event. An oversized item gets its own part. @param most the limit in characters */
 export function* partsOf<T>(items: Iterable<T>, most = PART_LENGTH): Generator<T[]> {
   let part: T[] = [];
   let length = 0;
@@ -19,7 +19,7 @@ export function* partsOf<T>(items: Iterable<T>, most = PART_LENGTH): Generator<T
   if (part.length > 0) yield part;
 }
 
-/** Exactly these listings as few blocks. The result does not depend on their order. */
+/** Encodes exactly these listings as a small number of blocks. The result does not depend on the order of the input. */
 export function* blocksOf(listings: Iterable<ListingId>): Generator<ListingBlock> {
   const locations = groupsOf(listings, ({ account, region }) => `${account}\0${region}`).map((group) => {
     return { ...group[0], kinds: group.map(({ kind }) => kind).sort() };
@@ -36,7 +36,7 @@ export function* blocksOf(listings: Iterable<ListingId>): Generator<ListingBlock
   }
 }
 
-/** The items that have the same key, in the order of the keys. */
+/** Groups items by key, and returns the groups sorted by key. */
 export function groupsOf<T>(items: Iterable<T>, keyOf: (item: T) => string): [T, ...T[]][] {
   const groups = new Map<string, [T, ...T[]]>();
   for (const item of items) {

@@ -7,7 +7,7 @@ import { type KnownListing, lastSeenIn, type Sighting, type Source } from './sou
 
 /** How long a resource stays stale before it is forgotten; milliseconds. */
 export const FORGET_MS = 30 * 86_400_000;
-/** By how much `last_seen` may be behind for a resource of partial listings, each of which has to name it; milliseconds. */
+/** How far `last_seen` may lag for a resource in partial listings, in milliseconds. Each update needs an event that names the resource. */
 export const SEEN_MS = 3_600_000;
 /** The cost of looking at a known resource; see {@link Steps}. */
 const VISIT = 4;
@@ -21,23 +21,23 @@ export interface SyncChange {
 }
 
 /**
- * Compares the pages of one listing with what is known, and decides the events. Times are milliseconds since 1970.
+ * Compares the pages of one listing with the stored observations, and decides the events. Times are milliseconds since 1970.
  *
- * Ending a listing may be interrupted. Meanwhile, only this sync changes the listing, and only the resources that it has read; if the
- * sync is cancelled, none of its events is committed.
+ * The methods that end a listing may pause. That is safe: in the meantime, only this sync changes the listing, and only the resources that
+ * it has read. If the sync is cancelled, none of its events is committed.
  */
 export class Reading {
-  /** Behind which the listing continues; undefined: at its beginning. */
+  /** The position after which the listing continues, or undefined to start from the beginning. */
   checkpoint: string | undefined;
-  /** Whether what it lacks may still exist. */
+  /** Whether the listing is incomplete, so that a resource that it lacks may still exist. */
   isPartial: boolean;
   readonly listing: ListingId;
   readonly #source: Source;
   readonly #ids: Set<string>;
-  /** Those that no `listing_advanced` has yet. */
+  /** The IDs that no `listing_advanced` event has recorded yet. */
   #unrecorded: string[] = [];
 
-  /** It continues where the running sync has got, in whichever process. */
+  /** Resumes from the stored progress of the running sync, which another process may have recorded. */
   constructor(source: Source, { account, region, kind }: ListingId) {
     this.#source = source;
     this.listing = { account, region, kind };
@@ -47,7 +47,7 @@ export class Reading {
     this.#ids = new Set(progress?.ids);
   }
 
-  /** Records the resources of a page that are new, different, or back. One that an earlier page had is left out. */
+  /** Records the resources of a page that are new, have changed, or have reappeared. Skips resources that an earlier page contained. */
   *add(resources: readonly Resource[], at: number): Generator<SyncChange> {
     const known = this.#known?.sightings;
     const changed: Resource[] = [];
@@ -65,7 +65,7 @@ export class Reading {
     }
   }
 
-  /** Records the checkpoint, with the ids before it: without those, another process could not tell what the listing lacks. */
+  /** Records the checkpoint and the IDs read so far. Without the IDs, another process could not tell which resources are missing. */
   *advance(at: number): Generator<SyncChange> {
     const { checkpoint, isPartial } = this;
     if (checkpoint === undefined) return;
@@ -75,7 +75,7 @@ export class Reading {
     yield { event: { ...event, ids: [], checkpoint, ...(isPartial && { is_partial: true }) } };
   }
 
-  /** Ends a listing that is complete: what it lacks becomes stale, and what has been stale for long is forgotten. */
+  /** Ends a complete listing. Missing resources become stale, and resources that have been stale for {@link FORGET_MS} are forgotten. */
   *complete(at: number): Steps<SyncChange[]> {
     const [missed, forgotten]: [string[], string[]] = [[], []];
     for (const [id, { stale_since }] of this.#known?.sightings ?? []) {
@@ -90,7 +90,7 @@ export class Reading {
     ];
   }
 
-  /** Ends a listing that is partial or has failed: what it has was seen, and nothing follows for the rest. */
+  /** Ends a listing that is partial or has failed. The resources that it contained count as seen, and the others are left unchanged. */
   *abandon(at: number): Steps<SyncChange[]> {
     const listing = this.#known;
     const seen: string[] = [];
@@ -103,8 +103,8 @@ export class Reading {
   }
 
   /**
-   * Ends a listing that never has everything. No listing of neighbors is ever complete, so one that has long been silent is
-   * forgotten here: it would otherwise count as in use, and take RAM, for ever.
+   * Ends a listing that is only a sample. A listing of neighbors is never complete, so a neighbor that has long been silent is forgotten
+   * here. It would otherwise count as in use, and take memory, forever.
    */
   *endSample(at: number): Steps<SyncChange[]> {
     const seen = yield* this.abandon(at);
@@ -119,7 +119,9 @@ export class Reading {
     return [...seen, ...(yield* this.#mark('resources_forgotten', silent, at))];
   }
 
-  /** Ends the listing of an account or a region that the provider no longer has. It is forgotten with its last resource. */
+  /**
+   * Ends the listing of an account or region that the provider no longer has. The listing is removed when its last resource is forgotten.
+   */
   *vanish(at: number): Steps<SyncChange[]> {
     if (this.#known?.sightings.size === 0) return [{ event: this.#marked('resources_forgotten', [], at) }];
     return yield* this.complete(at);
@@ -151,7 +153,7 @@ function isPresent(sighting: Sighting | undefined): sighting is Sighting {
   return sighting !== undefined && sighting.stale_since === undefined;
 }
 
-/** Whether two values are the same as JSON, in whichever order their members are. */
+/** Whether two JSON values are deeply equal, regardless of the order of their keys. */
 export function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;

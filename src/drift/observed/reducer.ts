@@ -3,7 +3,7 @@ import type { ProviderEvent } from './events.ts';
 import { Observed } from './observed.ts';
 import { snapshotOf } from './snapshot.ts';
 
-/** For each type, whether people have asked for it or should learn of it. The others are too many for the audit log. */
+/** Whether each type of event appears in the audit log. The details of a sync are too numerous for it. */
 const IS_AUDITED: Readonly<Record<ProviderEvent['type'], boolean>> = {
   provider_set: true,
   provider_removed: true,
@@ -39,13 +39,13 @@ export class ProviderReducer {
     this.observed = observed;
   }
 
-  /** Each provider is an aspect of its own, so that a sync holds up neither another one nor any allocation. */
+  /** Each provider claims a separate aspect, so that a sync delays neither the syncs of other providers nor any allocation. */
   requirementsOf(events: readonly ProviderEvent[]): Requirements {
     const changes = [...new Set(events.map(({ provider }) => `provider/${provider}`))];
     return { claims: changes.map((aspect) => ['same', aspect]), changes };
   }
 
-  /** Nothing contradicts the state: what is unknown is ignored. */
+  /** No event can violate the state, because events about unknown providers or resources are ignored. */
   violation(): undefined {
     return undefined;
   }
@@ -58,7 +58,7 @@ export class ProviderReducer {
     return snapshotOf(this.observed);
   }
 
-  /** Only a backup has providers: whoever may export networks must not learn their settings. */
+  /** Exports omit providers, because permission to export networks must not reveal their settings. Backups include them. */
   export(): Readonly<Record<string, Iterable<object>>> {
     return {};
   }

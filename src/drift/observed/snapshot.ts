@@ -4,8 +4,8 @@ import { blocksOf, groupsOf, inOrder, partsOf } from './parts.ts';
 import type { KnownListing, Sighting, Source } from './source.ts';
 
 /**
- * The shortest history that leads to the state of the moment of the call. Equal states give equal events, whatever led to them.
- * Only references are copied at once: sorting and dividing happen while the events are read.
+ * Returns the fewest events that recreate the state at the time of the call. Equal states give equal events, regardless of their history.
+ * The call only copies references; sorting and splitting happen as the events are consumed.
  */
 export function snapshotOf({ sources }: Observed): Iterable<ProviderEvent> {
   const parts = inOrder(sources).map(snapshotOfSource);

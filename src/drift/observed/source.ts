@@ -1,17 +1,17 @@
 import type { Observation } from '../resource.ts';
 import type { ListingId, ProviderSet, SyncEvent } from './events.ts';
 
-/** An observation as it is kept. It is replaced, and never changed, so that a snapshot can refer to it. */
+/** A stored observation. It is immutable, so that a snapshot can keep a reference to it. */
 export interface Sighting extends Observation {
-  /** When an event last named it; a later complete listing has seen it too, unless it is stale. Milliseconds since 1970. */
+  /** When an event last named the resource, in milliseconds since 1970. Unless it is stale, later complete listings have seen it too. */
   readonly seen_at: number;
 }
 
 /** What is known of the resources of one kind in one location. */
 export interface KnownListing extends ListingId {
-  /** By the ids of their resources. */
+  /** The observations by resource ID. */
   readonly sightings: Map<string, Sighting>;
-  /** The last sync that has read it completely, and when that began; undefined: none has. */
+  /** The number and start time of the last sync that read this listing completely, or undefined if none has. */
   completed: { readonly sync: number; readonly listed_at: number } | undefined;
 }
 
@@ -22,14 +22,14 @@ export interface ListingProgress extends ListingId {
   isPartial: boolean;
 }
 
-/** A provider with all that it has reported. One that is removed and added again is another object. */
+/** A provider and everything that it has reported. Removing a provider and adding it again creates a new object. */
 export interface Source {
   spec: ProviderSet;
-  /** By their keys. */
+  /** The listings by their `listingKey`. */
   readonly listings: Map<string, KnownListing>;
-  /** By the keys of the listings. */
+  /** The progress of the running sync, by `listingKey`. */
   readonly progress: Map<string, ListingProgress>;
-  /** The last ones, oldest first. Only the last one may be running. */
+  /** The most recent syncs, oldest first. Only the last one may be running. */
   syncs: readonly SyncEvent[];
 }
 
@@ -49,7 +49,7 @@ export function lastSuccess({ syncs }: Pick<Source, 'syncs'>): SyncEvent | undef
   return syncs.findLast(({ accounts, status }) => accounts === undefined && status === 'succeeded');
 }
 
-/** When the next sync is to begin, in milliseconds since 1970; undefined: on request. A new spec is tried at once. */
+/** Returns when the next sync is due, in milliseconds since 1970, or undefined if it runs only on request. A new spec is due at once. */
 export function nextSyncAt(source: Source): number | undefined {
   const { interval_seconds, at } = source.spec;
   if (interval_seconds === undefined) return undefined;
@@ -57,7 +57,7 @@ export function nextSyncAt(source: Source): number | undefined {
   return began < at ? at : began + interval_seconds * 1000;
 }
 
-/** Milliseconds since 1970. */
+/** Returns when a resource was last seen, in milliseconds since 1970. */
 export function lastSeenIn(listing: KnownListing, { seen_at, stale_since }: Sighting): number {
   return stale_since === undefined ? Math.max(seen_at, listing.completed?.listed_at ?? 0) : seen_at;
 }

@@ -2,20 +2,23 @@ import { overlaps, parseCidr } from '../../net/cidr.ts';
 import type { ProviderAction, TagSubnet } from '../action.ts';
 import type { Action, ProposalMade, Target } from './events.ts';
 
-/** Whether a provider is still the one that a proposal was made for. @param spec undefined: it has been removed */
+/** Whether a provider still has the type and settings that a proposal was made for. @param spec undefined if the provider was removed */
 export function isSameTarget({ target }: Pick<ProposalMade, 'target'>, spec: Target | undefined): boolean {
   if (!target || !spec) return target === spec;
   return target.provider_type === spec.provider_type && textOf(target.settings) === textOf(spec.settings);
 }
 
-/** Whether two actions do the same. The marks of two creations do not count, because each draws a new one. */
+/** Whether two actions are equivalent. The marks of creations are ignored, because each creation gets a new random mark. */
 export function isSameAction(first: Action, second: Action): boolean {
-  if (first.cidr !== second.cidr) return false; // spares nearly all pairs the comparison of their texts
+  if (first.cidr !== second.cidr) return false; // avoids serializing nearly all pairs
   const essence = (action: Action) => textOf(action.kind === 'create_subnet' ? { ...action, mark: undefined } : action);
   return essence(first) === essence(second);
 }
 
-/** Whether the result of two different actions would depend on their order. Two providers may reach the same account. */
+/**
+ * Whether the result of two different actions would depend on their order. The provider's name is ignored, because two providers may reach
+ * the same account.
+ */
 export function isContradiction(first: Action, second: Action): boolean {
   if (first.provider === undefined || second.provider === undefined) return false;
   if (first.account !== second.account || first.region !== second.region) return false;
@@ -31,7 +34,7 @@ export function isContradiction(first: Action, second: Action): boolean {
   return [...valuesOf(first)].some(([name, value]) => others.has(name) && others.get(name) !== value);
 }
 
-/** JSON that does not depend on the order of members. */
+/** Serializes a value as JSON with sorted keys, so that equal values give equal strings. */
 export function textOf(value: object): string {
   return JSON.stringify(value, (_, each: unknown) =>
     typeof each === 'object' && each !== null && !Array.isArray(each)
@@ -46,7 +49,7 @@ export function isOverlap(first: ProviderAction, second: ProviderAction): boolea
   return a !== undefined && b !== undefined && overlaps(a, b);
 }
 
-/** Undefined: the tag is removed. */
+/** Returns the new value of each tag that an action changes. A removed tag has the value undefined. */
 function valuesOf({ tags = {}, untags = [] }: TagSubnet): Map<string, string | undefined> {
   return new Map([...Object.entries(tags), ...untags.map((name) => [name, undefined] as const)]);
 }

@@ -4,11 +4,11 @@ import type { ProposalEvent } from './events.ts';
 import { endOf, hasBegun, isOverdue } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 
-/** For how long a proposal is kept after its end; milliseconds. The audit log has it for longer. */
+/** How long a proposal is kept after it has ended, in milliseconds. The audit log keeps it for longer. */
 const KEEP_MS = 30 * 86_400_000;
-/** How many are kept of those that never began, of those that are half done, and of the others. */
+/** The maximum number of ended proposals to keep in each of three groups: never begun, half done, and all others. */
 const MAX_KEPT = 1000;
-/** Expiries of one commit, which fit into a record of a cluster. */
+/** The maximum number of proposals to expire in one commit, so that the commit fits into one record of a cluster's log. */
 const BATCH = 100;
 
 /** Decides which proposals have expired, and which are forgotten. Repeat it until it returns no event. */
@@ -41,9 +41,9 @@ function findSurplus(table: ProposalTable, now: number): string[] {
     .filter(({ end, group }) => {
       const count = (counts.get(group) ?? 0) + 1;
       counts.set(group, count);
-      // The limits of changes per hour count these, and so also bound them.
+      // The hourly limit of changes counts these proposals, so they must be kept. That limit also bounds their number.
       if (group !== 'unsent' && now - end.at < HOUR_MS) return false;
-      // What is half done needs an operator, however long that takes.
+      // A half-done proposal needs an operator, so it is never removed because of its age.
       return count > MAX_KEPT || (end.status !== 'half_done' && end.at + KEEP_MS <= now);
     })
     .map(({ end }) => end.proposal);

@@ -7,7 +7,7 @@ import { termsOf } from './policy.ts';
 import { hasBegun } from './proposal.ts';
 import type { ProposalTable } from './table.ts';
 
-/** Each proposal is matched against all of them. */
+/** The number of policies is limited because each proposal is matched against all of them. */
 const MAX_POLICIES = 100;
 
 /** Decides to add a policy, or to replace the one with its name. @throws PoolError `invalid_request`, `quota_exceeded` */
@@ -25,7 +25,7 @@ export function decideSetPolicy(table: ProposalTable, policy: Policy, origin: Or
   return [{ type: 'policy_set', ...policy, ...origin }, ...tighten(table, all, origin)];
 }
 
-/** Removing one that sets `none` is a way to get stricter, too. @throws PoolError `policy_not_found` */
+/** Removes a policy. Removing one that required no approval can make open proposals stricter. @throws PoolError `policy_not_found` */
 export function decideRemovePolicy(table: ProposalTable, name: string, origin: Origin): PolicyEvent[] {
   const others = table.policies.filter((each) => each.name !== name);
   if (others.length < table.policies.length)
@@ -34,12 +34,15 @@ export function decideRemovePolicy(table: ProposalTable, name: string, origin: O
   throw new PoolError('policy_not_found', `Policy ${policy} not found: see ippool policy list`, { policy });
 }
 
-/** Without its origin. */
+/** Extracts the policy from its event, without the type, time, actor, and request ID. */
 export function toPolicy({ type: _, at: __, actor: ___, request_id: ____, ...policy }: PolicySet): Policy {
   return policy;
 }
 
-/** Terms never get laxer: a policy that is wrong for a minute must not set off all that waits for approval. */
+/**
+ * Applies changed policies to the open proposals that have not begun. Terms are never relaxed, because a policy that is wrong for a minute
+ * must not start every proposal that is waiting for approval.
+ */
 function tighten(table: ProposalTable, policies: readonly Policy[], origin: Origin): ProposalsTightened[] {
   const terms: Record<string, Terms> = {};
   for (const [id, proposal] of table.open) {
@@ -54,7 +57,7 @@ function tighten(table: ProposalTable, policies: readonly Policy[], origin: Orig
   return Object.keys(terms).length > 0 ? [{ type: 'proposals_tightened', terms, ...origin }] : [];
 }
 
-/** A policy that could never have its effect, or a wider one than it seems to have. */
+/** Refuses a policy that could never take effect, or that would apply more widely than it appears to. */
 function refuseMistake(policy: Policy): void {
   const { approvals, expires_seconds, may_delete, min_size = 0, max_size = Infinity } = policy;
   const refuse = (field: keyof Policy, text: string) => new PoolError('invalid_request', text, { field });

@@ -11,19 +11,19 @@ import type { ProposalTable } from './table.ts';
 export type Draft = Omit<ProposalMade, keyof Terms | keyof Origin | 'type'>;
 
 export interface Proposed {
-  /** One for each draft, in their order: a new one, or an equal one that is open. */
+  /** One proposal for each draft, in the same order: either a new proposal, or an equivalent one that is already open. */
   readonly proposals: readonly Proposal[];
-  /** Of the new ones. */
+  /** The events that create the new proposals. */
   readonly events: ProposalMade[];
 }
 
-/** Each new proposal is compared with all of them, and one event may name them all. */
+/** Open proposals are limited because each new proposal is compared with all of them, and one event may list them all. */
 const MAX_OPEN = 1000;
 
 /**
- * Makes proposals of drafts, all or none. Call it once for a commit, and on a state to which no other commit is on its way.
+ * Turns drafts into proposals, all or none. Call it once per commit, and only while no other commit to the table is in flight.
  *
- * @throws PoolError `proposal_conflict` if one contradicts an open proposal or another draft; `quota_exceeded`
+ * @throws PoolError `proposal_conflict` if a draft contradicts an open proposal or another draft; `quota_exceeded`
  */
 export function decidePropose(table: ProposalTable, drafts: readonly Draft[], origin: Origin): Proposed {
   const open = [...table.open.values()].filter((proposal) => !isOverdue(proposal, origin.at));
@@ -48,7 +48,7 @@ export function decidePropose(table: ProposalTable, drafts: readonly Draft[], or
   return { proposals, events };
 }
 
-/** One that was made for earlier settings of the same provider will never begin, and so is in nobody's way. */
+/** A proposal that was made for earlier settings of the same provider will never begin, so it does not block a new draft. */
 function isOutdated(proposal: Proposal, draft: Draft): boolean {
   const { made } = proposal;
   if (made.action.provider !== draft.action.provider || hasBegun(proposal)) return false;

@@ -17,15 +17,16 @@ export function resolveProposal(table: ProposalTable, id: string): Proposal {
 }
 
 /**
- * Decides on an approval. No event if that person has approved already, or two have.
+ * Decides on an approval. Returns no event if this user has already approved, or if there are already two approvals.
  *
- * @param person issuer and subject; undefined: the caller is no person
- * @throws PoolError `forbidden` for no person, and for the one behind the proposal; `proposal_conflict` if it has begun or ended
+ * @param person the issuer and subject of the signed-in user, or undefined if the caller is not a signed-in user
+ * @throws PoolError `forbidden` if the caller is not a signed-in user, or is the proposal's author; `proposal_conflict` if the proposal
+ *   has begun or ended
  */
 export function decideApprove(proposal: Proposal, person: string | undefined, origin: Origin): ProposalApproved[] {
   const { proposal: id, people = [], actor, policy, action } = proposal.made;
   if (person === undefined) {
-    // The strictest policy wins, so a new one would not help against one that matches.
+    // The strictest policy wins, so if a policy already matches, adding another would not help.
     const change =
       policy === undefined
         ? `set a policy (ippool policy set NAME --provider ${action.provider} --approvals none)`
@@ -42,11 +43,15 @@ export function decideApprove(proposal: Proposal, person: string | undefined, or
   const approvals = approvalsOf(proposal);
   if (approvals.some((approval) => approval.person === person)) return [];
   requireWaiting(proposal, 'approved', origin.at);
-  // A second one is kept even if one is enough: a policy may get stricter.
+  // A second approval is stored even if one is enough, because a policy may become stricter.
   return approvals.length < 2 ? [{ type: 'proposal_approved', proposal: id, person, ...origin }] : [];
 }
 
-/** Decides to end a proposal that has changed nothing. No event if it has ended that way already. @throws PoolError `proposal_conflict` */
+/**
+ * Rejects or withdraws a proposal that has not changed anything. Returns no event if it already has that status.
+ *
+ * @throws PoolError `proposal_conflict`
+ */
 export function decideDrop(
   proposal: Proposal,
   status: 'rejected' | 'withdrawn',
@@ -55,13 +60,17 @@ export function decideDrop(
 ): ProposalEvent[] {
   const before = statusAt(proposal, origin.at);
   if (before === status) return [];
-  // Otherwise, one whose call a freeze has stopped would be carried out as soon as that is lifted.
+  // A running proposal can be dropped if no call took effect. Otherwise, a call that a freeze stopped would be sent once the freeze ends.
   if (before !== 'running' || mayHaveChanged(proposal)) requireWaiting(proposal, status, origin.at);
   const { proposal: id } = proposal.made;
   return [{ type: 'proposal_ended', proposal: id, status, ...(reason !== undefined && { reason }), ...origin }];
 }
 
-/** Decides on a comment, also after the end. No event if it repeats the last one of its author. @throws PoolError `quota_exceeded` */
+/**
+ * Adds a comment, even to a proposal that has ended. Returns no event if the text repeats its author's last comment.
+ *
+ * @throws PoolError `quota_exceeded`
+ */
 export function decideComment(proposal: Proposal, text: string, origin: Origin): ProposalCommented[] {
   const { proposal: id } = proposal.made;
   const comments = eventsOf(proposal, 'proposal_commented');

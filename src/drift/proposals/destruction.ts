@@ -18,12 +18,15 @@ export function findOpen(
   });
 }
 
-/** Whether a proposal is approved, and for all that a destruction would take. */
+/** Whether a proposal is approved and covers everything that this destruction would remove. */
 export function isApprovalOf(proposal: Proposal, destruction: Destruction): boolean {
   return statusOf(proposal) === 'approved' && isCovered(destruction, proposal);
 }
 
-/** Proposes a destruction, unless that has been done. One that has changed since replaces its proposal, and so loses its approvals. */
+/**
+ * Proposes a destruction, unless an open proposal already covers it. If the destruction has changed, a new proposal replaces the old one,
+ * whose approvals are lost.
+ */
 export function decideProposeDestruction(
   table: ProposalTable,
   draft: Draft & { readonly action: Destruction },
@@ -37,7 +40,7 @@ export function decideProposeDestruction(
   return { proposal: proposals[0] as Proposal, events: [...replaced, ...events] };
 }
 
-/** Ends a proposal whose destruction has happened, so that its approval serves once. */
+/** Ends a proposal whose destruction has happened, so that its approval cannot be used again. */
 export function decideSpend(table: ProposalTable, proposal: Proposal, origin: Origin): ProposalEvent[] {
   return statusOf(proposal) === 'approved'
     ? decideEnd(table, proposal, { status: 'done' }, origin)
@@ -53,7 +56,10 @@ function decideEnd(
   return table.open.has(proposal) ? [{ type: 'proposal_ended', proposal, ...outcome, ...origin }] : [];
 }
 
-/** It may have shrunk, and differs in nothing else. An unknown size is that of a deleted network, and covers none that exists. */
+/**
+ * Whether a proposal covers a destruction: the destruction may have become smaller, but must otherwise be the same. A proposal of unknown
+ * size was made for a deleted network, and does not cover an existing one.
+ */
 function isCovered({ size, ...rest }: Destruction, { made: { action } }: Proposal): boolean {
   if (action.provider !== undefined) return false;
   const { size: most, ...approved } = action;

@@ -9,29 +9,29 @@ import type { PolicyEvent, Terms } from './policy-events.ts';
 /** What a proposal would do. */
 export type Action = ProviderAction | Destruction;
 
-/** What decides which cloud a provider reaches. */
+/** The parts of a provider's spec that determine which cloud it connects to. */
 export type Target = Pick<ProviderSpec, 'provider_type' | 'settings'>;
 
 interface OfProposal extends Origin {
-  /** Its id. */
+  /** The ID of the proposal. */
   readonly proposal: string;
 }
 
-/** Its terms are those of the time when it was made; in the state and in a snapshot, as they have been tightened since. */
+/** Creates a proposal. In the log, the event has the original terms; in the state and in snapshots, it has the tightened terms. */
 export interface ProposalMade<A extends Action = Action> extends OfProposal, Terms {
   readonly type: 'proposal_made';
   readonly action: A;
-  /** The provider as it was then. The action is not carried out against another one with that name. */
+  /** The provider's type and settings when the proposal was made. The action is not carried out if they have changed. */
   readonly target?: Target;
-  /** What it does, in words. */
+  /** A description of the action, for people. */
   readonly description: string;
-  /** The calls that it will send. */
+  /** The calls to the provider that the action will send. */
   readonly calls: readonly { readonly operation: string; readonly detail: string }[];
-  /** A UUID, from which the idempotency tokens of its calls follow. */
+  /** A UUID from which the idempotency tokens of the calls are derived. */
   readonly token: string;
-  /** Who is behind the actor, and so cannot approve it: issuer and subject. Absent: no person. */
+  /** The users (issuer and subject) on whose behalf the actor made the proposal, and who therefore cannot approve it. Absent if none. */
   readonly people?: readonly string[];
-  /** The id and the severity of the drift, or the name of the plan, that it comes from. */
+  /** Where the proposal comes from: the ID and severity of a drift, or the name of a plan. */
   readonly drift?: string;
   readonly severity?: Severity;
   readonly plan?: string;
@@ -48,7 +48,7 @@ export interface ProposalCommented extends OfProposal {
   readonly text: string;
 }
 
-/** `failed`: nothing is left of it at the provider. `half_done`: something is, or may be, and needs an operator. */
+/** How a proposal ended. After `failed`, no change remains at the provider. After `half_done`, one may, and an operator must check. */
 export type Ending = 'done' | 'failed' | 'half_done' | 'rejected' | 'withdrawn' | 'expired';
 
 export interface ProposalEnded extends OfProposal {
@@ -62,30 +62,30 @@ export interface ProposalEnded extends OfProposal {
 /** The intent to send a call. It is durable before the call is sent. */
 export interface CallBegun extends OfProposal {
   readonly type: 'call_begun';
-  /** Counts the calls of the proposal from 1. Each number is recorded once, which fences a node that comes late. */
+  /** The number of the call within its proposal, from 1. Each number is recorded only once, which fences off a node that comes late. */
   readonly call: number;
   readonly provider: string;
   readonly operation: string;
-  /** The provider's id of the subnet that it deletes again, because its creation cannot be completed. */
+  /** Set if this call undoes a creation that cannot be completed: the provider's ID of the subnet to delete. */
   readonly undoes?: string;
 }
 
 export interface CallEnded extends OfProposal, Pick<CallBegun, 'call' | 'provider' | 'operation'> {
   readonly type: 'call_ended';
-  /** `throttled`, `refused`, and `unsent` (its node was fenced) had no effect; `unknown` may have had one. */
+  /** The call had no effect if it was `throttled`, `refused`, or `unsent` (its node was fenced). If `unknown`, it may have had one. */
   readonly outcome: 'ok' | 'throttled' | 'refused' | 'unsent' | 'unknown';
   /** The provider's id of the request. */
   readonly provider_request_id?: string;
   readonly reason?: string;
 }
 
-/** Proposals that have ended leave the state. */
+/** Removes ended proposals from the state. */
 interface ProposalsForgotten extends Origin {
   readonly type: 'proposals_forgotten';
   readonly proposals: readonly string[];
 }
 
-/** Every type of this family that was ever written stays readable. */
+/** The events of the family `proposal`. Every event type that was ever written must stay readable. */
 export type ProposalEvent =
   | ControlEvent
   | PolicyEvent

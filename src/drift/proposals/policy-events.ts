@@ -1,26 +1,26 @@
 import type { Severity } from '../kind.ts';
 import type { Origin } from '../records/events.ts';
 
-/** How many different people must approve; the index is their number. */
+/** The values for how many different people must approve. The index of each value is that number. */
 export const APPROVALS = ['none', 'one', 'two'] as const;
 
-/** Which proposals a policy is about. Absent: any. */
+/** Selects the proposals that a policy applies to. An absent field matches every proposal. */
 export interface PolicyMatch {
   readonly provider?: string;
   readonly account?: string;
-  /** Of the drift that a proposal comes from. */
+  /** The severity of the drift that the proposal comes from. */
   readonly severity?: Severity;
-  /** Of its action. */
+  /** The kind of the proposal's action. */
   readonly kind?: string;
-  /** Addresses, both inclusive. Sizes of prefixes are powers of two, and so exact also beyond 2^53. */
+  /** Inclusive bounds on the number of addresses. Prefix sizes are powers of two, so a number represents them exactly even above 2^53. */
   readonly min_size?: number;
   readonly max_size?: number;
 }
 
-/** What a policy sets; at least one of them. */
+/** The effects of a policy. A policy must set at least one. */
 export interface PolicyEffects {
   readonly approvals?: (typeof APPROVALS)[number];
-  /** From the making of a proposal to its expiry. */
+  /** The time from the creation of a proposal until it expires. */
   readonly expires_seconds?: number;
   /** The provider's ids of subnets that may be deleted although they lack our mark or are not empty. */
   readonly may_delete?: readonly string[];
@@ -30,7 +30,7 @@ export interface Policy extends PolicyMatch, PolicyEffects {
   readonly name: string;
 }
 
-/** It replaces the policy with that name. */
+/** Adds a policy, or replaces the policy with the same name. */
 export interface PolicySet extends Origin, Policy {
   readonly type: 'policy_set';
 }
@@ -44,16 +44,16 @@ export interface PolicyRemoved extends Origin {
 export interface Terms {
   /** How many different people must approve it. */
   readonly required: 0 | 1 | 2;
-  /** The name of the policy that says so; absent: none matches. */
+  /** The name of the policy that sets `required`. Absent if the default applies. */
   readonly policy?: string;
-  /** Its execution does not begin after this; milliseconds since 1970. */
+  /** The proposal expires if its execution has not begun by this time, in milliseconds since 1970. */
   readonly expires_at: number;
 }
 
-/** A change of the policies, in the same commit, has made the terms of proposals stricter that have not begun. */
+/** Makes the terms of proposals that have not begun stricter. It is committed together with the change of policy that causes it. */
 export interface ProposalsTightened extends Origin {
   readonly type: 'proposals_tightened';
-  /** By the ids of the proposals. */
+  /** The new terms, by proposal ID. */
   readonly terms: Readonly<Record<string, Terms>>;
 }
 

@@ -7,19 +7,19 @@ import { APPROVALS, type Policy, type Terms } from './policy-events.ts';
 /** What policies are matched against. */
 export interface PolicySubject {
   readonly action: Action;
-  /** Absent: it comes from no drift. */
+  /** The severity of the drift that the proposal comes from. Absent if it does not come from a drift. */
   readonly severity?: Severity | undefined;
 }
 
-/** Unless a policy sets another time: a week. */
+/** A proposal expires after a week, unless a policy sets another time. */
 const DEFAULT_EXPIRES_SECONDS = 7 * 86_400;
 
 /**
- * What the policies require of a proposal. The strictest of those that match wins, so that a broad policy never defeats a narrow
- * one; of equally strict ones, the first is named. Without a severity, it must meet the terms of every severity: otherwise,
- * leaving out the drift would evade a policy.
+ * Returns what the policies require of a proposal. The strictest matching policy wins, so that a broad policy never weakens a narrow one;
+ * if several are equally strict, the first is named. A proposal without a severity must meet the terms of every severity, because omitting
+ * the drift would otherwise evade a policy.
  *
- * @param at when it was made; milliseconds since 1970
+ * @param at when the proposal was made, in milliseconds since 1970
  */
 export function termsOf(policies: readonly Policy[], { action, severity }: PolicySubject, at: number): Terms {
   const matching = policies.filter((policy) => matches(policy, action));
@@ -35,7 +35,7 @@ export function termsOf(policies: readonly Policy[], { action, severity }: Polic
   return { ...bySeverity.map((some) => approvalsOf(some, 1)).reduce(stricter), expires_at: at + seconds * 1000 };
 }
 
-/** The first policy that lets a subnet be deleted, or lose a range, although it lacks our mark or is not empty; undefined: there is none. */
+/** Returns the first policy, if any, that allows deleting the subnet or removing its range even if it lacks our mark or is not empty. */
 export function findPermit(policies: readonly Policy[], action: DeleteSubnet | RemoveRange): Policy | undefined {
   return policies.find((policy) => policy.may_delete?.includes(action.subnet) && matches(policy, action));
 }
@@ -61,7 +61,7 @@ function lifetimeOf(policies: readonly Policy[]): number {
 function matches({ provider, account, kind, min_size = 0, max_size = Infinity }: Policy, action: Action): boolean {
   if ((provider ?? action.provider) !== action.provider) return false;
   if ((account ?? action.account) !== action.account) return false;
-  // Otherwise, a purge would be a way around a policy on deletions.
+  // A policy on deletions also matches a purge that removes allocations, because a purge would otherwise evade it.
   const isDeletion = action.kind === 'purge_network' && (action.size ?? 0) > 0;
   if ((kind ?? action.kind) !== action.kind && !(isDeletion && kind === 'delete_network')) return false;
   const size = action.provider === undefined ? action.size : addressesIn(action.cidr);

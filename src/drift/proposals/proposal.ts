@@ -1,3 +1,11 @@
+/*
+ * A proposal is a change that may need approval: an action at a provider, or a destructive request to ippool itself. A `Proposal` consists
+ * of the event that created it and all its later events, from which this file derives the status.
+ *
+ * decide-proposal.ts creates proposals, policy.ts determines how many approvals they need, decide-review.ts approves or rejects them, and
+ * decide-cleanup.ts expires and removes them. table.ts holds the state. ../execution/ decides how an approved action is carried out.
+ */
+
 import type { ProviderAction } from '../action.ts';
 import type {
   Action,
@@ -9,13 +17,13 @@ import type {
   ProposalMade,
 } from './events.ts';
 
-/** What happens to a proposal after it is made. */
+/** Any event of a proposal after the one that created it. */
 export type LaterEvent = Exclude<Extract<ProposalEvent, { readonly proposal: string }>, ProposalMade>;
 
 /** A change that waits for approval, is being carried out, or has ended. A later event replaces the object. */
 export interface Proposal<A extends Action = Action> {
   readonly made: ProposalMade<A>;
-  /** In their order. */
+  /** The later events, oldest first. */
   readonly events: readonly LaterEvent[];
 }
 
@@ -25,14 +33,14 @@ export const PROPOSAL_STATUSES: readonly ProposalStatus[] = [
   ...(['done', 'failed', 'half_done', 'rejected', 'withdrawn', 'expired'] as const),
 ];
 
-/** One for the executor. */
+/** A proposal that changes a provider, which the executor carries out. */
 export type ProviderProposal = Proposal<ProviderAction>;
 
 export function isAtProvider(proposal: Proposal): proposal is ProviderProposal {
   return proposal.made.action.provider !== undefined;
 }
 
-/** Its events of one type, in their order. */
+/** Returns a proposal's events of one type, oldest first. */
 export function eventsOf<T extends LaterEvent['type']>({ events }: Proposal, type: T) {
   return events.filter((event): event is Extract<LaterEvent, { readonly type: T }> => event.type === type);
 }
@@ -50,7 +58,7 @@ export function hasBegun({ events }: Proposal): boolean {
   return events.some(({ type }) => type === 'call_begun');
 }
 
-/** Undefined: it is open. */
+/** Returns the event that ended a proposal, or undefined if it is still open. */
 export function endOf(proposal: Proposal): ProposalEnded | undefined {
   return eventsOf(proposal, 'proposal_ended').at(-1);
 }
@@ -62,7 +70,7 @@ export function statusOf(proposal: Proposal): ProposalStatus {
   return approvalsOf(proposal).length >= proposal.made.required ? 'approved' : 'pending';
 }
 
-/** Whether its time has passed before it began, although its end may not be recorded yet. @param now milliseconds since 1970 */
+/** Whether a proposal has expired before it began, even if that is not recorded yet. @param now milliseconds since 1970 */
 export function isOverdue(proposal: Proposal, now: number): boolean {
   return now >= proposal.made.expires_at && ['pending', 'approved'].includes(statusOf(proposal));
 }

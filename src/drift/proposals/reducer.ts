@@ -3,7 +3,7 @@ import { decideAfterRestore } from '../execution/decide-control.ts';
 import type { ProposalEvent } from './events.ts';
 import { ProposalTable } from './table.ts';
 
-/** The kind under which a summary counts an event of a snapshot. */
+/** The category under which a summary counts each type of event in a snapshot. Types without a category are not counted. */
 const KINDS: Readonly<Record<ProposalEvent['type'], string | undefined>> = {
   freeze_set: undefined,
   freeze_lifted: undefined,
@@ -36,12 +36,12 @@ export class ProposalReducer {
     this.table = table;
   }
 
-  /** Of several nodes that decide on the same state, one succeeds. So only one records the intent of a call. */
+  /** If several nodes decide on the same state, only one commit succeeds. So only one node records the intent of a call. */
   requirementsOf(): Requirements {
     return { claims: [['same', ASPECT]], changes: [ASPECT] };
   }
 
-  /** Nothing contradicts the state: an event of a proposal that is forgotten has no effect. */
+  /** No event can violate the state, because an event of a forgotten proposal has no effect. */
   violation(): undefined {
     return undefined;
   }
@@ -54,7 +54,7 @@ export class ProposalReducer {
     return this.table.snapshot();
   }
 
-  /** Only a backup has proposals: an import must not make ippool change a cloud. */
+  /** Exports omit proposals, because an import must not make ippool change a cloud. Backups include them. */
   export(): Readonly<Record<string, Iterable<object>>> {
     return {};
   }

@@ -6,25 +6,25 @@ import { endOf, isAtProvider, type Proposal, type ProviderProposal } from './pro
 
 /** The proposals and the policies of a site. */
 export class ProposalTable {
-  /** By id, the oldest first. */
+  /** All proposals by ID, oldest first. */
   readonly all = new Map<string, Proposal>();
-  /** Those of them that have not ended. */
+  /** The proposals that have not ended, by ID. */
   readonly open = new Map<string, Proposal>();
   readonly realizations = new RealizationTable();
   readonly controls = new Controls();
   #policies: readonly PolicySet[] = [];
 
-  /** By name. */
+  /** The policies, sorted by name. */
   get policies(): readonly PolicySet[] {
     return this.#policies;
   }
 
-  /** The open ones that change a provider, the oldest first. */
+  /** The open proposals that change a provider, oldest first. */
   get atProviders(): ProviderProposal[] {
     return [...this.open.values()].filter(isAtProvider);
   }
 
-  /** One of {@link atProviders}. */
+  /** Returns the proposal with this ID if it is open and changes a provider. */
   findAtProvider(id: string): ProviderProposal | undefined {
     const proposal = this.open.get(id);
     return proposal && isAtProvider(proposal) ? proposal : undefined;

@@ -6,14 +6,17 @@ import type { Location } from '../resource.ts';
 /** Where the subnet of a network is, or will be. */
 export interface Destination extends Location {
   readonly provider: string;
-  /** The provider's id of the network around it, such as a VPC. Absent where each subnet has its own. */
+  /** The provider's ID of the parent network, such as a VPC. Absent if each subnet is a network of its own. */
   readonly parent?: string;
   readonly zone?: string;
-  /** The id of the network whose subnet has it as another range. Absent: it is a subnet itself. */
+  /** Set if this is an additional range of another network's subnet: the ID of that network. */
   readonly range_of?: string;
 }
 
-/** A network of the plan has a subnet at a provider, or is on its way to or from that. It replaces the record before it. */
+/**
+ * Records that a network of the plan has a subnet at a provider, or that the subnet is being created or deleted. It replaces the network's
+ * previous record.
+ */
 export interface Realization extends Origin, Destination {
   readonly type: 'realization_set';
   /** The id of the network. */
@@ -21,13 +24,13 @@ export interface Realization extends Origin, Destination {
   readonly phase: 'creating' | 'realized' | 'deleting';
   /** The id of the proposal that creates or deletes the subnet; absent once it is realized. */
   readonly proposed_in?: string;
-  /** How that has ended, such as `done`. It is kept here, because proposals are forgotten. */
+  /** How that proposal ended, such as `done`. The outcome is copied here because proposals are eventually removed. */
   readonly outcome?: { readonly status: string; readonly reason?: string };
-  /** An earlier proposal was left half done, so that the provider may have something of it, whatever the outcome is. */
+  /** An earlier proposal was left half done, so parts of the subnet may exist at the provider, regardless of `outcome`. */
   readonly has_leftovers?: true;
   /** The provider's id of the subnet, once it is known. */
   readonly subnet?: string;
-  /** That of the subnet; absent for a range. Another attempt uses the same one, and so finds what is half done. */
+  /** The subnet's mark; absent for a range. A retry uses the same mark, so that it finds a half-created subnet. */
   readonly mark?: string;
   /** The addresses that the provider keeps for itself, including the gateway. */
   readonly reserved: readonly string[];
@@ -40,14 +43,14 @@ export interface RealizationRemoved extends Origin {
   readonly block: string;
 }
 
-/** Names a subnet in the whole site. */
+/** Identifies a subnet across all providers. */
 export interface SubnetId extends Location {
   readonly provider: string;
-  /** The provider's id of it. */
+  /** The provider's ID of the subnet. */
   readonly subnet: string;
 }
 
-/** ippool has created a subnet. Only snapshots have this event: in a log, the end of the proposal says so. */
+/** Records that ippool has created a subnet. Only snapshots contain this event; in the log, the end of the proposal implies it. */
 export interface SubnetMarked extends Origin, SubnetId {
   readonly type: 'subnet_marked';
   readonly mark: string;
@@ -55,7 +58,7 @@ export interface SubnetMarked extends Origin, SubnetId {
   readonly created_by: string;
 }
 
-/** A subnet that ippool has created has long been gone. */
+/** Removes the record of a subnet that ippool created and that has been gone for a long time. */
 export interface MarkForgotten extends Origin, SubnetId {
   readonly type: 'mark_forgotten';
 }

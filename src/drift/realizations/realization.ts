@@ -6,31 +6,31 @@ import { subnetKey } from './table.ts';
 
 export type RealizationState = Realization['phase'] | 'creation_failed' | 'deletion_failed';
 
-/** For how long the listings of a cloud may lack what it has just created; milliseconds. */
+/** How long a cloud's listings may lack a resource that was just created, in milliseconds. */
 export const LISTING_LAG_MS = 60_000;
 
-/** One whose proposal is done keeps its phase until the network has followed. */
+/** Returns the state of a realization. After its proposal is done, it keeps its phase until the network has been updated. */
 export function stateOfRealization({ phase, outcome }: Realization): RealizationState {
   if (!outcome || outcome.status === 'done') return phase;
   return phase === 'creating' ? 'creation_failed' : 'deletion_failed';
 }
 
-/** Whether its proposal is open, or is done and the network has yet to follow. */
+/** Whether the realization's proposal is still open, or is done but the network has not been updated yet. */
 export function isUnderWay(realization: Realization): boolean {
   return realization.phase !== 'realized' && stateOfRealization(realization) === realization.phase;
 }
 
-/** Whether a proposal has left it unclear what the provider has. */
+/** Whether a half-done proposal may have left parts of the subnet at the provider. */
 export function hasLeftovers({ has_leftovers, outcome }: Realization): boolean {
   return has_leftovers === true || outcome?.status === 'half_done';
 }
 
-/** Undefined: the provider's id is not known yet. */
+/** Returns the ID of the subnet, or undefined if the provider's ID is not known yet. */
 export function subnetOf({ provider, account, region, subnet }: Realization): SubnetId | undefined {
   return subnet === undefined ? undefined : { provider, account, region, subnet };
 }
 
-/** Whether the provider may have the subnet or the range, now or soon. @param cidr that of its network */
+/** Whether the subnet or range may exist at the provider, now or soon. @param cidr the CIDR of the network in ippool */
 export function mayExist(observed: ObservedState, realization: Realization, cidr: string): boolean {
   if (isUnderWay(realization)) return true;
   if (realization.phase === 'creating' && !hasLeftovers(realization)) return false;
@@ -39,7 +39,7 @@ export function mayExist(observed: ObservedState, realization: Realization, cidr
   const observation = subnetKey(id);
   if (isAwaited(observed, { ...realization, observation })) return true;
   const found = observed.find(observation);
-  // A drift that comes too early ends by itself, but a prefix that is freed too early may be given away.
+  // Wait longer here than for drift: a premature drift resolves itself, but a prefix that is freed too early may be allocated again.
   const mayLag = (observed.listedAt(id.provider, id, 'subnet') ?? 0) <= realization.at + LAG_MS;
   if (!found) return mayLag;
   const isRangeGone =
@@ -47,7 +47,7 @@ export function mayExist(observed: ObservedState, realization: Realization, cidr
   return found.stale_since === undefined && (mayLag || !isRangeGone);
 }
 
-/** Whether no sync can be expected to have reported yet what ippool created at a time. */
+/** Whether it is too early to expect a sync to have reported a subnet that ippool created at `created.at`. */
 export function isAwaited(
   observed: ObservedState,
   created: Pick<Link, 'observation' | 'provider' | 'account' | 'region' | 'at'>,

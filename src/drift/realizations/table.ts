@@ -19,20 +19,20 @@ export function subnetKey(id: SubnetId): string {
   return observationKey(id.provider, id, 'subnet', id.subnet);
 }
 
-/** Which networks are realized, and which subnets ippool has created. The latter outlives proposals and networks. */
+/** Tracks which networks have a subnet at a provider, and which subnets ippool has created. The marks outlive proposals and networks. */
 export class RealizationTable {
-  /** By the id of their network. */
+  /** The realizations by network ID. */
   readonly all = new Map<string, Realization>();
-  /** Those that have a proposal, by its id. */
+  /** The realizations that have a proposal, by proposal ID. */
   readonly byProposal = new Map<string, Realization>();
-  /** Ids of the networks whose proposal is done, and which have yet to follow it. */
+  /** The IDs of the networks whose proposal is done, but which have not been updated yet. */
   readonly due = new Set<string>();
-  /** By the key of their subnet. */
+  /** The subnets that ippool has created, by {@link subnetKey}. */
   readonly marks = new Map<string, SubnetMarked>();
   /** The marks of the subnets that are being created. */
   readonly expected = new Set<string>();
 
-  /** The mark with which ippool has created a subnet; undefined: it is not ours. */
+  /** Returns the mark with which ippool created a subnet, or undefined if ippool did not create it. */
   findMark(id: SubnetId): string | undefined {
     return this.marks.get(subnetKey(id))?.mark;
   }
@@ -43,7 +43,7 @@ export class RealizationTable {
     else this.#set(event.block, event.type === 'realization_set' ? event : undefined);
   }
 
-  /** Notes what a proposal has come to, as a part of its last event, so that no crash can come in between. */
+  /** Records the outcome of a proposal while its `proposal_ended` event is applied, so that a crash cannot separate the two. */
   applyEnd({ action }: ProposalMade, ended: ProposalEnded): void {
     if (action.provider === undefined) return;
     const { proposal, status, reason, subnet, at, actor, request_id } = ended;
@@ -58,7 +58,10 @@ export class RealizationTable {
     if (known) this.#set(known.block, { ...known, ...created, outcome });
   }
 
-  /** It must follow the proposals. Their replay notes some marks first, so the order of those is that of their keys. */
+  /**
+   * These events must come after the proposals in a snapshot. Replaying the proposals adds some marks early, so the marks are sorted by key
+   * to keep their order stable.
+   */
   snapshot(): RealizationEvent[] {
     const marks = [...this.marks].sort(([a], [b]) => (a < b ? -1 : 1));
     return [...marks.map(([, marked]) => marked), ...this.all.values()];

@@ -1,7 +1,8 @@
 import type { DriftKind, Severity } from '../kind.ts';
 import type { Location } from '../resource.ts';
 
-// These events call a network or container `block`: the history takes an event with `network` for a change of its addresses.
+// These events name a network or container in the field `block`, because the history treats any event with a field `network` as a change of
+// that network's addresses.
 
 /** When a change was made, by whom, and by which request. */
 export interface Origin {
@@ -11,21 +12,21 @@ export interface Origin {
   readonly request_id: string;
 }
 
-/** An observed network or subnet is a block of the plan. It says what was observed, because it outlasts the observation. */
+/** Links an observed network or subnet to a block of the plan. It repeats the resource's identity, because it outlives the observation. */
 export interface Link extends Origin, Location {
   readonly type: 'link_set';
   /** The id of the container, or of the network. */
   readonly block: string;
-  /** Its key. */
+  /** The key of the observation. */
   readonly observation: string;
   readonly provider: string;
   readonly resource_kind: 'network' | 'subnet';
   readonly resource_id: string;
-  /** The names of its tags at that time, so that a removed tag can be told from a label that only the plan has. */
+  /** The names of the resource's tags when it was linked. They distinguish a removed tag from a label that exists only in the plan. */
   readonly tag_names?: readonly string[];
-  /** ippool had just created it, so that listings of that time lack it. */
+  /** ippool had just created the resource when it was linked, so listings from that time may lack it. */
   readonly is_new?: true;
-  /** The block is a further range of the subnet, whose name and tags describe another block. */
+  /** The block is an additional range of the subnet. The subnet's name and tags belong to another block. */
   readonly is_range?: true;
 }
 
@@ -35,7 +36,7 @@ export interface LinkRemoved extends Origin {
   readonly observation: string;
 }
 
-/** An observed network belongs to a VRF, whatever the rules say. */
+/** Assigns an observed network to a VRF manually, which overrides the rules. */
 export interface VrfMapped extends Origin {
   readonly type: 'vrf_mapped';
   readonly observation: string;
@@ -47,19 +48,19 @@ export interface VrfUnmapped extends Origin {
   readonly observation: string;
 }
 
-/** What a rule applies to. Absent: anything. */
+/** The conditions of a rule. An absent field matches anything. */
 export interface Match {
   readonly kind?: DriftKind;
   readonly provider?: string;
   readonly account?: string;
   readonly region?: string;
-  /** Of the observed resource: a name, or a name and a value such as `env=prod`. */
+  /** A tag that the observed resource must have: a name, or a name and a value such as `env=prod`. */
   readonly tag?: string;
 }
 
-/** What a rule sets. Absent: the next rule decides. */
+/** The effects of a rule. If a field is absent, the next matching rule decides it. */
 export interface Effects {
-  /** A name, in which `{provider}`, `{account}`, `{region}`, and `{id}` stand for those of the observed network. */
+  /** A VRF name, in which `{provider}`, `{account}`, `{region}`, and `{id}` are replaced with the values of the observed network. */
   readonly to_vrf?: string;
   readonly severity?: Severity;
   readonly unseen_days?: number;
@@ -77,7 +78,7 @@ export interface DriftRuleRemoved extends Origin {
 
 export interface DriftIgnored extends Origin {
   readonly type: 'drift_ignored';
-  /** Its id. */
+  /** The ID of the drift. */
   readonly drift: string;
   readonly reason: string;
   /** Milliseconds since 1970. */
@@ -89,12 +90,12 @@ export interface DriftUnignored extends Origin {
   readonly drift: string;
 }
 
-/** Something else uses an address. Another event of the same commit excludes it; this one says why. */
+/** Records that an address was excluded because another device uses it. The exclusion itself is another event in the same commit. */
 export interface AddressDeclined extends Origin {
   readonly type: 'address_declined';
   readonly block: string;
   readonly address: string;
-  /** The provider that has seen it, and the MAC that it has seen. */
+  /** The provider that saw the address in use, and the MAC that it saw. */
   readonly provider: string;
   readonly mac?: string;
 }
@@ -121,7 +122,7 @@ export interface DriftResolved extends Origin, Pick<DriftFound, 'drift' | 'kind'
   readonly type: 'drift_resolved';
 }
 
-/** Every type of this family that was ever written stays readable. */
+/** The events of the family `drift`. Every event type that was ever written must stay readable. */
 export type DriftEvent =
   | Link
   | LinkRemoved

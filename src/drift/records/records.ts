@@ -2,7 +2,7 @@ import type { AddressDeclined, DriftEvent, DriftFound, DriftIgnored, DriftRule, 
 
 const NONE: readonly Link[] = [];
 
-/** What operators have decided about the observed network, and which drift is announced. Only {@link apply} changes it. */
+/** Holds operators' decisions about observed resources, and the drifts that have been announced. Only {@link apply} changes it. */
 export class DriftRecords {
   readonly #byBlock = new Map<string, readonly Link[]>();
   readonly #byObservation = new Map<string, readonly Link[]>();
@@ -14,7 +14,7 @@ export class DriftRecords {
   #linkCount = 0;
   #prunedAt: number | undefined;
 
-  /** By the id of their block, the oldest first. A link stays when its block is deleted, which may be restored. */
+  /** The links by block ID, oldest first. A link is kept when its block is deleted, because the block may be restored. */
   get links(): ReadonlyMap<string, readonly Link[]> {
     return this.#byBlock;
   }
@@ -23,17 +23,17 @@ export class DriftRecords {
     return this.#linkCount;
   }
 
-  /** By the key of the observed network. */
+  /** The manual VRF mappings, by the key of the observed network. */
   get mappings(): ReadonlyMap<string, VrfMapped> {
     return this.#mappings;
   }
 
-  /** In the order of their names, which is the order in which they apply. */
+  /** The rules, sorted by name, which is the order in which they apply. */
   get rules(): readonly DriftRule[] {
     return this.#rules;
   }
 
-  /** By the id of the drift. */
+  /** The announced drifts by ID. */
   get announced(): ReadonlyMap<string, DriftFound> {
     return this.#announced;
   }
@@ -42,12 +42,12 @@ export class DriftRecords {
     return this.#declined.values();
   }
 
-  /** An observation has one link for each of its CIDRs. They are in the order of the ids of their blocks. */
+  /** Returns the links of an observation, one for each linked CIDR, sorted by block ID. */
   linksOf(observation: string): readonly Link[] {
     return this.#byObservation.get(observation) ?? NONE;
   }
 
-  /** Why a drift is ignored at a time; undefined: it is not. @param now milliseconds since 1970 */
+  /** Returns the record that makes a drift ignored, unless there is none or it has expired. @param now milliseconds since 1970 */
   findIgnored(drift: string, now: number): DriftIgnored | undefined {
     const ignored = this.#ignored.get(drift);
     return ignored && ignored.until > now ? ignored : undefined;
@@ -98,13 +98,13 @@ export class DriftRecords {
     }
   }
 
-  /** The shortest history that leads here. */
+  /** Returns the fewest events that recreate the current state. */
   snapshot(): DriftEvent[] {
     const maps = [this.#mappings, this.#ignored, this.#declined, this.#announced];
     return [[...this.#byBlock.values()].flat(), this.#rules, ...maps.map((map) => [...map.values()])].flat();
   }
 
-  /** @param link undefined: removes it */
+  /** Sets the link between a block and an observation, or removes it if `link` is undefined. */
   #relink(block: string, observation: string, link: Link | undefined): void {
     const isIt = (each: Link) => each.block === block && each.observation === observation;
     const change = (index: Map<string, readonly Link[]>, key: string): Link[] => {
@@ -120,7 +120,7 @@ export class DriftRecords {
     change(this.#byObservation, observation).sort((a, b) => (a.block < b.block ? -1 : 1));
   }
 
-  /** The events of one request have the same time, and need one pass. */
+  /** Removes the expired entries of `#ignored`. All events of one request have the same time, so only the first needs a scan. */
   #pruneIgnored(now: number): void {
     if (now === this.#prunedAt) return;
     this.#prunedAt = now;

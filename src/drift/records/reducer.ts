@@ -2,7 +2,7 @@ import { NOTHING_CLAIMED, type Requirements } from '../../claim.ts';
 import type { DriftEvent } from './events.ts';
 import { DriftRecords } from './records.ts';
 
-/** The kind under which a summary counts an event of a snapshot. */
+/** The category under which a summary counts each type of event in a snapshot. Types without a category are not counted. */
 const KINDS: Readonly<Record<DriftEvent['type'], string | undefined>> = {
   link_set: 'links',
   link_removed: undefined,
@@ -17,7 +17,7 @@ const KINDS: Readonly<Record<DriftEvent['type'], string | undefined>> = {
   drift_found: undefined,
   drift_resolved: undefined,
 };
-/** The aspects of the state that decisions depend on. Announcements must not hold up an operator. */
+/** The aspects that commits claim; see claim.ts. Announcements have their own, so that they do not delay an operator's decisions. */
 const [DECISIONS, ANNOUNCEMENTS] = ['drift', 'drift_announcements'] as const;
 
 /** The event family of links, VRF mappings, rules, and what is ignored, declined, or announced; see {@link ../../store/reducers.ts}. */
@@ -31,13 +31,13 @@ export class DriftReducer {
     this.records = records;
   }
 
-  /** Of several nodes that link the same resource, or announce the same drift, one succeeds. */
+  /** If several nodes link the same resource or announce the same drift, only one commit succeeds. */
   requirementsOf(events: readonly DriftEvent[]): Requirements {
     const changes = [...new Set(events.map((event) => ('subject' in event ? ANNOUNCEMENTS : DECISIONS)))];
     return { claims: changes.map((aspect) => ['same', aspect]), changes };
   }
 
-  /** Nothing contradicts the state: a record of what no longer exists has no effect. */
+  /** No event can violate the state, because a record about something that no longer exists has no effect. */
   violation(): undefined {
     return undefined;
   }
@@ -50,7 +50,7 @@ export class DriftReducer {
     return this.records.snapshot();
   }
 
-  /** Only a backup has these records: they name observations, which no export has. */
+  /** Exports omit these records, because they refer to observations, which are not exported. Backups include them. */
   export(): Readonly<Record<string, Iterable<object>>> {
     return {};
   }

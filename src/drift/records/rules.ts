@@ -10,7 +10,7 @@ export interface RuleSubject {
   readonly resource?: Pick<Resource, 'tags'> | undefined;
 }
 
-/** One effect of the first rule that has it and matches; undefined: there is none. @param kind of the drift, if it is about one */
+/** Returns the effect from the first matching rule that sets it, if any. @param kind the kind of drift, if the lookup is for a drift */
 export function findEffect<Name extends keyof Effects>(
   rules: readonly DriftRule[],
   effect: Name,
