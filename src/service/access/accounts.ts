@@ -18,7 +18,7 @@ export interface AccountsOptions {
   readonly visibility: Visibility;
 }
 
-/** The use cases of accounts: what the `account` of a network stands for. */
+/** The use cases of accounts. The `account` field of a network refers to an account by its key. */
 export class Accounts {
   readonly #options: AccountsOptions;
 
@@ -26,7 +26,7 @@ export class Accounts {
     this.#options = options;
   }
 
-  /** By key. A limited scope sees those of its networks. */
+  /** Returns the accounts, sorted by key. A limited scope sees only the accounts that its networks use. */
   list(scope: Scope): AccountSet[] {
     const { system, visibility } = this.#options;
     const all = [...system.accounts.values()].sort((a, b) => (a.account < b.account ? -1 : 1));
@@ -42,7 +42,7 @@ export class Accounts {
     return found;
   }
 
-  /** Adds an account, or replaces what is known about it. */
+  /** Adds an account, or replaces all of its fields. */
   async set(scope: Scope, spec: AccountSpec): Promise<AccountSet> {
     requireWholeSite(scope, 'accounts');
     const { system, changes } = this.#options;
@@ -60,7 +60,7 @@ export class Accounts {
     return (await changes.run(scope, decide)).length;
   }
 
-  /** Networks keep its key. @throws PoolError `account_not_found` */
+  /** Removes an account. Networks that refer to it keep its key. @throws PoolError `account_not_found` */
   async remove(scope: Scope, key: string): Promise<void> {
     requireWholeSite(scope, 'accounts');
     await this.#options.changes.run(scope, (origin) => decideRemoveAccount(this.#options.system, key, origin));

@@ -11,7 +11,11 @@ import { isLimited, peopleOf, type Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
 import type { Transactions } from '../core/transactions.ts';
 
-/** Stops a request, before it changes anything, unless its destruction may happen. @param description in words, for approvers */
+/**
+ * Throws if a destructive action needs an approval that it does not have. A request calls it before it changes anything.
+ *
+ * @param description the action in words, for approvers
+ */
 export type Permit = (action: Destruction, description: string) => void;
 
 interface DestructionOptions {
@@ -22,7 +26,7 @@ interface DestructionOptions {
   readonly random: () => number;
 }
 
-/** Addresses that a description names. */
+/** The maximum number of addresses that a description lists. */
 const MAX_NAMED = 20;
 
 class Unapproved extends Error {
@@ -34,7 +38,7 @@ class Unapproved extends Error {
   }
 }
 
-/** Puts approval in front of ippool's own destructive operations, where a policy asks for it. */
+/** Makes ippool's own destructive operations wait for approval, where a policy requires it. */
 export class Destructions {
   readonly #options: DestructionOptions;
 
@@ -43,10 +47,10 @@ export class Destructions {
   }
 
   /**
-   * Runs a request, which calls `permit` as soon as it knows what it would destroy. If that lacks approval, it is proposed instead.
-   * The response is then an error, because a client that knows nothing of proposals must not take the deed for done.
+   * Runs a request, which calls `permit` as soon as it knows what it would destroy. If the action lacks approval, a proposal is created
+   * instead. The response is then an error, because a client that does not know about proposals must not assume success.
    *
-   * @throws PoolError `approval_required`, with the proposal; `forbidden` instead for a limited scope; what `request` throws
+   * @throws PoolError `approval_required`, with the proposal; `forbidden` instead for a limited scope; the errors of `request`
    */
   async run<T>(scope: Scope, request: (permit: Permit) => Promise<T>): Promise<T> {
     const { table, transactions, changes } = this.#options;
@@ -66,14 +70,14 @@ export class Destructions {
     return result;
   }
 
-  /** Whether a policy holds up a destruction. */
+  /** Whether a policy requires approval for a destruction. */
   needsApproval(action: Destruction): boolean {
     const { table, transactions } = this.#options;
     const isFree = action.size === 0 && action.kind !== 'purge_network';
     return !isFree && termsOf(table.policies, { action }, transactions.now()).required > 0;
   }
 
-  /** When the open proposal for a destruction was made; milliseconds since 1970. Undefined: there is none. */
+  /** Returns when the open proposal for a destruction was made, in milliseconds since 1970, or undefined if there is none. */
   proposedAt(action: Pick<Destruction, 'kind' | 'subject'>): number | undefined {
     const { table, transactions } = this.#options;
     return findOpen(table, action, transactions.now())?.made.at;
@@ -107,14 +111,14 @@ function approvalRequired(proposal: Proposal): PoolError {
   return new PoolError('approval_required', text, { proposal: id });
 }
 
-/** The deletion of a network or container that exists. */
+/** Describes the deletion of an existing network or container. */
 export function deletionOf(kind: 'delete_network' | 'purge_network', block: Block): Destruction {
   const size = block.kind === 'network' ? block.count : 0;
   const account = block.settings.meta?.account;
   return { kind, subject: block.id, size, cidr: block.cidrText, ...(account !== undefined && { account }) };
 }
 
-/** The purge of one that is deleted already. */
+/** Describes the purge of a network or container that is already deleted. */
 export function purgeOf({ network: subject, cidr, kept }: Deletion): Destruction {
   const [added] = kept.events;
   const account =
@@ -122,7 +126,7 @@ export function purgeOf({ network: subject, cidr, kept }: Deletion): Destruction
   return { kind: 'purge_network', subject, cidr, ...(account !== undefined && { account }) };
 }
 
-/** A release of addresses, in words. @param why such as `that nothing uses` */
+/** Describes a release of addresses for approvers. @param why a clause such as `that nothing uses` */
 export function describeRelease(why: string, addresses: readonly string[]): string {
   const rest = addresses.length > MAX_NAMED ? `, and ${addresses.length - MAX_NAMED} more` : '';
   return `Release addresses ${why}: ${addresses.slice(0, MAX_NAMED).join(', ')}${rest}`;

@@ -25,7 +25,7 @@ export interface TokensOptions {
   readonly random: () => number;
 }
 
-/** The use cases of tokens. They know the digests of secrets, and no secret. */
+/** The use cases of tokens and tenants. They handle only the digests of secrets, never the secrets themselves. */
 export class Tokens {
   readonly #options: TokensOptions;
 
@@ -64,12 +64,12 @@ export class Tokens {
 
   /** @throws PoolError `token_not_found`, `last_admin` */
   async revoke(scope: Scope, text: string): Promise<void> {
-    // Without a role, the caller has the data folder: it could as well delete it.
+    // A caller without a role has direct access to the data folder and could delete it anyway, so it may revoke the last admin token.
     const mayOpen = scope.role === undefined;
     await this.#change(scope, (origin) => decideRevokeToken(this.#options.tokens, text, mayOpen, origin));
   }
 
-  /** The key to the ids of events for a limited caller; undefined: it has none. */
+  /** Returns the key that encrypts event IDs for a limited caller, or undefined if the caller has none. */
   idKeyOf({ actor, tenant }: Scope): string | undefined {
     return this.#options.tokens.idKeyOf(actor, tenant);
   }
@@ -80,7 +80,7 @@ export class Tokens {
   }
 
   /**
-   * Says what a tenant has.
+   * Creates a tenant, or replaces its VRFs, networks, and quota.
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`, `tenant_conflict`
    */

@@ -12,7 +12,7 @@ export function invalidAddressError(ip: string, network?: Network, field = 'ip')
   return new PoolError('invalid_address', `${field} ${whyInvalid(ip, network)}`, details);
 }
 
-/** The same with the message that clients of the Rust ippool expect; the details have the reason. */
+/** As {@link invalidAddressError}, but with the message that clients of the Rust ippool expect. The reason is in the details. */
 export function notReleasableError(ip: string, network: Network | undefined): PoolError {
   const details = { ...invalidAddressError(ip, network).details, reason: whyInvalid(ip, network) };
   return new PoolError('invalid_address', 'Invalid IP address', details);
@@ -26,13 +26,13 @@ function whyInvalid(ip: string, network: Network | undefined): string {
     : `${shown} is in no network: correct it, or add its network`;
 }
 
-/** For a release that names an address which the VM no longer has. */
+/** Returns the error for a release that names an address which the VM no longer has. */
 export function otherAddressError(vm_id: string, current: string, ip: string): PoolError {
   const text = `Nothing was released: ${vm_id} now has ${current}, not ${ip}`;
   return new PoolError('address_mismatch', text, { vm_id, ip: current });
 }
 
-/** For a release that names another address of a range than its first. */
+/** Returns the error for a release that names an address inside a range instead of the range's first address. */
 export function insideRangeError(vm_id: string, first: string, ip: string): PoolError {
   const text = `Nothing was released: ${ip} is inside a range: release the range by its first address ${first}`;
   return new PoolError('address_mismatch', text, { field: 'ip', ip: first, vm_id });

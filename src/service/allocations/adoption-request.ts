@@ -7,18 +7,20 @@ import type { Precondition } from '../core/precondition.ts';
 
 /** A request to give an allocation to a VM. */
 export interface AdoptionRequest {
-  /** Undefined: the VM that has it; only the NIC changes. Null: nobody, as it is; an allocation never loses its VM. */
+  /**
+   * The new VM. Undefined keeps the current VM. Null is valid only if the allocation has no VM, because an allocation never loses its VM.
+   */
   readonly vm_id: string | null | undefined;
-  /** Undefined: as it is. */
+  /** The new NIC. Undefined keeps the current NIC. */
   readonly nic: string | undefined;
-  /** Changed with it. */
+  /** The attributes to change in the same commit. */
   readonly attributes: AttributesSpec;
-  /** Takes it away from another VM. */
+  /** Allows taking the allocation away from another VM. */
   readonly force: boolean;
   readonly precondition?: Precondition<LocatedAllocation>;
 }
 
-/** Who gets an allocation; the owner that it has if nobody does. @throws PoolError `invalid_request` */
+/** Returns the owner that an allocation has after the request, which may be its current owner. @throws PoolError `invalid_request` */
 export function adopterOf({ network, allocation }: LocatedAllocation, { vm_id, nic }: AdoptionRequest): Owner {
   if (vm_id === null && allocation.vm_id !== '') {
     const text = `vm_id is invalid: this allocation belongs to ${allocation.vm_id}; release it instead of removing its VM`;

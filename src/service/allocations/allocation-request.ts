@@ -22,9 +22,9 @@ import type { Scope } from '../core/scope.ts';
 import { decideWishes, type Wishes } from './wishes.ts';
 
 export interface AllocationResult extends LocatedAllocation {
-  /** The lease, if the pool does not permit the requested one; seconds. */
+  /** The granted lease in seconds. It is set only if the pool does not permit the requested lease. */
   readonly limitedTtl?: number | undefined;
-  /** Whether it is new. */
+  /** Whether this request has created the allocation. */
   readonly created: boolean;
   /** Why wishes of the request were not granted. */
   readonly warnings?: readonly string[] | undefined;
@@ -33,7 +33,7 @@ export interface AllocationResult extends LocatedAllocation {
 /** A network by its id, name or CIDR. */
 export interface NetworkReference {
   readonly network: string;
-  /** Undefined: the only VRF that has such a network. */
+  /** May be omitted if only one VRF has such a network. */
   readonly vrf?: string | undefined;
 }
 
@@ -43,7 +43,7 @@ export interface AllocationRequest extends AllocationSpec, NetworkReference {
   readonly claim?: boolean | undefined;
   /** The id of the allocation at `ip`, which identifies it if it has no owner. */
   readonly id?: string | undefined;
-  /** False: refuse the request if the VM's allocation names another host than the report does. */
+  /** If false, the request is refused when the VM's allocation names another host than the request's report does. */
   readonly takesOver?: boolean | undefined;
   readonly wishes?: Wishes | undefined;
 }
@@ -57,7 +57,7 @@ export interface RequestPart {
   readonly request: AllocationRequest;
   readonly index: number;
   readonly subject: LockKey | undefined;
-  /** See {@link Scope.host}. */
+  /** The host that the caller is limited to; see {@link Scope.host}. */
   readonly host: string | undefined;
   /** Whether the request names a network that is renumbered into this one. */
   readonly isForwarded: boolean;
@@ -73,13 +73,17 @@ export function partOf(forwarding: Forwarding, scope: Scope, request: Allocation
   return { network, request: own, index, subject: ownerLockKey(network, owner), host, isForwarded };
 }
 
-/** A request for any single address may come from a hook. */
+/** Resolves the owner of a request. A request for any single address may come from a hook, so its owner is looked up as for a hook. */
 function ownerIn(network: Network, { owner, attributes, ip, count, prefixLength }: AllocationRequest): Owner {
   if ((ip ?? count ?? prefixLength) !== undefined || attributes.floating) return linkedOwner(network, owner);
   return ownerForHook(network, owner, attributes.mac === 'auto' ? undefined : (attributes.mac ?? undefined));
 }
 
-/** A caller that is limited to a host allocates for that one, or hands a VM over to another one. @throws PoolError `forbidden` */
+/**
+ * Returns the host report of a request. A caller that is limited to a host may only allocate for that host, or hand a VM over to another.
+ *
+ * @throws PoolError `forbidden`
+ */
 function reportOf({ report }: AllocationRequest, host: string | undefined): HostReport | undefined {
   if (host === undefined) return report;
   if (report === undefined) return { host };
@@ -107,7 +111,7 @@ function refuseTakeOver({ network, request: { owner, report } }: RequestPart): v
   throw new PoolError('host_mismatch', text, { field: 'take_over', vm_id: owner.vm_id, host: other });
 }
 
-/** The lease of an allocation, if it is not the requested one; seconds. */
+/** Returns the granted lease in seconds if it differs from the requested lease, and otherwise undefined. */
 export function limitedTtl(
   { ttl, expires_at }: Pick<AllocationSpec, 'ttl' | 'expires_at'>,
   { attributes }: Allocation,
@@ -161,7 +165,10 @@ function decideRequest(
   return { events, result: { network, allocation: allocationAfter(allocation, event), created: false } };
 }
 
-/** The allocation without a VM that a request claims, or that it names by its id; or one that floats to its VM. */
+/**
+ * Returns the existing allocation that a request takes over: an allocation without a VM that the request claims or names by its ID, or a
+ * floating address that moves to the request's VM.
+ */
 export function claimedBy(
   network: Network,
   { claim, attributes, id, ip, owner }: AllocationRequest,

@@ -1,3 +1,14 @@
+/*
+ * This folder has the use cases for individual allocations. `Allocations`, in this file, allocates, changes, and releases them, and
+ * `Listing` (listing.ts) reads them.
+ *
+ * An `AllocationRequest` is first resolved to a `RequestPart`, which has the network and the lock key. Inside a transaction, `decidePart`
+ * then returns the events and an `AllocationResult`. Both steps are in allocation-request.ts, and bulk.ts (many independent requests) and
+ * network-picker.ts (the network is chosen by metadata) use them too. wait-queue.ts retries a request until there is room.
+ *
+ * vm-addresses.ts releases all addresses of a VM, reclaim.ts releases those of VMs that no longer exist, and reservations.ts reserves.
+ */
+
 import { finish, type Steps } from '../../collections/steps.ts';
 import { nextSlice } from '../../time-slicer.ts';
 import { PoolError } from '../../errors.ts';
@@ -56,11 +67,11 @@ interface OwnOptions extends Omit<AllocationsOptions, 'transactions'> {
 
 /** A release takes place only if all of these hold. */
 export interface ReleaseConditions {
-  /** This is still an address of the owner, so that a late retry cannot free a newer allocation. */
+  /** The owner must still have this address, so that a late retry cannot free a newer allocation. */
   readonly ip?: string | undefined;
-  /** The VM runs on no other host; see {@link decideHostRelease}. */
+  /** The VM must not run on any other host than this one; see {@link decideHostRelease}. */
   readonly host?: string | undefined;
-  /** The allocation has this lifetime. */
+  /** The allocation must have this lifetime. */
   readonly lifetime?: Lifetime | undefined;
 }
 
@@ -86,7 +97,7 @@ export class Allocations {
     this.#random = random;
   }
 
-  /** False while a cluster has a node of a release that does not know lifetimes. */
+  /** False while a node of the cluster runs a release that does not support lifetimes. */
   get canStoreLifetimes(): boolean {
     return supports(this.#store, 'subnets');
   }
@@ -105,7 +116,7 @@ export class Allocations {
       const result = await this.#transactions.commit(scope, affected, (origin, _earmark, { part }) =>
         decidePart(this.#pool, part, undefined, this.#random, origin),
       );
-      // A request that changes nothing has passed no policy.
+      // The policies do not run for a request that changes nothing, so the join secret is checked here.
       if (!result.created && this.#visibility.hidesOwner(scope, result.allocation))
         throw new PoolError('forbidden', 'A join secret cannot ask for the address of a VM of another host');
       if (result.created) this.counters.created++;
@@ -161,7 +172,7 @@ export class Allocations {
     );
   }
 
-  /** @param list `all` has a part for each request, and `parts` has each of these once */
+  /** @param list `all` has the part of each request, and `parts` has the same parts without duplicates */
   *#decideAll(
     { parts, all }: { readonly parts: readonly RequestPart[]; readonly all: readonly RequestPart[] },
     origin: Origin,
@@ -259,7 +270,7 @@ export class Allocations {
     );
   }
 
-  /** With a MAC instead of `auto`: the one that the allocation has, or a new one. */
+  /** Replaces the MAC `auto` with the allocation's current MAC, or with a new MAC if it has none. */
   #withMac({ network, allocation: { offset, attributes } }: LocatedAllocation, spec: AttributesSpec): AttributesSpec {
     if (spec.mac !== 'auto') return spec;
     return { ...spec, mac: attributes.mac ?? macFor(this.#pool, network, offset, { attributes: spec }) };
@@ -268,7 +279,7 @@ export class Allocations {
   /**
    * Renews a lease from now on.
    *
-   * @param ttl seconds; undefined: the ttl that it was allocated with
+   * @param ttl in seconds; defaults to the allocation's own TTL
    */
   renew(scope: Scope, id: string, ttl: number | undefined): Promise<LocatedAllocation> {
     return this.#change(scope, id, ({ network, allocation }, origin) => decideRenew(network, allocation, ttl, origin));

@@ -18,12 +18,12 @@ import {
 } from './allocation-request.ts';
 import { lockKeysOf } from './request-parts.ts';
 
-/** Attempts to find a moment when no change of an owner of the slice is under way. */
+/** How often a slice waits for changes of its owners to end, before its requests are handled one by one. */
 const ATTEMPTS = 8;
 
 export interface BulkOptions extends AllocationsOptions {
   readonly allocations: Allocations;
-  /** The most allocations that one commit may change; undefined: those of a slice. */
+  /** The maximum number of allocations that one commit may change. Defaults to `batch`. */
   readonly atOnce: number | undefined;
   /** The number of requests in a slice, which is decided between two turns of the event loop. */
   readonly batch: number;
@@ -65,7 +65,8 @@ export class Bulk {
       const together = this.#isTogether ? await this.#allocateTogether(scope, slice) : [];
       this.#allocations.counters.allocated(Object.values(together)); // the array has gaps
       const outcomes: Outcome[] = together;
-      // Concurrently, so that they share a commit too; those of one owner wait for each other in their order.
+      // The remaining requests run concurrently, so that they can share a disk sync. Requests of the same owner wait for each other in
+      // order.
       const rest: Promise<Outcome>[] = [];
       for (const [index, request] of slice.entries()) {
         if (outcomes[index]) continue;
@@ -137,7 +138,7 @@ function* slicesOf<T>(values: Iterable<T>, size: number): Generator<T[]> {
   if (slice.length > 0) yield slice;
 }
 
-/** The error of a slice of which nothing could be written: the next slices would fail in the same way. */
+/** Returns the store's error if every request of a slice has failed and the store is unavailable, since later slices would fail too. */
 function outageOf(outcomes: readonly Outcome[]): PoolError | undefined {
   let outage: PoolError | undefined;
   for (const outcome of outcomes) {
@@ -152,7 +153,7 @@ function asOutcome(error: unknown): Outcome {
   throw error;
 }
 
-/** Undefined if the decision fails: the request is then decided on its own. */
+/** Returns undefined if the decision fails, so that the request is decided on its own later. */
 function attempt<T>(decide: () => T): T | undefined {
   try {
     return decide();

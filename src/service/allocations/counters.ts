@@ -4,10 +4,10 @@ import type { AllocationResult } from './allocation-request.ts';
 /** Counts the outcomes of the requests for addresses since the start, one for each address. */
 export class AllocationCounters {
   created = 0;
-  /** The owner had the address already. */
+  /** Requests whose owner already had the address. */
   existing = 0;
   exhausted = 0;
-  /** For another reason, such as an address that is taken. */
+  /** Requests that failed for another reason than exhaustion, such as an address that is taken. */
   refused = 0;
 
   allocated(results: Iterable<AllocationResult>): void {

@@ -17,7 +17,7 @@ interface OwnerRequest {
   readonly ip?: string | undefined;
 }
 
-/** Lets hooks go on naming a network that is renumbered: their requests follow the VM, as far as their scope reaches. */
+/** Lets hooks keep using the name of a renumbered network. Their requests are forwarded to the VM's network, if their scope includes it. */
 export class Forwarding {
   readonly #renumberings: RenumberingTable;
   readonly #visibility: Visibility;
@@ -39,7 +39,10 @@ export class Forwarding {
     return { network, isForwarded: network !== named };
   }
 
-  /** The named network or one of its successors: where the owner has an address, or else where it can get one. */
+  /**
+   * Returns the network in which the owner has an address, among the named network and its successors, or else the first that is not
+   * draining.
+   */
   #follow(scope: Scope, named: Network, owner: Owner): Network {
     const chain = [named];
     for (let next = this.#targetOf(scope, named); next && !chain.includes(next); next = this.#targetOf(scope, next))
@@ -47,7 +50,10 @@ export class Forwarding {
     return this.findCurrent(chain, owner) ?? chain.find(({ settings }) => !settings.drain) ?? named;
   }
 
-  /** The first of some networks in which an owner has an address. A new address does not count while the old one is among them. */
+  /**
+   * Returns the first of these networks in which an owner has an address. While a renumbering is under way, the old network takes
+   * precedence over the new one.
+   */
   findCurrent(networks: readonly Network[], owner: Owner): Network | undefined {
     const own = networks.filter((network) => network.byOwner(linkedOwner(network, owner)));
     const old = own.find(({ id }) => {
@@ -57,7 +63,7 @@ export class Forwarding {
     return old ?? own[0];
   }
 
-  /** Releases the new address that a VM holds beside an old one, if there is one: for a VM that is gone. */
+  /** Releases the new address that a renumbering has given a VM beside its old one, if there is any. It is used when the VM is gone. */
   decideReleaseNew(scope: Scope, old: LocatedAllocation, origin: Origin): PoolEvent[] {
     const renumbering = this.#renumberings.all.get(old.network.id);
     const network = renumbering && isUnderWay(renumbering) ? this.#targetOf(scope, old.network) : undefined;

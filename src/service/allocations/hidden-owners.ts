@@ -3,7 +3,7 @@ import { HIDDEN_VM } from '../../api/hidden-vm.ts';
 import { Allocation } from '../../pool/allocation.ts';
 import type { Reservation } from '../../pool/reservation.ts';
 
-/** The filter of a list. It has further members. */
+/** The fields of a list filter that this file reads by name. The actual filter has more. */
 interface Filter {
   readonly vmId?: string | undefined;
   readonly mac?: string | undefined;
@@ -13,8 +13,9 @@ const BY_ADDRESS = ['network', 'vrf', 'after', 'ip', 'cidr', 'within', 'containi
 const HIDDEN_OWNER = { vm_id: HIDDEN_VM, nic: '' };
 
 /**
- * An allocation that matches a filter, as a list shows it. A filter must not reveal the owner either, so only those for addresses
- * find it. The exception is a caller that already knows both the ID and the MAC, as setup does for the leftover of a migration.
+ * Returns a matching allocation with its owner hidden, or undefined if it must not be listed. A filter could reveal the owner too, so only
+ * filters by address find the allocation. The exception is a caller that already knows both the ID and the MAC, as setup does for the
+ * leftover of a migration.
  */
 export function listedWithoutOwner(allocation: Allocation, filter: Filter): Allocation | undefined {
   const { offset, last, allocated_at, attributes } = allocation;

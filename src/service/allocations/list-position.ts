@@ -18,7 +18,7 @@ export function formatListPosition({ network, allocation }: LocatedAllocation): 
   return network.vrf === DEFAULT_VRF ? ip : `${network.vrf}/${ip}`;
 }
 
-/** Undefined when the text is no position. */
+/** Returns undefined if the text is not a valid position. */
 export function parseListPosition(text: string): ListPosition | undefined {
   const slash = text.indexOf('/');
   const vrf = slash < 0 ? DEFAULT_VRF : text.slice(0, slash);

@@ -5,7 +5,7 @@ import { factsOf, type RecordPredicate } from '../../pool/table/record-cursor.ts
 import type { MetadataQuery } from '../../pool/metadata.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
-/** The filters of a list that are about what an allocation has. */
+/** The filters of a list that test the owner and attributes of an allocation, rather than its address. */
 export interface ContentFilter extends MetadataQuery {
   readonly vmId?: string | undefined;
   readonly vmIdPrefix?: string | undefined;
@@ -14,11 +14,11 @@ export interface ContentFilter extends MetadataQuery {
   /** Only VMs that run on this host, or migrate to it. */
   readonly host?: string | undefined;
   readonly lifetime?: Lifetime | undefined;
-  /** A part of any of its texts, in lower case. */
+  /** A lowercase substring of any text field of the allocation. */
   readonly text?: string | undefined;
   /** Only leases that end within so many seconds. */
   readonly expiresWithin?: number | undefined;
-  /** True: only those of VMs that the last list of live VMs did not have. */
+  /** If true, only allocations whose VM was missing from the last list of live VMs. */
   readonly isMissing?: boolean | undefined;
 }
 
@@ -28,11 +28,14 @@ export function matchesHostAndLifetime(attributes: Attributes, { host, lifetime 
   );
 }
 
-/** What a record may have in another form: what JSON escapes, the `=` of a label, and letters whose case only Unicode knows. */
+/**
+ * Matches characters that a stored record may not contain literally: those that JSON escapes, the `=` of a label, and non-ASCII letters,
+ * whose case cannot be folded byte by byte.
+ */
 const NOT_LITERAL = /[^ -~]|["\\=]/;
 
 /**
- * Passes every allocation that matches a filter, and few others, so that a list need not read the rest.
+ * Returns a fast prefilter on stored records. It accepts every match and few others, so that a list need not decode the rest.
  *
  * @param now milliseconds since 1970
  */
@@ -48,7 +51,7 @@ export function predicateOf(scope: Scope, filter: ContentFilter, now: number): R
     (tag === undefined ? 0 : factsOf('tags')) |
     (filter.lifetime === undefined ? 0 : factsOf('lifetime')) |
     (metadata.every((each) => each === undefined) ? 0 : factsOf('meta'));
-  // Records nearby may be those of others, which a limited caller must not learn about.
+  // Skipping ahead depends on nearby records. These may belong to others, and a limited caller must learn nothing about them.
   const nearby = isLimited(scope) ? 0 : facts;
   const indexed = isLimited(scope) ? undefined : patterns.find(({ bytes }) => bytes.length > 1);
   const until = expiresWithin === undefined ? undefined : now + expiresWithin * 1000;
@@ -62,7 +65,7 @@ export function predicateOf(scope: Scope, filter: ContentFilter, now: number): R
   };
 }
 
-/** The longest part of a text that a record with this text has as it is. */
+/** Returns a pattern for the longest part of a text that appears literally in a stored record, if there is such a part. */
 function patternsOf(text = ''): BytePattern[] {
   const [longest = ''] = text.split(NOT_LITERAL).sort((a, b) => b.length - a.length);
   return longest === '' ? [] : [new BytePattern(longest)];

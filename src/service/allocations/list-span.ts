@@ -39,7 +39,7 @@ export function spanOf(
   return first <= last ? { first, last } : undefined;
 }
 
-/** Whether an allocation is where a filter wants it. */
+/** Whether an allocation satisfies the `within` and `containing` conditions of a filter. */
 export function isPlacedIn(
   { cidr: { family }, origin }: Network,
   { offset, last }: Allocation,
@@ -49,7 +49,7 @@ export function isPlacedIn(
   return isPlaced({ family, first: origin + offset, last: origin + last }, filter);
 }
 
-/** Whether a range that reaches past the position of a page began before it, so that the previous page has it. */
+/** Whether an allocation begins at or before the cursor, so that the previous page has listed it. A range can extend past the cursor. */
 export function isBehind(network: Network, { offset }: Allocation, after: ListPosition | undefined): boolean {
   if (after?.vrf !== network.vrf || after.address.family !== network.cidr.family) return false;
   return network.origin + offset <= after.address.value;

@@ -29,21 +29,21 @@ import type { Visibility } from '../core/visibility.ts';
 export interface ListFilter extends Placement, ContentFilter {
   /** Id, name or CIDR. */
   readonly network?: string | undefined;
-  /** Undefined: all VRFs; with `network` or `ip`, the only one that has it. */
+  /** If omitted, all VRFs are listed. With `network` or `ip`, it may be omitted only if a single VRF has a match. */
   readonly vrf?: string | undefined;
   /** Only allocations after this position; see {@link ./list-position.ts}. */
   readonly after?: string | undefined;
   readonly ip?: string | undefined;
-  /** Only what has addresses within. */
+  /** Only allocations that overlap this CIDR. */
   readonly cidr?: Cidr | undefined;
   readonly mac?: string | undefined;
-  /** Only allocations in such networks. */
+  /** Only allocations in networks that match this filter. */
   readonly networks?: NetworkFilter | undefined;
 }
 
-/** Steps that it takes to read and send an allocation, and to look for matches in a network. */
+/** The costs, in steps of the time slicer, of reading and sending an allocation, and of visiting a network. */
 const [READ, VISIT] = [32, 16] as const;
-/** Leases that are sorted for a list: a few milliseconds of work. Where more expire, it finds a page of them sooner by looking at all. */
+/** The maximum number of expiring leases that a list sorts, which takes a few milliseconds. With more, a scan fills a page sooner. */
 const MAX_LEASES = 4000;
 
 /** The use cases that read allocations. */
@@ -163,14 +163,17 @@ export class Listing {
     return this.#visibility.find(scope, network.id) !== network;
   }
 
-  /** Where a list continues: in the network with the same ID if it names one, or else in those that have the addresses now. */
+  /**
+   * Returns the networks in which a list continues after its network has gone: the network with the same ID if the filter names a network,
+   * and otherwise the networks that now cover its addresses.
+   */
   #successorsOf(scope: Scope, { id, cidr, vrf }: Network, filter: ListFilter): Network[] {
     const pool = this.#transactions.local();
     const found = filter.network === undefined ? [...pool.allOverlapping(cidr, vrf)] : [pool.find(id) ?? []].flat();
     return found.filter((each) => this.#visibility.canSee(scope, each));
   }
 
-  /** Spares a list the networks whose counts say that they have no match. */
+  /** Returns false if a network's counters show that it has no match, so that a list can skip it. */
   #mayMatch(network: Network, { expiresWithin, isMissing }: ListFilter): boolean {
     if (network.count === 0 || (isMissing === true && network.amount.missing === 0n)) return false;
     return expiresWithin === undefined || network.leases.countUntil(this.now() + expiresWithin * 1000, 1) > 0;
@@ -198,7 +201,7 @@ export class Listing {
   }
 }
 
-/** The allocations that may match a filter, in order and by an index; undefined: there is none for it. */
+/** Uses an index to return the allocations that may match a filter, in order. Returns undefined if no index applies. */
 function indexed(network: Network, span: Span, filter: ListFilter, now: number): Iterable<Allocation> | undefined {
   const { mac, vmId = '', expiresWithin } = filter;
   if (mac !== undefined) return sorted(network.byMac(mac));
@@ -209,7 +212,7 @@ function indexed(network: Network, span: Span, filter: ListFilter, now: number):
   return offsets && beginningAt(network, offsets, span);
 }
 
-/** Reads each when it is needed: it may have ended since. */
+/** Yields the allocations that begin at these offsets. Each is read only when it is needed, because it may have ended meanwhile. */
 function* beginningAt(network: Network, offsets: readonly bigint[], { first, last }: Span): Generator<Allocation> {
   const from = network.byOffset(first)?.offset ?? first;
   for (const offset of offsets) {

@@ -18,12 +18,12 @@ import { refuseFull } from '../core/quotas.ts';
 import { lockKeysOf } from './request-parts.ts';
 import type { Scope } from '../core/scope.ts';
 
-/** Which networks an address may come from: those that have all of this. */
+/** Selects the networks that an address may come from. A network must match every field. */
 export interface NetworkSelector extends MetadataFilter {
   readonly family?: 4 | 6 | undefined;
 }
 
-/** How many networks a selector may match: each request looks at all of them. */
+/** The maximum number of networks that a selector may match, because each request examines all of them. */
 const MAX_CANDIDATES = 1000;
 
 /** Chooses the network of an allocation. */
@@ -37,8 +37,8 @@ export class NetworkPicker {
   }
 
   /**
-   * Allocates in the first network that matches and has room, in the order of their addresses. An owner that has an address in
-   * any of them keeps it, also if an earlier network has room again, and so does an owner for which one is reserved, sticky, or cooling.
+   * Allocates in the first matching network that has room, in address order. An owner that already has an address in any matching network
+   * keeps it, even if an earlier network has room again. The same applies to an address that is reserved, sticky, or cooling for the owner.
    *
    * @param request its `network` is not used
    * @throws PoolError `network_not_found` when none matches, and as {@link Allocations.allocate}
@@ -57,7 +57,7 @@ export class NetworkPicker {
         const own = parts.find(({ network }) => network === current);
         const decide = (part: RequestPart) => {
           const decision = decidePart(pool, part, undefined, random, origin);
-          // Tested again after this, which is too late to choose another network.
+          // The policies check the quotas again later, but by then it is too late to choose another network.
           for (const event of decision.events)
             if (event.type === 'ip_allocated') refuseFull(scope, part.network, event);
           return { ...decision, events: decision.events.map(asSelected) };
@@ -86,8 +86,8 @@ export class NetworkPicker {
 }
 
 /**
- * Decides in the network that has an address reserved for the owner, or else keeps its previous one, or else in the first one that
- * can meet the request.
+ * Decides in the network that has an address reserved for the owner; otherwise in the network that keeps the owner's previous address;
+ * otherwise in the first network that can satisfy the request.
  */
 function decideFirst(
   parts: readonly RequestPart[],
@@ -114,7 +114,7 @@ function decideFirst(
     const decision = attempt(part);
     if (decision) return decision;
   }
-  // Best is a reason that may end by itself, and then that of a network which could meet the request at all.
+  // Prefer exhaustion, which may end by itself, and then the refusal of a network that is at least of the right size and family.
   const refusal =
     refusals.find(({ code }) => code === 'pool_exhausted') ?? refusals.findLast(({ code }) => FULL.has(code));
   throw refusal ?? refusals[0] ?? noMatchError();

@@ -17,21 +17,24 @@ import type { Visibility } from '../core/visibility.ts';
 import { ownerLockKey } from '../core/inflight.ts';
 
 export interface ReclaimRequest {
-  /** Id, name or CIDR; undefined: all. */
+  /** The ID, name, or CIDR of the network to compare, or undefined for all networks. */
   readonly network: string | undefined;
-  /** Undefined: all VRFs; with a network, the only one that has it. */
+  /** If omitted, all VRFs are compared. With `network`, it may be omitted only if a single VRF has that network. */
   readonly vrf?: string | undefined;
-  /** Only VMs whose id has this prefix; only allocations with this tag. */
+  /** Only VMs whose ID has this prefix. */
   readonly vmIdPrefix: string | undefined;
   readonly tag: string | undefined;
   /** Only VMs that run on one of these hosts, and are not migrating. */
   readonly hosts?: ReadonlySet<string> | undefined;
   readonly live: Iterable<string>;
-  /** With `hosts`: an empty list is right, as after a reboot. */
+  /** Together with `hosts`, confirms that an empty list is correct, as it is after a reboot. */
   readonly allowsEmpty?: boolean | undefined;
   /** Seconds that an allocation must have been missing, and that it must have existed. */
   readonly graceSeconds: number;
-  /** When the list was made, at the earliest; the grace period must have ended by then. Milliseconds since 1970; undefined: now. */
+  /**
+   * The earliest time at which the list may have been made, in milliseconds since 1970. Defaults to now. An allocation is due only if its
+   * grace period had ended by then.
+   */
   readonly listedAt?: number | undefined;
   readonly dryRun: boolean;
   readonly force: boolean;
@@ -52,7 +55,7 @@ export interface ReclaimResult {
   readonly missing: readonly Missing[];
   /** With `hosts`: how many allocations were skipped because they name no host. The token of a host does not learn that. */
   readonly withoutHost?: number | undefined;
-  /** Without `hosts`: the hosts that have missing VMs, and none in the list. Their VMs were probably not meant. */
+  /** Without `hosts`, the hosts that have missing VMs and no VM in the list. The caller probably did not mean to include them. */
   readonly unlistedHosts: readonly string[];
   /** Why this list may not be applied without `force`; nothing is recorded then. */
   readonly unsafe?: string | undefined;
@@ -62,11 +65,11 @@ interface Comparison extends Omit<ReclaimResult, 'missing' | 'unsafe'> {
   /** The number of VMs in the list. */
   readonly live: number;
   readonly missing: readonly LocatedAllocation[];
-  /** Marked as missing, but in the list again. */
+  /** The allocations that are marked as missing, but whose VM is in the list again. */
   readonly back: readonly LocatedAllocation[];
 }
 
-/** Unless a request or a provider says otherwise. */
+/** The grace period that applies unless a request or a provider sets another. */
 export const DEFAULT_GRACE_SECONDS = 600;
 /** The cost of reading or describing an allocation; see {@link TimeSlicer.isDue}. */
 const READ = 8;
@@ -113,7 +116,7 @@ export class Reclaim {
     const request = { ...requested, hosts: hostsOf(scope, requested) };
     return this.#destructions.run(scope, (permit) => {
       const now = this.#transactions.now();
-      // What becomes due after it is counted, or while its proposal waits, is left to the next run.
+      // Allocations that become due after they were counted, or while the proposal awaits approval, are left to the next run.
       const proposedAt =
         request.dryRun || isLimited(scope) ? undefined : this.#destructions.proposedAt(releaseOf(request));
       const listedAt = Math.min(request.listedAt ?? now, proposedAt ?? now);
@@ -248,7 +251,7 @@ function hostsOf({ host }: Scope, { hosts }: ReclaimRequest): ReclaimRequest['ho
   throw new PoolError('forbidden', text, { field: 'host' });
 }
 
-/** The destruction of a request, which only a request with the same selection shares. */
+/** Describes a request as a destruction that may need approval. Only requests with the same selection share its subject. */
 function releaseOf({ network, vrf, vmIdPrefix, tag, hosts, graceSeconds }: ReclaimRequest) {
   const selection = {
     network,
@@ -261,7 +264,7 @@ function releaseOf({ network, vrf, vmIdPrefix, tag, hosts, graceSeconds }: Recla
   return { kind: 'release_addresses', subject: `reconcile ${JSON.stringify(selection)}` } as const;
 }
 
-/** Otherwise, another list of live VMs would spend an approval on other addresses. */
+/** Returns a digest that ties an approval to these allocations. Otherwise another list of live VMs could spend it on other addresses. */
 async function digestOfAll(all: readonly LocatedAllocation[], slicer: TimeSlicer): Promise<string> {
   const keyOf = ({ network, allocation }: LocatedAllocation) => ({
     text: `${network.id} ${allocation.offset} ${allocation.allocated_at}`,

@@ -10,9 +10,9 @@ import type { Scope } from '../core/scope.ts';
 // Several requests for addresses that succeed or fail together.
 
 /**
- * One for each request. Two requests share a part if they name different networks, and renumberings lead them to the same one.
+ * Returns a part for each request. Two requests share a part if they name different networks that renumberings forward to the same one.
  *
- * @param field of the body that says how many there are; the error names it if there are more than a network can ever have
+ * @param field the field of the request body that sets the count; the error names it if a network could never hold that many addresses
  * @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request`
  */
 export function partsOf(
@@ -40,7 +40,7 @@ export function partsOf(
   });
 }
 
-/** Refuses parts that a network can never have together, because each needs an address of its own. */
+/** Refuses parts that together need more addresses than their network could ever provide. */
 function refuseImpossible(parts: readonly RequestPart[], field: string): void {
   const counts = new Map<Network, number>();
   for (const { network, request } of parts) {
@@ -55,7 +55,7 @@ export function withIndex(error: unknown, index: number): unknown {
   return new PoolError(error.code, error.message, { ...error.details, index }, error.cause);
 }
 
-/** The owners of all parts. @throws PoolError `invalid_request` if one of them, a named address, or a unique MAC occurs twice */
+/** Returns the lock keys of all parts. @throws PoolError `invalid_request` if an owner, a named address, or a unique MAC occurs twice */
 export function lockKeysOf(parts: readonly RequestPart[]): LockKey[] {
   const subjects = new Set<LockKey>();
   const named = new Set<string>();

@@ -23,7 +23,7 @@ export type { Reservation };
 
 /** A new reservation. */
 export interface ReservationRequest extends ReservationSpec {
-  /** Instead of `expires_at`: seconds from now on. */
+  /** The lifetime in seconds from now, as an alternative to `expires_at`. */
   readonly ttl?: number | undefined;
 }
 
@@ -65,7 +65,7 @@ export class Reservations {
     }));
   }
 
-  /** A hold or a dispute may be all that the pool has of a VM that runs on another host. */
+  /** Whether a join secret must not see a reservation's owner. A hold or a dispute may be the pool's only trace of a VM on another host. */
   #hidesOwner(scope: Scope, { kind, owner, held_for }: Reservation): boolean {
     if (!scope.join || !owner) return false;
     const isElsewhere = kind === 'dispute' || held_for?.includes(scope.join.host) === false;
@@ -121,7 +121,7 @@ export class Reservations {
 }
 
 /**
- * Older nodes of a cluster store no kind, and go by the wording. This accepts and refuses what they would.
+ * Drops the `kind`, which older nodes of a cluster infer from the wording. Refuses a reason that they would take for one of ippool's own.
  *
  * @throws PoolError `invalid_request`
  */

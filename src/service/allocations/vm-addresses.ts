@@ -38,7 +38,7 @@ export class VmAddresses {
     this.#visibility = visibility;
   }
 
-  /** The allocations of a VM that a scope may see. @param vrf undefined: in all VRFs */
+  /** The allocations of a VM that a scope may see. @param vrf undefined for all VRFs */
   of(scope: Scope, vmId: string, vrf?: string): LocatedAllocation[] {
     const visibility = this.#visibility;
     return this.#pool.ofVm(vmId).filter(({ network, allocation }) => {

@@ -7,36 +7,36 @@ import type { NetworkSelector } from './network-picker.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { sleep } from '../../retry.ts';
 
-/** Requests that wait on a node at the same time. Each has a connection and a few kilobytes. */
+/** The maximum number of requests that wait on one node. Each uses a connection and a few kilobytes. */
 const MAX_WAITERS = 1000;
-/** Cool-downs and quotas end without an event of their network. Milliseconds. */
+/** The polling interval in milliseconds. It is needed because a cool-down can end, or a quota free up, without an event in the network. */
 const RETRY_MS = 1000;
-/** Between two attempts of a queue, however many addresses are released elsewhere in its networks; milliseconds. */
+/** The pause between two rounds of a queue, in milliseconds. It limits the retries when many addresses are released in its networks. */
 const PAUSE_MS = 10;
-/** After them, there may be room. */
+/** The types of the events after which there may be room. */
 const FREEING: ReadonlySet<string> = new Set(['ip_released', 'network_updated', 'reservation_removed']);
 
 /** How long a request may wait for an address. */
 export interface Wait {
   /** Aborted when the time is over, or the client has gone. */
   readonly signal: AbortSignal;
-  /** Whether the client has disconnected: nobody would learn the address. */
+  /** Whether the client has disconnected, so that nobody would learn the address. */
   readonly isGone: () => boolean;
-  /** Called when it begins to wait. */
+  /** Called when the request begins to wait. */
   readonly begins: () => void;
 }
 
 interface Waiter {
-  /** The tenant, or the token without one, whose quota it shares; undefined: nobody needs a token. */
+  /** The caller's tenant, or its token if it has no tenant. Waiters of one caller share a quota. Undefined if no token is required. */
   readonly caller: string | undefined;
-  /** Returns why there is still no room; undefined: it waits no longer. */
+  /** Tries to allocate. Returns the error code if there is still no room, or undefined if the request has stopped waiting. */
   attempt(): Promise<ErrorCode | undefined>;
   giveUp(): void;
 }
 
 /**
- * Requests that wait until an address is free. Those that wait for the same are served in the order in which they came to this
- * node; the first ones of several nodes compete, as all changes do. While they wait, they hold nothing that others need.
+ * Lets requests wait until an address is free. Requests with the same needs are served in the order in which they reached this node. Across
+ * nodes, the first waiters compete like any other changes. A waiting request holds no locks or addresses.
  */
 export class AllocationWaitQueue {
   readonly #feed: Feed;
@@ -53,11 +53,11 @@ export class AllocationWaitQueue {
   /**
    * Allocates as soon as there is room.
    *
-   * @param select that of the only request, if it has one
-   * @param wait undefined: at once, or not at all
+   * @param select the network selector, if there is a single request and it has one
+   * @param wait if undefined, the request fails at once when there is no room
    * @param allocate called again after a refusal for lack of room
-   * @throws what `allocate` throws; for lack of room only when the time is over, the client or this node goes, or others
-   *   need its place; `invalid_request` when the client has gone before there was room
+   * @throws the errors of `allocate`. Lack of room is reported only when the time is up, the client disconnects, this node stops, or the
+   * queue is full. `invalid_request` if the client has disconnected before the first attempt
    */
   allocate<T>(
     scope: Scope,
@@ -91,7 +91,7 @@ export class AllocationWaitQueue {
       needs,
       networks ?? [select, requests[0]?.vrf, scope.tenant, scope.networks && caller],
     ]);
-    await this.#queues.get(name)?.serve(); // an address that has just become free is for those that came earlier
+    await this.#queues.get(name)?.serve(); // earlier waiters get the first chance at an address that has just become free
     if (isGone()) throw new PoolError('invalid_request', 'The client has disconnected');
     try {
       return await allocate();
@@ -109,8 +109,8 @@ export class AllocationWaitQueue {
   }
 
   /**
-   * Whether one more may wait. When all places are taken, a caller gets one of whoever has the most, as long as that has more
-   * afterwards: so nobody, and no group of others, can keep a caller from its share.
+   * Returns whether one more request may wait. When the queue is full, it evicts the newest waiter of the caller with the most waiters,
+   * provided that caller has at least two more than this one. So other callers cannot keep a caller from its fair share.
    */
   #makeRoom(caller: string | undefined): boolean {
     const all = [...this.#queues.values()].flatMap((queue) => [...queue]);
@@ -143,19 +143,19 @@ export class AllocationWaitQueue {
     this.#timer = this.#subscription = undefined;
   }
 
-  /** Their ids, whatever text names them. */
+  /** Returns the IDs of the requested networks, whether the requests name them by ID, name, or CIDR. */
   #networksOf(scope: Scope, requests: readonly AllocationRequest[]): string[] {
     return requests.flatMap(({ network, vrf }) => this.#visibility.named(scope, network, vrf).map(({ id }) => id));
   }
 }
 
-/** Those that wait for the same, in the order in which they came. */
+/** The waiters that have the same needs, in order of arrival. */
 class Queue extends Set<Waiter> {
   readonly #networks: readonly string[] | undefined;
   #serving: Promise<void> | undefined;
   #isWoken = false;
 
-  /** @param networks undefined: any */
+  /** @param networks the IDs of the networks whose events wake this queue, or undefined for all networks */
   constructor(networks: readonly string[] | undefined) {
     super();
     this.#networks = networks;
@@ -165,7 +165,7 @@ class Queue extends Set<Waiter> {
     return this.#networks?.includes(network) ?? true;
   }
 
-  /** Lets them try until there is no room for one. Concurrent calls share this. */
+  /** Lets the waiters try in order until one finds the pool exhausted. Concurrent calls share one round. */
   serve(): Promise<void> {
     this.#serving ??= this.#serve().finally(() => {
       this.#serving = undefined;
@@ -174,7 +174,7 @@ class Queue extends Set<Waiter> {
     return this.#serving;
   }
 
-  /** As {@link serve}, and once more if that is under way: what has become free may have come too late for it. */
+  /** As {@link serve}, but if a round is under way, another follows it, because the running round may miss the address that was freed. */
   wake(): void {
     this.#isWoken = this.#serving !== undefined;
     if (!this.#isWoken) void this.serve();
@@ -186,7 +186,7 @@ class Queue extends Set<Waiter> {
       if (limited.has(waiter.caller)) continue;
       const refusal = await waiter.attempt();
       if (refusal === 'pool_exhausted') break;
-      if (refusal) limited.add(waiter.caller); // its quota may concern nobody else
+      if (refusal) limited.add(waiter.caller); // the exceeded quota may not apply to other callers
     }
     if (this.size > 0) await sleep(PAUSE_MS);
   }
@@ -204,7 +204,7 @@ function waitIn<T>(queue: Queue, { caller, signal, refusal }: Waited, allocate: 
     let isTrying = false;
     const giveUp = () => {
       leave();
-      if (!isTrying) reject(latest); // otherwise, the outcome counts: it may be an address
+      if (!isTrying) reject(latest); // a running attempt may still get an address, so its outcome decides
     };
     const leave = () => {
       queue.delete(waiter);

@@ -10,9 +10,9 @@ import type { AllocationRequest, AllocationResult, RequestPart } from './allocat
 
 /** What a request for one address would like to have. As in DHCP, a wish that cannot be granted never makes the request fail. */
 export interface Wishes {
-  /** For a new allocation. A network that does not contain this address ignores it without a warning. */
+  /** The preferred address for a new allocation. A network that does not contain this address ignores it without a warning. */
   readonly ip?: string | undefined;
-  /** For an allocation without a MAC: a canonical MAC, or `auto`. */
+  /** The preferred MAC for an allocation that has none: a canonical MAC, or `auto`. */
   readonly mac?: string | undefined;
 }
 
@@ -85,7 +85,7 @@ function tryIp(
   return reason === undefined ? attempt : `${ip} ${reason}`;
 }
 
-/** Why an address that a request could demand would not be chosen for it; undefined if it could be. */
+/** Returns why ippool would not choose an address by itself, although a request could demand it. Undefined if ippool could choose it. */
 function whyNotChosen(
   { strangers }: AddressSpace,
   network: Network,

@@ -16,8 +16,8 @@ const SELF: Scope = { actor: 'ippool', requestId: 'cluster' };
 const NOBODY = { at: 0, actor: '', request_id: '' } as const;
 
 /**
- * Records what changes about the cluster itself, for the audit log and the events. Every node looks, and one of them records what
- * all of them see.
+ * Records changes of the cluster itself, for the audit log and the event stream. Every node polls and sees the same change, but only one of
+ * them ends up recording it.
  */
 export class ClusterLog {
   readonly #options: ClusterLogOptions;
@@ -26,13 +26,13 @@ export class ClusterLog {
     this.#options = options;
   }
 
-  /** Whether this node has been running longest. What only one of them should do is its work. */
+  /** Whether this node has been running longest. That node does the work that only one node should do. */
   get isLeader(): boolean {
     const [first] = this.#options.system.nodes.keys();
     return first === this.#options.node;
   }
 
-  /** Compares the cluster with what was recorded last. @param scope of the request that has changed it, if there was one */
+  /** Records how the cluster differs from its last recorded state. @param scope the request that has changed the cluster, if any */
   async poll(scope = SELF): Promise<void> {
     const { system, cluster, changes } = this.#options;
     const seen = await cluster.seen();

@@ -8,24 +8,24 @@ export interface ClusterOptions {
   readonly membership: Membership;
   /** Id of this node. */
   readonly node: string;
-  /** Name of the cluster; undefined: the id that the store has for it. */
+  /** The name of the cluster. If undefined, the store's ID for the cluster is used. */
   readonly name: string | undefined;
   /** Whether each node runs a member, so that every learner belongs to one of our nodes. */
   readonly ownsMembers: boolean;
   readonly probe: Probe;
-  /** Milliseconds for which a change of the members is repeated while the members are still connecting to each other. */
+  /** How long a change of the members is retried while the members are still connecting to each other, in milliseconds. */
   readonly settleMs: number;
 }
 
 /** Probes the processes directly, because the shared store lists a killed one for up to 15 s. */
 export interface Probe {
-  /** Whether a member responds at its address; undefined: only the store knows the members. */
+  /** Tests whether a member responds at its address. Undefined if only the store can tell the state of the members. */
   readonly member: ((address: string) => Promise<boolean>) | undefined;
   /** Whether a node responds; true also if that cannot be determined. */
   readonly node: (node: LiveNode) => Promise<boolean>;
 }
 
-/** A member, and whether it responds. Without a response, it has no state. */
+/** A member, and whether it responds. A member that does not respond has no `state`. */
 export interface ProbedMember extends Member {
   readonly responds: boolean;
   /** Whether its database will soon refuse changes. */
@@ -35,12 +35,12 @@ export interface ProbedMember extends Member {
 export interface ClusterState {
   readonly cluster: string;
   readonly node: string;
-  /** The member that this node runs; undefined: it runs none. */
+  /** The member that this node runs, if it runs one. */
   readonly own: ProbedMember | undefined;
   readonly leader: ProbedMember | undefined;
-  /** By node: 2 comes before 10. */
+  /** The members, sorted by node, with numbers in numeric order: 2 comes before 10. */
   readonly members: readonly ProbedMember[];
-  /** Processes that are alive, by node; undefined: unknown at the moment. */
+  /** The processes that are alive, sorted by node. Undefined if that cannot be determined at the moment. */
   readonly nodes: readonly LiveNode[] | undefined;
 }
 
@@ -79,7 +79,7 @@ export class Cluster {
     return (await this.#options.membership.nodes()).toSorted(byNode);
   }
 
-  /** The cluster as its database knows it, without asking each process: all nodes see the same. */
+  /** Returns the cluster as its database knows it. It probes no process, so all nodes get the same result. */
   async seen(): Promise<Seen> {
     const { membership, node } = this.#options;
     const [{ members }, live] = await Promise.all([membership.cluster(), membership.nodes()]);
@@ -88,7 +88,7 @@ export class Cluster {
   }
 
   /**
-   * Adds a member, which gets its vote when it has started and caught up. Waits while another one is getting its vote.
+   * Adds a member as a learner, which is promoted when it has started and caught up. Waits while another learner awaits promotion.
    *
    * @throws PoolError `node_exists`, `quorum_at_risk`
    */
@@ -106,11 +106,11 @@ export class Cluster {
   }
 
   /**
-   * Removes a member and fences its node off, so that nothing it writes takes effect; for a node without a member, only the
-   * latter. The order matters: a node that is fenced off ends, which must not happen to one that etcd then refuses to
-   * remove. If the first step succeeds and the second fails, a repeat that names the node finishes the removal.
+   * Removes a member, and then fences its node off, so that the node's writes no longer take effect. A node without a member is only fenced
+   * off. The order matters: a fenced node exits, which must not happen if etcd then refuses to remove its member. If the first step
+   * succeeds and the second fails, a retry that names the node finishes the removal.
    *
-   * @param named a node, or the id or address of a member
+   * @param named a node, or the ID or address of a member
    * @throws PoolError `node_not_found`, `quorum_at_risk`
    */
   async remove(scope: Scope, named: string): Promise<void> {
@@ -155,8 +155,8 @@ export class Cluster {
   }
 
   /**
-   * Changes the members. etcd refuses every change until its members have been connected for 5 s, and a second learner until
-   * the first has its vote: both pass by themselves if all members respond, so the change is repeated then.
+   * Changes the members. etcd refuses every change until its members have been connected for 5 s, and refuses a second learner until the
+   * first is promoted. Both conditions end by themselves if all members respond, so in that case the change is retried.
    */
   async #change(change: () => Promise<void>): Promise<void> {
     const late = AbortSignal.timeout(this.#options.settleMs);
@@ -189,7 +189,7 @@ function leaderOf<M extends Member & { readonly responds: boolean }>(members: re
   return members.find(({ id, responds }) => responds && id === newest?.leader);
 }
 
-/** A majority of the remaining members has to be up. */
+/** Refuses to remove a member unless a majority of the remaining voting members is up. */
 function refuseLoss(members: readonly ProbedMember[], leaving: ProbedMember): void {
   const rest = members.filter((member) => !member.isLearner && member !== leaving);
   const up = rest.filter(({ responds }) => responds);

@@ -12,7 +12,7 @@ export function referencesOf({ meta }: Attributes): OvnReference[] {
   return [...(markOf(meta, 'ovnReferences') ?? [])];
 }
 
-/** What OVN-Kubernetes calls the owner, such as a VM; undefined: the address belongs to its workload. */
+/** Returns OVN-Kubernetes' name for the owner of an address, such as a VM. Undefined if the address belongs to its workload. */
 export function ownerIn({ meta }: Attributes): string | undefined {
   return markOf(meta, 'ovnOwner');
 }
@@ -21,7 +21,7 @@ export function ownerIn({ meta }: Attributes): string | undefined {
  * The references of a cluster in a network, in the order of their addresses. It searches the bytes of all allocations, because
  * labels have no index.
  *
- * @param workload undefined: those of all
+ * @param workload if undefined, the references of all workloads are returned
  */
 export function* referencesIn(
   network: Network,

@@ -13,29 +13,29 @@ import type { Scope } from '../core/scope.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { referencesIn } from './reference.ts';
 
-/** A network of OVN-Kubernetes, as one of the clusters that share it names it. */
+/** Identifies a network of OVN-Kubernetes, and one of the clusters that share it. */
 export interface Membership {
-  /** Short enough for the names of the VRF and the networks. */
+  /** The network's name, shortened if necessary to fit into the names of the VRF and the networks. */
   readonly name: string;
-  /** As the cluster has sent it. */
+  /** The network's name as the cluster has sent it. */
   readonly fullName: string;
   readonly cluster: string;
 }
 
-/** One family of such a network. */
+/** The IPv4 or IPv6 subnet of an OVN network. */
 export interface Subnet {
   readonly cidr: Cidr;
   readonly excluded: readonly Range[];
 }
 
 export interface RegistrationsOptions extends AllocationsOptions {
-  /** For how long deleted networks can be restored; milliseconds. */
+  /** How long deleted networks can be restored, in milliseconds. */
   readonly keepDeletedMs?: number | undefined;
 }
 
 const nameOf = (name: string, family: Family) => `${name}-ipv${family}`;
 
-/** The networks behind a name, IPv4 first; none if nobody has registered it. */
+/** Returns ippool's networks for the name of an OVN network, IPv4 first. The list is empty if no cluster has registered the name. */
 export function networksOf(visibility: Visibility, scope: Scope, name: string): Network[] {
   return ([4, 6] as const).flatMap((family) => visibility.named(scope, nameOf(name, family), OVN_VRF_PREFIX + name));
 }
@@ -52,7 +52,7 @@ export class Registrations {
     this.#options = options;
   }
 
-  /** The networks behind each name. */
+  /** Returns ippool's networks for each OVN network, by its full name. */
   list(scope: Scope): Map<string, Network[]> {
     const { transactions, visibility } = this.#options;
     transactions.local();
@@ -66,7 +66,7 @@ export class Registrations {
   }
 
   /**
-   * Adds the networks for the first cluster, and records each further one.
+   * Registers a cluster for an OVN network. The first registration creates the networks, and later ones only add their cluster.
    *
    * @param subnets at most one of each family, IPv4 first
    * @throws PoolError `network_exists` if others have registered other subnets or exclusions; as {@link decideAddNetwork}
@@ -109,7 +109,7 @@ export class Registrations {
   }
 
   /**
-   * Ends the registration of a cluster, if there is one. The networks go with the last one, unless others have addresses there.
+   * Ends the registration of a cluster, if there is one. The networks are deleted with the last one, unless they still have allocations.
    *
    * @throws PoolError `network_in_use` while workloads of the cluster have addresses
    */

@@ -16,11 +16,11 @@ import { isSameReference, referencesIn, referencesOf } from './reference.ts';
 import { isRegistered, type Membership, networksOf } from './registrations.ts';
 
 export interface WorkloadRequest extends Membership, OvnReference {
-  /** What outlives the workload, such as a VM, and shares its addresses with the next one. */
+  /** The object that outlives the workload, such as a VM. Its next workload gets the same addresses. */
   readonly owner: string | undefined;
-  /** Stands for the owner, or else for the workload. */
+  /** The VM ID that represents the owner, or the workload if there is no owner. */
   readonly vm_id: string;
-  /** Exactly these, at most one of each family; empty: one of each family of the network. */
+  /** The exact addresses to allocate, at most one per family. If empty, the workload gets one address in each family of the network. */
   readonly addresses: readonly Address[];
 }
 
@@ -33,7 +33,7 @@ export class Workloads {
   }
 
   /**
-   * Allocates the addresses of a workload, all or none; or returns those that it has, or that its owner has.
+   * Allocates the addresses of a workload, all or none. If the workload or its owner already has addresses, it returns those.
    *
    * @throws PoolError `network_not_found`; `address_taken` for a third workload of an owner; as {@link decidePart}
    */
@@ -106,7 +106,7 @@ function allocationsOf(networks: readonly Network[], { cluster, workload }: OvnR
   );
 }
 
-/** One for each network in which the workload gets an address. */
+/** Returns a request for each network in which the workload gets an address. */
 function requestsFor(networks: readonly Network[], request: WorkloadRequest): AllocationRequest[] {
   const [known] = allocationsOf(networks, request);
   const owner = known ? ownerOf(known.allocation) : { vm_id: request.vm_id, nic: '' };
