@@ -7,13 +7,13 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
-/** What a batch has decided so far, which the state does not show yet. */
+/** The blocks and names that a batch has chosen so far, which the state does not show yet. */
 export class CarveDraft {
   readonly pending = new PendingBlocks();
   /** Ids and names, each with its VRF. */
   readonly #names = new Set<string>();
 
-  /** @throws PoolError `conflict` for a name that an earlier request of the batch gets, perhaps the same one */
+  /** Claims names for this batch. @throws PoolError `conflict` if an earlier request of the batch, perhaps a duplicate, has one of them */
   name(vrf: string, names: readonly string[]): void {
     const all = names.map((name) => `${vrf}\0${name}`);
     if (all.some((name) => this.#names.has(name)))
@@ -31,17 +31,17 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-/** The outcome of a request; undefined: it waits for the next batch. */
+/** The outcome of a request, or undefined if the request waits for the next batch. */
 type Outcome = { readonly result: unknown } | { readonly error: unknown } | undefined;
 
-/** Networks that one commit adds at most, unless one request has more. */
+/** A batch takes no further requests once it adds this many networks. */
 const MAX_BATCH = 100;
 /** A request that takes fewer steps than this is decided without a pause; see {@link Steps}. */
 const PAUSE = 4000;
 
 /**
- * Decides requests together that arrive while a commit is on its way, and commits them at once: changes of networks run one at a
- * time, and on a shared store each of them is a race with the other nodes.
+ * Collects the carve requests that arrive during a commit, and decides and commits them as one batch. This helps because changes of
+ * networks run one at a time, and on a shared store each commit is a race with the other nodes.
  */
 export class CarveBatches {
   readonly #transactions: Transactions;
@@ -84,7 +84,7 @@ export class CarveBatches {
 
   /** Returns the outcomes in the order of the requests. @throws PoolError when the commit fails */
   async #commit(batch: readonly Waiting[]): Promise<Outcome[]> {
-    await this.#transactions.latest(); // so that what is refused here is refused by the newest state
+    await this.#transactions.latest(); // so that refusals are based on the newest state
     const own = { actor: '', requestId: '' }; // each event has the actor of its request
     return this.#transactions.commitExclusive(
       own,
@@ -109,13 +109,14 @@ function* decideBatch(batch: readonly Waiting[], origin: Origin): Steps<Decision
         result[nth] = { result: decision.result };
       } catch (error) {
         draft.pending.release(pending);
-        // The next batch sees what it collides with, or that there is room: this one may not become durable.
+        // If earlier requests of this batch have events, they may be the cause of the refusal, and may never become durable. So the request
+        // is postponed to the next batch, which sees either the real conflict or free room.
         if (events.length === 0 || !(error instanceof PoolError)) result[nth] = { error };
       }
     }
     return { events, result };
   } finally {
-    draft.pending.release(0); // until the events are applied
+    draft.pending.release(0); // the blocks count as free again until the events are applied
   }
 }
 

@@ -31,17 +31,17 @@ export type { BlockState };
 
 /** Blocks to carve, as requested. */
 export interface CarveRequest extends Omit<CarveSpec, 'prefixLength'> {
-  /** One of these, unless `cidr` is set. */
+  /** The size of each block. Either this or `hosts` is required, unless `cidr` is set. */
   readonly prefixLength?: number | undefined;
-  /** How many addresses for hosts each has at least. */
+  /** The minimum number of host addresses in each block. */
   readonly hosts?: number | undefined;
-  /** Undefined: one. Several with a name are called `name-1`, `name-2` … */
+  /** The number of blocks; defaults to one. If both `count` and `name` are set, the blocks are called `name-1`, `name-2`, and so on. */
   readonly count?: number | undefined;
-  /** A repeated request with the same name, or key, gets what the first one has carved. */
+  /** The name of the block. A repeated request with the same name, or the same key, gets the blocks that the first request carved. */
   readonly name?: string | undefined;
-  /** Letters and digits for ids, which nobody else has. */
+  /** A unique idempotency key of letters and digits, from which the IDs of the blocks are derived. */
   readonly key?: string | undefined;
-  /** Where they will be realized; undefined: nowhere. */
+  /** Set if the blocks will be created as subnets at a provider. */
   readonly subnet?: { readonly provider?: string | undefined } | undefined;
 }
 
@@ -49,22 +49,22 @@ type BlockQuery = BlockFilter & Placement & { readonly vrf?: string | undefined;
 
 export interface CarvingOptions extends ContainersOptions {
   readonly occupancy: Occupancy;
-  /** The addresses that a provider keeps in each subnet. @param provider undefined: any */
+  /** Returns the addresses that a provider reserves in each subnet. @param provider undefined if it may be any provider */
   readonly endsKeptBy: (provider: string | undefined) => Ends;
-  /** Of networks that are carved without a gateway; undefined: none. */
+  /** The gateway for networks that are carved without one. If undefined, such networks have no gateway. */
   readonly defaultGateway?: 'first' | 'last' | undefined;
 }
 
 export interface Carved {
   readonly blocks: readonly Block[];
-  /** Whether one of them did not exist before. */
+  /** Whether at least one of the blocks was created by this request. */
   readonly isNew: boolean;
 }
 
 const NAME_LENGTH = 64;
 /** The cost of looking up a block, and of making one for the response; see {@link Steps}. */
 const [FIND, MAKE] = [10, 120] as const;
-/** Blocks that a list visits between two turns of the event loop: about a millisecond of work. */
+/** How many blocks a list visits before it yields to the event loop: about a millisecond of work. */
 const SLICE = 100;
 
 /** Carves networks and containers from containers. */
@@ -78,17 +78,17 @@ export class Carving {
   }
 
   /**
-   * Carves blocks from a container: those that a repeated request has carved already, and the others, or none.
+   * Carves blocks from a container, all or none. For a repeated request, it returns the existing blocks and carves only the missing ones.
    *
-   * @param text id, name, or CIDR of the container
-   * @throws PoolError `network_not_found`, `ambiguous_vrf`; as {@link decideCarve}; `network_exists` when something else has a
-   *   name; `forbidden` as for an addition in any other way: that a caller sees the container permits nothing
+   * @param text ID, name, or CIDR of the container
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`; as {@link decideCarve}; `network_exists` if a different block has one of the
+   * names; `forbidden` as for adding a network directly, since seeing the container does not permit carving from it
    */
   async carve(scope: Scope, text: string, request: CarveRequest, vrf?: string): Promise<Carved> {
     return this.#batches.add(scope, await this.#decider(scope, text, request, vrf));
   }
 
-  /** The decision of {@link carve}, for a commit of its own that does more. */
+  /** Returns the decision function of {@link carve}, for a caller that commits it together with other events. */
   async carving(scope: Scope, text: string, request: CarveRequest, vrf?: string) {
     const decide = await this.#decider(scope, text, request, vrf);
     return (origin: Origin): Decision<Carved> => {
@@ -137,7 +137,7 @@ export class Carving {
       container.vrf,
       missing.flatMap(({ id, name }) => (name === undefined ? [id] : [id, name])),
     );
-    // Another node may remove them from the shared state before the response.
+    // Build the response from a private copy, because another node may remove the new blocks from the shared state before it is sent.
     const fresh = new AddressSpace();
     yield* mapStepwise(events, MAKE, (event) => fresh.apply(event));
     const blocks = children.map(({ id }, nth) => known[nth] ?? fresh.find(id) ?? fresh.tree.container(id));
@@ -145,12 +145,12 @@ export class Carving {
   }
 
   /**
-   * The blocks of a container in order: those of a prefix length, or the free space as the fewest CIDRs and what else there is.
-   * Who has them is in there for what the caller may see.
+   * Lists the blocks of a container in address order. With a prefix length, it lists the blocks of that length. Without one, it lists the
+   * free space as the fewest possible CIDRs, along with the used parts. Holders that the caller may not see are omitted.
    *
-   * @param text id, name, or CIDR of the container
-   * @param from the address at which they begin; undefined: at its first one
-   * @throws PoolError `network_not_found`, `ambiguous_vrf`; `invalid_request` for a network, and for another prefix length
+   * @param text ID, name, or CIDR of the container
+   * @param filter its `from` is the address at which the list begins, by default the container's first address
+   * @throws PoolError `network_not_found`, `ambiguous_vrf`; `invalid_request` for a network, or for an invalid prefix length
    */
   async *blocks(scope: Scope, text: string, filter: BlockQuery): AsyncGenerator<BlockState[]> {
     const { pool, transactions, visibility, occupancy } = this.#options;
@@ -182,10 +182,10 @@ export class Carving {
     yield slice;
   }
 
-  /** Whether a list of {@link blocks} is longer than this. It takes a step for each child at most. @throws PoolError as that list */
+  /** Whether {@link blocks} would list more than `most` blocks. It takes at most a step per child. @throws PoolError as {@link blocks} */
   async hasMoreBlocks(scope: Scope, text: string, query: BlockQuery, most: bigint): Promise<boolean> {
     const { prefixLength, status, vrf, from } = query;
-    // Such a list has a few rows for each child.
+    // These lists are short: they have only a few rows for each child of the container.
     if (prefixLength === undefined || status === 'partial') return false;
     await this.#options.transactions.latest();
     const container = this.#options.visibility.resolveContainer(scope, text, vrf);
@@ -218,7 +218,10 @@ export class Carving {
     }
   }
 
-  /** What an earlier request has carved. What the caller may not see is a conflict, as for any other addition. */
+  /**
+   * Returns the block that an earlier, identical request has carved. A block that the caller may not see causes a conflict later, as it
+   * does for any other addition.
+   */
   #existing(
     scope: Scope,
     container: Container,
@@ -253,7 +256,7 @@ function prefixLengthOf({ cidr, prefixLength, hosts }: CarveRequest, container: 
   throw invalid('prefix_length', 'the size of the network is missing; set prefix_length, hosts, or cidr');
 }
 
-/** Ids follow from the key, if there is one: so a repeated request finds what the first one has carved, on any node. */
+/** Returns the IDs and names of the blocks. With a key, the IDs are derived from it, so a retry on any node finds the same blocks. */
 function childrenOf({ cidr, key, name, count }: CarveRequest, random: () => number): ChildName[] {
   if (cidr && (count ?? 1) > 1) throw invalid('count', 'it cannot be more than 1 together with cidr; omit one of them');
   if (name !== undefined && count !== undefined && `${name}-${count}`.length > NAME_LENGTH)

@@ -33,9 +33,9 @@ export interface TreeEntry {
 
 interface TreeQuery {
   readonly vrf?: string | undefined;
-  /** A position, as {@link ./tree-position.ts} writes it. */
+  /** The cursor after which the list continues; see {@link ./tree-position.ts}. */
   readonly after?: string | undefined;
-  /** Networks that fail it are left out, for far less than their entries would cost. */
+  /** A prefilter. Networks that fail it are skipped, which is much cheaper than building their entries. */
   readonly isNeeded?: ((block: Block) => boolean) | undefined;
 }
 
@@ -45,13 +45,13 @@ export interface ContainersOptions {
   readonly visibility: Visibility;
   /** Uniform in [0, 1). */
   readonly random: () => number;
-  /** For how long deleted containers can be restored; milliseconds. */
+  /** How long deleted containers can be restored, in milliseconds. */
   readonly keepDeletedMs?: number | undefined;
 }
 
-/** Entries that a list visits between two turns of the event loop: about a millisecond of work. */
+/** How many entries a list visits before it yields to the event loop: about a millisecond of work. */
 const SLICE = 250;
-/** Networks that it leaves out in the time of one entry. */
+/** How many networks a list can skip in the time that one entry takes. */
 const SKIPPED = 8;
 
 /** The use cases of containers, and of the tree that they make with the networks. */
@@ -70,9 +70,10 @@ export class Containers {
   }
 
   /**
-   * Adds a container around what there is in it.
+   * Adds a container. Existing networks and containers inside its CIDR become its contents.
    *
-   * @throws PoolError as {@link decideAddContainer}; `forbidden` for a caller that sees certain networks only: there may be others in it
+   * @throws PoolError as {@link decideAddContainer}; `forbidden` for a caller that is limited to certain networks, because the container
+   * may include other networks
    */
   add(
     scope: Scope,
@@ -106,7 +107,7 @@ export class Containers {
   }
 
   /**
-   * Removes a container; what is in it stays.
+   * Removes a container; the networks and containers inside it stay.
    *
    * @param keepMs for how long it can be restored
    * @throws PoolError `network_not_found`, and as the precondition
@@ -150,14 +151,14 @@ export class Containers {
     }
   }
 
-  /** What lies in a container and in no smaller one. @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request` for a network */
+  /** Lists the direct children of a container. @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_request` for a network */
   async *children(scope: Scope, text: string, vrf?: string): AsyncGenerator<TreeEntry[]> {
     const { transactions, visibility } = this.#options;
     await transactions.latest();
     yield* this.#entries(scope, singly(this.#childrenOf(scope, visibility.resolveContainer(scope, text, vrf))));
   }
 
-  /** What is in a container that the caller may not see lies in the next larger one. */
+  /** Yields the children of a container. A child container that the caller may not see is replaced by its own children. */
   *#childrenOf(scope: Scope, container: Container): Generator<Block> {
     const { pool, visibility } = this.#options;
     for (const block of pool.tree.children(container)) {
@@ -166,7 +167,7 @@ export class Containers {
     }
   }
 
-  /** @param runs each a container, or networks between which none begins */
+  /** @param runs each run is either one container, or consecutive networks with no container beginning between them */
   async *#entries(
     scope: Scope,
     runs: Iterable<readonly Block[]>,
@@ -189,8 +190,8 @@ export class Containers {
   }
 
   /**
-   * Returns what adds the entries of a run to a slice; call it with the runs in order. It is apart from {@link #entries} because V8
-   * takes 30 ms to compile a hot loop in an asynchronous generator, which is as long as a list of 100,000 networks takes.
+   * Returns a function that adds the entries of a run to a slice; call it with the runs in order. It is separate from {@link #entries}
+   * because V8 takes 30 ms to compile a hot loop in an asynchronous generator, which is as long as listing 100,000 networks takes.
    */
   #placer(scope: Scope): (run: readonly Block[], slice: TreeEntry[]) => void {
     /** The containers around the last entry that the caller may see, the largest first. */
@@ -201,7 +202,7 @@ export class Containers {
         around ??= this.#around(scope, first);
         while (!isIn(around.at(-1), first)) around.pop();
         const parent = around.at(-1);
-        // If the last one is in it, the rest has the same parent.
+        // If the last block of the run is inside this parent too, all remaining blocks have the same parent.
         const end = isIn(parent, blocks.at(-1) ?? first) ? blocks.length : at + 1;
         for (; at < end; at++) slice.push({ block: blocks[at] as Block, parent, depth: around.length });
         if (first.kind === 'container') around.push(first);
@@ -235,7 +236,7 @@ export class Containers {
   }
 }
 
-/** @param container undefined: the top of the tree */
+/** @param container undefined stands for the root of the tree, which contains every block */
 function isIn(container: Container | undefined, block: Block): boolean {
   return !container || (container.vrf === block.vrf && contains(container.cidr, block.cidr));
 }

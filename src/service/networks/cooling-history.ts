@@ -17,7 +17,7 @@ interface Search {
   readonly after?: string;
 }
 
-/** This much is always replayed, in case the cool-down was shortened just before the deletion. */
+/** At least this much history before the deletion is replayed, in case the cool-down was shortened just before it. */
 const RECENT_MS = 3_600_000;
 const TYPES = [
   'ip_allocated',
@@ -29,11 +29,11 @@ const TYPES = [
 ] as const;
 
 /**
- * What was cooling or sticky in a network at its deletion, and still would be. A deletion keeps only the settings and the
- * reservations, so this replays the recent history of the addresses.
+ * Returns the addresses that were cooling or sticky when a network was deleted, and still would be now. A deletion keeps only the settings
+ * and the reservations, so this replays the recent history of the addresses.
  *
  * @param now milliseconds since 1970
- * @param after the record of the deletion; undefined: it is the newest one
+ * @param after the ID of the deletion's record; if undefined, the search starts at the network's newest record
  */
 export async function coolingAtDeletion(
   history: Pick<History, 'search'>,
@@ -59,7 +59,7 @@ export async function coolingAtDeletion(
   return [...snapshotPartsOf(network).cooling].filter((event) => !isOver(event));
 }
 
-/** The events of some addresses of a network, newest first. Before a split or merge, they are those of other networks. */
+/** Yields the events for a range of a network, newest first. At a split or merge, it continues in the networks that came before. */
 async function* eventsAt(
   history: Pick<History, 'search'>,
   search: Search,

@@ -25,7 +25,7 @@ export interface DeletedBlock {
   readonly block: Block;
   /** Milliseconds since 1970. */
   readonly deleted_at: number;
-  /** Until then, it can be restored. */
+  /** The time until which the block can be restored. */
   readonly kept_until: number;
 }
 
@@ -39,7 +39,7 @@ export interface DeletedNetworksOptions {
   readonly atOnce?: number | undefined;
 }
 
-/** Allocations that one commit restores: about 10 ms of work. */
+/** The default number of allocations that one commit restores: about 10 ms of work. */
 const SLICE = 500;
 
 /** The use cases of networks and containers that are deleted and can be restored. */
@@ -50,7 +50,7 @@ export class DeletedNetworks {
     this.#options = options;
   }
 
-  /** What can be restored, the first deleted first. @param vrf undefined: of all VRFs */
+  /** Lists the networks and containers that can be restored, oldest deletion first. @param vrf undefined for all VRFs */
   list(scope: Scope, vrf?: string): DeletedBlock[] {
     this.#options.transactions.local();
     return this.#visible(scope, vrf).flatMap(({ at, kept: { since = at, until, events } }) =>
@@ -59,11 +59,11 @@ export class DeletedNetworks {
   }
 
   /**
-   * Restores a deleted network or container with its id, settings, and reservations, with the allocations that its deletion
-   * released, and with what was cooling. One that exists is returned as it is, so that a request can be repeated.
+   * Restores a deleted network or container with its ID, settings, and reservations, the allocations that its deletion released, and its
+   * cool-downs. If it already exists, it is returned, so the request is idempotent.
    *
-   * @param text id, name, or CIDR; of several, the one that was deleted last
-   * @throws PoolError `network_not_found`, `history_incomplete`; as {@link decideRestoreDeleted}; `forbidden` as for an addition
+   * @param text ID, name, or CIDR; if several deletions match, the latest is restored
+   * @throws PoolError `network_not_found`, `history_incomplete`; as {@link decideRestoreDeleted}; `forbidden` as for adding a network
    */
   async restore(scope: Scope, text: string, vrf?: string): Promise<Block> {
     const { pool, transactions, visibility, atOnce = SLICE } = this.#options;
@@ -95,9 +95,9 @@ export class DeletedNetworks {
   /**
    * Forgets a deleted network or container, so that nothing can restore it.
    *
-   * @param before may refuse
-   * @returns false: there is none, or something that exists has this id, name, or CIDR
-   * @throws PoolError `ambiguous_network` if a deleted one shares the name or CIDR: a repeated request would purge them in turn
+   * @param before is called before the purge, and may throw to refuse it
+   * @returns false if no deleted network or container matches, or if the text is the ID of an existing one
+   * @throws PoolError `ambiguous_network` if several match, deleted or not, because retries would purge them one by one
    */
   async purge(scope: Scope, text: string, vrf?: string, before?: (deletion: Deletion) => void): Promise<boolean> {
     const { transactions, visibility } = this.#options;
@@ -133,7 +133,7 @@ export class DeletedNetworks {
           const network = pool.find(id);
           if (!network) return { events: [], result: undefined };
           visibility.requireVrf(scope, network.vrf);
-          const state = stateOf([networkAdded(network)]); // so that two of them do not get one address
+          const state = stateOf([networkAdded(network)]); // a scratch copy, so that no address is restored twice
           const isMissing = (event: Released) =>
             event.type === 'ip_released' ||
             (network.offsetOf(event.ip) !== undefined && coolingAgain(network, event, origin) !== undefined);
@@ -146,12 +146,12 @@ export class DeletedNetworks {
     }
   }
 
-  /** What must be idle during a restore: all networks if a quota applies, because allocations in others may count against it too. */
+  /** Returns the network to close during a restore, or ALL if a quota applies, because allocations elsewhere may count against it too. */
   #accessFor(scope: Scope, id: string, vrf = DEFAULT_VRF): string {
     return this.#options.quotas.lockKeysOf(scope, [{ id, vrf }]).length > 0 ? ALL : id;
   }
 
-  /** What the deletion of a network has released, and its restoration has not allocated again. */
+  /** Returns the releases of a network's deletion that its restore has not yet undone, and the cool-downs to restore. */
   async #missingIn(network: string): Promise<Released[]> {
     const again = new Set<string>();
     const types = ['ip_allocated', 'network_added', 'network_removed'];
@@ -189,10 +189,11 @@ export class DeletedNetworks {
   }
 
   /**
-   * What is cooling or sticky since before the deletion of a network, followed by what the deletion has released, the last first.
+   * Returns the addresses that were already cooling or sticky when a network was deleted, followed by the deletion's releases, newest
+   * first.
    *
-   * @param after the record of the deletion, when a restore continues; undefined: the newest one, which is about to be restored
-   * @throws PoolError `history_incomplete` before a restore begins
+   * @param after the ID of the deletion's record when a restore continues; undefined when the restore is about to begin
+   * @throws PoolError `history_incomplete`, only before a restore begins
    */
   async #releasedBy(deletion: Deletion, after?: string): Promise<Released[]> {
     const { history, transactions } = this.#options;
@@ -216,7 +217,7 @@ function ambiguousError(text: string, live: Block | undefined, deletions: readon
   return new PoolError('ambiguous_network', message, { field: 'network', candidates });
 }
 
-/** An allocation, whenever it was released or allocated again. */
+/** Returns a key that identifies an allocation across its release and its restore. */
 function keyOf({ ip, at, allocated_at = at }: IpAllocated | IpReleased): string {
   return `${ip} ${allocated_at}`;
 }

@@ -15,7 +15,7 @@ type Searchable = Pick<History, 'search'>;
 /**
  * The allocations that a deletion has released, the last first, with the IDs of their records.
  *
- * @param after the record of the deletion; undefined: the newest one
+ * @param after the ID of the deletion's record; if undefined, the search starts at the network's newest record
  */
 export async function releasedBy(history: Searchable, deletion: Deletion, after?: string) {
   const released: { readonly id: string; readonly event: IpReleased }[] = [];
@@ -45,7 +45,7 @@ export async function requireAllReleased(
   // A restore that takes several commits finds the remaining allocations through this record.
   const id = await recordOf(history, deletion);
   if (id !== undefined) {
-    // Earlier releases did not count the allocations.
+    // Deletions that were recorded by earlier releases of ippool have no count of allocations, so look for gaps in the history instead.
     const oldest = released.at(-1)?.id ?? id;
     if (allocations === undefined ? await hasNoGap(history, oldest, id) : released.length >= allocations) return;
   }
@@ -61,7 +61,7 @@ export async function requireAllReleased(
   });
 }
 
-/** The ID of the record of a deletion. One that was imported has none: it happened elsewhere. */
+/** Returns the ID of a deletion's record. An imported deletion has no record, because it happened on another server. */
 async function recordOf(history: Searchable, { network, at, kept }: Deletion): Promise<string | undefined> {
   if (kept.since !== undefined) return undefined;
   for await (const { id } of history.search({ network, since: at, types: ['network_removed'] })) return id;

@@ -20,7 +20,7 @@ export interface DeletionRequest {
   readonly vrf?: string | undefined;
   /** Releases the allocations of a drained network. */
   readonly force?: boolean | undefined;
-  /** It cannot be restored afterwards. It may also be deleted already. */
+  /** Deletes the network permanently, so that it cannot be restored. This also works on a network that is already deleted. */
   readonly purge?: boolean | undefined;
   readonly precondition?: Precondition<Network | Container> | undefined;
 }
@@ -43,9 +43,9 @@ export class Deletions {
           purgeOf(deletion),
           `Purge the deleted network ${deletion.network} (${deletion.cidr}), so that nothing can restore it`,
         );
-      // A precondition is one for what exists.
+      // A precondition can only apply to a network that still exists.
       if (purge && !precondition && (await deleted.purge(scope, text, vrf, permitPurge))) return;
-      // Within the decision, so that what is permitted is what is deleted.
+      // The approval is checked inside the decision, so that it applies to exactly the state that is deleted.
       const check: Precondition<Network | Container> = (block) => {
         const failure = precondition?.(block);
         if (!failure) permitDeletion(permit, block, request);

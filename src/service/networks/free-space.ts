@@ -5,7 +5,7 @@ import { TimeSlicer } from '../../time-slicer.ts';
 /** The cost of a child that has a gap before it; see {@link TimeSlicer.isDue}. */
 const CHILD = 8;
 
-/** Finds the free space of a container while other requests are served; whoever needs it first would do that at once. */
+/** Computes a container's free space in time slices. Otherwise the first use would compute it in one step, and block other requests. */
 export function findFree(tree: Tree, container: Container): Promise<void> {
   return new TimeSlicer().run(tree.findFree(container), CHILD);
 }

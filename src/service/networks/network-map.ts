@@ -4,13 +4,13 @@ import { type Cidr, sizeOf } from '../../net/cidr.ts';
 import type { Allocation } from '../../pool/allocation.ts';
 import type { Network } from '../../pool/network.ts';
 
-/** Larger networks are shown only where they are in use. */
+/** For a network with more addresses than this, the map shows only the part that is in use. */
 const SHOWN_WHOLE = 2n ** 24n;
-/** Allocations of a cell that decide on its value, evenly spread. */
+/** How many evenly spread allocations of a cell are sampled to determine its value. */
 const SAMPLES = 4n;
-/** Values that have a letter of their own, from A on. */
+/** How many values get a letter of their own, starting with A. */
 const LETTERS = 8;
-/** Allocations in which the keys of labels are looked for. */
+/** How many allocations are examined to find the keys of labels. */
 const LABELLED = 100;
 const A = 'A'.charCodeAt(0);
 
@@ -29,9 +29,9 @@ const FIELDS = ['role', 'purpose', 'environment'] as const;
 export type MapSubject = 'use' | 'age' | (typeof FIELDS)[number] | `label:${string}`;
 
 export interface MapView {
-  /** Undefined: the whole network, or the part of a large one that is in use. */
+  /** The part of the network to show. Defaults to the whole network, or for a large network, to the part that is in use. */
   readonly prefix?: Cidr | undefined;
-  /** How many at most. */
+  /** The maximum number of cells. */
   readonly cells: number;
   readonly by?: MapSubject | undefined;
 }
@@ -63,7 +63,7 @@ export function mapOf(network: Network, view: MapView, now: number): NetworkMap 
   const valueOf = by === 'use' ? undefined : reader(by, now);
   const found = new Array<Found>(2 ** (cellLength - prefix.prefixLength)).fill('.');
   const end = start + sizeOf(prefix);
-  // From one address that is not free to the next: most cells of a large network are free, and need no look.
+  // Jump from one taken address to the next, because most cells of a large network are free and need not be examined.
   for (let at = nextTaken(network, start); at < end;) {
     const index = (at - start) / size;
     const cell = network.assignable.around({ first: start + index * size, last: start + (index + 1n) * size - 1n });
@@ -77,7 +77,7 @@ export function mapOf(network: Network, view: MapView, now: number): NetworkMap 
   return { prefix, cellLength, marks: marks.join(''), values: valueOf ? values : [] };
 }
 
-/** The keys of the labels that the first allocations of a network have, sorted: by these, its map can be drawn. */
+/** Returns the sorted label keys of a network's first allocations. These are the labels by which its map can be drawn. */
 export function labelKeysOf(network: Network): string[] {
   const keys = new Set<string>();
   const { last } = network.assignable.space;
@@ -92,7 +92,9 @@ export function labelKeysOf(network: Network): string[] {
 type Found = string | { readonly value: string | undefined };
 type ValueOf = (allocation: Allocation) => string | undefined;
 
-/** The first offset from one on that is not free. The set of free ones would read all before it: 2 MB in a /8. */
+/**
+ * Returns the first offset at or after `from` that is not free. Asking the free set would scan every free address up to it: 2 MB in a /8.
+ */
 function nextTaken(network: Network, from: bigint): bigint {
   const last = network.free.has(from) ? spanAt(network.assignable.spans, from)?.last : undefined;
   if (last === undefined) return from;
@@ -118,13 +120,13 @@ function markOf(network: Network, { first, last }: Span, isUsed: boolean): strin
   return String(1 + Math.floor(8 * Math.max(0, 1 - (free * Number(last - first + 1n)) / assignable)));
 }
 
-/** The value that most of a few allocations of a cell have. @param lowest the first one in it */
+/** Returns the most common value among a sample of a cell's allocations. @param lowest the first allocation in the cell */
 function commonest(network: Network, { first, last }: Span, lowest: Allocation, valueOf: ValueOf): string | undefined {
   const counts = new Map([[valueOf(lowest), 1]]);
   let at = lowest.last + 1n;
   for (let sample = 1n; sample < SAMPLES; sample++) {
     const from = first + ((last - first + 1n) * sample) / SAMPLES;
-    if (from < at) continue; // the last one reaches beyond
+    if (from < at) continue; // the previous sample already covers this position
     const allocation = network.within({ first: from, last });
     if (!allocation) break;
     const value = valueOf(allocation);

@@ -5,9 +5,9 @@ import { occupiedIn, type Strangers } from '../../pool/strangers.ts';
 /** How full a network is. */
 export interface NetworkStats {
   readonly network: Network;
-  /** All addresses of the CIDR, or all of its subnets if each VM gets one. The four others add up to it. */
+  /** The number of addresses in the CIDR, or of subnets if each VM gets one. It is the sum of the next four fields. */
   readonly total: bigint;
-  /** Including the static addresses of guests. */
+  /** The allocated addresses, including the static addresses of guests. */
   readonly allocated: bigint;
   readonly available: bigint;
   readonly cooling: bigint;

@@ -1,3 +1,12 @@
+/*
+ * This folder has the use cases for networks and containers; a `Block` is either of the two. `Networks`, in this file, adds, changes, and
+ * removes networks. `Containers` (containers.ts) does the same for containers and lists the tree, and `Carving` (carving.ts) creates
+ * networks and containers in the free space of a container. These changes go through `Transactions.commitExclusive`.
+ *
+ * A request to delete starts in deletions.ts, which checks for approval. deleted-networks.ts restores or purges a deleted block, and reads
+ * its allocations and cool-downs back from the history. network-stats.ts and network-map.ts show how full a network is.
+ */
+
 import type { Range } from '../../net/range.ts';
 import {
   decideAddNetwork,
@@ -45,7 +54,7 @@ import { type NetworkStats, statsOf } from './network-stats.ts';
 /** The sidecar's own network. */
 export const DEFAULT_NETWORK_ID = 'default';
 
-/** An expired network still has held addresses, or a subnet in a cloud. A later sweep deletes it once that has ended. */
+/** The errors for an expired network that still has held addresses, or a subnet in a cloud. A later sweep tries to delete it again. */
 const STILL_NEEDED: readonly ErrorCode[] = ['network_in_use', 'network_realized'];
 
 export interface NetworksOptions {
@@ -54,11 +63,11 @@ export interface NetworksOptions {
   readonly visibility: Visibility;
   /** Uniform in [0, 1). */
   readonly random: () => number;
-  /** Of networks that are added without a gateway; undefined: none. */
+  /** The gateway for networks that are added without one. If undefined, such networks have no gateway. */
   readonly defaultGateway?: 'first' | 'last' | undefined;
   /** The most allocations that one commit may change. */
   readonly atOnce: number;
-  /** For how long deleted networks can be restored; milliseconds. */
+  /** How long deleted networks can be restored, in milliseconds. */
   readonly keepDeletedMs?: number | undefined;
 }
 
@@ -83,7 +92,7 @@ export class Networks {
     this.#random = random;
   }
 
-  /** Networks in the order in which they were added. @param vrf undefined: those of all VRFs */
+  /** Returns the networks in the order in which they were added. @param vrf undefined for all VRFs */
   list(scope: Scope, vrf?: string): Promise<Network[]> {
     this.#transactions.local();
     return new TimeSlicer(scope.isAbandoned).run(this.#visibility.listNetworks(scope, vrf));
@@ -91,7 +100,7 @@ export class Networks {
 
   /**
    * @param text id, name or CIDR
-   * @param vrf undefined: the only VRF that has such a network; the same for all methods below
+   * @param vrf may be omitted if only one VRF has such a network; the same applies to the methods below
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
   async get(scope: Scope, text: string, vrf?: string): Promise<Network> {
@@ -104,7 +113,7 @@ export class Networks {
     return this.#transactions.commitExclusive(scope, () => id, this.addition(scope, spec, id));
   }
 
-  /** The decision of {@link add}, for a commit that does more. */
+  /** Returns the decision function of {@link add}, for a caller that commits it together with other events. */
   addition(scope: Scope, spec: NetworkSpec & { readonly cidr: Cidr }, id = newId('net', this.#random)) {
     const gateway = gatewayOrDefault(spec, sizeOf(spec.cidr), this.#defaultGateway);
     return (origin: Origin): Decision<Network> => {
@@ -115,10 +124,10 @@ export class Networks {
   }
 
   /**
-   * Changes the settings that are present.
+   * Changes the settings that are present in `spec`.
    *
-   * @throws PoolError as {@link decideUpdateNetwork}, and as the precondition; `forbidden` for a caller that has this network, and
-   *   not the space into which it would grow
+   * @throws PoolError as {@link decideUpdateNetwork}, and the precondition's error; `forbidden` if the caller may change this network, but
+   * may not use the space into which it would grow
    */
   update(
     scope: Scope,
@@ -138,11 +147,11 @@ export class Networks {
   }
 
   /**
-   * Removes a network. With `force`, the allocations of a drained one are released: together with it, or first, in several
-   * commits, if they are too many for one. A repeated request continues.
+   * Removes a network. With `force`, the allocations of a drained network are released: in the same commit, or in several earlier commits
+   * if there are too many. A repeated request continues where the last one stopped.
    *
-   * @param keepMs for how long it can be restored
-   * @throws PoolError as {@link decideRemoveNetwork}, and as the precondition
+   * @param keepMs how long the network can be restored
+   * @throws PoolError as {@link decideRemoveNetwork}, and the precondition's error
    */
   async remove(
     scope: Scope,
@@ -181,9 +190,9 @@ export class Networks {
   }
 
   /**
-   * For lists that say how full each network is: releases the expired leases in all of them, and returns what counts one.
+   * Releases the expired leases in all networks, and returns a function that computes a network's statistics. Lists use it.
    *
-   * @throws PoolError `forbidden` for a caller that sees the allocations of one host: a count would tell it of the others
+   * @throws PoolError `forbidden` for a caller that is limited to one host, because the counts would include other hosts' allocations
    */
   async counter(scope: Scope, vrf?: string): Promise<(network: Network) => NetworkStats> {
     if (scope.host !== undefined) {
@@ -196,7 +205,7 @@ export class Networks {
     return (network) => statsOf(network, this.#pool.strangers);
   }
 
-  /** What is free in a network, as ranges in order. @param limit how many at most */
+  /** Returns the free ranges of a network in address order. @param limit the maximum number of ranges */
   async freeRanges(scope: Scope, text: string, limit: number, vrf?: string): Promise<Range[]> {
     const network = await this.get(scope, text, vrf);
     const { free } = network;
@@ -208,7 +217,7 @@ export class Networks {
     return rangesOf(network, spans, limit);
   }
 
-  /** What is cooling in a network, as {@link freeRanges}. */
+  /** As {@link freeRanges}, for the addresses that are cooling. */
   async coolingRanges(scope: Scope, text: string, limit: number, vrf?: string): Promise<Range[]> {
     const network = await this.get(scope, text, vrf);
     return rangesOf(network, coolingIn(network), limit);

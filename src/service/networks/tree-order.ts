@@ -9,7 +9,7 @@ type MetadataField = 'account' | 'environment' | 'tier' | 'region' | 'site' | 'p
 
 const metadata = (field: MetadataField) => (block: Block) => block.settings.meta?.[field] ?? '';
 
-/** What the tree can be sorted by. Containers have no counts, and come before all networks. */
+/** The fields that the tree can be sorted by. Containers have no counts, so by a count they sort below all networks. */
 const KEYS = {
   cidr: ({ cidr }) => (BigInt(cidr.family) << 128n) + cidr.base,
   name: ({ settings }) => settings.name ?? '',
@@ -39,10 +39,10 @@ const KEYS = {
 type Order = keyof typeof KEYS | `-${keyof typeof KEYS}`;
 
 /**
- * The first entries of the tree in another order; equal ones stay in the order of their addresses. It drops the others as it goes,
- * so that a first page never needs a sort of all networks.
+ * Returns the first `count` entries of the tree in the given order; ties stay in address order. It discards other entries as it goes, so
+ * that a first page never needs a sort of all networks.
  *
- * @param list the tree; it may leave out the networks that fail the test that it gets
+ * @param list lists the tree, and may skip the networks for which `isNeeded` returns false
  */
 export async function sortTree(
   list: (isNeeded: (block: Block) => boolean) => AsyncIterable<TreeEntry[]>,
@@ -58,7 +58,7 @@ export async function sortTree(
   };
   const slicer = new TimeSlicer();
   let kept: { readonly key: Key; readonly entry: TreeEntry }[] = [];
-  /** Only what comes before this key can be among the first. */
+  /** Only entries that sort before this key can be among the first `count`. */
   let bound: Key | undefined;
   const trim = async () => (await slicer.sort(kept, (a, b) => sign * compare(a.key, b.key))).slice(0, count);
   for await (const slice of list((block) => bound === undefined || sign * compare(keyOf(block), bound) < 0)) {

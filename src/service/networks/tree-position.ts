@@ -2,13 +2,13 @@ import { lastAddress } from '../../net/cidr.ts';
 import { compareVrfs, isVrfName } from '../../net/vrf.ts';
 import { type Block, placeAfter, type TreePlace } from '../../pool/tree/tree.ts';
 
-/** Where a list of networks and containers continues. Its text is such as `default 4 167772160 9`. */
+/** The position at which a list of networks and containers continues. As text, it looks like `default 4 167772160 9`. */
 export interface TreePosition extends TreePlace {
   readonly vrf: string;
   readonly family: 4 | 6;
 }
 
-/** The text of the position behind a block. */
+/** Formats the position just after a block. */
 export function formatTreePosition(block: Block): string {
   const { address, shortest } = placeAfter(block);
   return [block.vrf, block.cidr.family, address, shortest].join(' ');
@@ -22,7 +22,7 @@ export function isFrom({ vrf, family, address, shortest }: TreePosition, { kind,
   return cidr.base > address || (cidr.base === address && cidr.prefixLength >= shortest);
 }
 
-/** Undefined when the text is no position. */
+/** Returns undefined if the text is not a valid position. */
 export function parseTreePosition(text: string): TreePosition | undefined {
   const [, vrf = '', family, address = '', shortest] = /^(\S+) ([46]) (\d{1,39}) (\d{1,3})$/.exec(text) ?? [];
   if (!isVrfName(vrf)) return undefined;
