@@ -7,24 +7,24 @@ import { PROVIDER_TYPES, type ProviderTypes } from '../../../provider/types.ts';
 
 /** How this process reaches providers. */
 export interface ProviderAccess {
-  /** Absent: all that ippool has. */
+  /** The available provider types. Defaults to all built-in types. */
   readonly types?: ProviderTypes | undefined;
-  /** The folder of secrets; absent: none. */
+  /** The folder that contains secret files, if one is configured. */
   readonly secrets?: string | undefined;
   readonly environment?: ProviderContext['environment'] | undefined;
   readonly limits?: Partial<CallLimits> | undefined;
-  /** Called when an attempt of a call begins, and what it returns when that ends. */
+  /** Called when an attempt to call a provider begins. The function that it returns is called when the attempt ends. */
   readonly observe?: ((provider: string, operation: string) => (outcome: CallOutcome) => void) | undefined;
 }
 
-/** What is known of a type without a provider of it. */
+/** The facts about a provider type that are known without creating a provider. */
 export type TypeFacts = Pick<ProviderType, 'name' | 'settings'>;
 
 const PUSHED: TypeFacts = { name: PUSH, settings: {} };
-/** A URL with a password. */
+/** Matches a URL that contains a password. */
 const USER_INFO = /:\/\/[^/?#]*:[^/?#]*@/;
 
-/** Makes the provider of a spec once, so that its tokens and its limit of calls last as long as the spec. */
+/** Creates one provider for each spec and caches it, so that its tokens and its call limits last as long as the spec. */
 export class Connections {
   readonly #access: ProviderAccess;
   readonly #types: ProviderTypes;
@@ -39,19 +39,19 @@ export class Connections {
     this.#random = random;
   }
 
-  /** By name. */
+  /** Returns the provider types, sorted by name. */
   async types(): Promise<TypeFacts[]> {
     const loaded = await Promise.all(Object.values(this.#types).map((load) => load()));
     return [...loaded, PUSHED].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** Checks the type and the settings, and calls nobody. @throws PoolError `invalid_request` */
+  /** Validates the type and the settings without calling the provider. @throws PoolError `invalid_request` */
   async check(spec: ProviderSpec): Promise<void> {
     if (spec.provider_type === PUSH) checkSettings(PUSHED, spec);
     else await this.of(spec);
   }
 
-  /** @throws PoolError `invalid_request` for its type or its settings; `provider_conflict` if it is pushed */
+  /** @throws PoolError `invalid_request` for an invalid type or invalid settings; `provider_conflict` for a push provider */
   async of(spec: ProviderSpec): Promise<Provider> {
     requirePolled(spec);
     const type = await this.#load(spec.provider_type);
@@ -63,7 +63,7 @@ export class Connections {
     return provider;
   }
 
-  /** Sends a request that must not be repeated: with a timeout, measured and traced. @throws as `Calls.call` */
+  /** Sends a request that must not be retried, with a timeout, metrics, and tracing. @throws the errors of `Calls.call` */
   callOnce<T>(
     spec: ProviderSpec,
     operation: string,
@@ -103,7 +103,7 @@ export class Connections {
   }
 }
 
-/** @throws PoolError `provider_conflict` if ippool does not call the provider */
+/** @throws PoolError `provider_conflict` for a push provider, which ippool never calls */
 export function requirePolled({ provider, provider_type }: ProviderSpec): void {
   if (provider_type !== PUSH) return;
   const text = `ippool does not poll the push provider ${provider}: send its resources to POST /api/v1/discovery/observations`;

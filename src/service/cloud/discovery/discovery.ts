@@ -19,28 +19,37 @@ import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import { nextSlice, TimeSlicer } from '../../../time-slicer.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
 
+/*
+ * Discovery reads the resources of clouds and hypervisors into the observed state. A listing is the set of resources of one kind in one
+ * account and region, and a sync reads the listings of one provider.
+ *
+ * `Providers` manages the providers, and `Connections` creates their clients. `Syncs` starts the syncs that are due, a `SyncRun` reads
+ * the listings, and a `Recorder` commits the changes that were found. `Discovery`, in this file, lists the observed resources, and
+ * records the listings that external programs push.
+ */
+
 export type { Observation, Resource, ResourceKind };
 
-/** Resources that a program elsewhere has listed. */
+/** Resources that an external program has listed and pushed to ippool. */
 export interface PushedListing extends ListingId {
-  /** Whether these are all: only then do the others become stale. */
+  /** Whether the listing is complete. Only a complete listing marks the known resources that it omits as stale. */
   readonly isComplete: boolean;
   readonly resources: readonly Resource[];
 }
 
-/** A resource must match all members that are set. */
+/** A resource must match all fields that are set. */
 export interface ResourceFilter extends Placement {
   readonly provider?: string | undefined;
   readonly account?: string | undefined;
-  /** Any of these, separated by commas. */
+  /** A comma-separated list of regions, any of which may match. */
   readonly region?: string | undefined;
   /** The key of a tag, or its key and value, such as `team=web`. */
   readonly label?: string | undefined;
   readonly kind?: ResourceKind | undefined;
   readonly status?: 'active' | 'stale' | undefined;
-  /** The provider's id of a network: that network, its subnets, and its addresses. */
+  /** The provider's ID of a network. Matches that network, its subnets, and its addresses. */
   readonly network?: string | undefined;
-  /** A part of the id, name, CIDR, address, MAC address, hostname, or of a tag, in any case. */
+  /** A case-insensitive substring of the ID, name, CIDR, address, MAC address, hostname, or a tag. */
   readonly text?: string | undefined;
 }
 
@@ -50,16 +59,16 @@ export interface Discovered extends Observation {
 }
 
 const PLACE = ['account', 'kind'] as const;
-/** Resources that are looked at in one turn of the event loop. */
+/** The number of resources that are processed in one turn of the event loop. */
 const SLICE = 500;
-/** Steps that it takes to read a resource. */
+/** The cost of reading one resource, in steps of the time slicer. */
 const READ = 16;
-/** Of one pushed provider, so that partial listings with ever new ids cannot fill the RAM. */
+/** The maximum number of resources of one push provider, so that partial listings with ever new IDs cannot fill the memory. */
 const MAX_PUSHED = 250_000;
-/** The same for its listings, which stay even if they are empty, and each of which may add an account. */
+/** The maximum number of listings of one push provider. A listing is kept even if it is empty, and each may add an account. */
 const MAX_LISTINGS = 5000;
 
-/** The use cases of what providers report. Each throws PoolError `forbidden` for a limited scope. */
+/** Reads the resources that providers report, and records pushed ones. Each method throws PoolError `forbidden` for a limited scope. */
 export class Discovery {
   readonly #options: RecorderOptions;
   readonly #pushes = new Mutex();
@@ -77,18 +86,18 @@ export class Discovery {
     throw new PoolError('resource_not_found', text, { key: key.slice(0, 64) });
   }
 
-  /** By provider, account, region, kind, and id. @param after only those behind this {@link positionOf} */
+  /** Lists resources, sorted by provider, account, region, kind, and ID. @param after starts after this {@link positionOf} value */
   list(scope: Scope, filter: ResourceFilter, after = ''): AsyncGenerator<Discovered[]> {
     requireWholeSite(scope, 'providers');
     return this.#slices(filter, after);
   }
 
   /**
-   * Records listings as one sync of a pushed provider, which is added if it is new. It is safe to repeat. A large one takes several
-   * commits; if one fails, those before it stay.
+   * Records listings as one sync of a push provider, and adds the provider if it is new. A push is safe to repeat. A large push takes
+   * several commits; if one fails, the earlier commits stay in effect.
    *
-   * @throws PoolError `provider_conflict` if ippool itself calls the provider, if it would have too many resources, or if another
-   *   node has taken a push of it meanwhile
+   * @throws PoolError `provider_conflict` if ippool polls the provider itself, if the provider would have too many resources, or if
+   * another node has accepted a push for it in the meantime
    */
   async push(scope: Scope, provider: string, listings: readonly PushedListing[]): Promise<SyncEvent> {
     requireWholeSite(scope, 'providers');
@@ -168,7 +177,7 @@ export class Discovery {
   }
 }
 
-/** Where a resource is in a list, also when it is gone. */
+/** Returns the sort key of a resource, for pagination. The key remains usable after the resource is gone. */
 export function positionOf({ provider, account, region, resource: { kind, id } }: Observation): string {
   return `${provider}\0${listingKey({ account, region, kind })}\0${id}`;
 }

@@ -30,14 +30,14 @@ export interface ProvidersOptions {
   readonly syncs: Syncs;
 }
 
-/** What came of trying a provider: who ippool is there, or what is wrong. */
+/** The result of testing a provider: the identity under which it knows ippool, or the problem. */
 export interface ProviderTrial {
   readonly capabilities: readonly Capability[];
   readonly identity?: string;
   readonly problem?: SyncProblem;
 }
 
-/** Of a test, with all its attempts: the server closes a connection that is silent for 30 s. Milliseconds. */
+/** The time limit of a test, including retries, in milliseconds. The server closes a connection that is silent for 30 s. */
 const TEST_MS = 20_000;
 
 /** The use cases of providers. Each throws PoolError `forbidden` for a limited scope, and `provider_not_found` for an unknown name. */
@@ -53,7 +53,7 @@ export class Providers {
     return this.#options.connections.types();
   }
 
-  /** By name. */
+  /** Returns the providers, sorted by name. */
   list(scope: Scope): Source[] {
     requireWholeSite(scope, 'providers');
     return inOrder(this.#options.observed.sources);
@@ -65,7 +65,7 @@ export class Providers {
     return resolveSource(this.#options.observed, name);
   }
 
-  /** Adds a provider, or replaces its spec, and calls nobody. @throws PoolError `invalid_request`, `provider_conflict` */
+  /** Adds a provider or replaces its spec, without calling the provider. @throws PoolError `invalid_request`, `provider_conflict` */
   async set(scope: Scope, spec: ProviderSpec): Promise<{ readonly source: Source; readonly isNew: boolean }> {
     requireWholeSite(scope, 'providers');
     const { observed, changes, connections, syncs } = this.#options;
@@ -80,7 +80,7 @@ export class Providers {
     return { source: resolveSource(observed, spec.provider), isNew };
   }
 
-  /** With all that it has reported. Its accounts stay. */
+  /** Removes a provider and all resources that it has reported. Its accounts are kept. */
   async remove(scope: Scope, name: string): Promise<void> {
     requireWholeSite(scope, 'providers');
     const { observed, changes, syncs } = this.#options;
@@ -90,7 +90,7 @@ export class Providers {
     syncs.follow();
   }
 
-  /** Tries the settings and the credentials from this node. @throws PoolError `provider_conflict` if it is pushed */
+  /** Tests the settings and the credentials from this node. @throws PoolError `provider_conflict` for a push provider */
   async test(scope: Scope, name: string): Promise<ProviderTrial> {
     const provider = await this.#options.connections.of((await this.get(scope, name)).spec);
     const { capabilities } = provider;
@@ -105,7 +105,11 @@ export class Providers {
     }
   }
 
-  /** Begins a sync of all accounts, unless one is running, and does not wait for it. @throws PoolError `provider_conflict` if it is pushed */
+  /**
+   * Starts a sync of all accounts, unless such a sync is already running, and does not wait for it.
+   *
+   * @throws PoolError `provider_conflict` for a push provider
+   */
   async sync(scope: Scope, name: string): Promise<SyncEvent> {
     requireWholeSite(scope, 'providers');
     const { observed, changes, syncs } = this.#options;

@@ -28,11 +28,11 @@ export interface RecorderOptions {
   readonly now: () => number;
 }
 
-/** Progress is recorded so often, and at most that much of a sync is read again after a crash; milliseconds. */
+/** The interval at which progress is committed, in milliseconds. After a crash, at most this much of a sync is read again. */
 export const PROGRESS_MS = 5000;
-/** Resources that wait for a commit. With more, one would delay other requests for over a millisecond. */
+/** Commit once this many resources are pending. A larger commit would delay other requests for over a millisecond. */
 const MAX_WAITING = 200;
-/** Characters of JSON in the findings of a commit. */
+/** The size limit for the findings of one commit, in characters of JSON. */
 const COMMIT_LENGTH = 64 * 1024;
 const MAX_PROBLEMS = 20;
 const MAX_MESSAGE_LENGTH = 500;
@@ -40,11 +40,11 @@ const MAX_MESSAGE_LENGTH = 500;
 /** Commits what one sync finds, in batches of bounded size, each with the counts so far, and only while that sync is running. */
 export class Recorder {
   readonly source: Source;
-  /** As it was when this process took it up. */
+  /** The sync as it was when this process started to work on it. */
   readonly sync: SyncEvent;
   readonly #options: RecorderOptions;
   readonly #scope: Scope;
-  /** The end of the last flush. */
+  /** Resolves when the most recent flush has finished. */
   #flushed = Promise.resolve();
   readonly #problems: SyncProblem[] = [];
   #listings: readonly ListingId[] = [];
@@ -67,7 +67,7 @@ export class Recorder {
     return this.#options.observed.sources.get(sync.provider) === source && runningSync(source)?.sync === sync.sync;
   }
 
-  /** Notes what the sync is to read, and adds the accounts that are not known yet. What is known of one is never replaced. */
+  /** Remembers the listings that the sync must read, and adds the accounts that are new. Existing accounts are never changed. */
   async begin(accounts: readonly ProviderAccount[], listings: readonly ListingId[]): Promise<void> {
     const { changes, system } = this.#options;
     this.#listings = listings;
@@ -96,16 +96,16 @@ export class Recorder {
     this.#problems.push({ ...problem, message: problem.message.slice(0, MAX_MESSAGE_LENGTH) });
   }
 
-  /** Commits if much is waiting, or has been for long. @throws as {@link flush} */
+  /** Commits if many resources are pending, or if the last commit was long ago. @throws the errors of {@link flush} */
   async keepUp(): Promise<void> {
     if (this.#waiting >= MAX_WAITING || this.#options.now() - this.#flushedAt >= PROGRESS_MS) await this.flush();
   }
 
   /**
-   * Commits all that is waiting, in its order. After a failure, this recorder commits nothing more: a listing must not count as
-   * complete if its findings are lost.
+   * Commits all pending findings in order. After a failure, every later flush fails too, because a listing must not count as complete
+   * if its findings were lost.
    *
-   * @throws PoolError of the store; `provider_conflict` if the sync is no longer running
+   * @throws PoolError if the store fails; `provider_conflict` if the sync is no longer running
    */
   flush(): Promise<void> {
     const { sync, began_at: listed_at, provider, at } = this.sync;
@@ -120,7 +120,11 @@ export class Recorder {
     return this.#flushed;
   }
 
-  /** Commits the rest, reclaims if the provider has a rule for that, and ends the sync. @throws as {@link flush} */
+  /**
+   * Commits the pending findings, reclaims addresses if the provider has a reclaim rule, and ends the sync.
+   *
+   * @throws the errors of {@link flush}
+   */
   async finish(): Promise<SyncEvent> {
     await this.flush();
     const { source, sync } = this;
@@ -134,7 +138,7 @@ export class Recorder {
     });
   }
 
-  /** Ends the sync without what is waiting. @throws as {@link flush} */
+  /** Ends the sync as failed, without committing the pending findings. @throws the errors of {@link flush} */
   fail(problem: SyncProblem): Promise<SyncEvent> {
     this.#problems.unshift(problem);
     return this.#end(0, () => 'failed');
@@ -171,7 +175,7 @@ function counted({ ...counts }: { -readonly [Name in keyof SyncCounts]: number }
   return counts;
 }
 
-/** Only what the API would accept for an account, so that an export of it can be imported. */
+/** Drops the keys, names, and regions that the API would reject, so that an export of the account can be imported again. */
 function toAccountSpec({ key, name = '', regions: all }: ProviderAccount) {
   if (!ACCOUNT_KEY.test(key)) return [];
   const regions = all.filter((region) => REGION.test(region)).slice(0, 64);

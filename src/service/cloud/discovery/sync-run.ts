@@ -19,9 +19,9 @@ export interface SyncRunOptions {
   readonly now: () => number;
 }
 
-/** Listings that are read at the same time. */
+/** The number of listings that are read concurrently. */
 const WORKERS = 8;
-/** Resources that are compared in one turn of the event loop. */
+/** The number of resources that are compared in one turn of the event loop. */
 const SLICE = 200;
 
 /**
@@ -33,7 +33,7 @@ export class SyncRun {
   readonly #recorder: Recorder;
   readonly #slicer = new TimeSlicer();
   readonly #controller = new AbortController();
-  /** Those that are under way. */
+  /** The listings that have been started and are not finished yet. */
   readonly #readings = new Set<Reading>();
 
   constructor(options: SyncRunOptions, recorder: Recorder) {
@@ -46,12 +46,12 @@ export class SyncRun {
     return this.#recorder.isRunning;
   }
 
-  /** Makes {@link run} record how far it has got, and resolve. The sync stays open for whoever continues it. */
+  /** Makes {@link run} record its progress and resolve. The sync stays open, so that this or another node can continue it. */
   stop(): void {
     this.#controller.abort();
   }
 
-  /** @throws PoolError if the store fails, and then the sync stays open; any other error after the sync has ended as failed */
+  /** @throws PoolError if the store fails, which leaves the sync open. An unexpected error is rethrown after the sync is marked failed. */
   async run(): Promise<void> {
     const recorder = this.#recorder;
     try {
@@ -85,7 +85,7 @@ export class SyncRun {
     await recorder.begin(accounts, listings);
     const open = listings.filter((each) => source.listings.get(listingKey(each))?.completed?.sync !== sync.sync);
     const failed = await this.#readEach(provider, readingsOf(source, open));
-    // A second chance, now that the provider may have calmed down. In reverse, so that what was not tried comes first.
+    // Retry once, because the provider may have recovered. The order is reversed, so that listings that were skipped come first.
     const again = failed.map(({ reading }) => reading).reverse();
     for (const { reading, error } of await this.#readEach(provider, again.values())) {
       await this.#abandon(reading, problemOf(error));
@@ -98,12 +98,12 @@ export class SyncRun {
     }
   }
 
-  /** @returns those that failed for a passing reason */
+  /** @returns the readings that failed with a temporary error */
   async #readEach(provider: Provider, readings: IterableIterator<Reading>) {
     const failed: { reading: Reading; error: ProviderError }[] = [];
     const outages = new Outages();
     const work = async () => {
-      // Not `for of`, which would end the iterator of all workers with the first that fails.
+      // The workers share the iterator. A `for of` loop would close it for all of them as soon as one worker throws.
       for (let next = readings.next(); !next.done; next = readings.next()) {
         const reading = next.value;
         this.#readings.add(reading);
@@ -125,7 +125,7 @@ export class SyncRun {
     return failed;
   }
 
-  /** @returns why the listing has not ended */
+  /** @returns the error that interrupted the listing, or undefined if it was read to the end */
   async #read(provider: Provider, reading: Reading, outages: Outages): Promise<ProviderError | undefined> {
     const isContinued = reading.checkpoint !== undefined;
     let isSample: boolean;
@@ -136,7 +136,7 @@ export class SyncRun {
       if (!(error instanceof ProviderError)) throw error;
       if (isTemporary(error)) outages.failed(reading.listing, error);
       if (error.failure !== 'gone' || !isContinued) return error;
-      reading.checkpoint = undefined; // it has expired
+      reading.checkpoint = undefined; // the checkpoint has expired, so start over
       return this.#read(provider, reading, outages);
     }
     if (isSample) {
@@ -186,7 +186,7 @@ export class SyncRun {
   }
 }
 
-/** One by one, so that only those take RAM that are under way. */
+/** Creates the readings lazily, so that only the readings in progress use memory. */
 function* readingsOf(source: Source, listings: readonly ListingId[]): Generator<Reading> {
   for (const listing of listings) yield new Reading(source, listing);
 }
@@ -195,7 +195,7 @@ function isOfStore(error: unknown): boolean {
   return error instanceof PoolError && ['store_unavailable', 'storage_full', 'conflict'].includes(error.code);
 }
 
-/** The message of an error that nobody has classified is not shown, because it may contain a credential. */
+/** Describes an error for users. The message of an unexpected error is hidden, because it may contain a credential. */
 export function problemOf(error: unknown): SyncProblem {
   if (error instanceof ProviderError) return { failure: error.failure, message: error.message };
   return { failure: 'denied', message: error instanceof PoolError ? error.message : 'Internal error: see the log' };

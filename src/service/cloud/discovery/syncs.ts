@@ -6,14 +6,14 @@ import type { Scope } from '../../core/scope.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
 import { SyncRun, type SyncRunOptions } from './sync-run.ts';
 
-/** Where syncs run. */
+/** The node on which syncs run. */
 export interface SyncPlace {
-  /** Whether this node is the one that runs them now. */
+  /** Whether this node is currently the leader, which runs the syncs. */
   readonly isLeader: () => boolean;
   readonly log: { warn(facts: object, message: string): void };
 }
 
-/** The wait for notices of one provider. */
+/** A subscription to the change notifications of one provider. */
 interface Watch {
   readonly controller: AbortController;
   /** Accounts that have changed since the last sync began. */
@@ -21,26 +21,26 @@ interface Watch {
 }
 
 const SELF: Scope = { actor: 'ippool', requestId: 'sync' };
-/** Providers that are synced at the same time; the others wait. */
+/** The maximum number of providers that are synced concurrently; the others wait. */
 const MAX_RUNS = 8;
-/** After a failure of the store, or of the wait for notices; milliseconds. */
+/** The delay before a retry after the store or the subscription to change notifications has failed, in milliseconds. */
 const RETRY_MS = 10_000;
-/** From the end of a sync to one that notices cause, so that a burst of them causes few; milliseconds. */
+/** The minimum time from the end of a sync to a sync triggered by notifications, so that a burst triggers few syncs. Milliseconds. */
 const NOTICE_GAP_MS = 10_000;
-/** With notices about more accounts, all are synced. */
+/** If notifications name more accounts than this, all accounts are synced. */
 const MAX_NOTICED = 100;
-/** A push that has recorded nothing for so long has lost its process; milliseconds. */
+/** A push that has recorded nothing for this many milliseconds is cancelled, because its process is presumed dead. */
 const PUSH_MS = 300_000;
 
 /**
- * Begins syncs when it is time, and works on those that are running. A sync is a part of the state: any node may begin or cancel
- * one, and the node whose turn it is continues it, also after a crash.
+ * Starts the syncs that are due, and works on running syncs. A sync is part of the stored state: any node may start or cancel one, and
+ * the leader carries it out, even after a crash.
  */
 export class Syncs {
   readonly #options: RecorderOptions & SyncRunOptions;
   readonly #runs = new Map<Source, { readonly run: SyncRun; readonly ended: Promise<void> }>();
   readonly #watches = new Map<ProviderSpec, Watch>();
-  /** Milliseconds since 1970. */
+  /** The earliest time at which an interrupted sync is resumed, in milliseconds since 1970. */
   readonly #retryAt = new WeakMap<Source, number>();
   #place: SyncPlace | undefined;
   #polling: Promise<void> | undefined;
@@ -49,7 +49,7 @@ export class Syncs {
     this.#options = options;
   }
 
-  /** Until then, syncs can be requested, but none runs. */
+  /** Until this is called, syncs can be requested, but they do not run. */
   start(place: SyncPlace): void {
     this.#place = place;
   }
@@ -65,7 +65,7 @@ export class Syncs {
     return this.#polling;
   }
 
-  /** Makes the work of this node agree with the state: stops what has ended, and takes up what is running. */
+  /** Reconciles this node's work with the stored state: stops working on syncs that have ended, and picks up running syncs. */
   follow(): void {
     const { observed, now } = this.#options;
     const isLeader = this.#place?.isLeader() ?? false;
@@ -84,7 +84,7 @@ export class Syncs {
     }
   }
 
-  /** Has an account synced soon, because it has changed, unless its provider is synced on request only. */
+  /** Schedules a sync of an account that has changed, unless its provider is synced only on request. */
   notice({ provider, account }: { readonly provider: string; readonly account: string }): void {
     const spec = this.#options.observed.sources.get(provider)?.spec;
     if (spec) this.#watches.get(spec)?.accounts.add(account);
@@ -95,7 +95,7 @@ export class Syncs {
     while (this.#runs.size > 0) await Promise.all([...this.#runs.values()].map(({ ended }) => ended));
   }
 
-  /** Call it while the store is open: it records how far each sync has got. */
+  /** Stops all work. Call it while the store is still open, because it records the progress of each sync. */
   async close(): Promise<void> {
     this.#place &&= { ...this.#place, isLeader: () => false };
     this.follow();
@@ -110,7 +110,7 @@ export class Syncs {
       if (!this.#place?.isLeader() || decide(now()).length === 0) continue;
       const noticed = this.#watches.get(source.spec)?.accounts;
       const begun = (await changes.run(SELF, ({ at }) => decide(at))).at(-1);
-      // The sync reads nothing before it is durable, and so sees the changes of all notices until now.
+      // A sync starts reading only after its start is durable, so it covers the changes of all notifications received so far.
       for (const account of begun?.accounts ?? (begun && noticed) ?? []) noticed?.delete(account);
     }
   }
@@ -149,7 +149,7 @@ export class Syncs {
     const watch: Watch = { controller: new AbortController(), accounts: new Set() };
     this.#watches.set(spec, watch);
     const { signal } = watch.controller;
-    // Its syncs report why it cannot be made.
+    // If the provider cannot be created, its syncs report the error.
     const provider = await this.#options.connections.of(spec).catch(() => undefined);
     let isFailing = false;
     while (provider?.waitForChanges && !signal.aborted) {
@@ -157,7 +157,7 @@ export class Syncs {
         const accounts = await provider.waitForChanges(signal);
         for (const account of accounts) if (watch.accounts.size <= MAX_NOTICED) watch.accounts.add(account);
         isFailing = false;
-        if (accounts.length === 0) await sleep(1000, signal); // in case it does not wait by itself
+        if (accounts.length === 0) await sleep(1000, signal); // avoids a busy loop if the provider returns at once
       } catch (err) {
         if (err === signal.reason) return;
         if (!isFailing) this.#place?.log.warn({ err, provider: spec.provider }, 'cannot read change notifications');

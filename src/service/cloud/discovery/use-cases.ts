@@ -30,7 +30,7 @@ interface DiscoveryOptions extends Pick<RecorderOptions, 'observed' | 'system' |
   readonly access: ProviderAccess | undefined;
 }
 
-/** Wires the use cases of providers and discovery, and the syncs behind them. */
+/** Creates the use cases of providers and discovery, and the background task that runs syncs. */
 export function discoveryCases({ reclaim, counters, random, access = {}, ...options }: DiscoveryOptions) {
   const now = () => options.transactions.now();
   const connections = new Connections(access, now, random);

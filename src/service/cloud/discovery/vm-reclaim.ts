@@ -8,7 +8,7 @@ import type { Reclaim } from '../../allocations/reclaim.ts';
 export interface Reclaimed {
   /** How many addresses were released. */
   readonly reclaimed?: number;
-  /** Why the list was not applied. */
+  /** The reason why the list of VMs was not used to reclaim addresses. */
   readonly refusal?: string;
 }
 
@@ -25,10 +25,11 @@ export class VmReclaim {
   }
 
   /**
-   * Does nothing unless the provider has a rule for it, and this very sync has completed every listing of its VMs. Only allocations
-   * of the hosts of the rule are compared. A VM is live if any provider has it, by id or by name: it may have moved without a hook.
+   * Does nothing unless the provider has a reclaim rule and this sync has completed all of the provider's VM listings. Only allocations
+   * on the rule's hosts are checked. A VM counts as live if any provider lists its ID or name, because it may have moved without a hook
+   * being called.
    *
-   * @param listings those that the sync was to read
+   * @param listings the listings that the sync had to read
    */
   async run(source: Source, sync: SyncEvent, listings: readonly ListingId[]): Promise<Reclaimed> {
     const { reclaim: rule, provider } = source.spec;
@@ -38,7 +39,7 @@ export class VmReclaim {
     const isComplete = (listing: ListingId) => source.listings.get(listingKey(listing))?.completed?.sync === sync.sync;
     if (needed.length === 0 || !needed.every(isComplete)) return {};
     try {
-      // With an empty list of its own, those of others must not make it look safe.
+      // If this provider lists no VMs, the VMs of other providers must not make the empty list look plausible.
       const sources = vmsOf(source).length === 0 ? [] : [...this.#observed.sources.values()];
       const { missing } = await this.#reclaim.run(
         { actor: `provider:${provider}`, requestId: sync.request_id },
@@ -67,7 +68,7 @@ function vmsOf({ listings }: Source): string[] {
   return [...listings.values()].flatMap(vmsIn);
 }
 
-/** The ids and the names of the VMs that a listing has. */
+/** Returns the IDs and names of the VMs in a listing, except for stale VMs. */
 function vmsIn({ kind, sightings }: KnownListing): string[] {
   const all = kind === 'vm' ? [...sightings.values()] : [];
   return all.flatMap(({ stale_since, resource: { id, name = id } }) => (stale_since === undefined ? [id, name] : []));

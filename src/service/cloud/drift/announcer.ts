@@ -6,20 +6,20 @@ import { slicesOf } from './drifts.ts';
 import type { DriftOptions } from './options.ts';
 
 const SELF: Scope = { actor: 'ippool', requestId: 'drift' };
-/** Events of one commit, which fit into a record of a cluster. */
+/** The maximum number of events in one commit, so that the commit fits into one record of a cluster's log. */
 const BATCH = 100;
-/** Announcements after one sync: the first sync of a large site must not flood a webhook. The next sync continues. */
+/** The maximum number of drifts announced after one sync, so that a large site does not flood a webhook. The next sync announces more. */
 const MAX_FOUND = 1000;
-/** For how long a round waits for a moment without a sync; milliseconds. */
+/** The longest time that a comparison waits for the observed state to stop changing, in milliseconds. */
 const LONGEST_WAIT_MS = 300_000;
 
 /**
- * Turns new drift into events, once, for webhooks and the event stream. It looks right after a sync: later, a released address
- * would seem to be in use, only because the observation is old.
+ * Emits one event for each new drift, for webhooks and the event stream. It compares right after a sync: later, a released address
+ * would appear to be in use only because the observation is old.
  */
 export class DriftAnnouncer {
   readonly #options: DriftOptions;
-  /** Versions of the observed state: at the last call, at the last diff, and at the last announcement. 0: nothing was ever observed. */
+  /** The version of the observed state at the last call, the last diff, and the last announcement; 0 if nothing was ever observed. */
   #seen = 0;
   #compared = 0;
   #announced = 0;
@@ -32,11 +32,12 @@ export class DriftAnnouncer {
   }
 
   /**
-   * Call it every few seconds. It compares when the observed state has changed, and has then stayed the same from one call to the
-   * next: halfway through a sync, a subnet may lack its network.
+   * Call this every few seconds. It computes the diff when the observed state has changed and then stayed the same between two calls,
+   * because halfway through a sync, a subnet may still lack its network.
    *
-   * @param isLeader whether this node announces; the others only compare, for their metrics
-   * @throws PoolError when the store refuses; the next call tries again
+   * @param isLeader whether this node announces drift; other nodes compute the diff only for their metrics
+   *
+   * @throws PoolError if the store refuses the commit; the next call tries again
    */
   run(isLeader: () => boolean): Promise<void> {
     return (this.#running ??= this.#run(isLeader).finally(() => (this.#running = undefined)));
@@ -76,7 +77,7 @@ export class DriftAnnouncer {
     }
     const all = [...gone, ...found.critical.concat(found.warning).slice(0, MAX_FOUND)];
     for (let first = 0; first < all.length && !this.#isClosed; first += BATCH) {
-      // Another node may have been first.
+      // Another node may already have announced these drifts.
       await changes.run(SELF, (origin) =>
         all.slice(first, first + BATCH).flatMap((each): DriftEvent[] => {
           const known = records.announced.get(typeof each === 'string' ? each : each.id);

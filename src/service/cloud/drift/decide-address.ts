@@ -19,23 +19,23 @@ import { ownerLockKey } from '../../core/inflight.ts';
 import { type Change, exclusionsOf, toRange } from './decide-link.ts';
 import type { DriftOptions } from './options.ts';
 
-/** As in api/schema.ts. What a provider reports need not follow these rules. */
+/** The same patterns as in the API's schemas. Values that a provider reports may not match them. */
 const VM_ID =
   /^(?!(?:allocate|allocations|release|release-by-ip|stats)$)[A-Za-z0-9_+~{}](?:[A-Za-z0-9._:@+~{}-]{0,126}[A-Za-z0-9_+~{}])?$/;
 const HOSTNAME = /^[^\p{C}\u2028\u2029\ufffd]{1,255}$/u;
 const NOBODY: Owner = { vm_id: '', nic: '' };
 
-/** Decides the remedy of one address, on the state as it is now: the drift may be some seconds old. */
+/** Decides the remedy for the drift of one address. It uses the current state, because the drift may be a few seconds old. */
 export class AddressRemedy {
   readonly #options: DriftOptions;
   readonly #drift: Drift;
   readonly #network: Network;
   readonly #address: Address;
   readonly #allocation: Allocation | undefined;
-  /** Undefined: nothing uses the address any more. */
+  /** The observation of the device that uses the address; undefined if the address is no longer in use. */
   readonly #use: Observation<ObservedAddress> | undefined;
 
-  /** Undefined if the network no longer has the address. */
+  /** Returns undefined if the network no longer exists or no longer contains the address. */
   static of(options: DriftOptions, drift: Drift): AddressRemedy | undefined {
     const network = options.pool.find(drift.block?.id ?? '');
     const address = parseAddress(drift.subject);
@@ -55,7 +55,7 @@ export class AddressRemedy {
     this.#use = isInUse ? (use as Observation<ObservedAddress>) : undefined;
   }
 
-  /** The owners that may gain or lose the address. The first NIC of a VM stands for all, because it decides which one is next. */
+  /** The owners that may gain or lose the address. A VM's first NIC is always included, because it determines which NIC is used. */
   get affected(): Affected {
     const network = this.#network;
     const offset = this.#address.value - network.origin;
@@ -64,13 +64,13 @@ export class AddressRemedy {
     return { networks: [network], owners: [...new Set(subjects)] };
   }
 
-  /** @returns undefined if the drift has ended, or has become another one @throws PoolError as the decisions of allocations */
+  /** @returns undefined if the drift is resolved or has changed @throws PoolError if the change of the allocation is refused */
   decide(remedy: Remedy, origin: Origin): Change | undefined {
     const [network, allocation, use] = [this.#network, this.#allocation, this.#use];
     const { kind, subject: ip } = this.#drift;
     if (kind === 'declined') return this.#lift(origin);
     const seen = this.#drift.allocation;
-    // An adoption changes the owner, and keeps the time.
+    // Compare the VM too, because an adoption changes the owner but keeps the allocation time.
     if (allocation?.allocated_at !== seen?.allocated_at || allocation?.vm_id !== seen?.vm_id) return undefined;
     if (allocation && remedy === 'release') {
       const events = decideRelease(network, allocation, 'reconciled', origin);
@@ -115,7 +115,7 @@ export class AddressRemedy {
     return { events, result: `Reassign ${ip} to ${owner.vm_id} with ${mac}` };
   }
 
-  /** An exclusion also holds an address that is allocated: its owner keeps it, and nobody gets it afterwards. */
+  /** Excludes the address. This also works for an allocated address: its owner keeps it, and it is not allocated again afterwards. */
   #decline(
     { provider, resource: { ip: address, mac } }: Observation<ObservedAddress>,
     origin: Origin,

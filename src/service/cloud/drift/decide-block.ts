@@ -29,10 +29,10 @@ import {
 } from './decide-link.ts';
 import type { DriftOptions } from './options.ts';
 
-/** Of a text of the metadata. */
+/** The maximum length of a metadata value. */
 const META_LENGTH = 64;
 
-/** Decides the remedies of networks and containers, on the state as it is now: the drift may be some seconds old. */
+/** Decides remedies for networks and containers. It uses the current state, because the drift may be a few seconds old. */
 export class BlockRemedies {
   readonly #options: DriftOptions;
   readonly #scope: Scope;
@@ -44,7 +44,7 @@ export class BlockRemedies {
     this.#origin = origin;
   }
 
-  /** @returns undefined if the drift has ended @throws PoolError as the decisions of networks and containers */
+  /** @returns undefined if the drift is resolved @throws PoolError if the change of the network or container is refused */
   decide(remedy: Remedy, drift: Drift): Change | undefined {
     const { desired, records } = this.#options;
     const { observation: seen, subject, link } = drift;
@@ -71,14 +71,14 @@ export class BlockRemedies {
         : { events: this.#remove(block), also: unlink(links, this.#origin), result: `Delete ${nameOf(block)}` };
     }
     const observation = findLinkable(this.#options, seen?.key);
-    const cidr = drift.kind === 'in_use_but_free' ? block.cidrText : subject; // that subject is an address of the provider
+    const cidr = drift.kind === 'in_use_but_free' ? block.cidrText : subject; // that kind's subject is not a CIDR
     if (!observation?.resource.cidrs.includes(cidr)) return undefined;
     return remedy === 'link'
       ? decideLink(this.#options, observation, block, this.#origin)
       : this.#correct(drift, observation, block);
   }
 
-  /** Adds what the plan lacks, and links what it has. */
+  /** Adds and links a network or container for each prefix. A prefix that already exists in the plan is only linked. */
   #import(prefixes: readonly Prefix[], vrf: string): Change {
     const { desired, pool, random, visibility } = this.#options;
     visibility.requireVrf(this.#scope, vrf);
@@ -185,7 +185,7 @@ export class BlockRemedies {
       : decideUpdateContainer(pool, block, spec, this.#origin);
   }
 
-  /** A network with allocations is refused. */
+  /** Refuses to remove a network that has allocations. */
   #remove(block: Block): PoolEvent[] {
     const { keepDeletedMs } = this.#options;
     return block.kind === 'network'
@@ -193,13 +193,13 @@ export class BlockRemedies {
       : decideRemoveContainer(block, this.#origin, keepDeletedMs);
   }
 
-  /** Those names of a resource that nothing else has, the best first. */
+  /** Returns the candidate names for a resource that no other network or container uses, best first. */
   #freeNames(observation: Linkable, cidr: string, vrf: string, own?: Block): string[] {
     return namesOf(observation, cidr).filter((name) => !findNamesake(this.#options.pool, own, vrf, name));
   }
 }
 
-/** Each addition was decided on the plan alone, and a provider may report subnets that overlap each other. */
+/** Refuses additions that overlap each other. Each was checked only against the plan, and a provider may report overlapping subnets. */
 function refuseClash(events: readonly PoolEvent[]): void {
   const added = new AddressSpace();
   for (const event of events) {

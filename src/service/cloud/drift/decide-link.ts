@@ -16,11 +16,11 @@ export type Linkable = Observation<ObservedNetwork | ObservedSubnet>;
 export interface Change {
   readonly events: readonly PoolEvent[];
   readonly also?: readonly DriftEvent[];
-  /** What it does, in the imperative. */
+  /** A description of the change, in the imperative. */
   readonly result: string;
 }
 
-/** The network or subnet with a key, as it is now; undefined: it is gone, or of another kind. */
+/** Returns the observed network or subnet with this key, or undefined if it is gone or the key names another kind of resource. */
 export function findLinkable({ observed }: DriftOptions, key: string | undefined): Linkable | undefined {
   const observation = key === undefined ? undefined : observed.find(key);
   if (!observation || observation.stale_since !== undefined || !('cidrs' in observation.resource)) return undefined;
@@ -44,7 +44,7 @@ export function decideLink(options: DriftOptions, observation: Linkable, block: 
   return { events, also, result: `Link ${block.kind} ${block.cidrText} to ${observation.resource.id}${excluding}` };
 }
 
-/** Sets a link, and removes those that it replaces: of the block to what is gone, and of the observation to what is deleted. */
+/** Sets a link and removes the links that it replaces: from the block to vanished resources, and from the resource to deleted blocks. */
 export function relink(options: DriftOptions, observation: Linkable, block: string, origin: Origin): DriftEvent[] {
   const { records, desired } = options;
   const { key, provider, account, region, resource } = observation;
@@ -64,7 +64,7 @@ export function unlink(links: readonly Link[], origin: Origin): DriftEvent[] {
   return links.map(({ block, observation }) => ({ type: 'link_removed', block, observation, ...origin }));
 }
 
-/** The gateway and the reserved addresses of a subnet, as far as they are host addresses of a CIDR. */
+/** Returns the gateway and the reserved addresses of a subnet, keeping only host addresses of `cidr`. */
 export function reservedIn({ resource }: Linkable, cidr: Cidr): { gateway: Address | undefined; reserved: Range[] } {
   if (resource.kind === 'network') return { gateway: undefined, reserved: [] };
   const hostsOf = (...texts: readonly string[]) =>
@@ -74,7 +74,7 @@ export function reservedIn({ resource }: Linkable, cidr: Cidr): { gateway: Addre
   return { gateway: hostsOf(resource.gateway ?? '')[0], reserved: hostsOf(...(resource.reserved ?? [])).map(toRange) };
 }
 
-/** The status that keeps a network from allocating in a subnet that belongs to a service; undefined for any other. */
+/** Returns `reserved` for a subnet that belongs to one of the provider's services, so that its network does not allocate addresses. */
 export function statusFor({ resource }: Linkable): 'reserved' | undefined {
   return resource.kind === 'subnet' && resource.is_reserved ? 'reserved' : undefined;
 }

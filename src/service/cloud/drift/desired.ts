@@ -7,7 +7,7 @@ import type { Network } from '../../../pool/network.ts';
 import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Block } from '../../../pool/tree/tree.ts';
 
-/** The pool as the desired state of a diff. It copies nothing, and knows no scope. */
+/** Presents the pool as the desired state of a diff. It copies nothing, and does not filter by scope. */
 export class DesiredPool implements DesiredState {
   readonly #pool: AddressSpace;
 

@@ -10,10 +10,19 @@ import { isLimited, type Scope } from '../../core/scope.ts';
 import type { DriftOptions } from './options.ts';
 import type { Listed } from './reports.ts';
 
+/*
+ * This folder serves drift: the differences between the plan (ippool's networks, containers, and allocations) and the resources that
+ * providers report. A block is a network or a container. The comparison itself is in src/drift/diff/.
+ *
+ * `DriftReports` computes and caches the diff. `Drifts`, in this file, filters it for a caller, and `DriftAnnouncer` turns new drift
+ * into events. `Remedies` resolves drift by changing the plan, with the decisions in decide-*.ts. `Links` and `DriftRules` control how
+ * resources are matched and rated. To change the provider instead, see ../realization/drift-proposals.ts.
+ */
+
 export { problemOf } from '../../../drift/diff/problem.ts';
 export type { Drift, Observation };
 
-/** Undefined: any. The account and region are where it was observed; other metadata are those of its network in the plan. */
+/** Unset fields match everything. Account and region refer to where the drift was observed, other metadata to its network in the plan. */
 export interface DriftFilter extends MetadataFilter, Placement {
   readonly kind?: readonly DriftKind[] | undefined;
   readonly severity?: readonly Severity[] | undefined;
@@ -21,7 +30,7 @@ export interface DriftFilter extends MetadataFilter, Placement {
   readonly vrf?: string | undefined;
   /** Id, name, or CIDR of a network or container. */
   readonly network?: string | undefined;
-  /** Undefined: `open`, which is what is not ignored. */
+  /** Defaults to `open`, which selects the drifts that are not ignored. */
   readonly status?: 'open' | 'ignored' | 'all' | undefined;
 }
 
@@ -32,10 +41,10 @@ export interface DriftCounts {
   readonly by_kind: Record<DriftKind, number>;
 }
 
-/** Drifts that are filtered between two turns of the event loop. */
+/** The number of drifts that are filtered in one turn of the event loop. */
 const SLICE = 2000;
 
-/** Shows drift, and ignores it. */
+/** Lists, counts, and ignores drifts. */
 export class Drifts {
   readonly #options: DriftOptions;
 
@@ -44,9 +53,10 @@ export class Drifts {
   }
 
   /**
-   * In slices, the most severe first.
+   * Lists drifts in slices, the most severe first.
    *
-   * @param after the position of the last one of the previous page
+   * @param after the position of the last drift of the previous page
+   *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
   async *list(scope: Scope, filter: DriftFilter, after?: string): AsyncGenerator<Listed[]> {
@@ -63,18 +73,18 @@ export class Drifts {
     return this.#count(drifts, this.#selector(scope, { ...filter, status: 'all' }));
   }
 
-  /** As {@link count} for everything, from the last diff, so that a scrape causes none. Undefined: there is none yet. */
+  /** Counts all drifts in the last diff, so that a metrics scrape does not trigger a new diff. Returns undefined before the first diff. */
   async countLast(): Promise<DriftCounts | undefined> {
     const { last } = this.#options.reports;
     return last && this.#count(last.drifts, () => true);
   }
 
-  /** How many critical ones are open, from the last diff, so that a look at the summary causes none. */
+  /** Counts the open critical drifts in the last diff, so that reading the summary does not trigger a new diff. */
   async countLastCritical(scope: Scope, filter: Pick<DriftFilter, 'vrf' | 'account'>): Promise<number> {
     return (await this.#count(this.#options.reports.lastCritical, this.#selector(scope, filter))).total;
   }
 
-  /** The open conflicts of two devices at one address, among those that {@link countLastCritical} counts. */
+  /** Returns the open conflicts, where two devices use one address, among the drifts that {@link countLastCritical} counts. */
   async lastConflicts(scope: Scope, filter: Pick<DriftFilter, 'vrf' | 'account'>): Promise<Drift[]> {
     const isSelected = this.#selector(scope, { ...filter, kind: ['mac_mismatch'] });
     const found: Drift[] = [];
@@ -97,7 +107,7 @@ export class Drifts {
     );
   }
 
-  /** Why a drift is ignored; undefined: it is open. */
+  /** Returns the record that says why a drift is ignored, or undefined if the drift is open. */
   findIgnored({ id }: Drift): DriftIgnored | undefined {
     return this.#options.records.findIgnored(id, this.#options.transactions.now());
   }
@@ -128,7 +138,7 @@ export class Drifts {
     );
   }
 
-  /** A limited scope sees what concerns a network of its own, and comes from the resource that an admin has linked to it. */
+  /** A limited scope sees a drift only if it can see the drift's block, and an admin has linked that block to the drift's resource. */
   #canSee(scope: Scope, { block, link }: Drift): boolean {
     if (!isLimited(scope)) return true;
     const current = block && link && this.#options.desired.find(block.id);
@@ -178,7 +188,7 @@ function zeros<Name extends string>(names: readonly Name[]): Record<Name, number
   return Object.fromEntries(names.map((name) => [name, 0])) as Record<Name, number>;
 }
 
-/** Other requests are served between two slices. */
+/** Yields the entries in slices, and lets other requests run between slices. */
 export async function* slicesOf<T>(entries: readonly T[]): AsyncGenerator<T[]> {
   for (let first = 0; first < entries.length; first += SLICE) {
     if (first > 0) await nextSlice();

@@ -18,7 +18,7 @@ export interface LocatedLink {
 /** An observed network with its VRF. */
 export type Mapping = MappedDomain & { readonly network: NonNullable<MappedDomain['network']> };
 
-/** Ties the observed network to the plan by hand: a resource to a block, and a network to a VRF. */
+/** Manages the manual ties between observed resources and the plan: links to blocks, and mappings of observed networks to VRFs. */
 export class Links {
   readonly #options: DriftOptions;
 
@@ -26,7 +26,7 @@ export class Links {
     this.#options = options;
   }
 
-  /** Those of the networks and containers that a scope sees, in slices. */
+  /** Lists, in slices, the links of the networks and containers that the scope can see. */
   async *list(scope: Scope): AsyncGenerator<LocatedLink[]> {
     const { transactions, visibility, records } = this.#options;
     await transactions.latest();
@@ -70,7 +70,13 @@ export class Links {
     return { block, link };
   }
 
-  /** Exclusions stay. A repeated call changes nothing. @param key undefined: all links of the block @throws PoolError as {@link link} */
+  /**
+   * Removes links, but keeps the block's exclusions. A repeated call changes nothing.
+   *
+   * @param key the resource to unlink; if undefined, all links of the block are removed
+   *
+   * @throws the errors of {@link link}
+   */
   async unlink(scope: Scope, text: string, vrf?: string, key?: string): Promise<void> {
     requireWholeSite(scope, 'links and mappings');
     const { transactions, visibility, records } = this.#options;
@@ -92,8 +98,11 @@ export class Links {
   }
 
   /**
-   * @param vrf undefined: the rules decide again
-   * @throws PoolError `forbidden`; `invalid_request` if it is no network, or is linked into another VRF
+   * Maps an observed network to a VRF.
+   *
+   * @param vrf undefined removes the mapping, so that the rules choose the VRF again
+   *
+   * @throws PoolError `forbidden`; `invalid_request` if the key does not name a network, or the network is linked into another VRF
    */
   async map(scope: Scope, key: string, vrf: string | undefined): Promise<Mapping> {
     const { changes, records } = this.#options;

@@ -11,16 +11,16 @@ import { nextSlice } from '../../../time-slicer.ts';
 /** An observed network, with the blocks that it uses. */
 interface Occupant {
   readonly domain: Domain;
-  /** Its own CIDRs. They leave room for subnets, so they count only in a container that is larger. */
+  /** The network's own CIDRs. They still have room for subnets, so they count as occupied only within a larger container. */
   readonly outer: readonly Cidr[];
-  /** Its subnets or, if none is known, its addresses. */
+  /** The network's subnets or, if no subnets are known, its addresses. */
   readonly inner: readonly Cidr[];
 }
 
-/** Entries between two turns of the event loop: about a millisecond of work. */
+/** The number of entries processed in one turn of the event loop, which is about a millisecond of work. */
 const SLICE = 1000;
 
-/** Finds the blocks that are observed in use. It does not wait for a diff, which every carved network would outdate. */
+/** Finds the prefixes that providers report as in use. It does not wait for a diff, because each newly carved network would outdate it. */
 export class OccupiedBlocks implements Occupancy {
   readonly #input: DiffInput;
   readonly #mutex = new Mutex();

@@ -9,7 +9,7 @@ import type { Visibility } from '../../core/visibility.ts';
 import type { DesiredPool } from './desired.ts';
 import type { DriftReports } from './reports.ts';
 
-/** What the use cases of drift share. */
+/** The dependencies that the use cases of drift share. */
 export interface DriftOptions {
   readonly pool: AddressSpace;
   readonly desired: DesiredPool;
@@ -23,6 +23,6 @@ export interface DriftOptions {
   readonly destructions: Destructions;
   /** Uniform in [0, 1). */
   readonly random: () => number;
-  /** For how long deleted networks can be restored; milliseconds. Absent: they cannot. */
+  /** How long a deleted network can be restored, in milliseconds. If absent, deleted networks cannot be restored. */
   readonly keepDeletedMs?: number | undefined;
 }

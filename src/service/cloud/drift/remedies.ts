@@ -22,22 +22,22 @@ import { RemedyReport, type RemedyResult } from './remedy-report.ts';
 export interface RemedyRequest {
   readonly remedy: Remedy;
   readonly filter: DriftFilter;
-  /** Only these, even if they are ignored; undefined: all open ones to which the remedy applies. */
+  /** Selects only these drifts, even if they are ignored. By default, selects all open drifts to which the remedy applies. */
   readonly ids?: readonly string[] | undefined;
-  /** How many are applied at most, and listed for each outcome. */
+  /** The maximum number of remedies to apply, and of results to list for each outcome. */
   readonly limit: number;
 }
 
-/** After this time, a request leaves the rest to the next one, because a silent connection is closed after 30 s; milliseconds. */
+/** After this many milliseconds, the remaining drifts are left to the next request, because a silent connection is closed after 30 s. */
 const BUDGET_MS = 10_000;
-/** Drifts that are decided between two turns of the event loop. Addresses among them share a commit. */
+/** The number of drifts decided in one turn of the event loop. The address imports of one batch are committed concurrently. */
 const BATCH = 50;
-/** They are not about one drift, and end the request. */
+/** These errors are not specific to one drift, so they fail the whole request. */
 const OUTAGES: ReadonlySet<ErrorCode> = new Set(['store_unavailable', 'storage_full', 'internal']);
 const PLACE = ['provider', 'account', 'region'] as const;
 const NOTHING: Affected = { networks: [], owners: [] };
 
-/** Changes the plan so that drift ends. Each drift is one commit, or a part of one; so a run may end anywhere, and be repeated. */
+/** Resolves drift by changing the plan. Each remedy is committed atomically, so a run can safely be interrupted and repeated. */
 export class Remedies {
   readonly #options: DriftOptions;
   readonly #drifts: Drifts;
@@ -47,7 +47,7 @@ export class Remedies {
     this.#drifts = drifts;
   }
 
-  /** Decides for each drift on its own, and changes nothing. @throws PoolError as {@link Drifts.list} */
+  /** Decides the remedy for each drift independently, and commits nothing. @throws the errors of {@link Drifts.list} */
   async preview(scope: Scope, request: RemedyRequest): Promise<RemedyReport> {
     const report = new RemedyReport(request.limit);
     const added = new AddressSpace();
@@ -62,10 +62,11 @@ export class Remedies {
   }
 
   /**
-   * Containers and networks come first. An import then looks again, and finds the addresses that are in use in its new networks.
+   * Applies a remedy, to containers and networks before addresses. An import then lists the drifts again, to find the addresses that
+   * are in use in the networks that it has added.
    *
-   * @throws PoolError as {@link Drifts.list}; `store_unavailable`, `storage_full`, with what was applied until then in effect;
-   *   as `Destructions.run` for a release
+   * @throws the errors of {@link Drifts.list}, and of `Destructions.run` for a release; PoolError `store_unavailable` or
+   * `storage_full`, in which case the remedies applied so far stay in effect
    */
   apply(scope: Scope, request: RemedyRequest): Promise<RemedyReport> {
     return this.#options.destructions.run(scope, (permit) => this.#apply(scope, request, permit));
@@ -100,14 +101,14 @@ export class Remedies {
     return report;
   }
 
-  /** In the order in which they are remedied. Ids that select nothing get their result at once. */
+  /** Returns the selected drifts in the order in which to remedy them. Unknown or inapplicable IDs go straight into the report. */
   async #select(scope: Scope, { remedy, filter, ids }: RemedyRequest, report: RemedyReport): Promise<Drift[]> {
     const unknown = new Set(ids);
     const phases: [missing: Drift[], blocks: Drift[], addresses: Drift[]] = [[], [], []];
     for await (const slice of this.#drifts.list(scope, { ...filter, status: ids ? 'all' : 'open' })) {
       for (const { drift } of slice) {
         if (ids && !unknown.delete(drift.id)) continue;
-        // What is deleted makes room for what grows.
+        // Deletions come first, because they may make room for networks that are added or grow.
         if (drift.remedies.includes(remedy))
           phases[drift.kind === 'missing' ? 0 : isOfAddress(drift) ? 2 : 1].push(drift);
         else if (ids) report.add(failure(drift, inapplicableError(remedy, drift)));
@@ -117,7 +118,7 @@ export class Remedies {
     return phases.flat();
   }
 
-  /** @param onDecided gets the events, which are not committed */
+  /** Decides a remedy without committing it. @param onDecided receives the events that the remedy would commit */
   #try(scope: Scope, remedy: Remedy, drift: Drift, onDecided?: (events: readonly PoolEvent[]) => void): RemedyResult {
     const { transactions, visibility, checks } = this.#options;
     try {
@@ -133,7 +134,7 @@ export class Remedies {
 
   async #commit(scope: Scope, remedy: Remedy, drift: Drift): Promise<RemedyResult> {
     const { transactions } = this.#options;
-    // A refusal need not wait for exclusive access, nor make allocations wait.
+    // Try a dry run first, so that a refused remedy neither waits for exclusive access nor makes allocations wait.
     const tried = this.#try(scope, remedy, drift);
     if (tried.outcome === 'failed') return tried;
     const decide = (origin: Origin) => this.#decide(scope, remedy, drift, origin);
@@ -157,7 +158,7 @@ export class Remedies {
   }
 }
 
-/** An approval is for exactly these drifts. */
+/** Asks for permission to release the unseen addresses. An approval covers exactly this set of drifts. */
 function permitRelease(permit: Permit, drifts: readonly Drift[]): void {
   const unseen = drifts.filter(({ kind }) => kind === 'unseen');
   const subject = `drift ${digestOf(
@@ -173,7 +174,7 @@ function permitRelease(permit: Permit, drifts: readonly Drift[]): void {
   );
 }
 
-/** A gateway that is free belongs to its subnet. */
+/** Whether a drift concerns a single address. A drift about a subnet's gateway being free counts as a drift of the subnet. */
 function isOfAddress({ kind, observation }: Drift): boolean {
   if (observation?.resource.kind === 'subnet') return false;
   return kind === 'in_use_but_free' || kind === 'mac_mismatch' || kind === 'unseen' || kind === 'declined';
@@ -183,7 +184,7 @@ function unchanged({ id, subject }: Pick<RemedyResult, 'id' | 'subject'>): Remed
   return { id, subject, outcome: 'unchanged', description: 'Drift not found; it may have been resolved' };
 }
 
-/** @throws an error that is not the refusal of this one drift */
+/** Converts the refusal of one drift's remedy into a result. @throws any other error, such as a failure of the store */
 function failure({ id, subject }: Drift, error: unknown): RemedyResult {
   if (!(error instanceof PoolError) || OUTAGES.has(error.code)) throw error;
   return { id, subject, outcome: 'failed', description: error.message, code: error.code };
@@ -195,13 +196,13 @@ function inapplicableError(remedy: Remedy, { kind, remedies }: Drift): PoolError
   return new PoolError('invalid_request', `remedy is invalid: ${remedy} does not apply to this ${kind}; ${instead}`);
 }
 
-/** Two providers may report the same network, which is added once. */
+/** Adds the new networks to `pool`. If two providers report the same network, it is added only once. */
 function addNetworks(pool: AddressSpace, events: readonly PoolEvent[]): void {
   for (const event of events)
     if (event.type === 'network_added' && violation(pool, event) === undefined) pool.apply(event);
 }
 
-/** How many different addresses are free in the networks of a pool, of those that a filter selects. */
+/** Counts the distinct observed addresses that match the filter and are free in the networks of `pool`. */
 async function countFree(pool: AddressSpace, addresses: readonly Unplanned[], filter: DriftFilter): Promise<number> {
   const desired = new DesiredPool(pool);
   const free = new Set<string>();

@@ -1,24 +1,24 @@
 import type { ErrorCode } from '../../../errors.ts';
 
 export interface RemedyResult {
-  /** Of the drift. */
+  /** The ID of the drift. */
   readonly id: string;
-  /** Undefined: there is no such drift. */
+  /** Undefined if the drift was not found. */
   readonly subject: string | undefined;
   readonly outcome: 'applied' | 'unchanged' | 'failed';
-  /** What is done, or why not. */
+  /** Describes the change, or why no change was made. */
   readonly description: string;
   readonly code?: ErrorCode;
 }
 
-/** What a remedy has come to for many drifts, or would. */
+/** The results of applying a remedy to many drifts, or of a dry run. */
 export class RemedyReport {
   applied = 0;
   unchanged = 0;
   failed = 0;
-  /** Drifts that are left to the next request. */
+  /** The number of drifts that are left for the next request. */
   remaining = 0;
-  /** Of the dry run of an import: addresses that are in use in its new networks. */
+  /** In the dry run of an import, the number of addresses in use in the networks that it would add. */
   further_addresses = 0;
   readonly results: RemedyResult[] = [];
   readonly #limit: number;

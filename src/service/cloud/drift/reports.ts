@@ -9,11 +9,11 @@ import { sleep } from '../../../retry.ts';
 
 export interface DriftReportsOptions extends DiffInput {
   readonly transactions: Transactions;
-  /** That of the last delivery that was applied. */
+  /** Returns the store's position of the last delivery that was applied. */
   readonly position: () => string;
 }
 
-/** A drift with its place in a list, by which a later report continues it. */
+/** A drift with its sort key, which lets the next page continue the list even from a newer report. */
 export interface Listed {
   readonly drift: Drift;
   readonly position: string;
@@ -21,7 +21,7 @@ export interface Listed {
 
 interface Report extends Diff {
   readonly position: string;
-  /** How many were begun before it. */
+  /** The number of reports that were started before this one. */
   readonly number: number;
   /** Milliseconds since 1970. */
   readonly at: number;
@@ -29,14 +29,14 @@ interface Report extends Diff {
   listed?: Promise<readonly Listed[]>;
 }
 
-/** For how long a report lasts if nothing is committed, because a cool-down ends without an event; milliseconds. */
+/** How long a report is reused while nothing is committed, in milliseconds. It must expire, because a cool-down ends without an event. */
 const FRESH_MS = 60_000;
-/** The pause after each step of a diff that nobody waits for, while others commit; milliseconds. */
+/** The pause after each step of a background diff while other requests are committing, in milliseconds. */
 const REST_MS = 10;
-/** Steps that it takes to find the position of a drift. */
+/** The cost of computing one drift's position, in steps of the time slicer. */
 const POSITION = 16;
 
-/** Computes the diff, one at a time and in steps between other requests, and keeps the last one. It knows no scope. */
+/** Computes one diff at a time, in steps between other requests, and caches the last report. It does not filter by scope. */
 export class DriftReports {
   readonly #options: DriftReportsOptions;
   readonly #mutex = new Mutex();
@@ -48,24 +48,24 @@ export class DriftReports {
     this.#options = options;
   }
 
-  /** The last one that was computed; undefined: none yet. */
+  /** The most recent diff, or undefined before the first one. */
   get last(): Diff | undefined {
     return this.#last;
   }
 
-  /** The critical drifts of the last one, which are usually a few among many. */
+  /** The critical drifts of the most recent diff. They are usually a small part of all drifts. */
   get lastCritical(): readonly Drift[] {
     const last = this.#last;
     return last ? (last.critical ??= last.drifts.filter(({ severity }) => severity === 'critical')) : [];
   }
 
-  /** One that has everything that was committed before the call. Callers that wait together share it. */
+  /** Returns a report that reflects everything committed before the call. Concurrent callers share one report. */
   async latest(): Promise<Report> {
     this.#waiting++;
     return this.inBackground().finally(() => this.#waiting--);
   }
 
-  /** As {@link latest}, but it leaves most of the time to allocations, and so may take much longer. */
+  /** Like {@link latest}, but leaves most of the CPU time to allocations, and so may take much longer. */
   async inBackground(): Promise<Report> {
     const { transactions, position } = this.#options;
     await transactions.latest();
@@ -83,7 +83,7 @@ export class DriftReports {
     return this.#listed(await this.latest());
   }
 
-  /** As {@link list}, for a further page: it may be as old as the first one. */
+  /** Like {@link list}, for a subsequent page. It reuses the last report, which may be as old as the first page. */
   async listAgain(): Promise<readonly Listed[]> {
     return this.#listed(this.#last ?? (await this.latest()));
   }
@@ -114,7 +114,7 @@ export class DriftReports {
   }
 }
 
-/** Sorts as text. A container comes before its networks, and a network before its addresses. */
+/** Returns a sort key that is compared as a string. A container sorts before its networks, and a network before its addresses. */
 function positionOf({ severity, vrf, subject, id }: Drift): string {
   const cidr = enclosingNetwork(subject.includes('/') ? subject : `${subject}/${subject.includes(':') ? 128 : 32}`);
   const address = cidr?.base.toString(16).padStart(cidr.family === 4 ? 8 : 32, '0');

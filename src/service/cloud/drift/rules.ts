@@ -7,10 +7,10 @@ export interface RuleSpec extends Match, Effects {
   readonly name: string;
 }
 
-/** Each drift is matched against all of them. */
+/** The number of rules is limited, because each drift is matched against every rule. */
 const MAX_RULES = 100;
 
-/** The rules for the VRFs of observed networks, for severities, and for how long an address may be unseen. */
+/** Manages the rules that set the VRF of an observed network, the severity of a drift, and how long an address may go unseen. */
 export class DriftRules {
   readonly #options: DriftOptions;
 
@@ -18,7 +18,7 @@ export class DriftRules {
     this.#options = options;
   }
 
-  /** In the order in which they apply. @throws PoolError `forbidden` */
+  /** Returns the rules in the order in which they apply. @throws PoolError `forbidden` */
   async list(scope: Scope): Promise<RuleSpec[]> {
     requireWholeSite(scope, 'rules');
     await this.#options.transactions.latest();

@@ -21,7 +21,7 @@ export interface DriftTasks {
   readonly announcer: DriftAnnouncer;
 }
 
-/** Wires them to one diff. */
+/** Creates the use cases of drift, which all share one cached diff. */
 export function driftUseCases(
   parts: Omit<DriftOptions & DriftReportsOptions, 'desired' | 'reports'>,
 ): DriftUseCases & DriftTasks & { readonly options: DriftOptions; readonly occupancy: Occupancy } {

@@ -8,21 +8,23 @@ import type { ExecutionOptions } from './options.ts';
 import { Run } from './run.ts';
 import type { Fence } from './sender.ts';
 
-/** After a failure of the store; milliseconds. */
+/** The delay before a step is retried after the store has failed, in milliseconds. */
 const RETRY_MS = 5000;
-/** For how long a process that stops lets calls end; milliseconds. */
+/** How long a process that is shutting down waits for calls in progress, in milliseconds. */
 const GRACE_MS = 2000;
 
 /**
- * Carries out approved proposals, on the node whose turn it is. It follows the state, and so continues after a crash or on
- * another node. Each provider has a lane with one step at a time: a slow provider holds up no other, and a proposal that waits
- * holds up nothing but those for its subnet.
+ * Carries out approved proposals on the leader. It works from the stored state, so it can continue after a crash or on another node.
+ * Each provider has a lane that runs one step at a time: a slow provider does not delay other providers, and a waiting proposal delays
+ * only the proposals for the same subnet.
+ *
+ * A `Run` decides the next step of one proposal, and its `Sender` records each call before and after sending it.
  */
 export class Executor {
   readonly #options: ExecutionOptions;
-  /** By the ids of their proposals. */
+  /** The runs, by proposal ID. */
   readonly #runs = new Map<string, Run>();
-  /** By the names of their providers. */
+  /** The active lanes, by provider name. */
   readonly #lanes = new Map<string, Promise<void>>();
   readonly #reads = new AbortController();
   readonly #sends = new AbortController();
@@ -31,7 +33,7 @@ export class Executor {
     reads: this.#reads.signal,
     sends: this.#sends.signal,
   };
-  /** Shared by the proposals of one response. */
+  /** Cached until the next microtask, so that all proposals of one response share it. */
   #shown: Holds | undefined;
   #place: SyncPlace | undefined;
 
@@ -39,7 +41,7 @@ export class Executor {
     this.#options = options;
   }
 
-  /** Until then, nothing is carried out. */
+  /** No proposal is carried out until this is called. */
   start(place: SyncPlace): void {
     this.#place = place;
   }
@@ -65,7 +67,10 @@ export class Executor {
     while (this.#lanes.size > 0) await Promise.all(this.#lanes.values());
   }
 
-  /** Why an approved proposal does not advance; undefined: it does. Only the node that acts knows what its reads have shown. */
+  /**
+   * Returns the reason why an approved proposal is waiting, or undefined if it is not waiting. Reasons that come from reading the
+   * provider are known only on the leader.
+   */
   findWait(proposal: Proposal): string | undefined {
     const { table, clock } = this.#options;
     if (!['approved', 'running'].includes(statusAt(proposal, clock.now()))) return undefined;
@@ -77,12 +82,12 @@ export class Executor {
     return this.#shown.find(proposal) ?? known ?? (last && waitAfter(last));
   }
 
-  /** How many proposals are half done, and nobody has seen to them. */
+  /** Counts the half-done proposals that nobody has commented on since, or resolved with a later proposal. */
   countUnattended(): number {
     return countUnattended(this.#options.table);
   }
 
-  /** Call it while the store is open: it records the outcomes of the calls that are under way. */
+  /** Stops the executor. Call it while the store is still open, because it records the outcomes of the calls in progress. */
   async close(): Promise<void> {
     this.#reads.abort();
     const timer = setTimeout(() => this.#sends.abort(), GRACE_MS);
@@ -107,7 +112,7 @@ export class Executor {
     }
   }
 
-  /** That which has waited longest, and of new ones the oldest: so none starves, and few are half way at any time. */
+  /** Returns the ready proposal that has waited longest, or the oldest new one, so that none starves and few are in progress at once. */
   #findReady(provider: string): ProviderProposal | undefined {
     const { table, clock } = this.#options;
     const holds = new Holds(table, clock.now());

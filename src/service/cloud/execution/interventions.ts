@@ -18,18 +18,18 @@ export interface InterventionOptions extends Pick<ExecutionOptions, 'table' | 'o
 }
 
 export interface Freeze extends FreezeSet {
-  /** The ids of the proposals that it has stopped half way. A call of each may still be under way. */
+  /** The IDs of the proposals that the freeze has paused midway. Each may still have a call in progress. */
   readonly running: readonly string[];
 }
 
-/** The limits that are in effect for a provider, and how near it is to them. */
+/** The limits on changes at a provider, and the number of changes in the last hour. */
 export interface ProviderLimits extends ChangeLimits {
   readonly provider: string;
   readonly changes_per_hour: number;
   readonly changes_last_hour: number;
 }
 
-/** How operators stop, slow down, and repeat changes of providers. Each method throws PoolError `forbidden` for a limited scope. */
+/** Lets operators freeze, rate-limit, and retry changes at providers. Each method throws PoolError `forbidden` for a limited scope. */
 export class Interventions {
   readonly #options: InterventionOptions;
 
@@ -37,7 +37,7 @@ export class Interventions {
     this.#options = options;
   }
 
-  /** The oldest first. */
+  /** Returns the active freezes, oldest first. */
   async freezes(scope: Scope): Promise<Freeze[]> {
     requireWholeSite(scope, 'providers');
     const { table, transactions } = this.#options;
@@ -51,14 +51,14 @@ export class Interventions {
     }));
   }
 
-  /** When it resolves, no node records another intent. @throws PoolError as {@link decideFreeze} */
+  /** Freezes changes. Once this resolves, no node begins another call to a frozen provider. @throws the errors of {@link decideFreeze} */
   async freeze(scope: Scope, request: Pick<FreezeSet, 'provider' | 'reason'>): Promise<Freeze[]> {
     requireWholeSite(scope, 'providers');
     await this.#options.changes.run(scope, (origin) => decideFreeze(this.#options, request, origin));
     return this.freezes(scope);
   }
 
-  /** @param provider undefined: all. @throws PoolError as {@link decideUnfreeze} */
+  /** @param provider undefined means all providers @throws the errors of {@link decideUnfreeze} */
   async unfreeze(scope: Scope, provider: string | undefined): Promise<Freeze[]> {
     requireWholeSite(scope, 'providers');
     await this.#options.changes.run(scope, (origin) => decideUnfreeze(this.#options, provider, origin));
@@ -84,10 +84,11 @@ export class Interventions {
   }
 
   /**
-   * Proposes the action of a proposal again, on the terms of today's policies. A creation keeps its mark, and so continues with
-   * the subnet that was left.
+   * Proposes the action of a proposal again, under the current policies. A creation keeps its mark, so it continues with the subnet
+   * that the earlier attempt left behind.
    *
-   * @throws PoolError `proposal_not_found`; `proposal_conflict` unless it has failed or is half done; as `Proposals.propose`
+   * @throws PoolError `proposal_not_found`; `proposal_conflict` unless the proposal has failed or is half done; the errors of
+   * `Proposals.propose`
    */
   async retry(scope: Scope, id: string, isDryRun: boolean): Promise<ProposalResult> {
     const { table, proposals, reviews } = this.#options;
@@ -98,7 +99,7 @@ export class Interventions {
     if (action.provider === undefined || (status !== 'failed' && status !== 'half_done')) {
       throw conflict(`The proposal ${id} is ${status}: only a failed or half-done proposal can be retried`);
     }
-    // A network follows only a proposal of its own.
+    // A realized network tracks only the proposal that its realization made, so it would ignore a retry.
     if (action.kind !== 'tag_subnet' && action.block !== undefined && table.realizations.all.has(action.block)) {
       const isCreation = action.kind === 'create_subnet' || action.kind === 'add_range';
       const command = isCreation ? `update ${action.block} --realize` : `decommission ${action.block}`;

@@ -6,7 +6,7 @@ import type { Connections } from '../discovery/connections.ts';
 import type { Syncs } from '../discovery/syncs.ts';
 import type { SerialChanges } from '../../core/serial-changes.ts';
 
-/** What carrying out a proposal takes. */
+/** The dependencies for carrying out proposals. */
 export interface ExecutionOptions {
   readonly table: ProposalTable;
   readonly observed: Observed;
@@ -17,9 +17,9 @@ export interface ExecutionOptions {
   /** Uniform in [0, 1). */
   readonly random: () => number;
   /**
-   * Why a proposal that has not changed anything yet is no longer wanted; undefined: it is. It is then withdrawn. Called every
-   * second for each approved one, and on the newest state when its first call is decided.
-   * It also stops a lost first call from being repeated.
+   * Returns the reason to withdraw a proposal that has not changed anything yet, or undefined if the proposal is still wanted. It is
+   * called every second for each approved proposal, and again on the newest state when the first call is decided. A veto also keeps a
+   * lost first call from being repeated.
    */
   readonly veto: (proposal: ProviderProposal) => string | undefined;
 }

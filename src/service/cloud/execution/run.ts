@@ -16,14 +16,14 @@ import type { ExecutionOptions } from './options.ts';
 import { type Fence, scopeOf, Sender } from './sender.ts';
 import { backoffMs } from '../../../retry.ts';
 
-/** A step, with what it takes to send its call. */
+/** The next step, with the call to send for it. */
 interface Plan {
   readonly step: Exclude<Step, { to: 'undo' }>;
   readonly call?: Call | undefined;
   readonly undoes?: string;
 }
 
-/** Between two reads, and between two attempts of a call that was throttled; milliseconds. */
+/** The shortest wait between two reads, or between two attempts of a throttled call, in milliseconds. */
 const MIN_WAIT_MS = 1000;
 const MAX_READ_WAIT_MS = 30_000;
 const MAX_BACK_OFF_MS = 300_000;
@@ -31,19 +31,19 @@ const MAX_BACK_OFF_MS = 300_000;
 const MAX_RETRY_AFTER_MS = 900_000;
 
 /**
- * The work of this node on one proposal. Each step follows from the record and from a new read of the provider. A run itself only
- * keeps times, so that losing it costs time and nothing else.
+ * This node's work on one proposal. Each step is derived from the stored proposal and a fresh read of the provider. A run keeps only
+ * timing information, so losing it causes nothing worse than a delay.
  */
 export class Run {
-  /** Why its last step had to wait. */
+  /** The reason why the last step had to wait. */
   waitsFor: string | undefined;
-  /** Of its next step; milliseconds of the monotonic clock. */
+  /** The earliest time of the next step, in milliseconds of the monotonic clock. */
   notBefore = 0;
   readonly #options: ExecutionOptions;
   readonly #fence: Fence;
   readonly #id: string;
   readonly #sender: Sender;
-  /** The record of calls as this node has last seen it, and since when. Times are those of the monotonic clock. */
+  /** The number of call events that this node last saw, and the monotonic time at which it first saw that number. */
   #seen = { count: -1, since: 0 };
   #failingSince: number | undefined;
 
@@ -59,7 +59,7 @@ export class Run {
     if (this.#options.clock.elapsed() < this.notBefore) return false;
     if (this.#sender.hasUnrecorded || this.#findEnd(proposal)) return true;
     if (statusOf(proposal) === 'pending') return false;
-    // One that is frozen half way may still be read back.
+    // A proposal that was frozen midway may still read the provider, to verify its earlier calls.
     return holds.find(proposal) === undefined || mayHaveChanged(proposal);
   }
 
@@ -68,7 +68,7 @@ export class Run {
     this.notBefore = this.#options.clock.elapsed() + ms;
   }
 
-  /** Reads, and then sends one call, ends the proposal, or waits. @throws PoolError of the store */
+  /** Reads the provider, and then sends one call, ends the proposal, or waits. @throws PoolError if the store fails */
   async step(): Promise<void> {
     const { table, observed, clock } = this.#options;
     await this.#sender.record();
@@ -79,7 +79,7 @@ export class Run {
     const count = countCallEvents(proposal);
     if (count !== this.#seen.count) this.#seen = { count, since: clock.elapsed() };
     const ageMs = clock.elapsed() - this.#seen.since;
-    const readUntil = clock.now() + LAG_MS; // a process may be paused while it reads, too
+    const readUntil = clock.now() + LAG_MS; // the process may be paused during the read, which outdates the result
     const { step, call, undoes } = await this.#plan(proposal, spec, ageMs).catch((error: unknown) =>
       this.#planAfter(error, proposal),
     );
@@ -108,7 +108,7 @@ export class Run {
     let undoes = attempts.at(-1)?.undoes;
     if (undoes === undefined) {
       const { step, call } = await decide(action, attempts);
-      // After a call that was lost, the plan has had many minutes to change.
+      // Many minutes pass before a lost call is repeated, so check again whether the plan still needs the proposal.
       const isRepeated = step.to === 'send' && attempts.at(-1)?.operation === call?.operation;
       const reason = isRepeated && attempts.every(({ outcome }) => outcome !== 'ok') ? veto(proposal) : undefined;
       if (reason !== undefined) return { step: { to: 'end', end: abandon(attempts, reason) } };
@@ -116,7 +116,7 @@ export class Run {
       undoes = step.subnet;
     }
     if (action.kind !== 'create_subnet') throw new Error(`${this.#id} undoes what is no creation`);
-    // No policy lets an undo delete what is in use.
+    // An undo gets no policies, so that no policy can permit it to delete a subnet that is in use.
     const undoing = attempts.filter((each) => each.undoes !== undefined);
     const { step, call } = await decide(inverseOf(action, undoes), undoing, {
       policies: [],
@@ -126,7 +126,10 @@ export class Run {
     return { step: { to: 'end', end: endOfUndo(attempts, undoes, step.to === 'end' ? step.end : undefined) } };
   }
 
-  /** After a read has failed. What has begun is given time, because a permission or a certificate may soon be mended. */
+  /**
+   * Plans the step after a failed read. A proposal that may have changed the provider keeps retrying for a while, because a permission
+   * or a certificate may soon be fixed.
+   */
   #planAfter(error: unknown, proposal: ProviderProposal): Plan {
     if (!(error instanceof ProviderError || error instanceof PoolError)) throw error;
     const now = this.#options.clock.elapsed();
@@ -136,7 +139,7 @@ export class Run {
     return { step: isFinal ? { to: 'end', end: abandon(attemptsOf(proposal), reason) } : { to: 'wait', reason } };
   }
 
-  /** The end that follows from the state alone. */
+  /** Returns how the proposal must end, if the stored state alone determines that, without a read of the provider. */
   #findEnd(proposal: ProviderProposal): End | undefined {
     const { table, observed, clock, veto } = this.#options;
     const { made } = proposal;
@@ -148,14 +151,14 @@ export class Run {
     }
     if (statusOf(proposal) === 'pending' || mayHaveChanged(proposal)) return undefined;
     if (clock.now() >= made.expires_at) return { status: 'expired' };
-    // One whose calls have had no effect is running, and so cannot become pending again.
+    // A proposal that has begun cannot return to pending, even if its calls had no effect, so it is withdrawn instead.
     if (hasBegun(proposal) && termsOf(table.policies, made, made.at).required > approvalsOf(proposal).length)
       return { status: 'withdrawn', reason: 'The policies have come to require more approvals: propose it again' };
     const reason = veto(proposal);
     return reason === undefined ? undefined : { status: 'withdrawn', reason };
   }
 
-  /** Records an end, unless a call has been recorded since the proposal was looked at. */
+  /** Ends the proposal, unless a call event has been recorded since `proposal` was read. */
   async #end(proposal: ProviderProposal, endOf: (newest: ProviderProposal) => End | undefined): Promise<void> {
     const { table, changes, syncs } = this.#options;
     const events = await changes.run(scopeOf(this.#id), (origin): ProposalEnded[] => {
@@ -174,7 +177,7 @@ export class Run {
   }
 }
 
-/** The end of a creation, from that of the deletion that was to undo it. */
+/** Derives the end of a failed creation from the end of the deletion that tried to undo it. */
 function endOfUndo(attempts: readonly Attempt[], subnet: string, deletion: End | undefined): End {
   const last = attempts.findLast(({ undoes }) => undoes === undefined);
   const cause = `${last?.operation} has failed${last?.reason === undefined ? '' : ` (${last.reason})`}`;

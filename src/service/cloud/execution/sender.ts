@@ -10,9 +10,9 @@ import { newUuid, numbersFrom } from '../../core/id.ts';
 import type { Scope } from '../../core/scope.ts';
 import type { ExecutionOptions } from './options.ts';
 
-/** What stops a node. */
+/** The conditions under which a node must stop calling providers. */
 export interface Fence {
-  /** Whether this node is the one that acts now. */
+  /** Whether this node is currently the leader, which carries out proposals. */
   readonly isLeader: () => boolean;
   /** Aborted when the process begins to stop. */
   readonly reads: AbortSignal;
@@ -24,21 +24,21 @@ interface Intent {
   readonly spec: ProviderSpec;
   readonly call: Call;
   readonly undoes: string | undefined;
-  /** Whether the read that has led to the call still holds for the newest state of its proposal. */
+  /** Whether the read that led to the call is still valid for the newest state of the proposal. */
   readonly isWanted: (newest: ProviderProposal) => boolean;
 }
 
 type Outcome = Pick<CallEnded, 'outcome' | 'provider_request_id' | 'reason'> & { readonly retryAfterMs?: number };
 
-/** Of what a provider says; characters. It is stored for each attempt. */
+/** The maximum length of a provider's error message or request ID, in characters. Both are stored for each attempt. */
 const MAX_TEXT = 500;
 
-/** That of all that ippool records for a proposal by itself. Its id is the request id, by which the audit log finds its calls. */
+/** The scope of the events that ippool itself records for a proposal. The proposal's ID is the request ID, so audit queries find them. */
 export function scopeOf(proposal: string): Scope {
   return { actor: 'ippool', requestId: proposal };
 }
 
-/** Sends the calls of one proposal, each between its intent and its outcome. */
+/** Sends the calls of one proposal. It records an intent (`call_begun`) before each call, and the outcome (`call_ended`) after it. */
 export class Sender {
   readonly #options: ExecutionOptions;
   readonly #fence: Fence;
@@ -51,12 +51,12 @@ export class Sender {
     this.#id = id;
   }
 
-  /** Whether the store has not taken an outcome yet. */
+  /** Whether the outcome of a call still has to be committed. */
   get hasUnrecorded(): boolean {
     return this.#unrecorded !== undefined;
   }
 
-  /** Resolves with the number and the outcome of the call; undefined: none may begin now. @throws PoolError of the store */
+  /** Resolves with the call's number and outcome, or with undefined if no call may begin now. @throws PoolError if the store fails */
   async send({ spec, call, undoes, isWanted }: Intent): Promise<(Outcome & Pick<CallBegun, 'call'>) | undefined> {
     const { table, changes, clock } = this.#options;
     const { provider } = spec;
@@ -81,10 +81,10 @@ export class Sender {
   }
 
   /**
-   * Records the outcome that is not yet recorded. Only the node of an intent knows its outcome, so a late one contradicts
-   * nothing, and is recorded even after the end of its proposal, which it does not change.
+   * Commits the pending outcome, if any. Only the node that recorded an intent knows its outcome, so a late outcome cannot contradict
+   * anything. It is recorded even after the proposal has ended, and does not change how it ended.
    *
-   * @throws PoolError of the store
+   * @throws PoolError if the store fails
    */
   async record(): Promise<void> {
     if (!this.#unrecorded) return;
@@ -99,7 +99,7 @@ export class Sender {
     this.#unrecorded = undefined;
   }
 
-  /** Why a call must not be sent although its intent is durable. No I/O lies between this and the sending. */
+  /** Returns a reason not to send a call whose intent is already durable. No I/O happens between this check and the call. */
   #findFence(provider: string, validUntil: number): string | undefined {
     const { table, clock } = this.#options;
     if (clock.now() >= validUntil) return `Its intent was older than ${INTENT_MS / 1000} s`;
@@ -117,7 +117,7 @@ export class Sender {
       const { requestId } = await connections.callOnce(spec, call.operation, this.#fence.sends, send);
       return { outcome: 'ok', ...facts(requestId) };
     } catch (error) {
-      // Only the message of a ProviderError is known to have no secret.
+      // Only the message of a ProviderError is known to contain no secrets.
       if (!(error instanceof ProviderError)) return { outcome: 'unknown', reason: 'It was interrupted' };
       const { failure, requestId, message, retryAfterMs } = error;
       const outcome = failure === 'transient' ? 'unknown' : failure === 'throttled' ? failure : 'refused';

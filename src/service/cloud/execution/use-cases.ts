@@ -11,7 +11,7 @@ export interface ExecutionTasks {
   readonly executor: Executor;
 }
 
-/** Wires them to the proposals. */
+/** Creates the executor and the use cases that control it. */
 export function executionUseCases(options: ExecutionOptions & InterventionOptions): ExecutionUseCases & ExecutionTasks {
   return { interventions: new Interventions(options), executor: new Executor(options) };
 }

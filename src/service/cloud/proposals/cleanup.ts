@@ -5,7 +5,7 @@ import type { ProposalOptions } from './options.ts';
 
 const SELF: Scope = { actor: 'ippool', requestId: 'proposals' };
 
-/** What the server does with proposals by itself, apart from carrying them out. */
+/** Records the expiry of proposals and removes old proposals, in the background. */
 export class ProposalCleanup {
   readonly #options: ProposalOptions;
 
@@ -14,9 +14,9 @@ export class ProposalCleanup {
   }
 
   /**
-   * Records expiries, and forgets old proposals. Call it every few seconds, on one node; without work, it reads only RAM.
+   * Records expiries, and forgets old proposals. Call this every few seconds, on one node. If there is no work, it only reads memory.
    *
-   * @throws PoolError when the store refuses; the next call tries again
+   * @throws PoolError if the store refuses the commit; the next call tries again
    */
   async run(): Promise<void> {
     const { table, changes, transactions } = this.#options;
@@ -24,7 +24,7 @@ export class ProposalCleanup {
       await changes.run(SELF, (origin) => decideCleanup(table, origin));
   }
 
-  /** How many proposals have each status, of those that are not forgotten. */
+  /** Counts the stored proposals by status. */
   count(): Map<ProposalStatus, number> {
     const { table, transactions } = this.#options;
     const counts = new Map(PROPOSAL_STATUSES.map((status) => [status, 0]));

@@ -6,7 +6,7 @@ import type { Connections } from '../discovery/connections.ts';
 import type { SerialChanges } from '../../core/serial-changes.ts';
 import type { Transactions } from '../../core/transactions.ts';
 
-/** What the use cases of proposals share. */
+/** The dependencies that the use cases of proposals share. */
 export interface ProposalOptions {
   readonly pool: AddressSpace;
   readonly table: ProposalTable;
@@ -14,7 +14,7 @@ export interface ProposalOptions {
   readonly connections: Connections;
   readonly transactions: Transactions;
   readonly changes: SerialChanges;
-  /** Why an approved proposal does not advance; undefined: it does. */
+  /** Returns the reason why an approved proposal is waiting, or undefined if it is not waiting. */
   readonly findWait: (proposal: Proposal) => string | undefined;
   /** Whether users can sign in, which an approval requires. */
   readonly hasSignIn: boolean;

@@ -3,7 +3,7 @@ import type { Policy } from '../../../drift/proposals/policy-events.ts';
 import { requireWholeSite, type Scope } from '../../core/scope.ts';
 import type { ProposalOptions } from './options.ts';
 
-/** The policies that say what a proposal needs. Each method throws PoolError `forbidden` for a limited scope. */
+/** Manages the policies that set the approvals that a proposal needs. Each method throws PoolError `forbidden` for a limited scope. */
 export class Policies {
   readonly #options: ProposalOptions;
 
@@ -11,7 +11,7 @@ export class Policies {
     this.#options = options;
   }
 
-  /** By name. */
+  /** Returns the policies, sorted by name. */
   async list(scope: Scope): Promise<Policy[]> {
     requireWholeSite(scope, 'policies');
     await this.#options.transactions.latest();

@@ -10,13 +10,19 @@ import { peopleOf, requireWholeSite, type Scope } from '../../core/scope.ts';
 import type { ProposalOptions } from './options.ts';
 import { resolveAction, type SubnetChange } from './subnet-change.ts';
 
-/** An action, and where it comes from. */
+/*
+ * A proposal is a change that awaits approval, such as the creation of a subnet at a provider. `Proposals`, in this file, drafts and
+ * stores proposals, `Policies` sets the approvals that they need, `Reviews` lists, approves, and rejects them, and `ProposalCleanup`
+ * expires them. The decisions are in src/drift/proposals/, and ../execution/ carries out approved proposals.
+ */
+
+/** The action to propose, and the drift, plan, or reason that led to it. */
 export type ProposalRequest = Pick<ProposalMade<ProviderAction>, 'action' | 'drift' | 'severity' | 'plan' | 'reason'>;
 
 export interface ProposalResult {
-  /** Of a dry run, unless an equal one is open: as it would be, with an id that means nothing. */
+  /** In a dry run, this is the proposal that would be created, with a meaningless ID, unless an identical proposal is already open. */
   readonly proposal: Proposal;
-  /** False: an equal one was open. */
+  /** False if an identical proposal was already open. */
   readonly isNew: boolean;
 }
 
@@ -28,7 +34,11 @@ export class Proposals {
     this.#options = options;
   }
 
-  /** Calls nobody. A repeated request returns the proposal that is open. @throws PoolError as {@link drafter} and `decidePropose` */
+  /**
+   * Stores a proposal without calling the provider. A repeated request returns the proposal that is already open.
+   *
+   * @throws the errors of {@link drafter} and `decidePropose`
+   */
   async propose(scope: Scope, request: ProposalRequest, isDryRun: boolean): Promise<ProposalResult> {
     const { table, changes } = this.#options;
     const draft = (await this.drafter(scope, request.action.provider))(request);
@@ -41,7 +51,7 @@ export class Proposals {
     return result as ProposalResult;
   }
 
-  /** As {@link propose}, for what a client sends. @throws PoolError also as `resolveAction` */
+  /** Like {@link propose}, for a change that a client has sent. @throws also the errors of `resolveAction` */
   async proposeChange(scope: Scope, change: SubnetChange, isDryRun: boolean): Promise<ProposalResult> {
     requireWholeSite(scope, 'proposals');
     await this.#options.transactions.latest();
@@ -50,7 +60,7 @@ export class Proposals {
     return this.propose(scope, { action, ...(reason !== undefined && { reason }) }, isDryRun);
   }
 
-  /** Why nobody can approve a proposal, and what to do about it; undefined: somebody can, or nobody has to. */
+  /** Returns a warning with advice if a proposal needs an approval that nobody can give, because users cannot sign in. */
   findWarning({ made: { required, policy, action } }: Proposal): string | undefined {
     if (required === 0 || this.#options.hasSignIn) return undefined;
     const waive =
@@ -68,11 +78,11 @@ export class Proposals {
   }
 
   /**
-   * Loads a provider, and resolves with a synchronous function that drafts proposals for it. So a decision can pass drafts to
-   * `decidePropose`, and commit proposals together with events of its own.
+   * Loads a provider, and resolves with a synchronous function that drafts proposals for it. A decision can then pass drafts to
+   * `decidePropose`, and commit the proposals together with its own events.
    *
-   * @throws PoolError `provider_not_found`, `provider_conflict`; the function `provider_conflict` for an action that the
-   * provider cannot carry out, and `invalid_request` for one that it would refuse
+   * @throws PoolError `provider_not_found`, `provider_conflict`. The returned function throws `provider_conflict` for an action that
+   * the provider does not support, and `invalid_request` for an action that the provider would refuse.
    */
   async drafter(scope: Scope, provider: string): Promise<(request: ProposalRequest) => Draft> {
     requireWholeSite(scope, 'proposals');
@@ -103,7 +113,10 @@ export class Proposals {
   }
 }
 
-/** Otherwise, a subnet could be made to look like ours, and then be deleted. Some providers ignore the case of names. */
+/**
+ * Refuses changes to the tag that marks the subnets that ippool created. Otherwise, a user could mark any subnet and then have it
+ * deleted. The comparison ignores case, as some providers do.
+ */
 function refuseMark(action: Action): void {
   const isMark = (name: string) => name.toLowerCase() === MARK_TAG;
   const isSet = 'tags' in action && Object.keys(action.tags ?? {}).some(isMark);

@@ -12,7 +12,7 @@ import type { ProposalOptions } from './options.ts';
 export { endOf, eventsOf } from '../../../drift/proposals/proposal.ts';
 export type { Proposal };
 
-/** Undefined: any. The account, region, and addresses are those of the action; other metadata are those of its network in the plan. */
+/** Unset fields match everything. Account, region, and addresses refer to the action, other metadata to its network in the plan. */
 export interface ProposalFilter extends MetadataFilter, Placement {
   readonly status?: readonly ProposalStatus[] | undefined;
   readonly kind?: readonly string[] | undefined;
@@ -21,14 +21,14 @@ export interface ProposalFilter extends MetadataFilter, Placement {
   readonly plan?: string | undefined;
 }
 
-/** Sorts as text, the oldest first. */
+/** Returns a sort key that is compared as a string. Older proposals sort first. */
 export function positionOf({ made }: Proposal): string {
   return `${String(made.at).padStart(16, '0')} ${made.proposal}`;
 }
 
 /**
- * What people do with proposals that others have made. Each method that takes an id throws PoolError `forbidden` for a limited
- * scope and `proposal_not_found` for an unknown id, and resolves with the proposal as it is afterwards.
+ * Lists, approves, rejects, withdraws, and comments on proposals. Each method that takes an ID throws PoolError `forbidden` for a
+ * limited scope and `proposal_not_found` for an unknown ID, and resolves with the updated proposal.
  */
 export class Reviews {
   readonly #options: ProposalOptions;
@@ -37,7 +37,13 @@ export class Reviews {
     this.#options = options;
   }
 
-  /** The newest first. @param after the position of the last one of the previous page @throws PoolError `forbidden` */
+  /**
+   * Lists proposals, newest first.
+   *
+   * @param after the position of the last proposal of the previous page
+   *
+   * @throws PoolError `forbidden`
+   */
   async list(scope: Scope, filter: ProposalFilter, after?: string): Promise<Proposal[]> {
     requireWholeSite(scope, 'proposals');
     await this.#options.transactions.latest();
@@ -66,7 +72,7 @@ export class Reviews {
       .sort((a, b) => (positionOf(a) < positionOf(b) ? 1 : -1));
   }
 
-  /** How many wait for approval, as this node knows it; none for a limited scope. */
+  /** Counts the proposals that await approval, from this node's local state. Returns 0 for a limited scope. */
   countPending(scope: Scope): number {
     if (isLimited(scope)) return 0;
     return [...this.#options.table.open.values()].filter((proposal) => this.statusOf(proposal) === 'pending').length;
@@ -78,17 +84,17 @@ export class Reviews {
     return resolveProposal(this.#options.table, id);
   }
 
-  /** `expired` from the time of its expiry on, whether or not that is recorded yet. */
+  /** Returns the current status. A proposal is `expired` once its expiry time has passed, even if that is not recorded yet. */
   statusOf(proposal: Proposal): ProposalStatus {
     return statusAt(proposal, this.#options.transactions.now());
   }
 
-  /** Why an approved proposal does not advance; undefined: it does. */
+  /** Returns the reason why an approved proposal is waiting, or undefined if it is not waiting. */
   findWait(proposal: Proposal): string | undefined {
     return this.#options.findWait(proposal);
   }
 
-  /** Why an approval by a caller would not count, whatever its role is; undefined: it would. */
+  /** Returns the reason why the caller's approval would not count, or undefined if it would. The caller's role is not checked. */
   findHindrance(scope: Scope, proposal: Proposal): string | undefined {
     const origin = { at: this.#options.transactions.now(), actor: scope.actor, request_id: scope.requestId };
     try {
@@ -105,7 +111,7 @@ export class Reviews {
     return this.#change(scope, id, (proposal, origin) => this.#decideApprove(scope, proposal, origin));
   }
 
-  /** @throws PoolError `proposal_conflict` if a call may have had an effect, or it has ended in another way */
+  /** @throws PoolError `proposal_conflict` if the provider may already have been changed, or the proposal has ended in another way */
   reject(scope: Scope, id: string, reason?: string): Promise<Proposal> {
     return this.#change(scope, id, (proposal, origin) => decideDrop(proposal, 'rejected', reason, origin));
   }

@@ -5,7 +5,7 @@ import { invalid, PoolError } from '../../../errors.ts';
 import { parseCidr } from '../../../net/cidr.ts';
 import type { ProposalOptions } from './options.ts';
 
-/** What a client may propose by itself. Subnets and ranges are created and removed through networks of the plan. */
+/** A change that a client may propose directly. Other creations and removals of subnets and ranges go through the plan's networks. */
 export interface SubnetChange extends Pick<TagSubnet, 'tags' | 'untags'> {
   readonly kind: 'delete_subnet' | 'tag_subnet';
   /** The key of the subnet. */
@@ -14,7 +14,7 @@ export interface SubnetChange extends Pick<TagSubnet, 'tags' | 'untags'> {
 }
 
 /**
- * The action for a change. Where the subnet is, its size, and its mark come from ippool's own records, and never from the client.
+ * Builds the action for a change. The subnet's location, size, and mark come from ippool's own records, never from the client.
  *
  * @throws PoolError `resource_not_found`, `invalid_request`; `proposal_conflict` for a deletion that would be refused
  */
@@ -40,7 +40,7 @@ export function resolveAction(options: ProposalOptions, change: SubnetChange): P
   return { kind, ...subnet, ...(hasTags && { tags }), ...(hasUntags && { untags: [...new Set(untags)].sort() }) };
 }
 
-/** The one by which policies measure a subnet: the largest of IPv4, because those of IPv6 all have the same size. */
+/** Returns the prefix by which policies measure a subnet: the largest, preferring IPv4, because IPv6 prefixes all have the same size. */
 function mainPrefixOf({ cidrs }: ObservedSubnet): string {
   const rankOf = (text: string) => {
     const { family = 6, prefixLength = 128 } = parseCidr(text) ?? {};
@@ -49,7 +49,7 @@ function mainPrefixOf({ cidrs }: ObservedSubnet): string {
   return cidrs.reduce((main, each) => (rankOf(each) < rankOf(main) ? each : main));
 }
 
-/** The executor checks the mark again; nobody should be asked to approve what it will refuse. */
+/** Refuses a deletion early, so that nobody is asked to approve an action that the executor would refuse when it checks the mark. */
 function requireDeletable({ table }: ProposalOptions, action: DeleteSubnet): DeleteSubnet {
   const { provider, subnet, mark } = action;
   const realized = mark && [...table.realizations.all.values()].find((each) => each.mark === mark);

@@ -15,7 +15,7 @@ export interface ProposalTasks {
   readonly proposalCleanup: ProposalCleanup;
 }
 
-/** Wires them to one table. */
+/** Creates the use cases of proposals, which all share one table of proposals. */
 export function proposalUseCases(options: ProposalOptions): ProposalUseCases & ProposalTasks {
   return {
     proposals: new Proposals(options),

@@ -13,13 +13,13 @@ import type { Scope } from '../../core/scope.ts';
 import { Destinations, missing } from './destinations.ts';
 import type { RealizationOptions } from './options.ts';
 
-/** Where a proposal comes from. */
+/** The drift, plan, or reason that led to a proposal. */
 export type Cause = Omit<ProposalRequest, 'action'>;
 
-/** A realization that waits for the id of its proposal. */
+/** A realization that does not have the ID of its proposal yet. */
 export type Intent = Omit<Realization, 'type' | 'proposed_in' | 'outcome' | keyof Origin>;
 
-/** What a decision needs of a provider. Loading that takes time, and decisions are synchronous. */
+/** The parts of a provider that a decision needs. They are loaded beforehand, because decisions are synchronous. */
 export interface LoadedProvider {
   readonly writer: Writer;
   readonly destinations: Destinations;
@@ -28,17 +28,18 @@ export interface LoadedProvider {
 
 export type LoadedProviders = ReadonlyMap<string, LoadedProvider>;
 
-/** A realization as a commit sets it. */
+/** A realization that a commit sets, together with its proposal. */
 export interface Proposing {
   readonly realization: Realization;
   readonly proposal: Proposal;
-  /** Why nobody can approve it. */
+  /** Set if nobody can approve the proposal, and explains why. */
   readonly warning: string | undefined;
 }
 
 /**
- * @param domains of the last diff; none for a deletion, which needs no destination
- * @throws PoolError `forbidden`, `provider_not_found`; `provider_conflict` for one that ippool cannot change
+ * @param domains the observed networks from the last diff; empty for a deletion, which needs no destination
+ *
+ * @throws PoolError `forbidden`, `provider_not_found`; `provider_conflict` for a provider that ippool cannot change
  */
 export async function loadProviders(
   options: RealizationOptions,
@@ -74,14 +75,14 @@ export class Batch {
     this.#cause = cause;
   }
 
-  /** @throws PoolError `conflict` if the network has another provider than when they were loaded */
+  /** @throws PoolError `conflict` if the network's provider has changed since the providers were loaded */
   provider(name: string): LoadedProvider {
     const loaded = this.#providers.get(name);
     if (loaded) return loaded;
     throw new PoolError('conflict', 'The network was changed by a concurrent request: try again');
   }
 
-  /** @throws PoolError `invalid_request` for what the provider would refuse; `provider_conflict` */
+  /** @throws PoolError `invalid_request` for an action that the provider would refuse; `provider_conflict` */
   add(intent: Intent, action: ProviderAction): void {
     try {
       this.#entries.push({ intent, draft: this.provider(action.provider).draft({ ...this.#cause, action }) });
@@ -99,7 +100,7 @@ export class Batch {
     const proposing = this.#entries.map(({ intent }, nth): Proposing => {
       const proposal = proposals[nth] as Proposal;
       const { action, proposal: id } = proposal.made;
-      // An equal proposal that was open has a mark of its own.
+      // If an identical proposal was already open, it is reused, so take the mark from the proposal instead of the draft.
       const mark = action.kind === 'create_subnet' && { mark: action.mark };
       return {
         proposal,

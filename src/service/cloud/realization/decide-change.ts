@@ -18,13 +18,13 @@ import { decideCreation, findSubnet, hostOf, type RealizationRequest } from './d
 import { isWithheld } from './guard.ts';
 import type { RealizationOptions } from './options.ts';
 
-/** The events of one commit, besides those of its batch. */
+/** The events of one commit, in addition to the events of its {@link Batch}. */
 export interface Step {
   readonly events: readonly PoolEvent[];
   readonly also: readonly (ProposalEvent | DriftEvent | ProviderEvent)[];
 }
 
-/** Decides what becomes of the realization of a network that exists. */
+/** Decides changes to the realization of an existing network. */
 export class RealizationChange {
   readonly #options: RealizationOptions;
   readonly #network: Network;
@@ -39,10 +39,11 @@ export class RealizationChange {
   }
 
   /**
-   * Leads towards a subnet from wherever the network is: proposes one, tries again, or ends a deletion.
+   * Moves the network towards having a subnet, from any state: proposes a subnet, retries a creation, or cancels a deletion.
    *
-   * @param spec the other changes of the request
-   * @throws PoolError as {@link decideCreation}; `network_realized` while its subnet is being deleted
+   * @param spec the request's other changes to the network
+   *
+   * @throws the errors of {@link decideCreation}; PoolError `network_realized` while the subnet is being deleted
    */
   realize(batch: Batch, request: RealizationRequest, spec: NetworkSpec): Step {
     const { pool, observed } = this.#options;
@@ -67,7 +68,7 @@ export class RealizationChange {
     return { events: this.#update({ ...spec, ...more, drain: undefined, gateway, meta }), also: withdrawn };
   }
 
-  /** Leaves the subnet as it is, and the link to it. @throws PoolError `network_realized` while it is being changed */
+  /** Stops managing the subnet, but keeps it and its link. @throws PoolError `network_realized` while the subnet is being changed */
   letGo(spec: NetworkSpec): Step {
     if (!this.#known)
       return { events: decideUpdateNetwork(this.#options.pool, this.#network, spec, this.#origin), also: [] };
@@ -78,9 +79,9 @@ export class RealizationChange {
   }
 
   /**
-   * Stops the network from giving addresses, and proposes to delete its subnet. Without one, it deletes the network at once.
+   * Stops the network from allocating addresses, and proposes to delete its subnet. A network without a subnet is deleted at once.
    *
-   * @throws PoolError `invalid_request` unless it is realized; `network_in_use`, `network_realized`, `renumbering_conflict`
+   * @throws PoolError `invalid_request` if the network is not realized; `network_in_use`, `network_realized`, `renumbering_conflict`
    */
   decommission(batch: Batch): Step {
     const { observed, table, renumberings } = this.#options;
@@ -110,7 +111,7 @@ export class RealizationChange {
     return { events: this.#update({ status: 'deprecated' }), also: withdrawn };
   }
 
-  /** Deletes a network whose subnet is gone. One that an import has given allocations meanwhile stays. */
+  /** Deletes a network whose subnet is gone. If an import has added allocations in the meantime, the network is kept. */
   remove(): Step {
     const { records, keepDeletedMs } = this.#options;
     const [network, known] = [this.#network, this.#known];
@@ -120,7 +121,10 @@ export class RealizationChange {
     return { events, also: [this.#removed(), ...unlink(links, this.#origin)] };
   }
 
-  /** Without a difference, too, there is an event: it conflicts with another node that changes the network, and knows no realization. */
+  /**
+   * Always returns an event, even if no setting changes. The event makes this commit conflict with a change of the network by another
+   * node that does not know about the realization yet.
+   */
   #update(spec: NetworkSpec): PoolEvent[] {
     const { id, vrfField, settings } = this.#network;
     const events = decideUpdateNetwork(this.#options.pool, this.#network, spec, this.#origin);
@@ -133,7 +137,7 @@ export class RealizationChange {
     return { type: 'realization_removed', block: this.#network.id, ...this.#origin };
   }
 
-  /** Ends the open proposal of the network, if it has one. @throws PoolError `network_realized` if that may have had an effect */
+  /** Withdraws the network's open proposal, if any. @throws PoolError `network_realized` if the provider may already have been changed */
   #withdraw(reason: string): ProposalEvent[] {
     if (!this.#known || !isUnderWay(this.#known)) return [];
     const { proposed_in: proposal = '' } = this.#known;
@@ -144,10 +148,11 @@ export class RealizationChange {
   }
 
   /**
-   * Takes up a subnet again that ippool has created. Undefined: the network has none.
+   * Resumes managing a subnet that ippool created earlier. Returns undefined if the network has no subnet.
    *
-   * @param changed the network with the other changes of the request
-   * @throws PoolError for another's, and if the network would give addresses that the subnet does not
+   * @param changed the network with the request's other changes applied
+   *
+   * @throws PoolError if ippool did not create the subnet, or if the network would allocate addresses that the subnet does not offer
    */
   #adopt(changed: Network): Intent | undefined {
     const { id: block, cidrText } = this.#network;
@@ -180,7 +185,7 @@ export class RealizationChange {
       );
   }
 
-  /** Ranges go before their subnet. */
+  /** Refuses to delete a subnet that another network still uses. Secondary ranges must be removed before their subnet. */
   #refuseShared(subnet: SubnetId): void {
     const { pool, records, table } = this.#options;
     const ranges = [...table.realizations.all.values()].filter(
@@ -198,7 +203,7 @@ export class RealizationChange {
   }
 }
 
-/** What of a realization the next one keeps. */
+/** Returns the fields of a realization that carry over to the network's next realization. */
 export function intentOf(realization: Realization): Intent {
   const { proposed_in: _, outcome: __, ...intent } = realization;
   return hasLeftovers(realization) ? { ...intent, has_leftovers: true } : intent;

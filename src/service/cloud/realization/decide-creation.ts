@@ -17,23 +17,25 @@ import type { Batch } from './batch.ts';
 import { missing, type Placement } from './destinations.ts';
 import { type RealizationOptions, SELF } from './options.ts';
 
-/** How a network is to be realized. What is undefined is as in its last attempt, or follows from the plan. */
+/** How to realize a network. Unset fields are taken from the previous attempt, or inferred from the plan. */
 export interface RealizationRequest extends Placement {
-  /** The id, name, or CIDR of the network in the same VRF whose subnet gets it as another range. */
+  /** The ID, name, or CIDR of another network in the same VRF. This network is then added to that network's subnet as a range. */
   readonly rangeOf?: string | undefined;
   /** How many addresses the provider must leave for the VMs of a planned network. */
   readonly hosts?: number | undefined;
 }
 
-/** Of a text of the metadata. */
+/** The maximum length of a metadata value. */
 const META_LENGTH = 64;
 
 /**
  * Adds the creation of a subnet or a range to a batch.
  *
- * @param network as it is with the other changes of the same request
- * @returns what the network needs meanwhile: a status that gives no addresses, and the exclusions of the provider
- * @throws PoolError `invalid_request`, which says what to set; `network_in_use` if a VM has an address of the provider
+ * @param network the network with the request's other changes applied
+ *
+ * @returns the settings to give the network: a status that prevents allocations for now, and the provider's reserved addresses
+ *
+ * @throws PoolError `invalid_request`, which names the field to set; `network_in_use` if a reserved address is allocated
  */
 export function decideCreation(
   options: RealizationOptions,
@@ -46,7 +48,7 @@ export function decideCreation(
     throw invalid('realize', "the default network is managed by the server's flags; add another network");
   refuseRenumbering(options.renumberings, [id]);
   const known = options.table.realizations.all.get(id);
-  // What is half done must be continued where it is.
+  // A half-done creation must be continued at the same location.
   const wanted = known && hasLeftovers(known) ? requestOf(known) : withDefaults(request, known);
   const spec =
     wanted.rangeOf === undefined
@@ -55,7 +57,7 @@ export function decideCreation(
   return { ...spec, status: statusOf(settings) === 'blocked' ? 'blocked' : 'reserved' };
 }
 
-/** The subnet that a network stands for; undefined: there is none, or not yet. */
+/** Returns the subnet that a network is realized as or linked to, or undefined if there is none yet. */
 export function findSubnet(options: RealizationOptions, block: string): SubnetId | undefined {
   const realization = options.table.realizations.all.get(block);
   if (realization) return realization.phase === 'realized' ? subnetOf(realization) : undefined;
@@ -134,7 +136,7 @@ function decideRange(
   known: Realization | undefined,
 ): NetworkSpec {
   const { realizations } = options.table;
-  const base = options.visibility.resolveNetwork(SELF, text, vrf); // the caller sees everything, too
+  const base = options.visibility.resolveNetwork(SELF, text, vrf); // SELF is safe: the caller's scope is unlimited too
   const id = base.id === block ? undefined : findSubnet(options, base.id);
   if (!id) throw invalid('range_of', `network ${base.id} has no subnet; realize or link it, and wait until it has one`);
   const mark = realizations.findMark(id);
@@ -146,7 +148,7 @@ function decideRange(
   return { meta: metaOf(id) };
 }
 
-/** Undefined: no host of the network can have this address. */
+/** Parses `ip`, and returns undefined unless it is a host address of the network. */
 export function hostOf({ cidr }: Network, ip: string | undefined): Address | undefined {
   const address = parseAddress(ip ?? '');
   const isHost = address?.family === cidr.family && address.value >= firstHost(cidr) && address.value <= lastHost(cidr);

@@ -7,24 +7,24 @@ import { contains, parseCidr } from '../../../net/cidr.ts';
 import type { Network } from '../../../pool/network.ts';
 import type { RealizationOptions } from './options.ts';
 
-/** Where a subnet is to be, as requested. Undefined: it follows from the plan, and from what the provider has reported. */
+/** The requested location of a subnet. Unset fields are inferred from the plan and from the provider's reported resources. */
 export interface Placement {
   readonly provider?: string | undefined;
-  /** The provider's id or name of the network around it. */
+  /** The provider's ID or name of the network, such as a VPC, that contains the subnet. */
   readonly parent?: string | undefined;
   readonly zone?: string | undefined;
 }
 
-/** Names in an error message. */
+/** The maximum number of names that an error message lists. */
 const MAX_NAMED = 10;
 
-/** Finds out where at one provider the subnet of a network belongs. */
+/** Determines the account, region, parent network, and zone in which a provider creates the subnet for a network. */
 export class Destinations {
   readonly #options: RealizationOptions;
   readonly #provider: string;
   readonly #domains: readonly MappedDomain[];
 
-  /** @param domains those of a diff, which knows their VRFs */
+  /** @param domains the observed networks from a diff, which has mapped them to VRFs */
   constructor(options: RealizationOptions, provider: string, domains: readonly MappedDomain[]) {
     this.#options = options;
     this.#provider = provider;
@@ -34,10 +34,12 @@ export class Destinations {
   }
 
   /**
-   * The parent is the one that is named, or that a container around the network is linked to, or that has room for it in its VRF.
+   * Chooses the destination. The parent is, in order of preference: the provider network named in the request, the one linked to an
+   * enclosing container, or the one in the same VRF that has room for the subnet.
    *
-   * @param hasParents false: each subnet of this provider has a network of its own
-   * @throws PoolError `invalid_request`, which says what to set
+   * @param hasParents false if the provider creates a separate network for each subnet
+   *
+   * @throws PoolError `invalid_request`, which names the field to set
    */
   resolve(network: Network, { parent: name, zone }: Placement, hasParents: boolean): Destination {
     const locations = this.#locationsOf(network);
@@ -52,12 +54,12 @@ export class Destinations {
     return { provider: this.#provider, account, region, ...optional };
   }
 
-  /** The places that the provider has listed, and that the metadata of a network permit. */
+  /** Returns the accounts and regions that the provider has listed and that match the network's metadata. */
   #locationsOf({ settings: { meta } }: Network): Location[] {
     const provider = this.#provider;
     const { listings } = resolveSource(this.#options.observed, provider);
     const listed = [...listings.values()].filter(({ kind }) => kind === 'subnet');
-    // Where there are regions, only networks are outside of them.
+    // In an account with regions, every subnet is in a region, so skip the account's global listing.
     const regional = new Set(listed.flatMap(({ account, region }) => (region === '' ? [] : account)));
     const all = listed.filter(({ account, region }) => region !== '' || !regional.has(account));
     if (all.length === 0)
@@ -100,7 +102,7 @@ export class Destinations {
     throw invalid('provider_network', `${name} belongs to the VRF ${parent.vrf}; ${remedy}`);
   }
 
-  /** Undefined: there is none. */
+  /** Returns undefined if no provider network fits. */
   #inferParent(network: Network, domains: readonly MappedDomain[]): MappedDomain | undefined {
     const { pool, records } = this.#options;
     let found: MappedDomain[] = [];
@@ -117,7 +119,7 @@ export class Destinations {
   }
 }
 
-/** A network without a region is in all of them. */
+/** Whether a provider network is available in a location. A network without a region is available in all regions. */
 function isIn({ account, region }: Location, domain: MappedDomain): boolean {
   return domain.account === account && (domain.region === '' || domain.region === region);
 }
@@ -126,7 +128,7 @@ function cidrsOf({ network }: MappedDomain): readonly string[] {
   return network?.resource.cidrs ?? [];
 }
 
-/** One without CIDRs takes any. */
+/** Whether a provider network's CIDRs contain the network. A provider network without CIDRs accepts any prefix. */
 function hasRoom(domain: MappedDomain, { cidr }: Network): boolean {
   const cidrs = cidrsOf(domain).flatMap((text) => parseCidr(text) ?? []);
   return cidrs.length === 0 || cidrs.some((outer) => contains(outer, cidr));

@@ -13,30 +13,30 @@ import { type RealizationRequest, tagsOf } from './decide-creation.ts';
 import type { RealizationOptions } from './options.ts';
 import type { Realizations } from './realizations.ts';
 
-/** What makes a provider follow the plan, for each kind of drift. */
+/** For each kind of drift, the action that makes the provider match the plan. */
 const ACTIONS = { missing: 'create_subnet', unmanaged: 'delete_subnet', tag_mismatch: 'tag_subnet' } as const;
 export type DriftAction = (typeof ACTIONS)[keyof typeof ACTIONS];
 
 export interface DriftProposalRequest {
   readonly action: DriftAction;
   readonly filter: DriftFilter;
-  /** Only these, even if they are ignored; undefined: all open ones to which the action applies. */
+  /** Selects only these drifts, even if they are ignored. By default, selects all open drifts to which the action applies. */
   readonly ids?: readonly string[] | undefined;
   readonly reason?: string | undefined;
   readonly isDryRun: boolean;
-  /** How many are proposed at most, and how many are listed of the other outcomes. */
+  /** The maximum number of proposals to make, and of results to list for each outcome. */
   readonly limit: number;
 }
 
 export interface DriftProposalResult {
-  /** Of the drift. */
+  /** The ID of the drift. */
   readonly id: string;
-  /** Undefined: there is no such drift. */
+  /** Undefined if the drift was not found. */
   readonly subject?: string;
-  /** `unchanged`: it has an open proposal, or no longer exists. */
+  /** `unchanged` means that the drift already has an open proposal, or no longer exists. */
   readonly outcome: 'proposed' | 'unchanged' | 'failed';
   readonly proposal?: Proposal;
-  /** Why nobody can approve the proposal. */
+  /** Set if nobody can approve the proposal, and explains why. */
   readonly warning?: string | undefined;
   readonly error?: PoolError;
 }
@@ -45,16 +45,16 @@ export interface DriftProposalReport extends Record<DriftProposalResult['outcome
   readonly results: DriftProposalResult[];
 }
 
-/** What a provider can be made to do about a drift, and the open proposal for that. */
+/** Returns the action at the provider that could resolve a drift, and the ID of the drift's open proposal. */
 export type Prospects = (drift: Drift) => {
   readonly action?: DriftAction | undefined;
   readonly proposal?: string | undefined;
 };
 
-/** They are not about one drift, and end the request. */
+/** These errors are not specific to one drift, so they fail the whole request. */
 const OUTAGES: ReadonlySet<ErrorCode> = new Set(['store_unavailable', 'storage_full', 'internal']);
 
-/** Proposes to change providers so that drift ends. Each proposal is one commit; so a run may end anywhere, and be repeated. */
+/** Proposes changes at providers that resolve drift. Each proposal is one commit, so a run can safely be interrupted and repeated. */
 export class DriftProposals {
   readonly #options: RealizationOptions;
   readonly #drifts: Drifts;
@@ -66,7 +66,7 @@ export class DriftProposals {
     this.#realizations = realizations;
   }
 
-  /** For the drifts of one response. A limited scope learns nothing. */
+  /** Returns a lookup function for the drifts of one response. For a limited scope, the function reveals nothing. */
   prospects(scope: Scope): Prospects {
     if (isLimited(scope)) return () => ({});
     const open = this.#openByDrift();
@@ -77,7 +77,10 @@ export class DriftProposals {
     };
   }
 
-  /** @throws PoolError `forbidden`; as {@link Drifts.list}; `store_unavailable`, `storage_full`, with what was proposed until then */
+  /**
+   * @throws the errors of {@link Drifts.list}; PoolError `forbidden`; `store_unavailable` or `storage_full`, in which case the
+   * proposals made so far are kept
+   */
   async propose(scope: Scope, request: DriftProposalRequest): Promise<DriftProposalReport> {
     requireWholeSite(scope, 'proposals');
     const { action, filter, ids, limit } = request;
@@ -108,7 +111,7 @@ export class DriftProposals {
     if (action === 'create_subnet') {
       const choice = { network: drift.block?.id ?? '' };
       const [request, terms] = [this.#creationOf(drift), { ...cause, isDryRun }];
-      // Each proposal outdates the diff, but not its domains, and a new diff visits every network.
+      // Reuse the last diff's domains. A proposal outdates the diff but not its domains, and a new diff would visit every network.
       const domains = this.#options.reports.last?.domains;
       const { proposing } = await this.#realizations.realize(scope, choice, {}, request, terms, domains);
       const [{ proposal } = {}] = proposing;
@@ -120,7 +123,7 @@ export class DriftProposals {
     return { outcome: isNew ? ('proposed' as const) : ('unchanged' as const), proposal };
   }
 
-  /** Undefined: none applies. No action is about a VPC. */
+  /** Returns the action that resolves a drift, or undefined if none applies. Actions change only subnets, never VPCs. */
   #actionOf({ kind, block, observation, link }: Drift): DriftAction | undefined {
     if (kind !== 'missing' && kind !== 'unmanaged' && kind !== 'tag_mismatch') return undefined;
     if (kind === 'missing' ? block?.kind !== 'network' : observation?.resource.kind !== 'subnet') return undefined;
@@ -128,7 +131,10 @@ export class DriftProposals {
     return source?.spec.provider_type === PUSH ? undefined : ACTIONS[kind];
   }
 
-  /** Where the subnet was; without a link, the only provider that lists the account and the region of the network. */
+  /**
+   * Chooses where to create a missing subnet: where the linked subnet was or, without a link, at the only provider that lists the
+   * network's account and region.
+   */
   #creationOf({ block, link, observation }: Drift): RealizationRequest {
     const { observed, records, table, pool } = this.#options;
     if (table.realizations.all.has(block?.id ?? '')) return {};
@@ -155,7 +161,7 @@ export class DriftProposals {
     );
   }
 
-  /** Or why there is none. */
+  /** Returns the action that deletes the drift's subnet, or an error that says why it must not be deleted. */
   #deletionOf(drift: Drift): DeleteSubnet | PoolError {
     const action = { kind: 'delete_subnet', ...this.#subjectOf(drift) } as const;
     const resource = drift.observation?.resource;
@@ -194,7 +200,7 @@ export class DriftProposals {
   }
 }
 
-/** @throws an error that is not the refusal of one drift */
+/** Converts the refusal of one drift's proposal into a result. @throws any other error, such as a failure of the store */
 function failure(error: unknown) {
   if (!(error instanceof PoolError) || OUTAGES.has(error.code)) throw error;
   return { outcome: 'failed' as const, error };

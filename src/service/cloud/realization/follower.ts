@@ -13,14 +13,14 @@ import { findLinkable, unlink } from '../drift/decide-link.ts';
 import { intentOf, RealizationChange, type Step } from './decide-change.ts';
 import { type RealizationOptions, SELF } from './options.ts';
 
-/** How often it looks for marks to forget; milliseconds. */
+/** The interval between searches for the marks of deleted subnets, in milliseconds. */
 const FORGET_EVERY_MS = 86_400_000;
-/** Of those, in one commit. */
+/** The maximum number of marks that one commit removes. */
 const MAX_FORGOTTEN = 500;
 
 /**
- * Lets networks follow the proposals that are done: they become active and linked, or are deleted. What is due is a part of the
- * state, and one commit ends it, so that this happens once, whatever crashes.
+ * Updates networks whose proposals are done: a network is either activated and linked to its new subnet, or deleted. The pending work
+ * is part of the stored state, and the commit that updates a network also clears it, so it happens once even after a crash.
  */
 export class RealizationFollower {
   readonly #options: RealizationOptions;
@@ -37,7 +37,7 @@ export class RealizationFollower {
     return (this.#running ??= this.#run().finally(() => (this.#running = undefined)));
   }
 
-  /** Resolves after the current commit. */
+  /** Stops the follower, and resolves when the current commit has finished. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#running?.catch(() => undefined);
@@ -62,7 +62,7 @@ export class RealizationFollower {
   #decide(block: string, origin: Origin): Step {
     const { pool, table } = this.#options;
     const realization = table.realizations.due.has(block) ? table.realizations.all.get(block) : undefined;
-    if (!realization) return { events: [], also: [] }; // another node was first
+    if (!realization) return { events: [], also: [] }; // another node has already handled it
     const [network, id] = [pool.find(block), subnetOf(realization)];
     if (!network || !id) return { events: [], also: [{ type: 'realization_removed', block, ...origin }] };
     if (realization.phase === 'creating') return this.#activate(network, realization, id, origin);
@@ -70,7 +70,7 @@ export class RealizationFollower {
     return { events, also: [...also, ...this.#unobserve(network, realization, id, origin)] };
   }
 
-  /** A status that an operator has chosen meanwhile stays. */
+  /** Links a network to its new subnet and activates it. A status that an operator has set in the meantime is kept. */
   #activate(network: Network, realization: Realization, id: SubnetId, origin: Origin): Step {
     const { pool, records, renumberings } = this.#options;
     const { has_leftovers: _, ...intent } = intentOf(realization);
@@ -93,7 +93,10 @@ export class RealizationFollower {
     };
   }
 
-  /** Records what the executor has read back: until the next sync, the deleted subnet would be a drift. */
+  /**
+   * Records the deletion, which the executor has verified, in the observed state. Otherwise, it would show as drift until the next
+   * sync.
+   */
   #unobserve({ cidrText }: Network, { range_of, parent }: Realization, id: SubnetId, { at }: Origin): ProviderEvent[] {
     const { provider, account, region } = id;
     const resource = findLinkable(this.#options, subnetKey(id))?.resource;
@@ -109,12 +112,12 @@ export class RealizationFollower {
     return isOwn ? [gone, { ...gone, kind: 'network', ids: [resource.network] }] : [gone];
   }
 
-  /** The marks of subnets that others have deleted, once discovery has forgotten these, too. */
+  /** Removes the marks of subnets that were deleted outside ippool, once discovery has forgotten those subnets too. */
   #decideForget(origin: Origin): MarkForgotten[] {
     const { table, observed } = this.#options;
     const gone = [...table.realizations.marks].filter(([key, marked]) => {
       const listedAt = observed.listedAt(marked.provider, marked, 'subnet') ?? 0;
-      // A snapshot would bring back the mark of a proposal that is still known.
+      // Keep the mark while its proposal is stored, because loading a snapshot would restore the mark from the proposal.
       return listedAt > marked.at + FORGET_MS && !observed.find(key) && !table.all.has(marked.created_by);
     });
     return gone.slice(0, MAX_FORGOTTEN).map(([, { provider, account, region, subnet }]) => {

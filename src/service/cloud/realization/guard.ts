@@ -20,12 +20,12 @@ interface GuardOptions {
   readonly records: DriftRecords;
 }
 
-/** What cannot be done to a network, and what to do instead. */
+/** The change to a network that is refused, and what to do instead. */
 type Refusal = readonly [change: string, remedy: string];
 
 /**
- * Keeps realized networks in step with their subnets. It judges events instead of requests, so that no way to change a network,
- * now or in a later release, can evade it.
+ * Keeps realized networks consistent with their subnets. It checks events instead of requests, so that no way of changing a network,
+ * present or future, can bypass it.
  */
 export class RealizationGuard {
   readonly #options: GuardOptions;
@@ -35,8 +35,8 @@ export class RealizationGuard {
   }
 
   /**
-   * The decision as it may be committed: with the end of the realizations whose networks it removes. A decision that changes a
-   * realization answers for that network itself.
+   * Checks a decision, and adds events that remove the realizations of the networks that it deletes. A network whose realization the
+   * decision itself changes is not checked.
    *
    * @throws PoolError `network_realized`
    */
@@ -55,7 +55,7 @@ export class RealizationGuard {
     return ended.length === 0 ? decision : { ...decision, also: [...also, ...ended] };
   }
 
-  /** @throws PoolError `network_realized` for events that a subnet cannot follow */
+  /** @throws PoolError `network_realized` for events that would make a network inconsistent with its subnet */
   check(scope: Scope, events: readonly PoolEvent[]): void {
     const { pool, table } = this.#options;
     for (const event of events) {
@@ -112,14 +112,14 @@ export class RealizationGuard {
       : ['allocate addresses that the provider reserves', `exclude ${freed.join(', ')}`];
   }
 
-  /** Whether somebody has given the subnet this CIDR, so that the plan only follows. */
+  /** Whether the subnet already has this CIDR at the provider, in which case the change only brings the plan up to date. */
   #hasCidr(realization: Realization, cidr: string): boolean {
     const id = realization.phase === 'realized' ? subnetOf(realization) : undefined;
     const resource = id && this.#options.observed.find(subnetKey(id))?.resource;
     return resource !== undefined && 'cidrs' in resource && resource.cidrs.includes(cidr);
   }
 
-  /** A network that has let go of its subnet and was deleted must not come back while that is about to be deleted. */
+  /** Refuses to restore a deleted network while an open proposal would delete the subnet that the network is linked to. */
   #refuseDoomed(scope: Scope, id: string): void {
     const { records, table } = this.#options;
     const keys = records.links.get(id)?.map(({ observation }) => observation) ?? [];
@@ -142,7 +142,7 @@ function letGo(id: string): string {
   return `stop managing the subnet ("realize":false, or ippool network update ${id} --no-realize)`;
 }
 
-/** A limited scope learns nothing of providers and proposals. */
+/** Builds the error. For a limited scope, the message reveals nothing about providers and proposals. */
 function refused(scope: Scope, network: string, fact: string, [change, remedy]: Refusal): PoolError {
   const text = isLimited(scope)
     ? `Network ${network} is managed by the operators of this site; ask one of them to make this change`

@@ -10,7 +10,7 @@ import type { RealizationGuard } from './guard.ts';
 /** The service itself, which sees everything. */
 export const SELF: Scope = { actor: 'ippool', requestId: 'realization' };
 
-/** What the use cases of realization share. */
+/** The dependencies that the use cases of realization share. */
 export interface RealizationOptions extends DriftOptions {
   readonly observed: Observed;
   readonly table: ProposalTable;

@@ -14,33 +14,43 @@ import { RealizationChange, type Step } from './decide-change.ts';
 import { decideCreation, findSubnet, type RealizationRequest } from './decide-creation.ts';
 import type { RealizationOptions } from './options.ts';
 
+/*
+ * To realize a network is to create a matching subnet at a provider, and to keep the two consistent. A `Realization` records the
+ * network's subnet and its phase: creating, realized, or deleting.
+ *
+ * `Realizations`, in this file, takes the requests. decide-creation.ts and decide-change.ts decide them, and a `Batch` commits the
+ * proposals together with the network's events. After ../execution/ has carried out a proposal, `RealizationFollower` activates or
+ * deletes the network. `RealizationGuard` refuses changes that the subnet could not follow, and veto.ts stops proposals that the plan
+ * no longer needs.
+ */
+
 export { stateOfRealization } from '../../../drift/realizations/realization.ts';
 export type { Proposing, Realization, RealizationRequest };
 
-/** What all requests have that may propose something. */
+/** The options that are common to all requests that may create proposals. */
 export interface Terms extends Cause {
-  /** Undefined: it is one if it would propose something. */
+  /** If undefined, the request is a dry run exactly if it would create a proposal. */
   readonly isDryRun?: boolean | undefined;
 }
 
-/** What a request has come to, or would. */
+/** The result of a request, or of its dry run. */
 export interface Realized<T = Network> {
   readonly result: T;
   readonly isDryRun: boolean;
-  /** The networks that it changes, as they are afterwards, by id. */
+  /** The new state of the networks that the request changes, by ID. */
   readonly networks: ReadonlyMap<string, Network>;
   readonly proposing: readonly Proposing[];
 }
 
 /** Names a network that exists. */
 export interface NetworkChoice {
-  /** Its id, name, or CIDR. */
+  /** The network's ID, name, or CIDR. */
   readonly network: string;
   readonly vrf?: string | undefined;
   readonly precondition?: Precondition<Network> | undefined;
 }
 
-/** Gives networks subnets at providers, and takes them away. Each change throws PoolError `forbidden` for a limited scope. */
+/** Proposes to create and delete the subnets of networks at providers. Each change throws PoolError `forbidden` for a limited scope. */
 export class Realizations {
   readonly #options: RealizationOptions;
 
@@ -48,17 +58,19 @@ export class Realizations {
     this.#options = options;
   }
 
-  /** Undefined: it has none, or the scope must not know. */
+  /** Returns the network's realization, or undefined if it has none or the scope is limited. */
   find(scope: Scope, { id }: Pick<Block, 'id'>): Realization | undefined {
     return isLimited(scope) ? undefined : this.#options.table.realizations.all.get(id);
   }
 
   /**
-   * Commits a decision that adds networks, with some of them reserved and the creation of their subnets proposed.
+   * Commits a decision that adds networks. Each network to be realized is added as reserved, with a proposal to create its subnet.
    *
-   * @param requests all that `requestOf` may return
-   * @param requestOf undefined: the network with this id is added as it is
-   * @throws PoolError what `decide` throws; as {@link decideCreation} and {@link Batch.decide}
+   * @param requests every request that `requestOf` may return
+   *
+   * @param requestOf returns how to realize the network with this ID, or undefined to add it without a subnet
+   *
+   * @throws the errors of `decide`, {@link decideCreation}, and {@link Batch.decide}
    */
   async add<T>(
     scope: Scope,
@@ -106,7 +118,7 @@ export class Realizations {
     };
     const providers = await this.#load(scope, names, domains);
     return this.#change(scope, choice, terms, providers, (change, batch, network, origin) => {
-      // The guard leaves this network to us, but what it refuses is refused here too; only the status is ours to set.
+      // The guard skips a network whose realization changes, so check the request's other changes here. The status is exempt.
       const others = decideUpdateNetwork(
         this.#options.pool,
         network,
@@ -118,7 +130,7 @@ export class Realizations {
     });
   }
 
-  /** Changes a network, and lets go of its subnet. @throws PoolError as {@link RealizationChange.letGo} */
+  /** Changes a network, and stops managing its subnet. @throws the errors of {@link RealizationChange.letGo} */
   async letGo(scope: Scope, choice: NetworkChoice, spec: NetworkSpec, terms: Terms): Promise<Realized> {
     requireWholeSite(scope, 'providers');
     return this.#change(scope, choice, terms, new Map(), (change) => change.letGo(spec));
@@ -137,13 +149,13 @@ export class Realizations {
     return this.#change(scope, choice, terms, providers, (change, batch) => change.decommission(batch));
   }
 
-  /** Ends the deletion of a network, if it is on its way: to restore it must not leave it to be deleted. @throws as {@link realize} */
+  /** Cancels a pending deletion of a network, so that a restored network is not deleted later. @throws the errors of {@link realize} */
   async keep(scope: Scope, choice: NetworkChoice): Promise<void> {
     const { table, transactions, visibility, guard, pool } = this.#options;
     await transactions.latest();
     const network = visibility.findBlock(scope, choice.network, choice.vrf);
     if (network?.kind !== 'network' || table.realizations.all.get(network.id)?.phase !== 'deleting') return;
-    // A limited scope gets the refusal of any other attempt to make it active.
+    // A limited scope gets the same refusal as for any other attempt to activate the network.
     if (isLimited(scope)) guard.check(scope, decideUpdateNetwork(pool, network, { status: 'active' }, NOBODY));
     await this.realize(scope, { network: network.id }, {}, {}, { isDryRun: false });
   }
@@ -162,7 +174,10 @@ export class Realizations {
     return loadProviders(this.#options, scope, names(), domains);
   }
 
-  /** A range has the provider of its subnet. Its VRF is not known yet, so there may be several. */
+  /**
+   * Returns the providers that a request may need. A range uses its subnet's provider, but its VRF is not known yet, so several may
+   * match.
+   */
   #providersOf(scope: Scope, { provider, rangeOf }: RealizationRequest): (string | undefined)[] {
     if (rangeOf === undefined) return [provider];
     return this.#options.visibility.named(scope, rangeOf).map(({ id }) => findSubnet(this.#options, id)?.provider);
@@ -208,7 +223,7 @@ export class Realizations {
     );
   }
 
-  /** It holds up the executor meanwhile, which therefore cannot begin a proposal that the decision withdraws. */
+  /** Blocks the executor during the commit, so that the executor cannot start a proposal that the decision withdraws. */
   #commit<T>(
     scope: Scope,
     { isDryRun: isRequested, ...cause }: Terms,

@@ -6,7 +6,7 @@ import type { RealizationOptions } from './options.ts';
 import { Realizations } from './realizations.ts';
 import { findVeto } from './veto.ts';
 
-/** The use cases that proposals come from. */
+/** The use cases that create proposals from networks and from drift. */
 export interface RealizationUseCases {
   readonly realizations: Realizations;
   readonly driftProposals: DriftProposals;
@@ -17,7 +17,7 @@ export interface RealizationTasks {
   readonly veto: (proposal: ProviderProposal) => string | undefined;
 }
 
-/** Wires them to the drift, and to the proposals. */
+/** Creates the use cases of realization, and connects them to drift and proposals. */
 export function realizationUseCases(
   options: RealizationOptions,
   drifts: Drifts,

@@ -3,7 +3,7 @@ import { subnetOf } from '../../../drift/realizations/realization.ts';
 import { subnetKey } from '../../../drift/realizations/table.ts';
 import { type RealizationOptions, SELF } from './options.ts';
 
-/** Why a proposal must not begin, because the plan no longer wants it; undefined: it may. */
+/** Returns the reason why the plan no longer needs a proposal, or undefined if the proposal may start. */
 export function findVeto(
   { pool, records, table, visibility }: RealizationOptions,
   { made }: ProviderProposal,
@@ -25,7 +25,7 @@ export function findVeto(
   const users = [...realized, ...records.linksOf(key)].flatMap((each) =>
     each.block === owner ? [] : (pool.find(each.block) ?? []),
   );
-  // One that has come since has no link yet. Its VRF may be another one, but to withdraw is the safe mistake.
+  // A network added since the proposal has no link yet. It may be in another VRF, but withdrawing by mistake is the safer error.
   const newer = visibility.named(SELF, cidr).filter(({ updated_at }) => owner === undefined && updated_at >= made.at);
   const user = [...users, ...newer].find(({ cidrText }) => action.kind === 'delete_subnet' || cidrText === cidr);
   return (

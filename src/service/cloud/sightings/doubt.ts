@@ -6,9 +6,9 @@ import type { Spot } from './spot.ts';
 
 /** A MAC that answers for more addresses of a network is taken for a router. */
 const MAX_PER_MAC = 16;
-/** So many strangers of one host are credible even at the last free addresses of a pool. */
+/** Up to this many strangers reported by one host are credible, even if they occupy the last free addresses of a pool. */
 const FEW_STRANGERS = 16;
-/** So many sightings are credible even in the smallest pool. */
+/** Up to this many sightings are credible even in the smallest pool. */
 const ALWAYS_CREDIBLE = 2;
 
 /** A sighting that contradicts ippool's records. */
@@ -33,7 +33,7 @@ export function findDoubted(all: readonly Contradiction[]): Set<string> {
     (claim) => sizeOf(claim) > MAX_PER_MAC,
   );
   doubt((each) => `${poolOf(each)} ${deviceOf(each)}`, takesMostOfPool);
-  // Judged apart, so that strangers cannot hide a conflict.
+  // Conflicts and strangers are judged separately, so that many strangers cannot cast doubt on a real conflict.
   doubt(
     (each) => `${poolOf(each)} ${witnessOf(each)} ${each.spot.allocation ? 'conflicts' : 'strangers'}`,
     (claim) => takesMostOfPool(claim) || tookMostOfFree(claim),
@@ -46,7 +46,10 @@ function takesMostOfPool(claim: Claim): boolean {
   return size > ALWAYS_CREDIBLE && size > capacityOf(assignableAround(claim[0].spot)) / 2;
 }
 
-/** Allocations made after most of the strangers appeared do not count, so real devices stay credible while VMs fill the pool. */
+/**
+ * Whether the strangers occupy over half of the pool's free addresses. Allocations made after most of the strangers appeared still
+ * count as free, so that real devices stay credible while VMs fill the pool.
+ */
 function tookMostOfFree(claim: Claim): boolean {
   const [{ spot }] = claim;
   const { network, offset, allocation } = spot;

@@ -9,11 +9,11 @@ import type { SightingOptions } from './options.ts';
 import { Room } from './room.ts';
 import { awaitsReturn, findSpot, isExpected, type Spot } from './spot.ts';
 
-/** How many expected MACs, and how many others, are stored for one address. */
+/** The maximum number of MACs stored for one address. Expected and unexpected MACs are counted separately. */
 const MAX_MACS = 4;
-/** How often the sighting of a conflict is renewed, so that `ippool why` can tell whether it is past; milliseconds. */
+/** How often the sighting of a conflict is renewed, so that `ippool why` can tell whether the conflict is over; milliseconds. */
 const CONFLICT_MS = 25_000;
-/** Covers the rounding of an age, and the way of a report to the service; milliseconds. */
+/** Allows for the rounding of a sighting's age and for the time that a report takes to reach the service; milliseconds. */
 const TRANSIT_MS = 5000;
 
 export interface Guest {
@@ -27,27 +27,27 @@ export interface Device extends Guest {
 
 export interface Seen extends Device {
   readonly source: 'neighbor' | 'lease' | 'interface';
-  /** Seconds before the report. */
+  /** The age of the sighting when it was reported, in seconds. */
   readonly age: number;
 }
 
 /** The host that sends a report. */
 export interface Witness {
   readonly host: string;
-  /** Those that it serves. Its sightings in other networks are ignored. */
+  /** The networks that the host serves. Its sightings in other networks are ignored. */
   readonly networks: ReadonlySet<Network>;
   /** When the report arrived; milliseconds since 1970. */
   readonly at: number;
 }
 
-/** Decides what a part of a report changes. Most sightings change nothing. */
+/** Decides how one batch of a report changes the stored sightings. Most sightings change nothing. */
 export class Intake {
   readonly edits: Edit[] = [];
   /** The sightings that may show a previous owner. They count only when the device answers again. */
   readonly unsure: Device[] = [];
   readonly #options: SightingOptions;
   readonly #witness: Witness;
-  /** How many new MACs each address has had in this part, by VRF and address. */
+  /** The number of new MACs seen in this batch, by VRF and address. */
   readonly #added = new Map<string, number>();
   /** The results of `#isPlacedHere`, by VRF and MAC. */
   readonly #placed = new Map<string, boolean>();
@@ -89,7 +89,7 @@ export class Intake {
       mac,
       tags: { host, tenure, expected },
     };
-    // A stranger from an earlier tenure stays until its host has looked for it again.
+    // A stranger seen before the address changed its owner is kept until the reporting host has checked for it again.
     const isObsolete = ({ resource: { id, tags } }: AgentSighting) =>
       id !== resource.id && tags.tenure !== tenure && tags.expected === 'yes';
     const displaced = known ? [] : peers.slice(0, 1 - MAX_MACS);
@@ -101,7 +101,7 @@ export class Intake {
     });
   }
 
-  /** Only the host that has seen a device can tell that it is gone. Another one may be on a segment of its own. */
+  /** Only the host that saw a device can report that it is gone, because another host may be on a different segment. */
   gone({ vrf, ip, mac }: Device): void {
     const known = this.#options.observed.sightedAt(vrf, ip).find(({ resource }) => resource.mac === mac);
     const tags = known?.resource.tags;
@@ -110,7 +110,7 @@ export class Intake {
     if (!spot || !awaitsReturn(spot)) this.edits.push(forget(known));
   }
 
-  /** @param network one that the host serves */
+  /** Records that a guest with this MAC runs on the reporting host. @param network a network that the host serves */
   guest(network: Network, mac: string): void {
     const { observed } = this.#options;
     const { host, at } = this.#witness;
@@ -130,7 +130,7 @@ export class Intake {
       });
   }
 
-  /** Whether ippool already has a MAC on this host. */
+  /** Whether an allocation with this MAC is already placed on the reporting host. */
   #isPlacedHere({ vrf, mac }: Guest): boolean {
     const { host, networks } = this.#witness;
     const key = `${vrf} ${mac}`;
@@ -141,7 +141,11 @@ export class Intake {
     return isPlaced;
   }
 
-  /** @param rivals the other unexpected MACs of the address; undefined for an expected MAC, which displaces the oldest one */
+  /**
+   * Whether there is room to store a new MAC for an address.
+   *
+   * @param rivals the address's other unexpected MACs; undefined for an expected MAC, which displaces the oldest expected MAC
+   */
   #admit(seen: Seen, rivals: readonly AgentSighting[] | undefined): boolean {
     const key = `${seen.vrf} ${seen.ip}`;
     const added = this.#added.get(key) ?? 0;
@@ -153,7 +157,10 @@ export class Intake {
     return (this.#room ??= new Room(this.#options.observed, this.#witness.host));
   }
 
-  /** Just after a start, this node does not know the recent changes. It then withholds a free address, but raises no conflict. */
+  /**
+   * Whether a sighting may predate the address's last change of owner. Just after it starts, this node does not know the recent
+   * changes. It then accepts a sighting at a free address, which withholds the address, but raises no conflict.
+   */
   #mayBeOutdated({ vrf, ip, mac, age }: Seen, { allocation }: Spot): boolean {
     if (allocation?.attributes.mac === mac) return false;
     const { ownerChanges } = this.#options;

@@ -5,7 +5,7 @@ import type { HostTable } from '../../../system/hosts/table.ts';
 import type { SerialChanges } from '../../core/serial-changes.ts';
 import type { OwnerChanges } from './owner-changes.ts';
 
-/** What the use cases of sightings share. */
+/** The dependencies that the use cases of sightings share. */
 export interface SightingOptions {
   readonly pool: AddressSpace;
   readonly hosts: HostTable;

@@ -4,9 +4,9 @@ import type { PoolEvent } from '../../../pool/events.ts';
 import { isPoolEvent } from '../../../pool/reducer.ts';
 import type { Feed } from '../../core/feed.ts';
 
-/** How many changes are remembered at least. */
+/** At least this many recent changes are remembered. */
 const GENERATION = 32_768;
-/** For each host. In a cluster, its reports may all go to another node. */
+/** The maximum number of evicted sightings kept for each host. In a cluster, the host may never report to this node and collect them. */
 const MAX_EVICTED = 256;
 
 /**
@@ -27,12 +27,12 @@ export class OwnerChanges {
     this.#feed = feed;
   }
 
-  /** Earlier changes are unknown; milliseconds since 1970. */
+  /** The time at which tracking started, in milliseconds since 1970. Earlier changes are unknown. */
   get since(): number {
     return this.#since ?? Infinity;
   }
 
-  /** Starts to listen, at the first call. A site without sightings does not pay for a listener. */
+  /** Subscribes to the feed on the first call, so that a site without sightings does not pay for a listener. */
   follow(now: number): void {
     if (this.#since !== undefined) return;
     this.#since = now;
@@ -50,7 +50,7 @@ export class OwnerChanges {
     return this.#recent.get(key) ?? this.#older.get(key) ?? 0;
   }
 
-  /** A host's sightings of the owners that have lost their addresses since the last call. They may still be using them. */
+  /** Returns and clears a host's sightings at addresses that have lost their owners. Those devices may still be using the addresses. */
   takeEvicted(host: string): AgentSighting[] {
     return this.#evicted.get(host)?.splice(0) ?? [];
   }

@@ -13,7 +13,7 @@ import { awaitsReturn, findSpot, isManaged } from './spot.ts';
 
 const SELF: Scope = { actor: 'ippool', requestId: 'sightings' };
 const SPEC = { provider: AGENTS, provider_type: PUSH, settings: {} } as const;
-/** The sightings of one commit, which fit into a record of a cluster. */
+/** The maximum number of sightings in one commit, so that the commit fits into one record of a cluster's log. */
 const BATCH = 200;
 /** How many stored devices a host is asked to look for at a time. */
 const MAX_CHECKS = 256;
@@ -26,7 +26,7 @@ interface Report {
   readonly guests: readonly Guest[];
 }
 
-/** Stores what is new in the reports of agents, and removes what is old. */
+/** Stores new sightings from the reports of agents, and removes expired sightings. */
 export class SightingReports {
   readonly #options: SightingOptions;
   #expiredAt = 0;
@@ -36,9 +36,10 @@ export class SightingReports {
   }
 
   /**
-   * It is safe to repeat. A large report takes several commits; if one fails, those before it stay.
+   * Records a report, and is safe to repeat. A large report takes several commits; if one fails, the earlier commits stay in effect.
    *
-   * @param networks those that the host serves; the caller has checked that the scope may act for it
+   * @param networks the networks that the host serves; the caller has checked that the scope may act for the host
+   *
    * @returns the devices that the host should look for
    */
   async record(
@@ -103,7 +104,7 @@ export class SightingReports {
         for (const each of all.slice(first, first + BATCH)) add(intake, each);
         return intake;
       };
-      // A report without news waits for no other change.
+      // A report that changes nothing does not wait for the mutex.
       let intake = decide();
       if (intake.edits.length > 0) {
         await changes.run(scope, (origin) => {
@@ -116,7 +117,10 @@ export class SightingReports {
     return unsure;
   }
 
-  /** The strangers that a host has reported or whose own host has fallen silent, the oldest first; and previous owners. */
+  /**
+   * Returns the devices that a host should look for: the unexpected devices that it reported or that no host has confirmed recently,
+   * oldest first, and then the previous owners of addresses.
+   */
   #checksFor({ host, networks, at }: Witness): Device[] {
     const { pool, observed, ownerChanges } = this.#options;
     return [...observed.unexpected]

@@ -1,9 +1,12 @@
 import { AGENTS } from '../../../drift/observed/agents.ts';
 import type { Observed } from '../../../drift/observed/observed.ts';
 
-/** Of its unexpected addresses in each family, so that temporary IPv6 addresses displace no others, and of its guests. */
+/**
+ * The maximum number of one host's guests, and of its unexpected addresses in each address family. The families are counted separately,
+ * so that temporary IPv6 addresses cannot crowd out IPv4 addresses.
+ */
 const MAX_PER_HOST = 4096;
-/** A router that answers for a large subnet must not use up the room of its host. */
+/** The maximum number of addresses for one MAC, so that a router that answers for a large subnet cannot use up the host's limit. */
 const MAX_PER_MAC = 256;
 
 interface Address {

@@ -13,6 +13,10 @@ import { findSpot, isManaged, spotAt } from './spot.ts';
  * Reads the devices that agents have seen on their segments (agent/wire/). These sightings are stored as the resources of one provider.
  * They steer the choice of an address through pool/strangers.ts, but are not part of the pool's state.
  *
+ * A stranger is an unexpected device at a free address, and a conflict is one at an allocated address. `SightingReports` receives the
+ * agents' reports, and `Intake` decides which sightings to store. `ObservedStrangers` answers the allocator's questions, and doubt.ts
+ * discounts implausible sightings.
+ *
  * This class takes no scope: a caller that may see an address may also see its sightings.
  */
 export class Sightings implements WireState {
@@ -33,7 +37,7 @@ export class Sightings implements WireState {
     return this.rivalAt(network, offset)?.resource.mac;
   }
 
-  /** The last sighting of that device. */
+  /** The last sighting of a device other than the owner at an allocated address. */
   rivalAt(network: Network, offset: bigint): AgentSighting | undefined {
     const rival = this.#rivalsAt(network, offset).at(-1);
     return rival && network.byOffset(offset) ? rival : undefined;
@@ -58,7 +62,7 @@ export class Sightings implements WireState {
     return network && offset !== undefined ? (this.last(network, offset)?.seen_at ?? 0) : 0;
   }
 
-  /** The strangers and conflicts that count now. @param network undefined: in all networks */
+  /** Returns the current strangers and conflicts in one network, or in all networks if `network` is undefined. */
   contradictions(network?: Network): Contradiction[] {
     const { pool, hosts, observed, now } = this.#options;
     const lapsed = now() - LAPSE_MS;
@@ -91,7 +95,7 @@ export class Sightings implements WireState {
     }
   }
 
-  /** The sightings that the owner of an address does not explain, the oldest first. */
+  /** Returns the recent sightings of unexpected devices at an address, oldest first. */
   #rivalsAt(network: Network, offset: bigint): AgentSighting[] {
     const { now } = this.#options;
     return this.#sinceChange(network, offset).filter(
@@ -99,7 +103,7 @@ export class Sightings implements WireState {
     );
   }
 
-  /** The oldest first. */
+  /** Returns the sightings of an address since it last changed its owner, oldest first. */
   #sinceChange(network: Network, offset: bigint): AgentSighting[] {
     const all = this.#options.observed.sightedAt(network.vrf, network.ipAt(offset));
     if (all.length === 0) return all;

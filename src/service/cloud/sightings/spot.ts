@@ -2,9 +2,9 @@ import type { AddressSpace } from '../../../pool/address-space.ts';
 import type { Allocation } from '../../../pool/allocation.ts';
 import type { Network } from '../../../pool/network.ts';
 
-/** The tenure of an address that nobody has. */
+/** The tenure of an unallocated address. */
 export const UNOWNED = 'none';
-/** The tenure of an address that is held for a host, or is its own. */
+/** The tenure of an address that is held for a host, or is a host's own address. */
 export const KEPT_FOR_HOST = 'host';
 
 /** An address, with what ippool knows about its use. */
@@ -12,7 +12,10 @@ export interface Spot {
   readonly network: Network;
   readonly offset: bigint;
   readonly allocation: Allocation | undefined;
-  /** Changes when another device becomes entitled to the address, and so not in a migration. It is stored with sightings. */
+  /**
+   * Identifies the current period of ownership, and is stored with each sighting. It changes when another device becomes entitled to
+   * the address, but not when a VM migrates.
+   */
   readonly tenure: string;
 }
 
@@ -35,7 +38,7 @@ export function spotAt(network: Network, offset: bigint): Spot {
   return { network, offset, allocation, tenure: isKeptForHost ? KEPT_FOR_HOST : UNOWNED };
 }
 
-/** Whether ippool's records explain that an address answers with a MAC. */
+/** Whether ippool's records explain why this MAC answers at the address. */
 export function isExpected(pool: AddressSpace, { allocation, tenure }: Spot, mac: string): boolean {
   if (!allocation) return tenure !== UNOWNED;
   const { vm_id, size, attributes } = allocation;
@@ -49,7 +52,10 @@ export function isManaged({ network, offset, allocation }: Spot): boolean {
   return allocation !== undefined || network.assignable.unassignableAt(offset) === undefined;
 }
 
-/** Whether an address outside the ranges waits for its previous owner. The sightings of other devices there must last as long. */
+/**
+ * Whether an address outside the network's ranges is kept for its previous owner (sticky). Sightings of other devices at the address
+ * must not expire during that time.
+ */
 export function awaitsReturn({ network, offset }: Spot): boolean {
   const span = { first: offset, last: offset };
   return network.released?.sticky.endIn(span) !== undefined && !network.assignable.isInRanges(span);

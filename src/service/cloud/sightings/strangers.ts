@@ -12,12 +12,12 @@ import type { SightingOptions } from './options.ts';
 import type { Sightings } from './sightings.ts';
 import { isManaged, KEPT_FOR_HOST, spotAt, UNOWNED } from './spot.ts';
 
-/** For how long a {@link Memo} lasts, because links, rules, and pools change without a sighting; milliseconds. */
+/** How long a {@link Memo} is valid, in milliseconds. It must expire, because links, rules, and pools change without a new sighting. */
 const MEMO_MS = 30_000;
-/** A longer range, or a prefix, is checked only for its first addresses. */
+/** Only this many addresses are checked at the start of a range or prefix. */
 const MAX_CHECKED = 1024n;
 
-/** What earlier searches in a network have found out. */
+/** The cached results of earlier searches in a network. */
 interface Memo {
   readonly version: number;
   readonly until: number;
@@ -30,7 +30,7 @@ interface Memo {
 export class ObservedStrangers implements Strangers {
   readonly #options: SightingOptions;
   readonly #sightings: Sightings;
-  /** By the CIDR object of a network, which a resize replaces. */
+  /** Keyed by the network's CIDR object, so that a resize, which replaces that object, discards the memo. */
   readonly #memos = new WeakMap<Network['cidr'], Memo>();
 
   constructor(options: SightingOptions, sightings: Sightings) {
@@ -86,7 +86,7 @@ export class ObservedStrangers implements Strangers {
     return `${ip} was in use by ${mac} at ${time}. Unless this allocation is for that device, choose another address`;
   }
 
-  /** The reports that contradict an address if it is unallocated. */
+  /** Returns the observations that show a device at an address that is assumed to be unallocated. */
   #at(network: Network, offset: bigint): Observation<ObservedAddress>[] {
     return this.#options.observed
       .addressesAt(network.ipAt(offset))
@@ -100,7 +100,7 @@ export class ObservedStrangers implements Strangers {
   #credibleAt(network: Network, offset: bigint): Observation<ObservedAddress>[] {
     const { observed, ownerChanges, now } = this.#options;
     return this.#at(network, offset).filter((each) => {
-      // The rival of a previous owner is only suspected, until it answers again.
+      // A device that was seen before the address became free is only suspected until it answers again.
       if (isSighted(each) && each.resource.tags.tenure !== UNOWNED) return false;
       const changedAt = isSighted(each) ? 0 : ownerChanges.lastAt(network.vrf, each.resource.ip);
       return observed.lastSeen(each) > Math.max(changedAt, now() - LAPSE_MS) && !this.#isDoubted(network, each);

@@ -5,7 +5,7 @@ import { SightingReports } from './reports.ts';
 import { Sightings } from './sightings.ts';
 import { ObservedStrangers } from './strangers.ts';
 
-/** The use cases of what is seen on the wire. */
+/** The use cases of the devices that agents see on their segments. */
 export interface SightingUseCases {
   readonly sightings: Sightings;
   readonly sightingReports: SightingReports;
