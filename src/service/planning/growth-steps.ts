@@ -7,12 +7,12 @@ import type { SubnetNeed } from '../../system/hosts/events.ts';
 import { type DhcpServer, dhcpServersOf, type DhcpServersOptions, isReady, isRouted } from '../holds/dhcp-servers.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
-/** How many hosts a step names. */
+/** The maximum number of hosts that a step names. */
 const MAX_LISTED = 8;
 
-/** What is left to do after a served network has grown. */
+/** The work that remains after a network that is served by DHCP has grown. */
 export interface Growth {
-  /** The added ranges. */
+  /** The added ranges, which stay reserved until all hosts serve them. */
   readonly reserved: readonly string[];
   /** The former network and broadcast addresses. */
   readonly heldBack: readonly string[];
@@ -28,7 +28,7 @@ interface Resize {
   readonly events: readonly PoolEvent[];
 }
 
-/** Undefined if no added range is reserved after the resize. */
+/** Describes the work that remains after a resize. Returns undefined if no added range is reserved afterwards. */
 export function growthOf(options: DhcpServersOptions, scope: Scope, resize: Resize): Growth | undefined {
   const reserved = rangesWith('added_range', resize);
   if (reserved.length === 0) return undefined;

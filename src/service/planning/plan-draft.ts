@@ -15,13 +15,13 @@ import { newId } from '../core/id.ts';
 import type { FindOccupied } from '../core/occupied.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 
-/** What to find places for, and where. */
+/** The networks to plan, and where to place them. */
 export interface PlanSpec {
-  /** That of the container, if it is planned. */
+  /** The name of the plan, which is also given to the container if the plan creates it. */
   readonly name?: string | undefined;
-  /** Id, name, or CIDR of a container. A CIDR that no container has yet is planned, too. Undefined: see {@link draft}. */
+  /** The ID, name, or CIDR of a container. If no container has that CIDR yet, the plan creates one. If undefined, see {@link draft}. */
   readonly container?: string | undefined;
-  /** Undefined: that of the container, or `default`. */
+  /** Defaults to the container's VRF, or to `default`. */
   readonly vrf?: string | undefined;
   readonly strategy: PlanStrategy;
   readonly wanted: readonly PlannedNetwork[];
@@ -37,9 +37,9 @@ interface DraftingOptions extends CarvingOptions {
 }
 
 /**
- * Finds room for what is requested.
+ * Finds room for the requested networks.
  *
- * @throws PoolError `network_not_found`, `ambiguous_vrf`; as {@link draft}; `forbidden` as for an addition
+ * @throws the errors of {@link draft}; PoolError `network_not_found`, `ambiguous_vrf`; `forbidden` if the scope may not add them
  */
 export function* draftPlan(
   options: DraftingOptions,
@@ -75,7 +75,7 @@ export function* draftPlan(
   }
 }
 
-/** Applied plans with the same name, or likewise without one, are earlier runs of a plan. */
+/** Collects the blocks of a plan's earlier runs: the applied plans with the same name, or without a name if this plan has none. */
 function declaredBy(
   { plans, visibility }: DraftingOptions,
   scope: Scope,
@@ -90,13 +90,13 @@ function declaredBy(
   return { earlier, canSee: (block) => visibility.canSee(scope, block) };
 }
 
-/** Where a plan lies, and all that it adds there. */
+/** The location of a plan, and all the blocks that it adds there. */
 interface Place {
   readonly container: Container | undefined;
   readonly vrf: string;
-  /** The CIDR that everything lies in. */
+  /** The CIDR that contains all planned blocks. */
   readonly inside: string | undefined;
-  /** The ref of its new container, if blocks lie in that already. */
+  /** The ref of the plan's new container, if that container encloses existing blocks. */
   readonly enclosing?: string | undefined;
   readonly wanted: readonly PlannedNetwork[];
 }

@@ -22,6 +22,13 @@ import type {
 import type { Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
 
+/*
+ * This folder changes the layout of the address space. `Plans`, in this file, drafts, stores, and applies plans for new networks.
+ * `Reshaping` splits, merges, moves, and resizes networks that are in use. `Renumberings` moves VMs to another network:
+ * `RenumberingJob` does the work in the background, and `RenumberingMirror` keeps each VM's two addresses consistent meanwhile. The
+ * pure decisions are in src/plan/ and src/pool/.
+ */
+
 export { DIMENSIONS, type Level, repeated, times, type PlannedNetwork } from '../../plan/planned-network.ts';
 export type { SavedPlan } from '../../plan/plan-table.ts';
 export type { Planned } from '../../plan/events.ts';
@@ -32,23 +39,23 @@ export interface PlansOptions extends CarvingOptions {
   readonly realizations: Realizations;
 }
 
-/** What the application of a plan says about all of its networks. */
+/** The options for applying a plan, which affect all of its networks. */
 export interface Application {
-  /** Undefined: as its requirements say. */
+  /** Whether to create subnets at providers. If undefined, each requirement decides for its own network. */
   readonly realize?: boolean | undefined;
   readonly request?: RealizationRequest;
   readonly terms?: Terms;
-  /** For those that have none. */
+  /** The default account and region, for networks that do not set their own. */
   readonly meta?: Pick<MetadataChange, 'account' | 'region'>;
 }
 
-/** A plan as requested, with the request itself, so that the plan can be made again. */
+/** A requested plan, together with the original request, so that the plan can be drafted again. */
 export interface PlanRequest extends PlanSpec {
   readonly description?: string | undefined;
   readonly request: object;
 }
 
-/** Plans networks: finds room for them, keeps that as a plan, and adds them later, all or none. */
+/** Plans networks: finds room for them, stores the result as a plan, and later adds all of them atomically. */
 export class Plans {
   readonly #options: PlansOptions;
   /** Applying a plan bypasses {@link SerialChanges}, and must not overlap with rebasing or discarding it. */
@@ -58,7 +65,7 @@ export class Plans {
     this.#options = options;
   }
 
-  /** Finds room, and changes nothing. @throws PoolError as {@link draftPlan} */
+  /** Finds room without changing anything. @throws the errors of {@link draftPlan} */
   async preview(scope: Scope, spec: PlanSpec): Promise<Planned> {
     const { transactions, occupancy } = this.#options;
     await transactions.latest();
@@ -66,8 +73,8 @@ export class Plans {
   }
 
   /**
-   * The proposals that applying a plan would make, or the reason why it could not. That is no error of the plan, because its
-   * application may still name a provider or a region. It changes nothing.
+   * Returns the proposals that applying a plan would make, or the error that would prevent them, and changes nothing. The error is not
+   * thrown, because the user can still specify a provider or a region when applying the plan.
    */
   async previewProposals(scope: Scope, planned: Planned): Promise<readonly Proposing[] | PoolError> {
     const requests = requestsOf(planned.blocks, {});
@@ -102,7 +109,7 @@ export class Plans {
     return this.#require(scope, id);
   }
 
-  /** Keeps a plan for later. @throws PoolError as {@link preview}; `quota_exceeded` when there are too many that are not applied */
+  /** Drafts and stores a plan. @throws the errors of {@link preview}; PoolError `quota_exceeded` if there are too many unapplied plans */
   async add(scope: Scope, request: PlanRequest): Promise<SavedPlan> {
     const { plans, random } = this.#options;
     const id = newId('plan', random);
@@ -115,7 +122,13 @@ export class Plans {
     return this.#require(scope, id);
   }
 
-  /** Finds room again, for what is free now. @param read what was requested @throws PoolError `plan_not_found`, `plan_outdated` once it is applied; as {@link preview} */
+  /**
+   * Drafts a stored plan again, using the space that is free now.
+   *
+   * @param read parses the plan's stored request
+   *
+   * @throws PoolError `plan_not_found`; `plan_outdated` if the plan has been applied; the errors of {@link preview}
+   */
   async rebase(scope: Scope, id: string, read: (request: object) => PlanRequest): Promise<SavedPlan> {
     await this.#options.transactions.latest();
     const { set } = this.#require(scope, id);
@@ -165,7 +178,7 @@ export class Plans {
     return { ...realized, result: this.#require(scope, id) };
   }
 
-  /** What it has added stays. @throws PoolError `plan_not_found` */
+  /** Deletes a plan. The networks that it has added are kept. @throws PoolError `plan_not_found` */
   async discard(scope: Scope, id: string): Promise<void> {
     await this.#mutex.runExclusive(() =>
       this.#options.changes.run(scope, (origin) => {
@@ -190,7 +203,7 @@ export class Plans {
     });
   }
 
-  /** What was planned before a tenant had the VRF belongs to others. */
+  /** A tenant cannot see the plans that were made before it got the VRF. */
   #canSee(scope: Scope, { set: { plan: id, vrf }, created_at: at }: SavedPlan): boolean {
     return this.#options.visibility.canSee(scope, { id, vrf, at });
   }
@@ -208,7 +221,7 @@ function refuseApplied({ set: { plan }, applied }: SavedPlan): void {
   throw new PoolError('plan_outdated', `Plan ${plan} has already been applied: create a new plan`, { plan });
 }
 
-/** By the id of their network. What a requirement says comes before what the application says. */
+/** Returns the realization requests by network ID. A requirement's own settings override the settings given when the plan is applied. */
 function requestsOf(planned: Planned['blocks'], { realize, request }: Application): Map<string, RealizationRequest> {
   const blocks = realize === false ? [] : planned;
   return new Map(

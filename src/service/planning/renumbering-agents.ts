@@ -6,7 +6,7 @@ import { shellWord } from '../../shell-quote.ts';
 import type { HostTable } from '../../system/hosts/table.ts';
 
 /**
- * An agent that cannot see the new network could start no new VM, and no VM that has moved.
+ * Refuses a renumbering if an agent's token cannot use the new network. That agent could start neither new VMs nor renumbered VMs.
  *
  * @throws PoolError `renumbering_conflict`
  */
@@ -21,7 +21,7 @@ export function refuseLimitedHosts(hosts: HostTable, tokens: TokenTable, source:
   }
 }
 
-/** A host that serves an old address by DHCP, but does not serve the new network, or reports a problem that names it. */
+/** Finds a host that serves an old address by DHCP, but does not serve the new network or reports a problem with the new network. */
 export function findUnreadyHost(
   hosts: HostTable,
   source: Network,

@@ -32,17 +32,17 @@ export interface RenumberingOptions extends AllocationsOptions {
   readonly quotas: Quotas;
 }
 
-/** Addresses of one commit. Other changes wait for it, and with two events each, it fits into a record of a cluster. */
+/** The addresses per commit. Other changes wait for the commit, and at two events per address it must fit into one record of a cluster. */
 const BATCH = 100;
-/** Addresses that are read between two turns of the event loop. */
+/** The number of addresses that are read in one turn of the event loop. */
 const SLICE = 1000;
-/** How long a renumbering that has not changed is left alone, because each pass reads the whole network; milliseconds. */
+/** The pause between passes over an unchanged renumbering, in milliseconds. It is needed because each pass reads the whole network. */
 const REST_MS = 10_000;
 const SELF: Scope = { actor: 'ippool', requestId: 'renumbering' };
 
 type DecideBatch = (current: Renumbering, old: Allocation[], origin: Origin, earmark: Earmark) => Step;
 
-/** Does the work of renumberings. Each commit is decided on the state alone, so several nodes may run it, and die, at any time. */
+/** Carries out renumberings. Each commit depends only on the stored state, so several nodes may run the job, and may crash at any time. */
 export class RenumberingJob {
   readonly #options: RenumberingOptions;
   readonly #batch: number;
@@ -64,14 +64,14 @@ export class RenumberingJob {
   /** Stops after the current commit. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#running?.catch(() => undefined); // the caller of run has the error
+    await this.#running?.catch(() => undefined); // the caller of run() gets the error
   }
 
   async #run(): Promise<void> {
     const { renumberings, transactions } = this.#options;
     for (const renumbering of [...renumberings.all.values()]) {
       if (transactions.now() < (this.#restsUntil.get(renumbering) ?? 0)) continue;
-      this.#restsUntil.set(renumbering, transactions.now() + REST_MS); // also after a failure, so that the others get a turn
+      this.#restsUntil.set(renumbering, transactions.now() + REST_MS); // set first, so a failure cannot starve the others
       await this.#advance(renumbering);
     }
   }
@@ -93,10 +93,10 @@ export class RenumberingJob {
     }
   }
 
-  /** Gives waiting VMs their new addresses, and records why one of them gets none. */
+  /** Allocates new addresses for the waiting VMs, and records the first failure as the renumbering's problem. */
   async #allocate(renumbering: Renumbering, source: Network): Promise<void> {
     const { pool, quotas, random } = this.#options;
-    // Everybody who sees the two networks reads the problem, so it must not count the addresses of others.
+    // Anyone who can see both networks can read the problem, so a quota error must not reveal the usage in other networks.
     const reader = { ...SELF, networks: new Set([renumbering.source, renumbering.target]) };
     let problem: string | undefined;
     await this.#inBatches(
@@ -145,7 +145,7 @@ export class RenumberingJob {
     return (allocation) => stageOf(this.#options.pool.find(target), { network: source, allocation }) === stage;
   }
 
-  /** Decides about some of the old addresses, until nothing can be done for a whole batch of them. */
+  /** Commits decisions for the selected old addresses in batches. It stops early when a full batch produces no events. */
   async #inBatches(
     renumbering: Renumbering,
     isSelected: (old: Allocation) => boolean,
@@ -167,7 +167,7 @@ export class RenumberingJob {
     }
   }
 
-  /** Commits a step, unless the renumbering has another status by now. One whose source is deleted is removed instead. */
+  /** Commits a step, unless the renumbering's status has changed in the meantime. Removes the renumbering if its old network is deleted. */
   #commit(
     { source, status, created_at }: Renumbering,
     decide: (current: Renumbering, origin: Origin, earmark: Earmark) => Step,
@@ -190,7 +190,7 @@ export class RenumberingJob {
   }
 }
 
-/** The allocations of a network from an offset on, in slices between which other requests are served. */
+/** Yields the allocations of a network, starting at an offset, in slices. Other requests are served between slices. */
 export async function* slicesOf(network: Network, from?: bigint): AsyncGenerator<Allocation[], void, void> {
   let slice: Allocation[] = [];
   for (const allocation of network.allocations(from)) {
@@ -202,7 +202,7 @@ export async function* slicesOf(network: Network, from?: bigint): AsyncGenerator
   yield slice;
 }
 
-/** @throws PoolError `network_not_found`; `invalid_request` for the network of another tenant, who would see the VMs */
+/** @throws PoolError `network_not_found`; `invalid_request` if the target belongs to another tenant, which would then see the VMs */
 export function requireTarget({ tenants }: RenumberingOptions, source: Network, target: Network | undefined): Network {
   if (!target)
     throw new PoolError('network_not_found', 'The new network has been deleted: restore it, or abort the renumbering');

@@ -48,7 +48,7 @@ export class RenumberingMirror {
     return { networks: [...networks], owners: [...owners] };
   }
 
-  /** Whoever has one address of a VM controls the other, so a host must not get one for a VM that runs elsewhere. */
+  /** Control of one of a VM's two addresses extends to the other, so a host must not get an address for a VM that runs elsewhere. */
   #refuseOtherHost(scope: Scope, event: PoolEvent): void {
     if (event.type !== 'ip_allocated' && event.type !== 'ip_adopted') return;
     const partner = this.#partnerOf(event.network);
@@ -77,7 +77,7 @@ export class RenumberingMirror {
   }
 }
 
-/** An update that does not shorten the lease: that would free an address which the caller may not release. */
+/** Keeps an update from shortening the lease, because that would free an address that the caller may not release. */
 function unshortened(network: Network, event: PoolEvent): PoolEvent {
   if (event.type !== 'ip_updated') return event;
   const allocation = network.byOwner(event);

@@ -27,7 +27,7 @@ import type { Scope } from '../core/scope.ts';
 interface Found {
   readonly renumbering: RenumberingSet;
   readonly source: Network;
-  /** Undefined: it is deleted. */
+  /** Undefined if the new network has been deleted. */
   readonly target: Network | undefined;
 }
 
@@ -43,16 +43,17 @@ interface AddressPair {
   readonly newIp: string | undefined;
 }
 
-/** Undefined: unchanged. */
+/** Unset fields stay unchanged. */
 interface Change {
   readonly status?: 'running' | 'paused' | undefined;
-  /** Milliseconds since 1970; null: never. */
+  /** When to release the old addresses, in milliseconds since 1970; null removes the date. */
   readonly release_at?: number | null | undefined;
 }
 
 /**
- * Starts, shows, and steers renumberings; {@link ./renumbering-job.ts} does their work. Each is named by its old network, and
- * belongs to those who see both networks. Methods throw `network_not_found`, `ambiguous_vrf`, and `renumbering_not_found`.
+ * Starts, shows, and controls renumberings; {@link ./renumbering-job.ts} carries them out. A renumbering is identified by its old
+ * network, and is visible to callers that can see both networks. Methods throw `network_not_found`, `ambiguous_vrf`, and
+ * `renumbering_not_found`.
  */
 export class Renumberings {
   readonly #options: RenumberingOptions;
@@ -77,7 +78,7 @@ export class Renumberings {
     return progressOf(this.#resolve(scope, where));
   }
 
-  /** The old addresses that are left, each with its new one, in slices. */
+  /** Returns the remaining old addresses, each with its new address, in slices. */
   async addresses(scope: Scope, where: NetworkReference): Promise<AsyncGenerator<AddressPair[]>> {
     await this.#options.transactions.latest();
     return pairsOf(this.#resolve(scope, where));
@@ -112,10 +113,10 @@ export class Renumberings {
   }
 
   /**
-   * Releases the old addresses of VMs that use their new ones, all or none. Safe to repeat.
+   * Atomically releases the old addresses of VMs that now use their new addresses. Safe to repeat.
    *
-   * @throws PoolError `allocation_not_found`; `renumbering_conflict` for a VM without a new address, or whose host does not serve
-   *   it, and after an abort
+   * @throws PoolError `allocation_not_found`; `renumbering_conflict` if a VM has no new address, if its host does not serve the new
+   * network, or if the renumbering was aborted
    */
   confirm(scope: Scope, where: NetworkReference, vmIds: readonly string[]): Promise<Progress> {
     return this.#change(scope, where, (found, origin) => {
@@ -128,7 +129,11 @@ export class Renumberings {
     });
   }
 
-  /** Has the job take back the new addresses of VMs that still have their old ones. @throws PoolError as {@link requireRunningOrPaused} */
+  /**
+   * Aborts a renumbering. The job then releases the new addresses of the VMs that still have their old addresses.
+   *
+   * @throws the errors of {@link requireRunningOrPaused}
+   */
   abort(scope: Scope, where: NetworkReference): Promise<Progress> {
     return this.#change(scope, where, ({ renumbering }, origin) => {
       if (renumbering.status === 'aborting' || renumbering.status === 'aborted') return NO_STEP;
@@ -137,7 +142,11 @@ export class Renumberings {
     });
   }
 
-  /** Forgets a renumbering, which ends the forwarding. @throws PoolError `renumbering_conflict` while it is under way */
+  /**
+   * Removes a renumbering, so that requests for the old network are no longer forwarded to the new network.
+   *
+   * @throws PoolError `renumbering_conflict` while the renumbering is in progress
+   */
   remove(scope: Scope, where: NetworkReference): Promise<void> {
     return this.#commit(scope, (origin) => {
       const { renumbering, source } = this.#resolve(scope, where);
@@ -183,7 +192,7 @@ export class Renumberings {
   }
 }
 
-/** The old addresses that a confirmation of a VM releases; none if it has moved already. */
+/** Returns the old addresses to release when a VM is confirmed. The list is empty if the VM has already moved. */
 function confirmable({ source, target }: Found, vm_id: string): Allocation[] {
   const ofVm = (network: Network | undefined) => spellingsOf(vm_id).flatMap((each) => network?.ofVm(each) ?? []);
   const [old, hasNew] = [ofVm(source), ofVm(target).length > 0];

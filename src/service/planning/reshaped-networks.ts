@@ -5,22 +5,22 @@ import { spanOf } from '../../pool/reshape.ts';
 import { networkAdded, stateOf } from '../../pool/snapshot.ts';
 import type { Growth } from './growth-steps.ts';
 
-/** A network with the number of what lies in it. */
+/** A network with the numbers of its allocations and reservations. */
 export interface CountedNetwork {
   readonly network: Network;
   readonly allocations: number;
   readonly reservations: number;
 }
 
-/** Networks, and those that take their place. */
+/** The networks before a change, and the networks that replace them. */
 export interface ReshapedNetworks {
-  /** Empty: there was nothing to change. */
+  /** Empty if there was nothing to change. */
   readonly before: readonly CountedNetwork[];
   readonly after: readonly CountedNetwork[];
   readonly growth?: Growth | undefined;
 }
 
-/** What a commit does to a network. It need not be applied, so that a dry run shows the same. */
+/** Describes the effect of a commit on a network. It does not require the commit to be applied, so a dry run gives the same result. */
 export function reshapedBy(pool: AddressSpace, network: Network, events: readonly PoolEvent[]): ReshapedNetworks {
   const event = events.find(({ type }) => type === 'networks_reshaped' || type === 'network_updated');
   const countOf = (wanted: PoolEvent['type']) => events.filter(({ type }) => type === wanted).length;
@@ -46,7 +46,7 @@ export function reshapedBy(pool: AddressSpace, network: Network, events: readonl
   return { before, after };
 }
 
-/** What of some networks lies in a block. */
+/** Counts the allocations and reservations of `networks` that lie within a CIDR. */
 function countIn(networks: readonly Network[], { cidr }: Pick<Network, 'cidr'>): Omit<CountedNetwork, 'network'> {
   const counts = { allocations: 0, reservations: 0 };
   for (const network of networks) {

@@ -30,13 +30,13 @@ export type { ReshapedNetworks };
 
 export interface ResizeSpec {
   readonly cidr: Cidr;
-  /** Undefined: as it is. */
+  /** If undefined, the gateway stays unchanged. */
   readonly gateway?: Gateway | null | undefined;
 }
 
 export interface ReshapeOptions {
   readonly vrf?: string | undefined;
-  /** Decides, and commits nothing. */
+  /** If true, the change is decided but not committed. */
   readonly isDryRun: boolean;
   readonly precondition?: Precondition<Network> | undefined;
 }
@@ -50,11 +50,11 @@ export interface ReshapingOptions extends DhcpServersOptions {
   readonly renumberings: RenumberingTable;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
-  /** Of parts without a gateway; undefined: none. */
+  /** The default position of the gateway in the parts of a split network. If undefined, the parts get no gateway by default. */
   readonly defaultGateway?: 'first' | 'last' | undefined;
 }
 
-/** The use cases that change which addresses networks have, while these are in use. Of a repeated request, `before` is empty. */
+/** Splits, merges, moves, and resizes networks while they are in use. For a repeated request, the result's `before` is empty. */
 export class Reshaping {
   readonly #options: ReshapingOptions;
 
@@ -63,16 +63,17 @@ export class Reshaping {
   }
 
   /**
-   * Splits a network into smaller ones.
+   * Splits a network into smaller networks.
    *
-   * @param text id, name, or CIDR; the same for all methods below
-   * @throws PoolError as {@link decideSplit}, and as the precondition; `network_not_found`, `ambiguous_vrf`; `forbidden` as for
-   *   networks that are added; `network_in_use` when a token or a tenant is limited to the network
+   * @param text the network's ID, name, or CIDR, as in all methods below
+   *
+   * @throws the errors of {@link decideSplit} and of the precondition; PoolError `network_not_found`, `ambiguous_vrf`; `forbidden` if
+   * the scope may not add networks; `network_in_use` if a token or a tenant is limited to the network
    */
   split(scope: Scope, text: string, spec: SplitSpec, options: ReshapeOptions): Promise<ReshapedNetworks> {
     return this.#reshape(scope, text, options, (network, origin) => {
       this.#options.visibility.requireVrf(scope, network.vrf);
-      // One or two addresses are a host or a link between routers.
+      // A network of one or two addresses is a single host or a link between routers, and needs no gateway.
       const isLink = spec.prefixLength >= BITS[network.cidr.family] - 1;
       const isShared = network.gateway !== undefined && network.settings.meta?.gateway_on_link;
       const needsGateway = !isLink && !isShared && !network.subnets;
@@ -122,8 +123,9 @@ export class Reshaping {
   }
 
   /**
-   * @param alone what must be idle; undefined: the network
-   * @param draft returns the same event as `decide`, and is quick even before that has been prepared
+   * @param alone `ALL` locks all networks; by default, only this network is locked
+   *
+   * @param draft returns the same event as `decide`, but is fast even before the change has been prepared
    */
   #reshape(
     scope: Scope,
@@ -158,7 +160,7 @@ export class Reshaping {
         // The preparation makes allocations wait, so a change that will be refused must not get that far.
         checks.run(scope, { events, isDryRun: true, result: undefined }, origin);
         const [event] = growth.protect(events, origin);
-        // Of the dry runs, only that of a merge has work to do: it compares the owners.
+        // Among dry runs, only a merge needs the preparation, which compares the owners.
         return event?.type === 'networks_reshaped' && (!isDryRun || event.merged) ? event : undefined;
       },
     );
@@ -171,7 +173,7 @@ export class Reshaping {
     return { ...reshaped, growth: growthOf(this.#options, scope, { before, after, events }) };
   }
 
-  /** Ids of networks that take the place of one: the same ones in a dry run as in the request that follows it. */
+  /** Returns a generator of IDs for the parts of a network. It is deterministic, so a dry run shows the IDs that the real request uses. */
   #idsOf({ id, updated_at }: Network): () => string {
     const { pool, transactions } = this.#options;
     let count = 0;
@@ -184,7 +186,7 @@ export class Reshaping {
     };
   }
 
-  /** Whoever may use only certain networks would lose addresses, or get those of others. */
+  /** Refuses the change if a token or tenant is limited to one of the networks, because it would lose addresses or gain those of others. */
   #refuseLimited(ids: readonly string[]): void {
     const limits = this.#options.tokens.namedNetworks();
     const limited = ids.find((id) => limits.includes(id));
