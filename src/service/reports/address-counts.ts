@@ -11,23 +11,23 @@ import { countsOf } from '../networks/network-stats.ts';
 /** The addresses of a network, or of several that are counted together, by their state. */
 export interface AddressCount {
   readonly family: 4 | 6;
-  /** Absent: several networks. */
+  /** Absent if several networks are counted together. */
   readonly network?: Pick<Network, 'id' | 'vrf' | 'cidrText'>;
-  /** Whose networks are counted together; empty: those of nobody, or of all. Absent: one network. */
+  /** The tenant whose networks are counted together; empty for networks without a tenant, or for all. Absent for a single network. */
   readonly tenant?: string;
-  /** Absent: several networks. */
+  /** Absent if several networks are counted together. */
   readonly pools?: readonly PoolStats[];
   allocated: number;
   free: number;
   cooling: number;
-  /** The rest: network address, broadcast, gateway, exclusions, reservations, outside of the ranges. */
+  /** All other addresses: network and broadcast addresses, the gateway, exclusions, reservations, and addresses outside the ranges. */
   reserved: number;
 }
 
 export const STATES = ['allocated', 'free', 'cooling', 'reserved'] as const;
-/** With more networks or tenants than this, they are counted together: a monitoring system keeps each count for weeks. */
+/** Above this many networks or tenants, their counts are combined, because a monitoring system stores each time series for weeks. */
 export const MAX_GROUPS = 1000;
-/** Steps that it takes to count a network. */
+/** The cost of counting one network, in steps of the time slicer. */
 const COUNT = 16;
 
 interface AddressCountsOptions {
@@ -36,7 +36,7 @@ interface AddressCountsOptions {
   readonly tenants: TenantTable;
 }
 
-/** The use case that counts all addresses that a scope may see at one moment, for the metrics. */
+/** Counts all addresses that a scope can see, at a single point in time, for the metrics. */
 export class AddressCounts {
   readonly #pool: AddressSpace;
   readonly #visibility: Visibility;
@@ -48,7 +48,7 @@ export class AddressCounts {
     this.#tenants = tenants;
   }
 
-  /** By network; with more than {@link MAX_GROUPS}, by tenant. */
+  /** Counts by network, or by tenant if there are more than {@link MAX_GROUPS} networks. */
   async count(scope: Scope): Promise<AddressCount[]> {
     const groupOf = this.#visibility.ordered(scope).length > MAX_GROUPS ? this.#byTenant() : undefined;
     const capture = (network: Network): AddressCount => {

@@ -10,22 +10,22 @@ export interface FillingNetwork {
   readonly network: Network;
   /** Milliseconds since 1970. */
   readonly fullAt: number;
-  /** Addresses a day. */
+  /** The growth in addresses per day. */
   readonly growth: number;
 }
 
 /** How the selected networks grow. */
 export interface Growth {
-  /** The ten that fill up first. */
+  /** The ten networks that will be full first. */
   readonly networks: readonly FillingNetwork[];
   /** How many addresses were allocated on each of the last 30 days, today last. `at` is 00:00 UTC; milliseconds since 1970. */
   readonly days: readonly { readonly at: number; readonly added: number }[];
 }
 
-/** What one reading of the history says about all networks. */
+/** The results of one pass over the history, for all networks. */
 interface Ranking {
   readonly filling: FillingNetwork[];
-  /** Only the networks and days with allocations. */
+  /** The usage of the last 30 days. Networks and days without new allocations are omitted. */
   readonly recent: Map<Network, readonly UseOfStep[]>;
 }
 
@@ -45,7 +45,7 @@ const REUSE = 100;
 /** Ranks networks by the day on which they will be full. */
 export class CapacityForecasts {
   readonly #options: CapacityForecastsOptions;
-  /** For callers that see all networks. */
+  /** The ranking that is shared by all callers that can see all networks. */
   #shared: Promise<Ranking> | undefined;
   #sharedUntil = 0;
 
@@ -53,7 +53,7 @@ export class CapacityForecasts {
     this.#options = options;
   }
 
-  /** The networks that fill up first, and what was allocated lately: the history is read once for both. */
+  /** Returns the networks that will be full first and the recent allocations per day, from a single pass over the history. */
   async growth(scope: Scope, filter: SummaryFilter): Promise<Growth> {
     const { tenants, now } = this.#options;
     const { filling, recent } = await (isLimited(scope) ? this.#rank(scope) : this.#rankShared(scope));

@@ -23,10 +23,10 @@ import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 import { checkGuestSettings } from './guest-check.ts';
 
-/** What the settings say about the rules. */
+/** The settings that configure the rules of the health check. */
 export interface CheckSettings {
   readonly switches: RuleSwitches;
-  /** What the names of networks match; undefined: anything. */
+  /** The pattern that network names must match. If undefined, any name is accepted. */
   readonly names: RegExp | undefined;
 }
 
@@ -35,7 +35,7 @@ export interface ChecksOptions {
   readonly visibility: Visibility;
   readonly tenants: TenantTable;
   readonly occupancy: Occupancy;
-  /** By the ids of the networks that must keep the CIDR of their subnet. */
+  /** The realized networks, by ID. They must keep the CIDR of their subnet. */
   readonly realized: ReadonlyMap<string, unknown>;
   readonly settings?: CheckSettings | undefined;
   /** Uniform in [0, 1). */
@@ -43,32 +43,32 @@ export interface ChecksOptions {
 }
 
 export interface CheckRequest {
-  /** Id, name, or CIDR; undefined: everything. */
+  /** The ID, name, or CIDR of the network or container to check. If undefined, everything is checked. */
   readonly network?: string | undefined;
   readonly vrf?: string | undefined;
-  /** The least; undefined: info. */
+  /** The lowest severity to list. Defaults to `info`. */
   readonly severity?: Severity | undefined;
 }
 
 interface CheckReport {
   /** The most severe first. */
   readonly findings: readonly Finding[];
-  /** All of them, also those that are not listed. */
+  /** The number of findings of each severity, including findings that are not listed. */
   readonly counts: Readonly<Record<Severity, number>>;
   readonly networks: number;
   readonly allocations: number;
 }
 
-/** Findings of a rule that are listed. */
+/** The maximum number of findings listed for each rule. */
 const MAX_FINDINGS = 1000;
-/** Steps that it takes to read and check an allocation, and a network. */
+/** The cost of reading and checking one allocation, and one network, in steps of the time slicer. */
 const [READ, BLOCK] = [8, 40] as const;
 
-/** Looks for what an operator should know about networks and allocations, without holding up other requests. */
+/** Runs health checks on networks and allocations, in slices so that other requests are not delayed. */
 export class Checks {
   readonly #options: ChecksOptions;
   readonly #settings: CheckSettings;
-  // Made by the first check.
+  // Created by the first check.
   #hashes: NameHashes | undefined;
   #surveys: Surveys | undefined;
 
@@ -129,14 +129,14 @@ export class Checks {
     return { findings: found.sorted(), counts: found.counts, networks: networks.length, allocations };
   }
 
-  /** A VM of another tenant is another VM, even if it has the same ID. */
+  /** Whether a VM has an address within a tenant. The same ID in another tenant is a different VM. */
   #hasAddress(scope: Scope, tenant: string | undefined, vmId: string): boolean {
     const { transactions, visibility, tenants } = this.#options;
     const found = transactions.local().ofVm(vmId);
     return found.some(({ network }) => tenants.nameOf(network) === tenant && visibility.canSee(scope, network));
   }
 
-  /** The state, ready to be asked for room next to a network; undefined for a caller that does not see the whole VRF. */
+  /** Prepares the state for a search for free space next to a network. Returns undefined if the caller cannot see the whole VRF. */
   async #surroundingsOf(scope: Scope, network: Network): Promise<Surroundings | undefined> {
     const { transactions, visibility, occupancy } = this.#options;
     if (!visibility.canSee(scope, { id: '', vrf: network.vrf })) return undefined;
@@ -147,7 +147,7 @@ export class Checks {
     return { pool, findOccupied };
   }
 
-  /** A network, or a container with everything in it: alone, it would look empty. */
+  /** Returns a network, or a container with all blocks inside it. Checked alone, a container would look empty. */
   async #blocksAt(scope: Scope, text: string, vrf: string | undefined, slicer: TimeSlicer): Promise<Block[]> {
     const { visibility } = this.#options;
     const block = visibility.resolveBlock(scope, text, vrf);
@@ -157,7 +157,7 @@ export class Checks {
     );
   }
 
-  /** @param view what has selected the networks */
+  /** @param view a cache key for the scope and the filter that selected the networks */
   async #checkAllocations(
     networks: readonly Network[],
     view: string,
@@ -172,10 +172,10 @@ export class Checks {
     let passing = 0;
     for (const network of networks) {
       if (slicer.isDue(GLANCE)) await slicer.pause();
-      if (network.count === 0 && !surveys.has(network)) continue; // one that was emptied has parts to drop
+      if (network.count === 0 && !surveys.has(network)) continue; // an emptied network still has cached parts to drop
       const [check, tenant] = [new AllocationCheck(network), tenants.get(network.id)];
       const parts = await slicer.run(surveys.partsOf(network));
-      // One that a split, merge, or move has replaced is being emptied, and would look unused.
+      // Skip a network that a split, merge, or move has replaced. It is being emptied, and would look unused.
       if (transactions.local().find(network.id) !== network) continue;
       for (const part of parts) all.push(part);
       if (!surveys.has(network)) passing += parts.length;
@@ -203,12 +203,12 @@ export class Checks {
   }
 }
 
-/** @param step an allocation that was read, or how many were glanced at: each is a step */
+/** Returns the cost of a step in the time slicer. @param step an allocation that was read, or the number that were only skimmed */
 function stepsOf(step: object | number): number {
   return typeof step === 'number' ? step : READ;
 }
 
-/** Collects the findings of the rules that are on, up to a number of each rule. */
+/** Collects the findings of the enabled rules, up to {@link MAX_FINDINGS} for each rule. */
 class Findings {
   readonly counts = { error: 0, warning: 0, info: 0 };
   readonly #switches: RuleSwitches;

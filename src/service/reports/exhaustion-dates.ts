@@ -3,21 +3,21 @@ import type { Network } from '../../pool/network.ts';
 import type { Scope } from '../core/scope.ts';
 import type { Usage } from './usage.ts';
 
-/** A network, and when it will be full if its use goes on as in the last weeks. */
+/** A network, and the time at which it will be full if its recent trend continues. */
 export interface ExhaustionDate {
   readonly network: Pick<Network, 'id' | 'vrf' | 'cidrText'>;
   /** Milliseconds since 1970. */
   readonly at: number;
 }
 
-/** A monitoring system keeps each of them for weeks, and people plan for the first ones. */
+/** The number of dates is limited, because a monitoring system stores each for weeks, and only the earliest matter for planning. */
 const MAX_DATES = 100;
-/** The use of a day changes a forecast little. */
+/** An hourly refresh is enough, because even a whole day of usage changes a forecast only slightly. */
 const REFRESH_MS = 60 * 60 * 1000;
 const DAY_MS = 24 * 60 * 60 * 1000;
 const SELF: Scope = { actor: 'ippool', requestId: 'forecast' };
 
-/** Knows which networks are full first. */
+/** Caches the dates on which networks are forecast to be full, for the networks that fill up first. */
 export class ExhaustionDates {
   readonly #usage: Pick<Usage, 'forecasts'>;
   readonly #now: () => number;
@@ -30,7 +30,7 @@ export class ExhaustionDates {
     this.#now = now;
   }
 
-  /** The dates of the last refresh, the first one first. Nobody waits for a new one: it reads half a year of history. */
+  /** The dates from the last refresh, earliest first. A refresh runs in the background, because it reads half a year of history. */
   get current(): readonly ExhaustionDate[] {
     if (this.#now() - this.#refreshed >= REFRESH_MS) void this.refresh().catch(() => undefined); // the next scrape tries again
     return this.#dates;

@@ -4,16 +4,16 @@ import type { Network } from '../../pool/network.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
 import type { Delivered } from '../../store/delivered.ts';
 
-/** Percent of the addresses that are not reserved or excluded. */
+/** The fill levels, in percent of the addresses that are not reserved or excluded. */
 const LEVELS = [100, 90, 80] as const;
-/** Percentage points below a level before it counts as left, so that a VM that comes and goes adds no lines. */
+/** Hysteresis: usage must fall this many percentage points below a level, so that one VM that comes and goes does not flood the log. */
 const MARGIN = 5;
 
 /** Logs when a network passes a fill level, and when it falls below that level again. */
 export class FillLevels {
   readonly #pool: AddressSpace;
   readonly #log: { warn(facts: object, message: string): void };
-  /** The level that each network has passed; absent: none. */
+  /** The highest level that each network has currently reached, by network ID. A network that never reached one has no entry. */
   readonly #passed = new Map<string, number>();
   /** The IDs of the networks that are checked in the next turn of the event loop. */
   readonly #due = new Set<string>();
@@ -23,12 +23,12 @@ export class FillLevels {
     this.#log = log;
   }
 
-  /** Logs the networks that have passed a level before the first delivery. */
+  /** Logs the networks that are already above a level at startup. */
   start(): void {
     for (const network of this.#pool.networks) this.#check(network);
   }
 
-  /** Takes a delivery that has been applied. Few change a level, and only those cost a later turn, in which the log is written. */
+  /** Handles a delivery that has been applied. Only if a level may have changed does it schedule a later check, which writes the log. */
   add({ events }: Delivered): void {
     let previous: string | undefined;
     for (const event of events) {
@@ -51,11 +51,14 @@ export class FillLevels {
     this.#due.clear();
   }
 
-  /** Addresses of pending decisions are expensive to count, and without them the network looks fuller, never emptier. */
+  /**
+   * A cheap pre-check. It does not count earmarked addresses as free, which is expensive, so the network may look fuller but never
+   * emptier.
+   */
   #mayHaveChanged(network: Network): boolean {
     const { id, allocated, released } = network;
     const before = this.#passed.get(id) ?? 0;
-    if (before === 0 && allocated === 0n) return false; // reading `free` would make the bitset of an unused network
+    if (before === 0 && allocated === 0n) return false; // reading `free` would allocate the bitset of an unused network
     return (
       levelAfter(before, percentOf(allocated, allocated + network.free.count + (released?.cooling ?? 0n))) !== before
     );
@@ -77,12 +80,12 @@ export class FillLevels {
   }
 }
 
-/** With one decimal. */
+/** Returns a percentage, rounded down to one decimal place. */
 function percentOf(part: bigint, total: bigint): number {
   return total === 0n ? 0 : Number((part * 1000n) / total) / 10;
 }
 
-/** The level that counts as passed, after another was. */
+/** Returns the new level, given the previous level and the current usage in percent. */
 function levelAfter(before: number, percent: number): number {
   const now = LEVELS.find((level) => percent >= level) ?? 0;
   return now < before && percent > before - MARGIN ? before : now;

@@ -2,7 +2,7 @@ import { type Finding, findingOf, subjectOf } from '../../plan/check/finding.ts'
 import type { Network } from '../../pool/network.ts';
 import { networkWarningsOf } from '../vms/network-warnings.ts';
 
-/** Repeats the warnings of a network's last change, which an earlier release may have accepted without them. */
+/** Reports a network's warnings about guest settings as a finding. An earlier release may have accepted the settings without warning. */
 export function checkGuestSettings(network: Network): Finding[] {
   const facts = networkWarningsOf(network).join('. ');
   if (facts === '') return [];

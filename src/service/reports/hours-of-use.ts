@@ -5,12 +5,12 @@ import type { History, Within } from '../../store/history.ts';
 import { GLANCE, type TimeSlicer } from '../../time-slicer.ts';
 import type { Transactions } from '../core/transactions.ts';
 
-/** What changed in networks by hour, as far as the history goes back. */
+/** The hourly changes in the usage of networks, as far back as the history goes. */
 export interface Hours<State> {
-  /** The hour of the oldest event that is kept; undefined: nothing has happened yet. */
+  /** The hour of the oldest retained event, or undefined if there are no events yet. */
   readonly first: number | undefined;
   readonly changes: Pick<UseByHour, 'of'>;
-  /** The state that exactly these changes lead to. */
+  /** The state after exactly these changes. */
   readonly state: State;
 }
 
@@ -21,32 +21,29 @@ export interface HoursOfUseOptions {
   readonly transactions: Pick<Transactions, 'applied'>;
 }
 
-/** The counts of the commits that follow the parts. */
+/** The counts for the commits that come after the last indexed part of the history. */
 interface Recent {
   readonly use: UseByHour;
   until: string;
 }
 
-/** How many selections of networks keep their recent counts. */
+/** The maximum number of selections of networks for which recent counts are cached. */
 const MAX_SELECTIONS = 256;
 
 /**
- * Reads what changed by hour from the history, when somebody asks:
+ * Reads the hourly changes from the history on demand. The store keeps counts in the index of each part of the history. The commits
+ * after the last part are read and counted here at the first request, and later requests continue from there.
  *
- *     part      part      part      | commits behind them
- *     counted by the store with     | counted here at the first request, which reads them, and continued
- *     the index of each part        | by the next one
- *
- * So an allocation costs nothing here, and there is no second record that could differ from the first: after a crash, a restore, or an
- * import, and on each node of a cluster, the same history gives the same counts. What retention removes has no effect on later hours,
- * because these are counted back from the present.
+ * So an allocation costs nothing here, and there is no second record that could differ from the history: after a crash, a restore, or
+ * an import, and on each node of a cluster, the same history gives the same counts. Removing old history does not affect later hours,
+ * because usage is computed backwards from the present.
  */
 export class HoursOfUse {
   readonly #options: HoursOfUseOptions;
   readonly #mutex = new Mutex();
   /** The position at which the parts end. */
   #after = '';
-  /** By the networks that were read. */
+  /** Keyed by the selection of networks that was read. */
   readonly #recent = new Map<string, Recent>();
 
   constructor(options: HoursOfUseOptions) {
@@ -54,8 +51,9 @@ export class HoursOfUse {
   }
 
   /**
-   * @param state reads the current state: the changes are those that have led to it
-   * @param within only these commits are read, so that the duration does not tell a tenant how much others change
+   * @param state reads the current state; the result contains exactly the changes that led to that state
+   *
+   * @param within limits which commits are read, so that the response time does not reveal the activity of other tenants
    */
   read<State>(networks: ReadonlySet<string>, state: () => State, slicer: TimeSlicer, within?: Within) {
     return this.#mutex.runExclusive(() => this.#read(networks, state, slicer, within));
@@ -91,7 +89,7 @@ export class HoursOfUse {
     await transactions.applied();
     const [end, state] = [position(), stateOf()];
     await this.#continue(recent, end, within).catch((error: unknown) => {
-      // In memory, only the newest events are kept.
+      // The in-memory store keeps only the newest events, so the cached position may be gone.
       if (!(error instanceof PoolError) || error.code !== 'position_gone' || recent.until === after) throw error;
       recent = { use: new UseByHour(), until: after };
       return this.#continue(recent, end, within);

@@ -23,13 +23,13 @@ export const JOB_NAMES = Object.keys(DEFAULT_SCHEDULES) as readonly JobName[];
 
 export interface Schedule {
   readonly text: string;
-  /** The first time after a time; milliseconds since 1970. */
+  /** Returns the first scheduled time after `after`. Both are in milliseconds since 1970. */
   readonly next: (after: number) => number | undefined;
 }
 
 export interface JobStatus {
   readonly name: JobName;
-  /** Undefined: it runs on request only. */
+  /** Undefined if the job runs only on request. */
   readonly schedule: string | undefined;
   readonly next: number | undefined;
   readonly last: Job['finished'];
@@ -43,7 +43,7 @@ export interface JobsOptions {
   readonly networks: Networks;
   readonly reports: Reports;
   readonly verification: Verification;
-  /** Absent: no job runs by itself. */
+  /** If absent, jobs run only on request. */
   readonly schedules?: ReadonlyMap<string, Schedule | undefined> | undefined;
 }
 
@@ -51,7 +51,7 @@ type Counts = Readonly<Record<string, number>>;
 
 const SELF: Scope = { actor: 'ippool', requestId: 'job' };
 
-/** Work that is done from time to time, or when somebody asks for it. In a cluster, one node does it. */
+/** Runs maintenance jobs on a schedule or on request. In a cluster, only one node performs each scheduled run. */
 export class Jobs {
   readonly #options: JobsOptions;
   /** When each job runs next; milliseconds since 1970. */
@@ -61,7 +61,7 @@ export class Jobs {
     this.#options = options;
   }
 
-  /** @throws PoolError `forbidden` for a scope that does not see everything: the counts are those of all */
+  /** @throws PoolError `forbidden` for a limited scope, because the counts cover the whole site */
   list(scope: Scope): JobStatus[] {
     requireWholeSite(scope, 'jobs');
     const { schedules, system, transactions } = this.#options;
@@ -93,7 +93,7 @@ export class Jobs {
     return finish({ counts });
   }
 
-  /** Runs the jobs whose time has come since the last call, unless another node does. What nobody was there for is not made up for. */
+  /** Runs the jobs that have become due since the last call, unless another node runs them. Runs missed during downtime are skipped. */
   async runDue(): Promise<void> {
     const { schedules, transactions, changes, system } = this.#options;
     const now = transactions.now();
@@ -102,7 +102,7 @@ export class Jobs {
       if (due !== undefined && due > now) continue;
       const [begun] =
         due === undefined ? [] : await changes.run(SELF, ({ at }) => decideBeginJob(system, job, due, at));
-      // Not earlier: if the store fails, the job stays due.
+      // Advance the schedule only after the commit, so that the job stays due if the store fails.
       this.#due.set(job, schedules?.get(job)?.next(now));
       if (begun) await this.run(SELF, job, false);
     }
@@ -134,7 +134,7 @@ export class Jobs {
     }
   }
 
-  /** What has expired and is not released yet. The service does that within a second, if it can store changes. */
+  /** Counts the leases and reservations that have expired but are not released yet. A working store releases them within a second. */
   #expired(scope: Scope): Readonly<Record<'expired_allocations' | 'expired_reservations', number>> {
     const { transactions, visibility } = this.#options;
     const now = transactions.now();

@@ -33,7 +33,7 @@ export interface RecommendationsOptions {
   readonly tokens: TokenTable;
   readonly renumberings: RenumberingTable;
   readonly occupancy: Occupancy;
-  /** By the ids of the networks that must keep the CIDR of their subnet. */
+  /** The realized networks, by ID. They must keep the CIDR of their subnet. */
   readonly realized: ReadonlyMap<string, unknown>;
   readonly checks: Checks;
   readonly changes: SerialChanges;
@@ -41,7 +41,7 @@ export interface RecommendationsOptions {
   readonly visibility: Visibility;
 }
 
-/** Steps that it takes to compare two networks, and to plan a recommendation. */
+/** The cost of comparing two networks, and of planning one recommendation, in steps of the time slicer. */
 const [COMPARE, PLAN] = [8, 500] as const;
 
 /** Recommends how to make better use of the addresses. */
@@ -52,7 +52,7 @@ export class Recommendations {
     this.#options = options;
   }
 
-  /** What nobody has dismissed, the highest score first. */
+  /** Lists the recommendations that have not been dismissed, highest score first. */
   async *list(scope: Scope): AsyncGenerator<Recommendation & { plan: PlanStep[] }> {
     const { tokens, renumberings, realized } = this.#options;
     const forwarded = [...renumberings.all.values()].flatMap(({ source, target }) => [source, target]);
@@ -64,7 +64,7 @@ export class Recommendations {
       if (this.#isDismissed(each)) continue;
       if (slicer.isDue(PLAN)) await slicer.pause();
       const plan = await this.#planOf(scope, each, pinned);
-      // For a network that cannot grow, a further one is the advice.
+      // If a network cannot grow, omit the resize in favor of the recommendation to add another network.
       if (each.kind !== 'resize' || plan.length > 0 || !further.has(each.objects[0]?.id)) yield { ...each, plan };
     }
   }
@@ -72,9 +72,9 @@ export class Recommendations {
   async #planOf(scope: Scope, recommendation: Recommendation, pinned: ReadonlySet<string>): Promise<PlanStep[]> {
     const { pool, renumberings, transactions, visibility, occupancy } = this.#options;
     const [first] = recommendation.objects;
-    // Whether a step is possible depends on the neighbors, so only those who see the whole VRF learn it.
+    // Whether a step is possible depends on neighboring networks, so only a caller that sees the whole VRF gets the steps.
     if (!first || !visibility.canSee(scope, { id: '', vrf: first.vrf })) return [];
-    if (renumberings.all.has(first.id)) return []; // hooks may still name it
+    if (renumberings.all.has(first.id)) return []; // hooks may still refer to the old network of a renumbering
     const findOccupied = await occupancy.load();
     const container = pool.tree.find(first.id);
     if (container) await findFree(pool.tree, container);
@@ -90,7 +90,7 @@ export class Recommendations {
   }
 
   /**
-   * Silences a recommendation until what it depends on changes.
+   * Hides a recommendation until the facts that it is based on change.
    *
    * @throws PoolError `recommendation_not_found`
    */
@@ -112,7 +112,7 @@ export class Recommendations {
     ]);
   }
 
-  /** Merges the consolidations into a list, by score. They are made as they are read, because a large site has tens of thousands. */
+  /** Merges the consolidations into a list, by score. They are generated lazily, because a large site has tens of thousands. */
   async *#withConsolidations(
     scope: Scope,
     others: readonly Recommendation[],
@@ -122,7 +122,7 @@ export class Recommendations {
     const sorted = await slicer.sort(others, (a, b) => b.score - a.score);
     yield* sorted.filter(({ score }) => score >= CONSOLIDATE);
     function* current() {
-      // One that a split, merge, or move has replaced is being emptied.
+      // Skip a network that a split, merge, or move has replaced, because it is being emptied.
       for (const each of visibility.ordered(scope)) if (visibility.find(scope, each.id) === each) yield each;
     }
     for (const each of consolidations(current(), transactions.now())) {
@@ -139,7 +139,7 @@ export class Recommendations {
     const found = findings.flatMap((finding) => recommendationOf(finding) ?? []);
     const nearlyFull = new Set(findings.flatMap(({ rule, objects }) => (rule === 'undersized' ? objects[0]?.id : [])));
     const slicer = new TimeSlicer(scope.isAbandoned);
-    // What is free in a container depends on networks that a limited scope does not see.
+    // The free space in a container depends on networks that a limited scope cannot see.
     if (isLimited(scope)) return found;
     for (const network of await slicer.filter(visibility.ordered(scope), ({ id }) => nearlyFull.has(id))) {
       found.push(...(await this.#further(network)));

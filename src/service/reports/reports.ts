@@ -9,7 +9,16 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
-/** How a network is used now, and what is about to change. */
+/*
+ * This folder has the reports on the address space. Long reports run in slices, so that other requests are served meanwhile.
+ *
+ * `Reports`, in this file, `Summaries`, `AddressCounts`, and `VmCounts` describe the current state. `Usage` derives usage over time and
+ * forecasts from the history, and `CapacityForecasts` and `ExhaustionDates` rank networks by those forecasts. `Checks` runs the health
+ * rules, `Recommendations` turns their findings into advice, and `Verification` looks for inconsistencies in the service's own state.
+ * `Jobs` runs some of this work on a schedule.
+ */
+
+/** A network's current usage, with its recent allocations and the leases that end soon. */
 export interface NetworkReport extends NetworkStats {
   readonly tenant: string | undefined;
   /** Allocations of the last 24 hours. */
@@ -26,7 +35,7 @@ export interface ReportsOptions {
 }
 
 const DAY_MS = 24 * 60 * 60 * 1000;
-/** Steps that it takes to read an allocation, and to count a network. */
+/** The cost of reading one allocation, and of counting one network, in steps of the time slicer. */
 const [READ, COUNT] = [4, 20] as const;
 
 /** Reports on the use of networks at one moment, in slices between which other requests are served. */

@@ -10,28 +10,28 @@ import type { Containers } from '../networks/containers.ts';
 import { countsOf, type NetworkStats, statsOf } from '../networks/network-stats.ts';
 import type { Scope } from '../core/scope.ts';
 
-/** Selects networks that match all members. */
+/** Selects the networks that match all fields that are set. */
 export interface SummaryFilter {
   readonly vrf?: string | undefined;
   readonly tenant?: string | undefined;
   readonly account?: string | undefined;
-  /** A key, or a key and a value such as `team=web`. */
+  /** A label's key, or its key and value, such as `team=web`. */
   readonly label?: string | undefined;
 }
 
-/** Networks that have something in common. */
+/** The networks that share a VRF, tenant, account, or label. */
 export interface NetworkGroup {
-  /** Undefined: of those that have no tenant, account, … */
+  /** Undefined for the group of networks that have no tenant or no account. */
   readonly name: string | undefined;
   networks: number;
   allocated: bigint;
 }
 
-/** A container, and the networks that are in it and in no smaller one. */
+/** A container, with totals for the networks directly inside it. */
 export interface ContainerUse {
   readonly container: Container;
   networks: number;
-  /** How many addresses they have, and how many of those are allocated. */
+  /** The total size of those networks, and the number of their addresses that are allocated. */
   used: bigint;
   allocated: bigint;
 }
@@ -58,7 +58,7 @@ export interface Summary {
   readonly groups: Readonly<Record<'vrf' | 'tenant' | 'account' | 'label', readonly NetworkGroup[]>>;
 }
 
-/** Percent of the addresses that can be allocated. */
+/** The fill levels, in percent of the addresses that can be allocated. */
 const LEVELS = [80, 90, 100] as const;
 const MAX_FULL = 10;
 const MAX_CONTAINERS = 10;
@@ -74,7 +74,7 @@ export interface SummariesOptions {
   readonly now: () => number;
 }
 
-/** The use case that tells whether all is well: one pass over the networks, without a look at their allocations. */
+/** Summarizes the site in one pass over the networks, without reading their allocations. */
 export class Summaries {
   readonly #options: SummariesOptions;
 
@@ -107,7 +107,7 @@ export class Summaries {
   }
 }
 
-/** Whether a filter selects a network. @param tenant the one that the network belongs to */
+/** Whether a filter selects a network. @param tenant the network's tenant */
 export function isSelected({ vrf, settings }: Network, tenant: string | undefined, filter: SummaryFilter): boolean {
   if (filter.vrf !== undefined && filter.vrf !== vrf) return false;
   if (filter.tenant !== undefined && filter.tenant !== tenant) return false;
@@ -137,12 +137,12 @@ class Count {
   readonly #families = new Map<4 | 6, FamilyUse>();
   readonly #containers = new Map<Container, ContainerUse>();
   readonly #levels = LEVELS.map((percent) => ({ percent, networks: 0 }));
-  /** By their use, which is 1 for a full one. */
+  /** Ranked by utilization, from 0 (empty) to 1 (full). */
   readonly #fullest = new TopK<number, Network>(MAX_FULL, (a, b) => b - a);
   #expiring = 0;
   #missing = 0n;
 
-  /** @param until what expires later is not counted; milliseconds since 1970 */
+  /** @param until leases that expire after this time are not counted as expiring; milliseconds since 1970 */
   constructor(until: number, strangers: Strangers | undefined) {
     this.#strangers = strangers;
     this.#until = until;

@@ -6,7 +6,7 @@ import type { History, Within } from '../../store/history.ts';
 export interface TrendBreak {
   /** Milliseconds since 1970. */
   readonly at: number;
-  /** `reshaped`: a split or merge has moved allocations into or out of it. `deleted`: it has been restored since. */
+  /** `reshaped`: a split or merge moved allocations into or out of the network. `deleted`: the network was deleted, and later restored. */
   readonly kind: 'reshaped' | 'deleted';
 }
 
@@ -27,7 +27,7 @@ export async function trendBreaksSince(
   return breaks;
 }
 
-/** The days from which a trend may be taken: those since the last break. */
+/** Returns the days since the last break, which are the only days that a trend may be based on. */
 export function daysOfTrend(days: readonly UseOfStep[], breaks: readonly TrendBreak[] = []): readonly UseOfStep[] {
   let first = 0;
   for (const { at, kind } of breaks) {

@@ -6,10 +6,10 @@ import { poolStatsOf, statsOfPool } from '../../pool/space/pool-stats.ts';
 
 /** A network, or a pool in one, whose use is counted by hour. */
 export interface UsageSource {
-  /** What the history counts it under. */
+  /** The key under which the history counts this network or pool. */
   readonly key: string;
   readonly network: Network;
-  /** Its addresses at the moment of the call. */
+  /** Returns its current address counts. */
   readonly present: () => Present & { readonly capacity: bigint };
 }
 
@@ -32,8 +32,8 @@ export function poolsOf(network: Network): UsageSource[] {
 }
 
 /**
- * The capacity that a network can grow into. Growth does not reach a pool that nobody uses, and when requests without a pool are
- * refused, the network is full whatever the other pools have left.
+ * Returns the capacity that a network's usage can actually grow into. The free addresses of unused pools do not count. If the default
+ * pool is full, requests without a pool are refused, so the free addresses of the other pools do not count either.
  */
 export function reachableCapacity(network: Network): bigint {
   const pools = poolStatsOf(network);

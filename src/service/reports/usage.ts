@@ -17,20 +17,20 @@ import type { Visibility } from '../core/visibility.ts';
 export { MIN_DAYS } from '../../plan/forecast.ts';
 export type { UseOfStep };
 
-/** Which part of the time, and how finely. Milliseconds since 1970. */
+/** The time range and the resolution of a usage report. Times are in milliseconds since 1970. */
 export interface Period {
-  /** Undefined: 30 days before `to`. */
+  /** Defaults to 30 days before `to`. */
   readonly from?: number | undefined;
-  /** Undefined: now. */
+  /** Defaults to now. */
   readonly to?: number | undefined;
-  /** Undefined: hours up to a week, otherwise days. */
+  /** Defaults to hours for a period of up to a week, and to days otherwise. */
   readonly step?: Step | undefined;
 }
 
 /** The use of one or more networks over time. */
 export interface Use {
   readonly step: Step;
-  /** How many addresses they can have allocated at once, as of now. */
+  /** The number of addresses that can currently be allocated at the same time. */
   capacity: bigint;
   /** Oldest first, as far as the history goes back. */
   readonly steps: UseOfStep[];
@@ -44,10 +44,10 @@ interface UseOfNetwork extends Use {
 
 /** The use of the networks that have something in common. */
 export interface GroupOfUse extends Use {
-  /** Undefined: of those that have no tenant, account, … */
+  /** Undefined for the group of networks that have no value for the grouping, such as no tenant. */
   readonly name: string | undefined;
   networks: number;
-  /** How many of them were created in a step, by its beginning. */
+  /** The number of the group's networks that were created in each step, keyed by the step's start time. */
   readonly created: Map<number, number>;
 }
 
@@ -56,7 +56,7 @@ export interface NetworkForecast {
   readonly capacity: bigint;
   /** Allocated addresses at the end of each day since the last {@link TrendBreak}, and now. */
   readonly levels: readonly number[];
-  /** All days, with what happened on each. */
+  /** The usage on every day, including the days before the last break. */
   readonly steps: readonly UseOfStep[];
   /** Milliseconds since 1970. */
   readonly now: number;
@@ -64,7 +64,7 @@ export interface NetworkForecast {
 }
 
 const FIELDS = ['account', 'environment', 'region', 'site', 'role'] as const satisfies readonly (keyof Metadata)[];
-/** By what networks are counted together. `label:team` is for the values of the label `team`. */
+/** The properties by which networks can be grouped. `label:team` groups by the value of the label `team`. */
 export const GROUPINGS = ['network', 'pool', 'vrf', 'tenant', ...FIELDS] as const;
 export type Grouping = (typeof GROUPINGS)[number] | `label:${string}`;
 
@@ -78,12 +78,12 @@ export interface UsageOptions extends HoursOfUseOptions {
 /** 26 weeks. */
 const DAYS_OF_FORECAST = 182;
 const DAY_MS = 24 * 60 * 60 * 1000;
-/** Of one response: about 10 MB of JSON. One step for each group is always allowed, because no request can ask for less. */
+/** The maximum steps in one response, about 10 MB of JSON. One step per group is always allowed, because no request can ask for less. */
 const MAX_STEPS = 100_000;
-/** The work of listing a network, and that for each step of its use, as the time slicer counts it. */
+/** The cost of listing one network, and of computing one step of its usage, in units of the time slicer. */
 const [LIST, STEP] = [20, 4] as const;
 
-/** What is counted in a network. */
+/** Returns the units to count in a network: the network as a whole, or its pools. */
 type SourcesOf = (network: Network) => UsageSource[];
 
 /** A period in hours since 1970. */
@@ -113,7 +113,7 @@ export class Usage {
   }
 
   /**
-   * How the use of a network goes on, from its last 26 weeks; without a forecast if it has fewer than {@link MIN_DAYS}.
+   * Forecasts a network's usage from its last 26 weeks. There is no forecast if it has fewer than {@link MIN_DAYS} days of history.
    *
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
    */
@@ -123,7 +123,7 @@ export class Usage {
     return this.#forecastOf(use, await this.#breaks(scope, from));
   }
 
-  /** As {@link forecast}, for all networks, one after the other, between which other requests are served. */
+  /** Like {@link forecast}, for all networks. Other requests are served between networks. */
   async *forecasts(scope: Scope): AsyncGenerator<NetworkForecast, void, void> {
     const { transactions, visibility } = this.#options;
     const from = transactions.now() - (DAYS_OF_FORECAST - 1) * DAY_MS;
@@ -154,10 +154,10 @@ export class Usage {
   }
 
   /**
-   * The use of groups of networks as they belong together now, the one with the most addresses first, then the one with the oldest
-   * network. Networks that are removed are not included.
+   * Returns the usage of groups of networks, according to their current grouping. The groups are sorted by allocated addresses, largest
+   * first, and then by their oldest network. Deleted networks are not included.
    *
-   * @throws PoolError `invalid_request` for more steps than a response may have
+   * @throws PoolError `invalid_request` if the response would have too many steps
    */
   async by(scope: Scope, grouping: Grouping, period: Period): Promise<GroupOfUse[]> {
     this.#options.transactions.local();
@@ -208,7 +208,7 @@ export class Usage {
     const slicer = new TimeSlicer(scope.isAbandoned);
     const [keys, ids] = [new Set<string>(), new Map<string, number>()];
     const own = visibility.within(scope);
-    // With the VRFs, because the first addresses of a network that was split off come with an event of another one.
+    // Include the VRFs, because a network that was split off gets its first addresses from an event of the original network.
     const within = own && { networks: ids, vrfs: own.vrfs };
     const include = (network: Network) => {
       for (const { key } of sourcesOf(network)) keys.add(key);
@@ -232,7 +232,7 @@ export class Usage {
     for (const sources of state) {
       for (const { key, network, now, reachable } of sources) {
         const since = visibility.seesSince(scope, network);
-        // What others allocated in the hour in which a tenant got the network is not counted.
+        // Skip the hour in which a tenant got the network, because it may include allocations of the previous owner.
         const countedFrom = since > network.created_at ? hourOf(since) + 1 : 0;
         const first = Math.max(span.first, oldest, hourOf(Math.max(since, network.created_at)));
         const steps = useInSteps(now, changes.of(key), span.step, { ...span, first, countedFrom });

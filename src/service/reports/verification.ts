@@ -11,7 +11,7 @@ import { isLimited, type Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
-/** The kinds and severities that DotMac's audit has, and what only a service with a state in memory can find. */
+/** The kinds of conflict and their severities: the kinds of DotMac's audit, plus kinds that concern ippool's state in memory. */
 export const CONFLICT_SEVERITIES = {
   duplicate_allocation: 'high',
   replica_mismatch: 'high',
@@ -26,12 +26,12 @@ export type ConflictKind = keyof typeof CONFLICT_SEVERITIES;
 export interface Conflict {
   readonly kind: ConflictKind;
   readonly severity: (typeof CONFLICT_SEVERITIES)[ConflictKind];
-  /** Undefined: the whole service. */
+  /** Undefined if the conflict concerns the whole service. */
   readonly object: FindingSubject | undefined;
   readonly problem: string;
 }
 
-/** Other nodes whose checksum was compared with that of this one. */
+/** The numbers of other nodes whose checksum matches or differs from this node's checksum. */
 export interface Replicas {
   readonly same: number;
   readonly different: number;
@@ -40,14 +40,14 @@ export interface Replicas {
 export interface Verified {
   /** At most {@link MAX_CONFLICTS} of each kind. */
   readonly conflicts: readonly Conflict[];
-  /** How many there are. */
+  /** The total number of conflicts, including conflicts that are not listed. */
   readonly count: number;
   readonly bySeverity: Readonly<Record<Conflict['severity'], number>>;
   readonly networks: number;
   readonly allocations: number;
   /** Allocations that were compared with the history. */
   readonly compared: number;
-  /** Undefined: a single node, or a caller that sees certain networks only. */
+  /** Undefined on a single node, and for a caller with a limited scope. */
   readonly replicas: Replicas | undefined;
 }
 
@@ -59,15 +59,15 @@ export interface VerificationOptions {
 }
 
 const MAX_CONFLICTS = 100;
-/** Allocations of a network that are compared with the history, which takes up to 20 ms each before a journal is compacted. */
+/** The number of allocations per network to compare with the history. Each takes up to 20 ms while a journal is not yet compacted. */
 const SAMPLES = 10;
-/** Of all networks. */
+/** No more networks are sampled once this many allocations have been compared in total. */
 const MAX_SAMPLES = 100;
 /** A lease that has expired is released within a second, or as soon as changes can be stored. */
 const OVERDUE_MS = 60_000;
 const STEP = 8;
 
-/** Compares what a running service knows in several ways, in slices between which requests are served. */
+/** Cross-checks the state of a running service for inconsistencies. It works in slices, between which requests are served. */
 export class Verification {
   readonly #options: VerificationOptions;
 
@@ -141,7 +141,7 @@ export class Verification {
     }
   }
 
-  /** Compares some allocations with the last that the history has about their addresses. @returns how many */
+  /** Compares a sample of allocations with the latest history events for their addresses. @returns the number of allocations compared */
   async #compare(network: Network, add: Add, slicer: TimeSlicer): Promise<number> {
     const every = Math.max(1, Math.floor(network.count / SAMPLES));
     let [place, compared] = [0, 0];
@@ -164,14 +164,14 @@ export class Verification {
       // A network that was split, merged, or moved keeps outdated allocations for a while.
       const now = this.#options.transactions.local().find(id) === network ? network.byOffset(offset) : undefined;
       const isSame = now?.allocated_at === allocated_at && isSameVm(now.vm_id, vm_id);
-      // What came before the network in its present form may be about another one.
+      // An event from before the network's last update may concern a different network.
       if (!isSame || (event.at ?? 0) <= Math.max(network.updated_at, allocated_at - 1)) return undefined;
       if (event.type === 'ip_released') return `is allocated to ${vm_id}, but was released according to the history`;
       return isSameVm(event.vm_id ?? '', vm_id)
         ? undefined
         : `is allocated to ${vm_id}, but to ${event.vm_id ?? ''} in the history`;
     }
-    return undefined; // it is older than the history
+    return undefined; // the allocation is older than the history
   }
 }
 

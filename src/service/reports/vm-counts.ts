@@ -25,15 +25,15 @@ interface VmCountsOptions {
   readonly now: () => number;
 }
 
-/** A request waits for a count of up to this many allocations. */
+/** A request waits for the count only if it covers at most this many allocations. */
 export const COUNTED_AT_ONCE = 5000;
 /** A larger count is reused for this long per allocation, about 100 times what it took; milliseconds. */
 const REUSE_MS = 1;
 /** The number of scopes and filters whose last count is kept. */
 const MAX_KEPT = 100;
-/** Steps that it takes to look up the VM of an allocation. */
+/** The cost of looking up the VM of one allocation, in steps of the time slicer. */
 const LOOKUP = 40;
-/** A VM with more addresses is remembered, instead of being looked up at each of them. */
+/** A VM with more addresses than this is remembered in a set, so that it is not looked up again for each address. */
 const FEW_ADDRESSES = 8;
 
 /**
