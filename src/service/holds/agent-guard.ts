@@ -24,8 +24,12 @@ export interface AgentGuardOptions extends ServingHostsOptions {
 
 /**
  * Agents keep serving addresses, and start VMs, while they cannot reach the service. This guard sees every change of the pool, and
- * makes sure that what they may be serving goes to no other VM. Even an agent's own release makes a hold, which the agent then
- * confirms by its ID, so a late request frees nothing.
+ * makes sure that no address that an agent may be serving goes to another VM. Even an agent's own release creates a hold, which the
+ * agent then confirms by its ID, so a late request frees nothing.
+ *
+ * `ServingHosts` tells which hosts may serve an address, `CommitHolds` computes the holds that a commit needs, and held-addresses.ts
+ * reads and writes holds. Other files in this folder protect disputed addresses, static addresses, the hosts' own addresses, and
+ * networks that have grown, or limit what the token of a host may change.
  */
 export class AgentGuard {
   readonly #pool: AddressSpace;
@@ -62,7 +66,7 @@ export class AgentGuard {
     return supports(this.#store, 'kinds');
   }
 
-  /** Whether all nodes can store the settings of hosts, and why they skip a guest. */
+  /** Whether all nodes can store the settings of hosts, and the reasons why a host skips a guest. */
   get storesSettings(): boolean {
     return supports(this.#store, 'subnets');
   }
@@ -87,8 +91,8 @@ export class AgentGuard {
   }
 
   /**
-   * The events, followed by a hold on each address that they take from an agent, and a reservation of each address of a host that
-   * they make assignable. A new address of a linked VM gets its link.
+   * Returns the events, followed by a hold for each address that they take from an agent, and by a reservation for each host's own
+   * address that they make assignable. A new address of a linked VM inherits the VM's link.
    *
    * @throws PoolError `agents_pending`, `address_taken`, `address_reserved`, `network_in_use`
    */
@@ -128,7 +132,7 @@ export class AgentGuard {
       if (event.type === 'network_removed' || event.type === 'networks_reshaped') updates.delete(network);
       if (event.type === 'reservation_added' && withdrawnOn === undefined) this.#refuseImportedHold(network, event);
       this.#checkNetwork(network, event);
-      // Holds would end with their network.
+      // The releases of a network that is being removed need no holds, because the holds would be removed with the network.
       if (event.type !== 'ip_released' || event.reason !== 'network_removed') holds.add(network, event);
     }
     const held = holds.complete(events, origin);
@@ -137,7 +141,7 @@ export class AgentGuard {
 
   #exposedBy(network: Network, update: NetworkUpdated, origin: Origin): PoolEvent[] {
     const hosts = [...this.#hosts.all.values()].filter(({ report }) => report.networks.includes(network.id));
-    // After a restore, an address that is assignable already stays unreserved, so that the VM which has it can register.
+    // After a restore, an address that was already assignable stays unreserved, so that a VM that uses it can still register it.
     const isAwaited = this.#hosts.awaitsAnyIn([network]);
     return hosts.flatMap(({ report }) =>
       decideExposed(network, update, isAwaited ? withoutExposed(network, report) : report, origin),
@@ -184,7 +188,10 @@ export class AgentGuard {
     throw new PoolError('agents_pending', text, { network: id });
   }
 
-  /** Holds need the network to stay where the agents know it: under its ID, and in its VRF. */
+  /**
+   * Refuses changes that would break the holds of a served network. In particular, it must keep its ID and VRF, by which agents know
+   * it.
+   */
   #checkNetwork(network: Network, event: PoolEvent): void {
     if (event.type === 'network_updated' && !event.unique_mac && network.settings.unique_mac)
       this.#refuseServed(network, 'must enforce unique MACs', { field: 'unique_mac' });
@@ -197,7 +204,7 @@ export class AgentGuard {
       this.#refuseServed(each, 'cannot be split, merged, or moved');
   }
 
-  /** An agent finds its network by a former CIDR only if the two overlap. */
+  /** Refuses a resize after which an agent would lose the network. An agent finds it by its old CIDR only if the new CIDR overlaps that. */
   #refuseNamedByCidr({ id, cidr, cidrText }: Network, update: NetworkUpdated): void {
     if (this.followsResizes && overlaps(cidr, parseCidr(update.cidr ?? '') ?? cidr)) return;
     for (const [host, { report, death }] of this.#hosts.all) {
@@ -234,7 +241,10 @@ function isResize({ id, cidrText }: Network, event: PoolEvent): boolean {
   return event.type === 'network_updated' && event.network === id && (event.cidr ?? cidrText) !== cidrText;
 }
 
-/** Earlier releases hold no lease that expires, no address that names no host, and none inside the reservation of a user. */
+/**
+ * Whether an earlier release would hold this address. It holds no leases, addresses without a host, or addresses in a user's
+ * reservation.
+ */
 function isHeldByEarlierNodes(network: Network, allocation: Allocation): boolean {
   const isLease = allocation.attributes.expires_at !== undefined;
   return !isLease && !isHostless(allocation) && !isReservedByUser(network, allocation.offset);

@@ -11,7 +11,7 @@ import { isSameVm } from '../../pool/normalize.ts';
 import { decideHold, type HeldAddress, heldAt, heldIn, heldOfVm, holdOf } from './held-addresses.ts';
 import { isGuardable, isHostless, placedOn, type ServingHosts } from './serving-hosts.ts';
 
-/** What a whole commit does to one address. */
+/** The net effect of a whole commit on one address. */
 interface Change {
   readonly network: Network;
   readonly offset: bigint;
@@ -30,7 +30,7 @@ export interface CommitHoldsOptions {
   readonly serving: ServingHosts;
   /** A host that needs no hold, because it has already stopped serving the addresses. */
   readonly withdrawnOn: string | undefined;
-  /** False beside a node of an earlier release, which keeps no epochs and lets a lease expire without a hold. */
+  /** False while the cluster has a node of an earlier release, which keeps no epochs and lets a lease expire without a hold. */
   readonly hasEpochs: boolean;
   /** Whether the store can keep the token that a hold is charged to. */
   readonly canCharge: boolean;
@@ -43,7 +43,7 @@ export class CommitHolds {
   readonly #losses = new Map<string, Loss>();
   /** The allocations that must not change while the commit is in flight. */
   readonly #pinned = new Map<string, LocatedAllocation>();
-  /** The holds that the events so far have added or ended (undefined), by network and offset. */
+  /** The holds that the events so far have added or ended, by network and offset. An ended hold is stored as undefined. */
   readonly #changedHolds = new Map<Network, Map<bigint, HeldAddress | undefined>>();
 
   constructor(options: CommitHoldsOptions) {
@@ -73,9 +73,10 @@ export class CommitHolds {
   }
 
   /**
-   * The commit with its holds.
+   * Returns the commit's events together with the holds that they need.
    *
-   * @param events those that have been added
+   * @param events the events that were passed to {@link add}
+   *
    * @throws PoolError `address_taken` or `address_reserved` if the commit gives a served or held address to another VM
    */
   complete(events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
@@ -140,8 +141,8 @@ export class CommitHolds {
   }
 
   /**
-   * A host passes its hold on to wherever the guest has gone. If no host is left to do that for an address that was once served, the
-   * other holds of its VM show where the guest may be.
+   * Normally, a host passes its hold on to the host to which the guest has moved. If a once-served address has no host left to do that,
+   * this returns the hosts of the VM's other holds, because the guest may be on one of them.
    */
   #otherHoldersOf(network: Network, allocation: Allocation): string[] {
     const { attributes, offset } = allocation;
@@ -157,14 +158,14 @@ export class CommitHolds {
   #staying(before: Allocation, after: Allocation, serving: readonly string[]): readonly string[] {
     if (!isGuardable(after) || after.attributes.mac !== before.attributes.mac) return [];
     if (before.attributes.linked_uuid !== undefined && !isOfGuest(after, guestIdOf(before))) return [];
-    // An agent that is offline serves an address until the end that it has heard of.
+    // An offline agent keeps serving an address until the lease end that it last heard of, even if the lease has been shortened.
     if (!this.#options.hasEpochs && endOf(after) < endOf(before)) return [];
     return isHostless(before) && isHostless(after) ? serving : placedOn(after.attributes);
   }
 
   /**
-   * When a host loses an address of a VM, it may lose those that name no host, too. They are held even if the VM has another address
-   * on that host, because a concurrent commit may be removing that one.
+   * When a host loses an address of a VM, it may also lose the VM's addresses that name no host. Those are held even if the VM has
+   * another address on that host, because a concurrent commit may be removing that other address.
    */
   #noteLossesOfSiblings({ network, before, after }: Change): void {
     const departed = hostsOnlyOf(before, after);
@@ -178,8 +179,9 @@ export class CommitHolds {
   }
 
   /**
-   * A host begins to serve an address that names no host because of two allocations. A commit that brings this about also updates the
-   * other one, without changing it. A concurrent release of that one, which saw no need for a hold, then conflicts and is decided again.
+   * An address that names no host is served by a host because a sibling allocation places the VM there. A commit that creates this
+   * situation by changing one of the two allocations also adds a no-op update of the other. A concurrent release of the other
+   * allocation, which saw no need for a hold, then conflicts and is decided again.
    */
   #pinSiblings({ network, before, after }: Change): void {
     if (!after) return;
@@ -205,7 +207,7 @@ export class CommitHolds {
     this.#losses.set(key, { network, allocation, hosts: new Set([...earlier, ...leaving]) });
   }
 
-  /** An existing hold is replaced even if it has these hosts, so that a confirmation which is under way cannot end it. */
+  /** Adds a hold. An existing hold is replaced even if it lists these hosts, so that a confirmation in flight cannot end the new hold. */
   #hold({ network, allocation, hosts }: Loss, origin: Origin): PoolEvent[] {
     const { offset } = allocation;
     const held = this.#heldAt(network, offset);
@@ -213,7 +215,7 @@ export class CommitHolds {
     // The network does not have the changes of this commit yet.
     const { linked_uuid, mac } = network.byOffset(offset)?.attributes ?? {};
     const macs = (held?.macs ?? []).concat(mac ?? []);
-    // A hold that outlasts a link goes on naming the domain, because only that guest can have the address.
+    // If the hold outlasts a link, it keeps naming the domain, because only that guest can be using the address.
     const owner = { vm_id: linked_uuid ?? held?.owner.vm_id ?? guestIdOf(allocation), nic: allocation.nic };
     const chargedTo = this.#options.canCharge ? (allocation.attributes.allocated_by ?? origin.actor) : undefined;
     const events = decideHold({ network, offset, owner, macs, chargedTo, id: held?.id }, all, origin);
@@ -232,7 +234,10 @@ export class CommitHolds {
     throw new PoolError('address_taken', text, { field: 'vm_id', ip, network: network.id, host });
   }
 
-  /** An import of an export ignores reservations when it adds allocations, and no decision knows the holds of its own commit. */
+  /**
+   * Refuses to give a held address to another VM. This is needed because an import ignores reservations when it adds allocations, and
+   * because a decision does not know the holds that its own commit adds.
+   */
   #refuseHeld({ network, offset, before, after }: Change): void {
     if (!after || (before && before.last >= after.last)) return;
     for (const held of after.size === 1n ? [this.#heldAt(network, offset)] : this.#heldIn(network)) {
@@ -265,7 +270,7 @@ export class CommitHolds {
   }
 }
 
-/** The hosts on which one state of an address places its VM, and the other state does not. */
+/** Returns the hosts on which the allocation `one` places its VM and the allocation `other` does not. */
 function hostsOnlyOf(one: Allocation | undefined, other: Allocation | undefined): string[] {
   if (!one || one.vm_id === '') return [];
   const shared = other && isSameVm(one.vm_id, other.vm_id) ? placedOn(other.attributes) : [];

@@ -27,11 +27,11 @@ export interface DhcpServersOptions {
 
 export interface DhcpServer {
   readonly name: string;
-  /** What keeps it from serving all of the network. Undefined: it has not reported on the current CIDR. */
+  /** What the server still needs before it can serve the whole network. Undefined if it has not reported on the current CIDR. */
   readonly needs: readonly SubnetNeed[] | undefined;
 }
 
-/** By name. It includes the hosts that are offline, but not those that were declared dead. */
+/** Returns a network's DHCP servers: the hosts by name, including offline but not dead hosts, and then the service's own dnsmasq. */
 export function dhcpServersOf({ hosts, localDhcp }: DhcpServersOptions, network: Network): DhcpServer[] {
   const agents = [...hosts.namesServing(network.id)]
     .sort()

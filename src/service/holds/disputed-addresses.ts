@@ -33,9 +33,10 @@ export function disputesIn(hosts: HostTable, network: Network): Dispute[] {
 }
 
 /**
- * Finds a dispute in which a VM takes part: a host claims the address for it, or the pool gives it the disputed address or MAC.
+ * Finds a dispute that involves a VM: either a host claims the address for the VM, or the pool gives the VM the disputed address or
+ * MAC.
  *
- * @param macs the MACs of its domain, by which it may be linked to such a VM
+ * @param macs the MACs of the VM's domain, through which the domain may be linked to a VM that is involved
  */
 export function findDisputeOf(
   hosts: HostTable,
@@ -52,7 +53,7 @@ export function findDisputeOf(
   return networks.flatMap((network) => disputesIn(hosts, network)).find(takesPart);
 }
 
-/** Refuses a start. With this code, an agent still starts the VM from its cache if it has undisputed addresses there. */
+/** The error that refuses a start. With its code, an agent still starts the VM from its cache if the cached addresses are undisputed. */
 export function disputedStartError(dispute: Dispute): PoolError {
   return new PoolError('agents_pending', textOf(dispute), { ip: dispute.ip, network: dispute.network.id });
 }
@@ -66,7 +67,7 @@ export function refuseDisputed(hosts: HostTable, network: Network, event: IpAllo
   if (dispute) throw new PoolError('address_reserved', textOf(dispute), { ip: dispute.ip, network: network.id });
 }
 
-/** Makes the choice of an address skip the disputed ones, as it skips those of unknown devices. */
+/** Wraps `strangers` so that the allocator skips disputed addresses, just as it skips the addresses of unknown devices. */
 export function avoidingDisputes(strangers: Strangers, hosts: HostTable): Strangers {
   const disputesOf = cachedDisputes(hosts);
   const findDisputed = (network: Network, span: Span) => within(disputesOf(network), span)[0]?.offset;
@@ -83,13 +84,13 @@ export function avoidingDisputes(strangers: Strangers, hosts: HostTable): Strang
   };
 }
 
-/** Leaves out the disputed addresses of a host, because a reservation would keep the VM that has one from registering it. */
+/** Removes the disputed addresses from a host's own addresses, because reserving them would keep a VM from registering them. */
 export function withoutDisputed(hosts: HostTable, network: Network, host: HostAddresses): HostAddresses {
   const disputed = disputesIn(hosts, network).map(({ ip }) => ip);
   return { name: host.name, addresses: host.addresses?.filter((ip) => !disputed.includes(ip)) };
 }
 
-/** The choice of an address asks about each candidate, so the last list is kept until a host reports or the network is resized. */
+/** Caches the last network's disputes until a host reports or the network is resized, because the allocator asks for every candidate. */
 function cachedDisputes(hosts: HostTable): (network: Network) => readonly Dispute[] {
   let last: { network: Network; cidr: string; revision: number; disputes: Dispute[] } | undefined;
   return (network) => {

@@ -42,7 +42,7 @@ export class GrowthGuard {
     this.#options = options;
   }
 
-  /** The events, with the reservations that each resize needs, the exclusions of a merge, and the retired addresses. */
+  /** Returns the events, extended by the reservations that each resize needs, the exclusions of a merge, and the retired addresses. */
   protect(events: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
     let cidrs: Map<string, string> | undefined;
     for (const event of events) {
@@ -75,7 +75,7 @@ export class GrowthGuard {
     return merged && unservedWarning(merged.cidr);
   }
 
-  /** Removes the reservations of the added ranges, if the network waits for no host any more. */
+  /** Removes the reservations of the added ranges, once the network no longer waits for any host. */
   decideOpening(network: Network, origin: Origin): PoolEvent[] {
     if (!network.reservationIndex.fromGrowth.some(isAddedRange)) return [];
     if (!this.#isRestored(network) && !dhcpServersOf(this.#options, network).every(isReady)) return [];
@@ -106,7 +106,10 @@ export class GrowthGuard {
     return [...reserve(REASONS.added_range, added), ...reserve(REASONS.former_end, ends)];
   }
 
-  /** The former ends of a served network are left out, because they are reserved or excluded. Guests with their own subnets never knew them. */
+  /**
+   * Retires the addresses that older guests still know. The former network and broadcast addresses are left out for a served network,
+   * where they are reserved or excluded instead, and for a network with a subnet per VM, whose guests never knew them.
+   */
   #retire<After extends NetworkUpdated | NetworkPart>(before: readonly Network[], after: After, { at }: Origin): After {
     const cidr = parseCidr(after.cidr ?? '');
     if (!cidr || !supports(this.#options.store, 'kinds')) return after;
@@ -117,7 +120,7 @@ export class GrowthGuard {
     return withRetired(after, { before, cidr, ends, at });
   }
 
-  /** A merge cannot add reservations, so the ends of its networks become exclusions. */
+  /** A merge cannot add reservations, so the network and broadcast addresses of the merged networks become exclusions. */
   #protectMerge(event: NetworksReshaped): NetworksReshaped {
     const networks = this.#networksOf(event);
     const [part] = event.parts;
@@ -127,7 +130,7 @@ export class GrowthGuard {
     return { ...event, parts: [{ ...part, excluded: withEnds(part.excluded, ends, cidr) }] };
   }
 
-  /** An end that is taken cannot be reserved. It is excluded instead, so that no VM gets it when it becomes free. */
+  /** A former network or broadcast address that is in use cannot be reserved. It is excluded instead, so that no VM gets it later. */
   #excludeTakenEnds(update: NetworkUpdated): NetworkUpdated {
     const [network, cidr] = [this.#options.pool.find(update.network), parseCidr(update.cidr ?? '')];
     if (!network || !cidr || update.cidr === network.cidrText || !contains(cidr, network.cidr)) return update;
@@ -136,7 +139,7 @@ export class GrowthGuard {
     return { ...update, excluded: withEnds(update.excluded, ends, cidr) };
   }
 
-  /** An import replaces an unused network under its ID. */
+  /** Whether an import enlarges a served network. An import does that by replacing an unused network under the same ID. */
   #enlargesServed({ network: id, cidr: cidrText, vrf = DEFAULT_VRF }: NetworkAdded): boolean {
     const network = this.#options.pool.find(id);
     const cidr = network?.vrf === vrf && network.cidrText !== cidrText ? parseCidr(cidrText) : undefined;
@@ -153,7 +156,7 @@ export class GrowthGuard {
   }
 }
 
-/** A network that is too large for dnsmasq gets another warning. */
+/** Returns undefined for a network that is too large for dnsmasq, because that network gets a different warning. */
 function unservedWarning(cidrText: string): string | undefined {
   const cidr = parseCidr(cidrText);
   if (!cidr || !isServable(cidr)) return undefined;
@@ -179,14 +182,14 @@ function removedRangesOf({ reservationIndex, origin }: Network, events: readonly
   return joinSpans(removed.map(({ first, last }) => ({ first: origin + first, last: origin + last })));
 }
 
-/** A delegated prefix may include the network address, and a user's reservation either end. */
+/** Whether a network or broadcast address is in use: a delegated prefix may include the former, and a user's reservation either one. */
 function isTaken(network: Network, offset: bigint): boolean {
   const reserved = network.assignable.reservedAt(offset)?.reservation;
   if (reserved && reserved.kind !== 'host') return true;
   return network.within({ first: offset, last: offset }) !== undefined;
 }
 
-/** Adds to a list of exclusions those former ends that are host addresses of a CIDR. */
+/** Adds to the exclusions the former network and broadcast addresses that are host addresses of `cidr`. */
 function withEnds(excluded: readonly string[], ends: readonly Span[], cidr: Cidr): string[] {
   const inside = clipSpans(joinSpans(ends), firstHost(cidr), lastHost(cidr));
   const ranges = [
@@ -200,7 +203,7 @@ function spanOf(cidr: Cidr): Span {
   return { first: cidr.base, last: lastAddress(cidr) };
 }
 
-/** The network address and the broadcast address, as far as a CIDR has them. */
+/** Returns the network address and the broadcast address, if the CIDR has them. */
 function endsOf(cidr: Cidr): Span[] {
   return subtractSpans([spanOf(cidr)], [{ first: firstHost(cidr), last: lastHost(cidr) }]);
 }

@@ -13,9 +13,9 @@ export interface HeldAddress {
   readonly offset: bigint;
   readonly owner: Owner;
   readonly hosts: readonly string[];
-  /** The MACs to which the hosts may have served it, as far as they are known. */
+  /** The MACs to which the hosts may have served the address, as far as they are known. */
   readonly macs: readonly string[];
-  /** The token whose quota limits it. */
+  /** The token whose quota the hold counts against. */
   readonly chargedTo?: string | undefined;
   /** The ID of the reservation. Each change of the hold gives it a new ID, so a late confirmation cannot end a newer hold. */
   readonly id: string;
@@ -60,7 +60,10 @@ export function isReservedByUser(network: Network, offset: bigint): boolean {
   return network.reservationIndex.at(offset).some(({ kind }) => kind !== 'hold');
 }
 
-/** The reservation that includes an address, other than a hold or that of a host's own address, which both end without a user. */
+/**
+ * Returns a user's reservation that includes an address. Holds and reservations of hosts' addresses are skipped: they end
+ * automatically.
+ */
 export function userReservationAt(network: Network, offset: bigint): Reservation | undefined {
   return network.reservationIndex.at(offset).find(({ kind }) => kind !== 'hold' && kind !== 'host');
 }

@@ -1,4 +1,5 @@
-// Keeps the addresses that a host itself uses from VMs. Each gets a reservation for nobody, which every way of allocating respects.
+// Keeps VMs from getting the addresses that a host itself uses. Each such address gets a reservation without an owner, which every way
+// of allocating respects.
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import { contains, parseCidr } from '../../net/cidr.ts';
 import { standsForHost } from '../../pool/decide/host.ts';
@@ -11,11 +12,14 @@ import { Assignable, isOnRequest } from '../../pool/space/assignable.ts';
 import { heldAt } from './held-addresses.ts';
 import { newId, numbersFrom } from '../core/id.ts';
 
-/** A faulty host must not exhaust a network, so it gets at most this many reservations in one, and at most a quarter of it. */
+/**
+ * The maximum reservations of one host in one network, so that a faulty host cannot exhaust it. They are also capped at a quarter of
+ * it.
+ */
 const MAX_RESERVED = 32n;
-/** How long an address stays reserved after its host has lost it, as it does while it boots or in a failover; milliseconds. */
+/** How long an address stays reserved after its host has lost it, which happens during a boot or a failover; milliseconds. */
 const GRACE_MS = 300_000;
-/** How many addresses a problem names. */
+/** The maximum number of addresses that a problem lists. */
 const MAX_LISTED = 5;
 
 /** The addresses that a host has, in any network. */
@@ -27,7 +31,7 @@ export interface HostAddresses {
 /** Makes the reservations of a host in a network match its addresses. */
 export function decideHostAddresses(network: Network, host: HostAddresses, origin: Origin): PoolEvent[] {
   const present = offsetsIn(network, host);
-  // The bridge is probably being set up, and will get the same address again.
+  // If the host has no address here, its bridge is probably being set up, and will get the same address again.
   if (present.length === 0) return [];
   const own = network.reservationIndex.addressesOf(host.name);
   const wanted = wantedOf(present, own, network.requestable);
@@ -60,7 +64,7 @@ export function decideExposed(
     .map((offset) => reservationAt(network, offset, host.name, origin));
 }
 
-/** A host with only those of its addresses that the current settings of a network keep from VMs. */
+/** Returns the host with only the addresses that the network's current settings already keep from VMs. */
 export function withoutExposed(network: Network, { name, addresses = [] }: HostAddresses): HostAddresses {
   const isKeptFromVms = (ip: string) => {
     const offset = network.offsetOf(ip);
@@ -77,8 +81,8 @@ export function decideLostAddresses(network: Network, host: HostAddresses, origi
 }
 
 /**
- * Describes the addresses of a host that a VM has or can get, with the remedies. Such a VM keeps its address, because only an operator
- * can tell which of the two should change.
+ * Describes the addresses of a host that a VM has or can get, with the remedies. A VM that has such an address keeps it, because only
+ * an operator can tell whether the VM or the host should change.
  *
  * @param showsVms whether the reader may know the IDs of all VMs
  */
@@ -110,14 +114,14 @@ export function hostAddressProblems(network: Network, host: HostAddresses, shows
   return problems;
 }
 
-/** The offsets to reserve. If there are too many, those that are reserved already come first. */
+/** Returns the offsets to reserve. If there are too many, offsets that are already reserved have priority. */
 function wantedOf(present: readonly bigint[], own: readonly Reservation[], assignable: Assignable): bigint[] {
   const isNew = (offset: bigint) => Number(!own.some(({ first }) => first === offset));
   const exposed = present.filter((offset) => isExposed(assignable, offset));
   return exposed.sort((a, b) => isNew(a) - isNew(b)).slice(0, limitIn(assignable));
 }
 
-/** Whether the settings of a network let a VM have an address. Those of the gateway and of an exclusion need no reservation. */
+/** Whether the network's settings let a VM have an address. The gateway and excluded addresses need no reservation. */
 function isExposed(assignable: Assignable, offset: bigint): boolean {
   const reason = assignable.unassignableAt(offset);
   return typeof reason !== 'string' || isOnRequest(reason);
@@ -135,7 +139,7 @@ function offsetsIn({ cidr, origin }: Pick<Network, 'cidr' | 'origin'>, { address
   });
 }
 
-/** It may cover an allocation, so that no other VM gets the address after its release. */
+/** Reserves an address for a host. The reservation may cover an allocation, so that no other VM gets the address after its release. */
 function reservationAt(network: Network, offset: bigint, name: string, origin: Origin, expires_at?: number): PoolEvent {
   const range = formatAddress(network.cidr.family, network.origin + offset);
   const seed = [network.id, range, name, expires_at, origin.at, origin.request_id].join(' ');

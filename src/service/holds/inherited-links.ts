@@ -2,7 +2,7 @@ import type { PoolEvent } from '../../pool/events.ts';
 import { isSameVm } from '../../pool/normalize.ts';
 import type { ServingHostsOptions } from './serving-hosts.ts';
 
-/** Links each address that a linked VM gets, whichever use case gives it one, so that the VM's host serves that address too. */
+/** Adds the VM's link to each new address of a linked VM, from whichever use case, so that the VM's host serves that address too. */
 export function withInheritedLinks(
   { pool, realms }: Pick<ServingHostsOptions, 'pool' | 'realms'>,
   events: readonly PoolEvent[],

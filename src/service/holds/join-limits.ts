@@ -22,10 +22,10 @@ interface Options extends VmOwnershipOptions {
 /** How many addresses a host may exclude as its own. The service cannot check them, because the host's agent has not reported yet. */
 const MAX_OWN_ADDRESSES = 4n;
 
-/** A join token may change only what is needed to adopt the VMs of its own host. Visibility limits what it sees. */
+/** Limits a join token to the changes that are needed to adopt the VMs of its own host. `Visibility` limits what the token can read. */
 export class JoinLimits {
   readonly #options: Options;
-  /** What each token has excluded in each shared network, as far as this node has seen since its start. A token lasts an hour. */
+  /** The ranges that each token has excluded in each shared network, as seen by this node since it started. A token lasts an hour. */
   readonly #excluded = new Map<string, Range[]>();
 
   constructor(options: Options) {

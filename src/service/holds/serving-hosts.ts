@@ -21,7 +21,7 @@ export class ServingHosts {
     this.#options = options;
   }
 
-  /** The hosts that serve an address by DHCP. One that names no host is served wherever the other addresses of its VM are. */
+  /** Returns the hosts that serve an address by DHCP. An address that names no host is served by the hosts of its VM's other addresses. */
   of(network: Network, allocation: Allocation): string[] {
     if (!isGuardable(allocation)) return [];
     const { attributes } = allocation;
@@ -33,7 +33,7 @@ export class ServingHosts {
     return this.among([...new Set(names)], network);
   }
 
-  /** Those of some hosts whose agents serve a network, or still have guests in it. */
+  /** Filters `names` to the hosts whose agents serve the network, or still have guests in it. */
   among(names: readonly string[], network: Network): string[] {
     return names.filter((name) => this.#options.hosts.guards(name, network.id));
   }
@@ -57,12 +57,12 @@ export function placedOn({ host, migrating_to }: Attributes): string[] {
   return [host, migrating_to].filter((name) => name !== undefined);
 }
 
-/** Whether DHCP can serve an address that may be held. A floating one is never held, because a failover cannot wait for a failed host. */
+/** Whether DHCP can serve an address, and it may be held. Floating addresses are never held: a failover cannot wait for a failed host. */
 export function isGuardable({ size, vm_id, attributes: { mac, floating } }: Allocation): boolean {
   return size === 1n && vm_id !== '' && mac !== undefined && !floating;
 }
 
-/** Whether an address is served only because of where the other addresses of its VM are. */
+/** Whether an address names no host, so that it is served only by the hosts of its VM's other addresses. */
 export function isHostless(allocation: Allocation): boolean {
   return allocation.attributes.host === undefined && isGuardable(allocation);
 }

@@ -29,7 +29,7 @@ export function staticUsesIn(
     .filter((use) => use.vrf === vrf && use.family === cidr.family);
 }
 
-/** Whether a NIC has an address in its configuration. The address of a host never counts. */
+/** Whether the NIC with this MAC has the address configured statically. A host's own address never counts. */
 export function isConfiguredFor(hosts: HostTable, network: Network, offset: bigint, mac: string | undefined): boolean {
   const use = staticUsesIn(hosts, network, { first: offset, last: offset }).find((each) => each.mac === mac);
   if (!use) return false;
@@ -51,7 +51,7 @@ export function refuseStatic(hosts: HostTable, network: Network, event: IpAlloca
   if (!place) return;
   const uses = staticUsesIn(hosts, network, { first: place.offset, last: place.last });
   const own = uses.filter((use) => standsFor({ ...place.attributes, ...event }, use));
-  // The report of an offline node may be outdated, so within a cluster the agent decides, which reads the current files.
+  // The report of an offline node may be outdated. Within a cluster, the agent therefore decides, because it reads the current files.
   const isSettled = (use: StaticUse) =>
     own.some(({ ip, guest }) => ip === use.ip && isSameCluster(hosts, guest.host, use.guest.host));
   const rival = uses.find((use) => !isSettled(use));
@@ -60,7 +60,7 @@ export function refuseStatic(hosts: HostTable, network: Network, event: IpAlloca
   throw new PoolError('address_reserved', text, { field: 'ip', ip: rival.ip, network: network.id });
 }
 
-/** Makes the choice of an address skip the static ones, as it skips those of unknown devices. */
+/** Wraps `strangers` so that the allocator skips static addresses, just as it skips the addresses of unknown devices. */
 export function avoidingStatic(strangers: Strangers, hosts: HostTable): Strangers {
   const findStatic = (network: Network, span: Span) => {
     const [use] = staticUsesIn(hosts, network, span);

@@ -27,7 +27,7 @@ export interface VmOwnershipOptions {
  */
 export function refuseForeignVms(options: VmOwnershipOptions, scope: Scope, decision: Decision<unknown>): void {
   const { host } = scope;
-  // Only the routes of agents give assurances. They have their own test, which lets a host take over a VM whose MAC it knows.
+  // Only the routes of agents set `assurances`. Those routes have their own check, which lets a host take over a VM whose MAC it knows.
   if (host === undefined || decision.assurances) return;
   for (const event of decision.events) {
     refuseLinked(options.pool, event);
