@@ -1,3 +1,13 @@
+/*
+ * This folder is the allocator. `AddressSpace` (usually in a variable named `pool`) is its whole in-memory state: every `Network`
+ * (network.ts) and every container. A network holds its `Allocation`s and `Reservation`s, and identifies an address by its offset from
+ * the network's origin. A `NetworkPool` is something else: a named range inside one network.
+ *
+ * To follow a change, begin with its event in events.ts. A function in decide/ returns the event, rules/ checks it, and
+ * `AddressSpace.apply` updates the state. snapshot.ts and export.ts turn the state back into events and records, and reducer.ts connects
+ * all of this to the stores.
+ */
+
 import { joined } from '../collections/joined.ts';
 import { finish, type Steps } from '../collections/steps.ts';
 import { parseAddress } from '../net/address.ts';
@@ -27,19 +37,22 @@ import type { TallyFact } from './table/tally.ts';
 import { VmIndex } from './table/vm-index.ts';
 import { isContainerEvent, Tree } from './tree/tree.ts';
 
-/** With so few networks, asking each for a VM is as fast as an index, which costs time and memory for every allocation. */
+/**
+ * Up to this many networks, a VM is found by searching each network. That is as fast as a global index, which costs time and memory for
+ * every allocation.
+ */
 const FEW_NETWORKS = 8;
-/** The cost of making a network; see {@link Steps}. */
+/** The cost of creating a network; see {@link Steps}. */
 const MAKE = 40;
 
 /** The networks of all VRFs with their allocations. Only {@link apply} changes the state, apart from the passing of time. */
 export class AddressSpace {
   readonly #networks = new NetworkIndex();
-  /** The containers, and what lies in them. */
+  /** The containers, and the networks and containers inside them. */
   readonly tree = new Tree(this.#networks);
   readonly deleted = new DeletedBlocks();
   readonly timed = new DueNetworks(nextExpiry);
-  /** Set by the service; not a part of the state. */
+  /** The devices that were seen at unallocated addresses. The service sets this field; it is not part of the stored state. */
   strangers: Strangers | undefined;
   readonly #records: AllocationRecords;
   readonly #cooling = new DueNetworks(nextCoolingEnd);
@@ -52,7 +65,7 @@ export class AddressSpace {
   /** See {@link prepareAdditions}. */
   readonly #additions = new WeakMap<PoolEvent, Network | undefined>();
 
-  /** @param seed of the hashes over owners and ids; random if clients choose them */
+  /** @param seed the seed for hashing owners and IDs; it should be random if clients choose them */
   constructor(seed = 0) {
     this.#seed = seed;
     this.#records = new AllocationRecords(seed);
@@ -72,7 +85,10 @@ export class AddressSpace {
     return joined(this.tree.vrfs.map((vrf) => this.inVrf(vrf)));
   }
 
-  /** What `capture` returns for each of some networks as they are now, however late it is read; see {@link NetworkViews}. */
+  /**
+   * Yields the result of `capture` for each network as it was at the time of this call, however late it is read; see
+   * {@link NetworkViews}.
+   */
   view<T>(networks: Iterable<Network>, capture: (network: Network) => T): Generator<T, void, void> {
     return this.#views.open(networks, this.#added, capture);
   }
@@ -91,19 +107,19 @@ export class AddressSpace {
     return this.#networks.get(id);
   }
 
-  /** The network of an id. @throws PoolError `network_not_found` */
+  /** Returns the network with this ID. @throws PoolError `network_not_found` */
   network(id: string): Network {
     const network = this.#networks.get(id);
     if (!network) throw new PoolError('network_not_found', `No network has the id ${id}`, { network: id });
     return network;
   }
 
-  /** The networks with a name or CIDR, at most one in each VRF. */
+  /** Returns the networks whose name or CIDR is `label`; there is at most one in each VRF. */
   labelled(label: string): readonly Network[] {
     return this.#networks.labelled(label);
   }
 
-  /** The networks with a role, a site, and labels, in no order that means anything; all, if the filter is empty. */
+  /** Returns the networks whose metadata matches the filter, in no particular order. An empty filter matches all networks. */
   matching(filter: MetadataFilter): Iterable<Network> {
     return this.#networks.matching(filter) ?? this.#networks.all;
   }
@@ -114,12 +130,12 @@ export class AddressSpace {
     return address ? withoutMereCovers(this.#networks.containing(address, vrf), ip) : [];
   }
 
-  /** The networks of a VRF that have addresses in common with a CIDR, in order. */
+  /** Returns the networks of a VRF that overlap a CIDR, in address order. */
   allOverlapping(cidr: Cidr, vrf: string): Iterable<Network> {
     return this.#networks.allOverlapping(cidr, vrf);
   }
 
-  /** A network of a VRF that has an address in common with a CIDR. */
+  /** Returns any network of a VRF that overlaps a CIDR, other than `except`. */
   overlapping(cidr: Cidr, vrf: string, except?: Network): Network | undefined {
     return this.#networks.overlapping(cidr, vrf, except);
   }
@@ -144,7 +160,7 @@ export class AddressSpace {
     return this.#records.storedIds > 0;
   }
 
-  /** The allocation that an id is stored with. {@link ./allocation-id.ts findById} also finds derived ids. */
+  /** Returns the allocation with this stored ID. {@link ./allocation-id.ts findById} also finds derived IDs. */
   withStoredId(id: string): LocatedAllocation | undefined {
     for (const found of this.#records.withId(id)) {
       const network = this.#networks.get(found.network);
@@ -167,7 +183,7 @@ export class AddressSpace {
     return found;
   }
 
-  /** The allocations that hosts know under an ID; see {@link ./link.ts}. */
+  /** Returns the allocations of the VM that hypervisors know as `guestId`; see {@link ./link.ts}. */
   ofGuest(guestId: string): LocatedAllocation[] {
     return this.ofVm(guestId).filter(({ allocation }) => isOfGuest(allocation, guestId));
   }
@@ -187,28 +203,31 @@ export class AddressSpace {
     return this.#networks.beginsDomain(label);
   }
 
-  /** Whether an allocation of a VRF has a MAC. */
+  /** Whether any allocation in the VRF has this MAC. */
   hasMac(mac: string, vrf: string): boolean {
     const networks = this.#records.vms?.networksWithMac(mac).flatMap((id) => this.#networks.get(id) ?? []);
     return (networks ?? this.#networks.inVrf(vrf)).some((each) => each.vrf === vrf && each.byMac(mac).length > 0);
   }
 
-  /** The allocations of all networks, as records; {@link Network.byRecord} finds those of a network. Read only. */
+  /**
+   * The raw allocation records of all networks, for searching. {@link Network.byRecord} returns a record's allocation if it belongs to
+   * that network.
+   */
   get records(): Pick<AllocationRecords, 'containing' | 'read'> {
     return this.#records;
   }
 
-  /** Ends what ends by time: cool-downs, and what can be restored. @param now milliseconds since 1970 */
+  /** Expires cool-downs, and forgets deleted networks and containers that can no longer be restored. @param now milliseconds since 1970 */
   advance(now: number): void {
     this.deleted.advance(now);
     for (const network of this.#cooling.at(now)) network.advance(now);
   }
 
   /**
-   * Does the work of a split, merge, or move in advance, so that {@link apply} only has to exchange the networks. It changes nothing
-   * that can be read, and is ignored if one of the networks changes before the event is applied.
+   * Does the work of a split, merge, or move in advance, so that {@link apply} only has to swap the networks. Readers see no change. The
+   * prepared work is ignored if one of the networks changes before the event is applied.
    *
-   * @returns the steps that free what is left over; take them afterwards, whether or not the event was applied
+   * @returns steps that free the unused networks; the caller must run them afterwards, whether or not the event was applied
    */
   *prepare(event: NetworksReshaped): Steps<Steps> {
     const replacement = (this.#prepared = this.#replacementFor(event));
@@ -217,7 +236,7 @@ export class AddressSpace {
     return this.#discard(replacement);
   }
 
-  /** Makes the networks that events add in advance. Nothing has to be freed if the events are never applied. */
+  /** Creates in advance the networks that these events will add. Nothing has to be freed if the events are never applied. */
   *prepareAdditions(events: readonly PoolEvent[]): Steps {
     for (const event of events) {
       if (event.type === 'network_added') this.#additions.set(event, this.#make(event, event.vrf));
@@ -230,15 +249,15 @@ export class AddressSpace {
     yield* replacement.discard();
   }
 
-  /** An allocation whose owner would have two after a merge. */
+  /** Returns an allocation whose owner would have two allocations in the merged network, if there is one. */
   sharedOwnerOf(event: NetworksReshaped): LocatedAllocation | undefined {
     const prepared = this.#prepared;
     return prepared?.isReadyFor(event) ? prepared.sharedOwner : finish(findSharedOwner(this.#replacedBy(event)));
   }
 
   /**
-   * Applies an event: the only path for replay, for our own writes, and for those of other nodes. It cannot fail, because
-   * {@link ./rules/invariants.ts} finds events that contradict the state before.
+   * Applies an event. Replay, this node's writes, and the writes of other nodes all go through this method. It cannot fail, because
+   * {@link ./rules/invariants.ts} has already rejected any event that contradicts the state.
    */
   apply(event: PoolEvent): void {
     if (event.at !== undefined && event.at > this.#time) this.#time = event.at;
@@ -326,7 +345,7 @@ export class AddressSpace {
     const replacement = prepared ?? this.#replacementFor(event);
     if (!prepared) finish(replacement.fill());
     const { before, parts } = replacement;
-    // Parts that were prepared in advance have an earlier time in their retired addresses.
+    // Parts that were prepared in advance have an earlier time on their retired addresses, so take their settings from the event.
     for (const [index, stated] of event.parts.entries()) {
       const part = parts[index];
       if (part && (stated.retired ?? part.settings.retired))
@@ -365,7 +384,7 @@ export class AddressSpace {
     network.leave();
   }
 
-  /** A network that is not in the pool yet. */
+  /** Creates a network without adding it to the address space. */
   #make(part: NetworkPart, vrf: string | undefined): Network | undefined {
     const cidr = parseCidr(part.cidr);
     if (!cidr) return undefined;
@@ -382,7 +401,7 @@ export class AddressSpace {
     this.#networks.add(network);
     this.tree.added(network);
     if (this.#records.vms) network.indexIn(this.#records.vms);
-    // Here rather than at the first lookup, so that a start builds the index before any hook waits for it.
+    // Build the index here instead of at the first lookup, so that it is built during startup and no hook has to wait for it.
     else if (this.#networks.size > FEW_NETWORKS) {
       const vms = (this.#records.vms = new VmIndex(this.#seed));
       for (const each of this.networks) each.indexIn(vms);

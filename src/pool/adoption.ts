@@ -1,6 +1,6 @@
 import type { IpAdopted, IpAllocated, IpReleased } from './events.ts';
 
-/** An adoption as what it is to each owner: the end of what one had, and the beginning of what the other has. */
+/** Splits an adoption into two equivalent events: a release by the previous owner, and an allocation to the new owner. */
 export function sidesOf({ from, key: _, ...event }: IpAdopted): { ended: IpReleased; began: IpAllocated } {
   return {
     ended: { ...event, ...from, type: 'ip_released', reason: 'adopted' },

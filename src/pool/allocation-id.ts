@@ -9,15 +9,15 @@ import type { AddressSpace } from './address-space.ts';
 export { AllocationIds, type DerivedId };
 
 const DERIVED = /^(?:(.+)\.)?([0-9a-f]{8}|[0-9a-f]{32})-([0-9a-z]{1,11})$/;
-/** Safe in a URL, also as a path segment of its own. */
+/** The syntax of a stored ID, which is safe to use in a URL, even as a whole path segment. */
 const STORED = /^[A-Za-z0-9][\w.~-]{0,127}$/;
 
-/** Whether a text may be the id of an allocation. Every derived id is one. */
+/** Whether the text has the syntax of an allocation ID. All derived IDs do. */
 export function isAllocationId(text: string): boolean {
   return STORED.test(text);
 }
 
-/** What an id was derived from; undefined when it is not of that form. */
+/** Parses a derived ID into its VRF, address, and time. Returns undefined if the ID does not have that form. */
 export function parseAllocationId(id: string): DerivedId | undefined {
   const [, vrf = DEFAULT_VRF, digits, time] = DERIVED.exec(id) ?? [];
   if (digits === undefined || time === undefined || !isVrfName(vrf)) return undefined;
@@ -40,7 +40,7 @@ export interface IdLookup<N extends Searchable> {
   withStoredId(id: string): Found<N> | undefined;
 }
 
-/** The allocation with an id; undefined when it has ended, or when there never was one. */
+/** Returns the allocation with this ID, or undefined if it has been released or never existed. */
 export function findById<N extends Searchable>(pool: IdLookup<N>, id: string): Found<N> | undefined {
   return findDerived(pool, id) ?? pool.withStoredId(id);
 }
@@ -55,8 +55,8 @@ function findDerived<N extends Searchable>(pool: IdLookup<N>, id: string): Found
 }
 
 /**
- * The allocation that already has the id of a new one. Without stored ids there is none: an address is allocated once at a
- * time, and later allocations of it have later times.
+ * Returns the existing allocation that has the same ID as a new allocation. Without stored IDs there can be no collision, because an
+ * address has one allocation at a time, and later allocations of it have later times.
  */
 export function findSameId<N extends Searchable>(pool: IdLookup<N>, event: IpAllocated): Found<N> | undefined {
   if (event.id !== undefined) return findById(pool, event.id);
@@ -64,8 +64,8 @@ export function findSameId<N extends Searchable>(pool: IdLookup<N>, event: IpAll
 }
 
 /**
- * The time of a new allocation: now, unless its derived id would be one that is stored with another allocation. Then it is
- * the next millisecond that gives an id of its own.
+ * Returns the time to record for a new allocation. This is `now`, unless the derived ID would then equal the stored ID of another
+ * allocation; in that case it is the next millisecond that gives a unique ID.
  */
 export function allocationTime(pool: AddressSpace, network: Network, offset: bigint, now: number): number {
   if (!pool.hasStoredIds) return now;

@@ -35,7 +35,7 @@ export class Allocation implements Owner {
   /** Milliseconds since 1970. */
   readonly allocated_at: number;
   readonly attributes: Attributes;
-  /** Undefined: the id is derived; see {@link ./allocation-id.ts}. */
+  /** The stored ID, or undefined if the ID is derived; see {@link ./allocation-id.ts}. */
   readonly storedId: string | undefined;
 
   constructor(
@@ -56,7 +56,7 @@ export class Allocation implements Owner {
     this.storedId = storedId;
   }
 
-  /** How many addresses. */
+  /** The number of addresses. */
   get size(): bigint {
     return this.last - this.offset + 1n;
   }
@@ -67,7 +67,7 @@ export class Allocation implements Owner {
   }
 }
 
-/** Only the attributes of an object, without undefined ones. */
+/** Copies only the attribute fields of an object, and omits undefined values. */
 export function attributesOf(source: Attributes): Attributes {
   const { hostname, mac, description, tags, expires_at, ttl, prefix_length, missing_since, host } = source;
   const rare = missing_since ?? host ?? source.epoch ?? source.allocated_by ?? source.floating ?? source.meta;
@@ -78,23 +78,26 @@ export function attributesOf(source: Attributes): Attributes {
   return picked;
 }
 
-/** Only the owner of an object. */
+/** Copies only the owner fields of an object. */
 export function ownerOf({ vm_id, nic, key }: Owner): Owner {
   return key === undefined ? { vm_id, nic } : { vm_id, nic, key };
 }
 
-/** The id of an allocation as its events carry it: only when it is stored. */
+/** Returns the `id` field for an allocation's events. Events carry the ID only if it is stored, not derived. */
 export function identityOf({ storedId }: Allocation): { readonly id: string } | undefined {
   return storedId === undefined ? undefined : { id: storedId };
 }
 
-/** A unique key: no part of an owner contains NUL. Undefined for an owner that no later request can name. */
+/**
+ * Returns a map key for an owner, which is unique because no owner field contains NUL. Returns undefined for an owner with neither a VM
+ * nor an idempotency key, which no later request can refer to.
+ */
 export function ownerKey({ vm_id, nic, key }: Owner): string | undefined {
   if (vm_id !== '') return nic === '' ? vm_id : `${vm_id}\0${nic}`;
   return key === undefined ? undefined : `\0${key}`;
 }
 
-/** Whether two owners are the same. An owner without a key is never the same as another. */
+/** Whether two owners are the same. An owner with neither a VM nor an idempotency key never equals another owner. */
 export function sameOwner(a: Owner, b: Owner): boolean {
   const key = ownerKey(a);
   return key !== undefined && key === ownerKey(b);

@@ -3,26 +3,29 @@ import { markOf, type MarksChange } from '../marks.ts';
 import { isOnHost } from './decide/host.ts';
 import type { Attributes } from './events.ts';
 
-// An allocation is marked with each attachment that uses it, so that both change in one commit.
+// Each CNI attachment that uses an allocation is stored as a mark on that allocation, so that both change in one commit.
 
-/** One interface of a container, on a host, through one network configuration of CNI. */
+/** A CNI attachment: one interface of a container on a host, set up through one CNI network configuration. */
 export interface Attachment extends AttachmentReference {
   readonly host: string;
   /** The name of a guest whose attachments may use the address at the same time, as during a live migration. */
   readonly guest: string | undefined;
 }
 
-/** What every call about an attachment can tell. */
+/** The fields that every CNI call provides to identify an attachment. */
 export interface AttachmentReference {
-  /** Where to look first. The attachment may belong to another VM, which only the call that made it has named. */
+  /** The VM to search first. The attachment may belong to another VM, which was named only in the call that created it. */
   readonly vmId: string;
-  /** Identifies it among all attachments. Those of one host and configuration have a common prefix. */
+  /** The unique key of the attachment. The keys for one host and configuration have a common prefix. */
   readonly key: string;
-  /** For people; at most 255 characters. */
+  /** A human-readable description, of at most 255 characters. */
   readonly description: string;
 }
 
-/** For an allocation that goes to another VM, which the attachments of the previous VM must not release. */
+/**
+ * Removes all attachment marks. It is used when an allocation moves to another VM, so that the previous VM's attachments cannot release
+ * it.
+ */
 export const DETACHED: MarksChange = { addedByCni: null, attachments: null, attachedGuest: null } as const;
 
 function attachmentsOf({ meta }: Attributes = {}): [key: string, description: string][] {
@@ -33,7 +36,12 @@ export function attachmentKeysOf(attributes: Attributes): string[] {
   return attachmentsOf(attributes).map(([key]) => key);
 }
 
-/** @param current undefined for a new allocation @throws PoolError `host_mismatch` or `mac_taken` if the address is in use elsewhere */
+/**
+ * Returns the marks that add an attachment to an allocation.
+ *
+ * @param current the allocation's attributes, or undefined for a new allocation
+ * @throws PoolError `host_mismatch` or `mac_taken` if the address is in use elsewhere
+ */
 export function markAttached(attachment: Attachment, current: Attributes | undefined): MarksChange {
   if (current) refuseSecondUser(attachment, current);
   const { key, description, guest } = attachment;
@@ -44,7 +52,10 @@ export function markAttached(attachment: Attachment, current: Attributes | undef
   };
 }
 
-/** Undefined if nothing needs the allocation without these attachments. If it has a host, that hypervisor releases it. */
+/**
+ * Returns the marks that remove these attachments, or undefined if the allocation is no longer needed and should be released. An
+ * allocation that has a host is always kept, because that hypervisor releases it.
+ */
 export function markDetached(keys: readonly string[], current: Attributes): MarksChange | undefined {
   const others = attachmentsOf(current).filter(([key]) => !keys.includes(key));
   if (others.length > 0) return { attachments: new Map(others) };

@@ -14,19 +14,20 @@ interface Promised extends Owner, Attributes, Pick<IpAllocated, 'ip' | 'end_ip' 
 }
 
 /**
- * Keeps track of what the stale changes of an earlier release took from VMs, until the end of a replay. A promise ends when a later
- * record shows that its VM was told something newer, or that the address failed over to another VM.
+ * During replay, tracks the allocations that VMs lost through the stale changes of earlier releases (see {@link ./tolerance.ts}). Each is
+ * a "promise", because the VM was told that it had the address. A promise ends when a later event shows that the VM was told something
+ * newer, or that the address failed over to another VM.
  */
 export class BrokenPromises {
   readonly #pool: AddressSpace;
-  /** With their VRFs. The address identifies the network, whose ID may change in a split or merge. */
+  /** Maps each promise to its VRF. The network is looked up by address, because its ID may change in a split or merge. */
   readonly #promises = new Map<Promised, string>();
 
   constructor(pool: AddressSpace) {
     this.#pool = pool;
   }
 
-  /** Call it before a stale change is applied. */
+  /** Records the allocation that a stale change removes or overwrites. Call it before the change is applied. */
   addStale(network: Network, event: IpUpdated | IpAdopted | IpReleased): void {
     const current = network.byOffset(network.offsetOf(event.ip) ?? 0n);
     if (current && current.vm_id !== '') this.#add(network, promiseOf(network, current));
@@ -35,7 +36,7 @@ export class BrokenPromises {
     if (event.type === 'ip_adopted' && !current) this.#add(network, event);
   }
 
-  /** Call it before any other event is applied. */
+  /** Drops the promises that an event supersedes. Call it before applying any event that is not stale. */
   follow(event: PoolEvent): void {
     if (this.#promises.size === 0) return;
     switch (event.type) {
@@ -60,7 +61,7 @@ export class BrokenPromises {
     }
   }
 
-  /** The events that keep the promises. Apply each before reading the next. */
+  /** Yields the events that fulfill the remaining promises. Apply each event before reading the next. */
   *corrections(origin: Origin): Generator<PoolEvent> {
     for (const promised of [...this.#promises.keys()].reverse()) {
       const network = this.#networkOf(promised);
@@ -70,7 +71,7 @@ export class BrokenPromises {
     }
   }
 
-  /** An earlier promise to the same owner is kept: the attributes have been overwritten since. */
+  /** Adds a promise, unless the owner already has one in this network: the first has the attributes from before they were overwritten. */
   #add(network: Network, promised: Promised): void {
     if (!this.#in(network.id).some((other) => sameOwner(other, promised))) this.#promises.set(promised, network.vrf);
   }

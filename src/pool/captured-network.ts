@@ -5,7 +5,7 @@ import type { Reservation } from './reservation.ts';
 import type { CoolingSpan } from './space/cooling-span.ts';
 import { regionsOf } from './space/network-pools.ts';
 
-/** A network without its contents. */
+/** A network's identity and settings, without its allocations and reservations. */
 export type NetworkHead = Pick<
   Network,
   | 'id'
@@ -23,19 +23,22 @@ export type NetworkHead = Pick<
 /** A network at one moment, which can be read while the network changes. */
 export interface CapturedNetwork extends NetworkHead {
   readonly reservations: readonly Reservation[];
-  /** In the order of their addresses. Iterate over them once. */
+  /** The allocations in address order. They can be iterated only once. */
   readonly allocations: Iterable<Allocation>;
   /** The number of allocations. */
   readonly count: number;
   readonly coolingOnly: readonly CoolingSpan[];
   readonly returnable: readonly CoolingSpan[];
-  /** The offsets that the strategies allocated last. */
+  /** The offset that the strategy allocated last, for each search cursor that is set. */
   readonly cursors: readonly bigint[];
 }
 
 const NONE: readonly never[] = [];
 
-/** A change may have to wait for this, so it copies references and leaves all other work to the reader. */
+/**
+ * Captures the current state of a network. A change may be waiting for this call, so it only copies references and leaves all other work
+ * to the reader.
+ */
 export function capture(network: Network): CapturedNetwork {
   const { reservations, released } = network;
   return {
@@ -64,7 +67,7 @@ export type CapturedContainer = Pick<
   'id' | 'vrf' | 'vrfField' | 'cidrText' | 'settings' | 'created_at' | 'updated_at' | 'created_by'
 >;
 
-/** Containers as they are now, however late they are read. It copies only the two members that can change. */
+/** Captures the current state of containers, for reading later. It copies only the two fields that can change. */
 export function captureContainers(containers: readonly Container[]): Generator<CapturedContainer> {
   const allSettings = containers.map(({ settings }) => settings);
   const times = containers.map(({ updated_at }) => updated_at);

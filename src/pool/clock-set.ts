@@ -8,21 +8,21 @@ import type { Network } from './network.ts';
 import { coolingAt } from './space/network-pools.ts';
 import { snapshotPartsOf } from './snapshot.ts';
 
-/** How long released addresses cool and are sticky. */
+/** The settings that say how long released addresses cool down and stay sticky. */
 type Cooling = Pick<NetworkSettings, 'cooldown_seconds' | 'sticky_seconds'>;
 
-/** A clock was set, and some times before that were wrong. */
+/** A correction of the system clock, which showed that some recorded times are wrong. */
 export interface ClockSet {
-  /** Milliseconds since 1970: what began at a wrong time begins now instead. */
+  /** The correct time, in milliseconds since 1970. Periods that began at a wrong time are restarted at this time. */
   readonly now: number;
   readonly isWrong: (time: number) => boolean;
 }
 
 /**
- * Lets leases, reservations, and cool-downs of a network begin again that began at a wrong time. Each lasts as long as it was
- * granted for: how much of that has passed is unknown. The same goes for the network itself, if it is reserved until a wrong time.
+ * Restarts the leases, reservations, and cool-downs of a network that began at a wrong time. Each gets its full duration again, because
+ * it is unknown how much of it has passed. The expiry of a network with the status `reserved` is corrected in the same way.
  *
- * @returns groups of events; all of a group belong into one commit
+ * @returns groups of events; the events of one group must be in the same commit
  */
 export function* decideClockSet(network: Network, set: ClockSet, origin: Origin): Generator<PoolEvent[]> {
   const { id, vrfField, cidrText: cidr, gatewayText: gateway = null, settings, updated_at } = network;
@@ -53,10 +53,10 @@ export function* decideClockSet(network: Network, set: ClockSet, origin: Origin)
 }
 
 /**
- * An event of a snapshot whose lease, reservation, or cool-down begins now if it began at a wrong time; otherwise the same
- * event. A reservation ends when its client says: that time is wrong only if it fits a wrong beginning.
+ * Returns a snapshot event with its lease, reservation, or cool-down restarted at `now` if it began at a wrong time, and otherwise the
+ * same object. A client chooses the expiry of a reservation, so the expiry is moved only if both it and the creation time are wrong.
  *
- * @param settings of its network, by which released addresses cool
+ * @param settings the cool-down and sticky periods that apply to the event's address
  */
 export function beginAgain<E extends PoolEvent>(event: E, { now, isWrong }: ClockSet, settings: Cooling): E {
   switch (event.type) {
@@ -88,11 +88,11 @@ export function beginAgain<E extends PoolEvent>(event: E, { now, isWrong }: Cloc
 }
 
 /**
- * An event of a snapshot as if nothing had happened after a time: what began later begins then. An allocation keeps its id.
+ * Rewrites a snapshot event so that anything that happened after `time` happens at `time` instead. An allocation keeps its ID.
  *
  * @param time milliseconds since 1970
  * @param settings as for {@link beginAgain}
- * @returns the same event if nothing in it is later
+ * @returns the same object if nothing in the event happened after `time`
  */
 export function notAfter(event: PoolEvent, time: number, settings: Cooling = {}): PoolEvent {
   const again = beginAgain(event, { now: time, isWrong: (other) => other > time }, settings);

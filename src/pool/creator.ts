@@ -1,10 +1,13 @@
 import type { Origin } from './events.ts';
 
-/** The actor of events that only a snapshot has, where nobody else is known. */
+/** The actor of an event that was generated for a snapshot, when the original actor is unknown. */
 export const SNAPSHOT_ACTOR = 'snapshot';
 const NOBODY: ReadonlySet<string> = new Set(['', 'anonymous', 'ippool', SNAPSHOT_ACTOR]);
 
-/** Who has added a network or container, as far as its event says: a snapshot repeats the actor. Undefined: nobody with a name. */
+/**
+ * Returns who added a network or container, from the actor of its event, which snapshots preserve. Returns undefined for an anonymous or
+ * internal actor.
+ */
 export function creatorOf({ actor }: Pick<Origin, 'actor'>): string | undefined {
   return NOBODY.has(actor) ? undefined : actor;
 }

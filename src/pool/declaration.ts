@@ -1,7 +1,7 @@
 import { markOf, type MarksChange } from '../marks.ts';
 import type { Attributes } from './attributes.ts';
 
-// A declaration lists all NICs of a VM. It marks their allocations, because a later declaration may release only those.
+// A declaration lists all NICs of a VM. It marks their allocations, because a later declaration may release only marked allocations.
 
 /** Removes the marks of a declaration. */
 export const UNDECLARED: MarksChange = { position: null, instance: null } as const;

@@ -3,17 +3,18 @@ import type { Owner } from './events.ts';
 import type { Network } from './network.ts';
 import { spellingsOf, storedOwner } from './normalize.ts';
 
-/** As {@link storedOwner}, but the UUID of a linked domain stands for its VM. */
+/** Like {@link storedOwner}, but first replaces the UUID of a linked domain with the ID of its VM. */
 export function linkedOwner(network: Network, owner: Owner): Owner {
   const linked = network.linkedTo(owner.vm_id)[0];
   return storedOwner(network, linked ? { ...owner, vm_id: linked.vm_id } : owner);
 }
 
 /**
- * The owner that a hook means. A hook leaves a VM's first NIC unnamed, and names the others after their MACs, but a declaration gives
- * them names of its own. So a NIC that has no allocation under the hook's name is the declared one with its MAC, or the first one.
+ * Resolves the owner in a hook's request. A hook leaves a VM's first NIC unnamed and names the others after their MACs, whereas a
+ * declaration chooses its own NIC names. So if no allocation exists under the hook's name, the owner is the declared NIC with the same
+ * MAC or, for the unnamed NIC, the first declared NIC.
  *
- * @param mac that of the NIC, if the hook knows it
+ * @param mac the NIC's MAC, if the hook knows it
  */
 export function ownerForHook(network: Network, requested: Owner, mac?: string): Owner {
   const owner = linkedOwner(network, requested);

@@ -4,8 +4,8 @@ import type { ContainerRemoved, Restorable, NetworkRemoved, PoolEvent } from './
 export type Deletion = (NetworkRemoved | ContainerRemoved) & { readonly kept: Restorable };
 
 /**
- * Networks and containers that were deleted and can be restored. Their addresses and names are free: all that is left of them is
- * in the event that removed them.
+ * The deleted networks and containers that can still be restored. Their addresses and names are free for reuse, and their data is kept
+ * only in the event that removed them.
  */
 export class DeletedBlocks {
   readonly #byId = new Map<string, Deletion>();
@@ -23,18 +23,18 @@ export class DeletedBlocks {
     }
   }
 
-  /** Those that can be restored at a time, the first deleted first. @param now milliseconds since 1970 */
+  /** Returns the deletions that can still be restored, oldest first. @param now milliseconds since 1970 */
   at(now: number): Deletion[] {
     return [...this.#byId.values()].filter(({ kept }) => kept.until > now);
   }
 
-  /** One of {@link at}. */
+  /** Returns the deletion of this network or container, if it can still be restored. */
   find(id: string, now: number): Deletion | undefined {
     const deletion = this.#byId.get(id);
     return deletion && deletion.kept.until > now ? deletion : undefined;
   }
 
-  /** Forgets those whose time has ended, up to the first that has not. @param now milliseconds since 1970 */
+  /** Forgets expired deletions, oldest first, and stops at the first that has not expired. @param now milliseconds since 1970 */
   advance(now: number): void {
     for (const [id, { kept }] of this.#byId) {
       if (kept.until > now) return;

@@ -4,7 +4,7 @@ import { DEFAULT_VRF } from '../net/vrf.ts';
 import type { IpAllocated, IpReleased } from './events.ts';
 import type { LocatedAllocation } from './located-allocation.ts';
 
-/** What an id is derived from. */
+/** The values from which an allocation ID is derived. */
 export interface DerivedId {
   readonly vrf: string;
   readonly ip: string;
@@ -13,16 +13,16 @@ export interface DerivedId {
 }
 
 /**
- * Writes the ids of allocations. Clients treat them as opaque. An id is derived from the VRF, the first address, and the
- * time of the allocation, so that nothing has to be stored for it:
+ * Formats allocation IDs, which clients treat as opaque. An ID is derived from the allocation's VRF, first address, and time, so that it
+ * does not have to be stored:
  *
  *     ac100002-mi8zb3k1        172.16.0.2 in the VRF default; milliseconds since 1970 with the digits 0-9 a-z
  *     blue.ac100002-mi8zb3k1   the same in the VRF blue; the last dot ends the VRF
  *
- * Where clients know an allocation by another id, that one is stored with it; see `id` in {@link ./events.ts}.
+ * If clients know an allocation by a different ID, that ID is stored with the allocation; see `id` in {@link ./events.ts}.
  */
 export class AllocationIds {
-  // Consecutive allocations are often of the same millisecond, and its text is expensive.
+  // Cache the last formatted time: formatting is expensive, and consecutive allocations often fall in the same millisecond.
   #lastAt = Number.NaN;
   #lastText = '';
 
@@ -31,13 +31,13 @@ export class AllocationIds {
     return storedId ?? this.#text(network.vrf, network.cidr.family, network.origin + offset, allocated_at);
   }
 
-  /** The id of the allocation that an event begins or ends. */
+  /** Returns the ID of the allocation that an event creates or releases. */
   ofEvent(event: IpAllocated | IpReleased): string {
     const { id, vrf = DEFAULT_VRF, ip, at, allocated_at = at } = event;
     return id ?? this.ofDerived({ vrf, ip, allocated_at });
   }
 
-  /** The derived id of an allocation whose address is text; "" when the text is no address. */
+  /** Derives an ID from an address given as text. Returns "" if the text is not a valid address. */
   ofDerived({ vrf, ip, allocated_at }: DerivedId): string {
     const address = parseAddress(ip);
     return address ? this.#text(vrf, address.family, address.value, allocated_at) : '';

@@ -6,23 +6,24 @@ import type { Network } from './network.ts';
 import { isSameVm } from './normalize.ts';
 import { DISPUTE_PREFIX } from './reservation-kind.ts';
 
-// An earlier release could promise one address to two VMs. One of them has the allocation. The other gets a reservation with a
-// special ID, which keeps the address from further VMs and survives snapshots, backups, exports, and migrations like any other.
+// An earlier release could give one address to two VMs. One VM has the allocation. The other gets a reservation with a special ID, called
+// a dispute, which keeps further VMs from getting the address. Like any reservation, it survives snapshots, backups, exports, and
+// migrations.
 
-/** An address that was promised to a VM, and that another one has. */
+/** An address that was promised to one VM, but is allocated to another. */
 interface Dispute extends Span {
   /** The ID of the reservation. */
   readonly id: string;
   /** Completes a sentence that begins with the address. */
   readonly problem: string;
   readonly remedy: string;
-  /** Ends the dispute in favor of the VM that has the allocation. */
+  /** The CLI command that ends the dispute in favor of the VM that has the allocation. */
   readonly command: string;
 }
 
 type Promised = Pick<IpAdopted, 'ip' | 'end_ip' | 'vm_id' | 'nic' | 'allocated_at' | 'expires_at'>;
 
-/** The reservation for a VM whose address has gone to another one. */
+/** Returns the fields of the reservation for a VM whose address was given to another VM. */
 export function disputeFor({ ip, end_ip, vm_id, nic, allocated_at, expires_at }: Promised) {
   return {
     reservation: DISPUTE_PREFIX + new AllocationIds().ofDerived({ vrf: DEFAULT_VRF, ip, allocated_at }),
@@ -34,7 +35,7 @@ export function disputeFor({ ip, end_ip, vm_id, nic, allocated_at, expires_at }:
   } satisfies Partial<ReservationAdded>;
 }
 
-/** A dispute lasts until its reservation is deleted, or the other VM releases the address. */
+/** Returns the open disputes of a network. A dispute lasts until its reservation is deleted, or the other VM releases the address. */
 export function disputesIn(network: Network): Dispute[] {
   return [...network.reservations.values()].flatMap(({ id, kind, first, last, owner }) => {
     const holder = kind === 'dispute' ? network.within({ first, last }) : undefined;

@@ -1,21 +1,21 @@
 import FlatQueue from 'flatqueue';
 import type { Network } from './network.ts';
 
-/** Finds the networks in which something has ended by a time, without visiting the others. */
+/** Finds the networks in which something, such as a lease or cool-down, is due to expire, without visiting the other networks. */
 export class DueNetworks {
   readonly #nextOf: (network: Network) => number;
-  /** Those that have changed or were due since they were last examined. */
+  /** The networks to examine again, because they have changed or become due. */
   readonly #unknown = new Set<Network>();
-  /** IDs by time. An entry is stale unless `#waiting` has the same time. */
+  /** Network IDs, ordered by due time. An entry is stale unless `#waiting` has the same time for that network. */
   readonly #queue = new FlatQueue<string>();
   readonly #waiting = new Map<string, { readonly network: Network; readonly until: number }>();
 
-  /** @param nextOf when the next thing ends in a network, in milliseconds since 1970; Infinity: never */
+  /** @param nextOf returns a network's next due time in milliseconds since 1970, or Infinity if there is none */
   constructor(nextOf: (network: Network) => number) {
     this.#nextOf = nextOf;
   }
 
-  /** Call it with every change that may make a network due earlier. */
+  /** Marks a network to be examined again. Call it for every change that may make the network due earlier. */
   add(network: Network): void {
     this.#unknown.add(network);
   }
@@ -25,7 +25,7 @@ export class DueNetworks {
     this.#waiting.delete(network.id);
   }
 
-  /** @param now milliseconds since 1970 */
+  /** Returns the networks that are due. @param now milliseconds since 1970 */
   at(now: number): Network[] {
     for (let until = this.#queue.peekValue(); until !== undefined && until <= now; until = this.#queue.peekValue()) {
       const waiting = this.#waiting.get(this.#queue.pop() as string);

@@ -17,7 +17,7 @@ export function hasStarted(allocations: readonly LocatedAllocation[]): boolean {
   return allocations.some(({ allocation }) => isEpochOfStart(allocation.attributes.epoch));
 }
 
-/** The highest of these epochs as an address stores it: undefined unless it comes from a start. */
+/** Returns the highest epoch that comes from a start, or undefined if none does. */
 export function latestStartOf(...epochs: readonly (number | undefined)[]): number | undefined {
   const starts = epochs.filter(isEpochOfStart);
   return starts.length > 0 ? Math.max(...starts) : undefined;

@@ -8,7 +8,7 @@ import type { Network } from './network.ts';
 import type { Reservation } from './reservation.ts';
 import { kindOf } from './reservation-kind.ts';
 
-// What events say, as the records that a network keeps.
+// Converts events into the objects that a network stores: allocations, cooling spans, and reservations.
 
 /** The allocation that an event adds. */
 export function allocationOf(

@@ -25,98 +25,100 @@ export interface Owner {
 /** The network of an event, and the VRF of that network. */
 export interface InNetwork {
   readonly network: string;
-  /** Absent: `default`. */
+  /** The VRF, which is omitted if it is `default`. */
   readonly vrf?: string;
 }
 
 export interface NetworkAdded extends Origin, NetworkSettings, InNetwork {
   readonly type: 'network_added';
   readonly cidr: string;
-  /** Absent: none. */
+  /** Absent if the network has no gateway. */
   readonly gateway?: string;
-  /** Of an import: when the network was first added. Absent: at `at`. */
+  /** Set by an import or restore: when the network was first added. Defaults to `at`. */
   readonly created_at?: number;
-  /** Of a snapshot or an import, when it is later than that. */
+  /** Set by a snapshot, import, or restore: when the network was last changed, if that was after its creation. */
   readonly updated_at?: number;
-  /** It was deleted until now. */
+  /** Set if this event restores a deleted network. */
   readonly restored?: true;
 }
 
-/** All settings after the change. */
+/** Changes a network. The event carries all settings as they are after the change. */
 export interface NetworkUpdated extends Origin, NetworkSettings, InNetwork {
   readonly type: 'network_updated';
   /** The names of the settings that an update changes. Absent in events of earlier releases. */
   readonly changed?: readonly string[];
-  /** Absent: unchanged. */
+  /** The new CIDR; absent if it is unchanged. */
   readonly cidr?: string;
-  /** Null: removed; absent: unchanged. */
+  /** The new gateway; null removes it, and absent leaves it unchanged. */
   readonly gateway?: string | null;
 }
 
-/** What restores a network or container that is removed. */
+/** The data needed to restore a deleted network or container. */
 export interface Restorable {
-  /** Of an import: since when it is deleted; milliseconds since 1970. Absent: since its removal. */
+  /** Set by an import: the time of the original deletion, in milliseconds since 1970. Defaults to the time of the removal event. */
   readonly since?: number;
-  /** For how long; milliseconds since 1970. */
+  /** Until when it can be restored; milliseconds since 1970. */
   readonly until: number;
-  /** How many allocations the deletion has released. Absent unless the network was drained, in imports, and in events of earlier releases. */
+  /** How many allocations the deletion released. Absent if the network was not drained, in imports, and in events of earlier releases. */
   readonly allocations?: number;
-  /** As a snapshot would have it, without allocations. Empty: nothing restores it any longer. */
+  /** The snapshot events that recreate the network or container, without allocations. If empty, it can no longer be restored. */
   readonly events: readonly (NetworkAdded | ContainerChanged | ReservationAdded)[];
 }
 
-/** Its allocations, which only a drained network may have, are released by earlier events of the same commit. */
+/** Removes a network. Only a drained network can be removed with allocations, and earlier events release them first. */
 export interface NetworkRemoved extends Origin, InNetwork {
   readonly type: 'network_removed';
   readonly cidr: string;
-  /** Absent: nothing restores it. A snapshot begins with the removals of what can be restored. */
+  /** Absent if the network cannot be restored. A snapshot begins with the removal events of everything that can be restored. */
   readonly kept?: Restorable;
 }
 
-/** A network that an event leaves, with all of its settings. */
+/** A network that results from a split, merge, or move, with all of its settings. */
 export interface NetworkPart extends NetworkSettings {
   readonly network: string;
   readonly cidr: string;
-  /** Absent: none. */
+  /** Absent if the network has no gateway. */
   readonly gateway?: string;
-  /** Allocated addresses that it gets from other networks, or, if negative, loses to them; for the use over time. */
+  /** How many allocated addresses this network gains from other networks, or loses to them if negative. Used for the usage history. */
   readonly moved?: number;
 }
 
 /**
- * Networks in the place of others. What is at an address stays there: allocations, reservations, and cooling addresses belong to
- * the network that has the address from now on, so the event need not list them.
+ * Replaces networks with others, in a split, merge, or move. Allocations, reservations, and cooling addresses keep their addresses and
+ * belong to whichever new network contains them, so the event does not list them.
  */
 export interface NetworksReshaped extends Origin, InNetwork {
   readonly type: 'networks_reshaped';
-  /** That of `network` until now. */
+  /** The CIDR of `network` before the change. */
   readonly cidr: string;
-  /** The ids of further networks whose place is taken. */
+  /** The IDs of the other networks that a merge absorbs. */
   readonly merged?: readonly string[];
-  /** The VRF of the parts, if it is another one. The allocations keep the ids that they had. */
+  /** The target VRF of a move. The allocations keep their IDs. */
   readonly to_vrf?: string;
-  /** The first one has the id of `network`. */
+  /** The resulting networks. The first keeps the ID of `network`. */
   readonly parts: readonly NetworkPart[];
 }
 
-/** Has all settings of the container. Containers and networks never share an ID; see {@link ./tree/container.ts}. */
+/**
+ * Adds or updates a container, and carries all its settings. Containers and networks never share an ID; see {@link ./tree/container.ts}.
+ */
 export interface ContainerChanged extends Origin, ContainerSettings, InNetwork {
   readonly type: 'container_added' | 'container_updated';
   /** The names of the settings that an update changes. Absent in events of earlier releases. */
   readonly changed?: readonly string[];
   readonly cidr: string;
-  /** Of a snapshot or an import, if not at `at`: when it was first added, and last changed. */
+  /** When the container was first added, and last changed. A snapshot, import, or restore sets these if they differ from `at`. */
   readonly created_at?: number;
   readonly updated_at?: number;
-  /** It was deleted until now. */
+  /** Set if this event restores a deleted container. */
   readonly restored?: true;
 }
 
-/** What is in it stays. */
+/** Removes a container. The networks and containers inside it remain. */
 export interface ContainerRemoved extends Origin, InNetwork {
   readonly type: 'container_removed';
   readonly cidr: string;
-  /** As for a network. */
+  /** See {@link NetworkRemoved.kept}. */
   readonly kept?: Restorable;
 }
 
@@ -128,7 +130,7 @@ export interface ReservationAdded extends Origin, InNetwork {
   readonly reservation: string;
   readonly range: string;
   readonly reason: string;
-  /** Present only if the wording would mislead. Read it with `kindOf`. */
+  /** Present only if the kind cannot be inferred correctly from `reason` and the other fields. Read it with `kindOf`. */
   readonly kind?: ReservationKind;
   /** The responsible person or team. */
   readonly owner?: string;
@@ -136,13 +138,13 @@ export interface ReservationAdded extends Origin, InNetwork {
   readonly held_for?: readonly string[];
   /** The MACs to which those hosts may have served the address. */
   readonly held_macs?: readonly string[];
-  /** For a hold: the token whose quota limits it. */
+  /** For a hold: the token whose quota the hold counts against. */
   readonly charged_to?: string;
   readonly vm_id?: string;
   readonly nic?: string;
   /** Milliseconds since 1970. */
   readonly expires_at?: number;
-  /** Of an import: when it was first made; milliseconds since 1970. Absent: at `at`. */
+  /** Set by an import or restore: when the reservation was first made, in milliseconds since 1970. Defaults to `at`. */
   readonly created_at?: number;
 }
 
@@ -157,16 +159,16 @@ export interface ReservationRemoved extends Origin, InNetwork {
 interface Place extends InNetwork {
   readonly ip: string;
   readonly end_ip?: string;
-  /** The pool that it was allocated or released in. Only the use over time reads it. */
+  /** The pool in which the address was allocated or released. Only the usage history reads this field. */
   readonly pool?: string;
 }
 
-/** The id of an allocation, in all its events. */
+/** The ID of an allocation, as all its events carry it. */
 interface Identity {
   /**
-   * Absent: the id is derived from the VRF, the first address, and the time of the allocation; see
-   * {@link ./allocation-id.ts}. Present where that would be another id than clients know: after an import, or once the
-   * allocation has moved. It has the form of {@link isAllocationId} and no other allocation has it, in any VRF.
+   * The stored ID. If it is absent, the ID is derived from the allocation's VRF, first address, and time; see {@link ./allocation-id.ts}.
+   * It is present if the derived ID would differ from the ID that clients know: after an import, or after the allocation has moved. It
+   * must satisfy {@link isAllocationId} and be unique across all VRFs.
    *
    * Set it on `ip_allocated` only; later events repeat it. Decide such an event while no other transaction runs
    * (`commitExclusive` with `ALL`), after `findById` has found no allocation with that id.
@@ -176,29 +178,32 @@ interface Identity {
 
 export interface IpAllocated extends Origin, Owner, Attributes, Place, Identity {
   readonly type: 'ip_allocated';
-  /** Its network was chosen for its owner, who gets one address in all networks that a request selects: see {@link ./rules/claims.ts}. */
+  /**
+   * Set if ippool chose the network from several that the request selects. The owner must get only one address across all of them; see
+   * {@link ./rules/claims.ts}.
+   */
   readonly selected?: true;
-  /** Not chosen by the strategy, so it does not move the search cursor. */
+  /** Set if the strategy did not choose the address. The search cursor then stays where it is. */
   readonly requested?: true;
-  /** Of an import: when it was first allocated; milliseconds since 1970. Absent: at `at`. */
+  /** Set by an import: when the address was first allocated, in milliseconds since 1970. Defaults to `at`. */
   readonly allocated_at?: number;
-  /** Of a cooling address: when its cool-down, which ends now, would have ended; milliseconds since 1970. */
+  /** Set if this allocation cuts a cool-down short: when the cool-down would have ended, in milliseconds since 1970. */
   readonly was_cooling_until?: number;
 }
 
-/** All attributes after the change. */
+/** Changes the attributes of an allocation. The event carries all attributes as they are after the change. */
 export interface IpUpdated extends Origin, Owner, Attributes, Place, Identity {
   readonly type: 'ip_updated';
-  /** When it was allocated, from which its id is derived; milliseconds since 1970. Absent in events of earlier releases. */
+  /** When the address was allocated, in milliseconds since 1970; the ID is derived from this. Absent in events of earlier releases. */
   readonly allocated_at?: number;
-  /** The old values of the attributes that change; null: it was not set. Absent in events of earlier releases. */
+  /** The old values of the changed attributes, with null for one that was not set. Absent in events of earlier releases. */
   readonly before?: { readonly [Name in keyof Attributes]?: Attributes[Name] | null };
 }
 
-/** An allocation has another owner from now on. With all attributes, so that history needs no second look. */
+/** Transfers an allocation to another owner. The event carries all attributes, so that the history does not need earlier events. */
 export interface IpAdopted extends Origin, Owner, Attributes, Place, Identity {
   readonly type: 'ip_adopted';
-  /** Its owner until then. */
+  /** The previous owner. */
   readonly from: Owner;
   /** When it was first allocated; milliseconds since 1970. */
   readonly allocated_at: number;
@@ -206,16 +211,16 @@ export interface IpAdopted extends Origin, Owner, Attributes, Place, Identity {
 
 export type ReleaseReason = 'released' | 'expired' | 'reconciled' | 'network_removed' | 'adopted' | 'renumbered';
 
-/** Includes the attributes, so that the history can show them without the earlier events. */
+/** Releases an allocation. The event carries its attributes, so that the history can show them without the earlier events. */
 export interface IpReleased extends Origin, Owner, Attributes, Place, Identity {
   readonly type: 'ip_released';
-  /** Absent: released. */
+  /** Defaults to `released`. */
   readonly reason?: ReleaseReason;
   /** Milliseconds since 1970. */
   readonly allocated_at?: number;
-  /** Until then, only its previous owner can get it; milliseconds since 1970. Absent: free at once. */
+  /** Until this time (milliseconds since 1970), only the previous owner can get the address. If absent, the address is free at once. */
   readonly cooling_until?: number;
-  /** Until then, its previous owner gets it again if it is free; milliseconds since 1970. */
+  /** Until this time (milliseconds since 1970), the previous owner gets the address back if it is still free. */
   readonly sticky_until?: number;
 }
 
@@ -224,11 +229,11 @@ export interface IpCooling extends Partial<Origin>, Owner, Place {
   readonly type: 'ip_remembered';
   readonly cooling_until?: number;
   readonly sticky_until?: number;
-  /** The owner has had another address since, so it gets this one only on request. */
+  /** Set if the owner has had another address since, and so gets this address back only by requesting it. */
   readonly superseded?: true;
 }
 
-/** Written by a snapshot only: the address that was allocated last, so that round robin continues behind it. */
+/** Written only by snapshots: the address that was allocated last, so that round robin continues after it. */
 export interface CursorMoved extends Partial<Origin>, InNetwork {
   readonly type: 'cursor_moved';
   readonly ip: string;

@@ -18,16 +18,16 @@ export interface ExportFilter {
 }
 
 /**
- * The state of a pool as records for people and programs; {@link ./decide/restore.ts} makes the same state of them. Members
- * have the names of the API and one order, and are absent where they would say nothing. Search cursors are not included:
- * each node of a cluster has its own.
+ * Exports the state as records for people and programs; {@link ./decide/restore.ts} rebuilds the same state from them. Fields use the
+ * API's names, have a fixed order, and are omitted when empty. Search cursors are not exported, because each node of a cluster has its
+ * own.
  */
 export function exportOf(pool: AddressSpace, { now, includes }: ExportFilter) {
   const networks = pool.ordered();
   const containers = captureContainers(joined(pool.tree.vrfs.map((vrf) => pool.tree.inVrf(vrf))));
   const deleted = pool.deleted.at(now).filter(({ network }) => includes(network));
   const ids = new AllocationIds();
-  /** Each section has its own view, so that nothing is kept of a network once the section has passed it. */
+  /** Opens a separate view for each section, so that a network's captured data can be freed once that section has passed it. */
   const view = <T>(read: (network: Network) => T) =>
     pool.view(networks, (network) => (includes(network.id, network.vrf) ? read(network) : undefined));
   const added = view((network) => [networkAdded(network)]);
@@ -55,10 +55,10 @@ export function exportOf(pool: AddressSpace, { now, includes }: ExportFilter) {
   };
 }
 
-/** Steps without a record after which a reader gets the chance to pause. */
+/** After this many steps without a record, the export yields undefined so that the reader can pause. */
 const IDLE_STEPS = 1000;
 
-/** @param networks the events of each; undefined: it has none */
+/** @param networks the events of each network, or undefined for a network that has none */
 function* records<E>(
   networks: Iterable<Iterable<E> | undefined>,
   toRecord: (event: E) => object | undefined,
@@ -90,7 +90,7 @@ function networkRecord(event: NetworkAdded): object {
   });
 }
 
-/** With the members that every network has, so that earlier releases name the one that they do not know. */
+/** Includes the fields that every network must have, so that an earlier release's import error names the unknown field `kind`. */
 function containerRecord({
   id,
   vrfField,
@@ -104,7 +104,7 @@ function containerRecord({
   return { id, ...vrfField, cidr, kind: 'container', excluded: [], strategy: 'lowest', ...plain, ...meta, ...times };
 }
 
-/** In one record, because an import has to keep all of it together. */
+/** Exports a deleted network or container, with its reservations, as one record, because an import must handle them together. */
 function deletedRecord({ at, kept: { since = at, until, events } }: Deletion, now: number): object {
   const state = stateOf(events);
   const [networks, containers] = [[...state.networks], [...state.tree.containers]];
@@ -119,7 +119,10 @@ function deletedRecord({ at, kept: { since = at, until, events } }: Deletion, no
   });
 }
 
-/** Earlier releases refuse reservations that overlap, and an agent reports the addresses of its host again. */
+/**
+ * Omits the reservations of host addresses that overlap another reservation. Earlier releases refuse overlapping reservations, and each
+ * agent reports its host's addresses again anyway.
+ */
 function exportedReservationsOf(network: Network): Iterable<ReservationAdded> {
   const captured = capture(network);
   return reservationEventsOf({ ...captured, reservations: withoutCoveredHosts(captured.reservations) });
@@ -158,7 +161,7 @@ function allocationRecord(event: IpAllocated, id: string): object {
   });
 }
 
-/** Undefined: it is neither cooling nor sticky any more. */
+/** Returns undefined if the address is no longer cooling or sticky. */
 function releasedRecord(event: IpCooling, now: number): object | undefined {
   const { ip, end_ip, cooling_until = 0, sticky_until = 0, superseded } = event;
   const isCooling = cooling_until > now;

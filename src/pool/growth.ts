@@ -8,7 +8,7 @@ export function isAddedRange({ kind }: Reservation): boolean {
   return kind === 'added_range';
 }
 
-/** Undefined if no added range of a network is reserved. */
+/** Returns advice for an error message if the range that a resize added is still reserved, and otherwise undefined. */
 export function addedRangeAdvice(fromGrowth: readonly Reservation[]): string | undefined {
   if (!fromGrowth.some(isAddedRange)) return undefined;
   return 'the added range is reserved until every host serves it; ippool network resize with the current CIDR shows what to do';

@@ -3,12 +3,15 @@ import { PoolError } from '../errors.ts';
 import type { Attributes, Lifetime } from './attributes.ts';
 
 /*
- * A script that runs VMs, such as config/vm-run.sh, gives a lifetime to the allocations that it creates, and later releases only those
- * with the lifetime `run`. It cannot know of other users of an address. So an allocation loses its lifetime for good when another
- * caller allocates it again, declares its VM, or hands it over. The worst result is then a leak, never a shared address.
+ * A script that runs VMs, such as config/vm-run.sh, sets a lifetime on the allocations that it creates, and later releases only those
+ * with the lifetime `run`. The script cannot know who else uses an address. So an allocation permanently loses its lifetime when another
+ * caller allocates it again, declares its VM, or transfers it. At worst an address then leaks; it is never given to two VMs.
  */
 
-/** The change that a repeated request makes: it can replace or remove a lifetime, but not add one. */
+/**
+ * Returns the lifetime after a repeated allocation request, or null for none. The request can replace or remove a lifetime, but not add
+ * one.
+ */
 export function repeatedLifetime({ lifetime }: Attributes, requested?: Lifetime | null): Lifetime | null {
   return lifetime === undefined ? null : (requested ?? null);
 }
@@ -18,7 +21,12 @@ export function pausedLifetime({ lifetime }: Attributes): Lifetime | undefined {
   return lifetime && 'kept';
 }
 
-/** The condition of a release. @param expected undefined: any @throws PoolError `lifetime_mismatch` */
+/**
+ * Checks the `if_lifetime` condition of a release.
+ *
+ * @param expected the required lifetime, or undefined to accept any
+ * @throws PoolError `lifetime_mismatch`
+ */
 export function requireLifetime({ vm_id, attributes: { lifetime } }: Allocation, expected: Lifetime | undefined): void {
   if (expected === undefined || lifetime === expected) return;
   const has = lifetime === undefined ? 'no lifetime' : `the lifetime ${lifetime}`;

@@ -1,7 +1,7 @@
 import { PoolError } from '../errors.ts';
 import { changeLabels, countMarks, type LabelsChange, MAX_MARK_LABELS } from '../marks.ts';
 
-/** What describes a network or container, and what its guests get. Absent: not set. The rules are in api/metadata-fields.ts. */
+/** The descriptive metadata of a network or container, and the settings for its guests. api/metadata-fields.ts has the validation rules. */
 export interface Metadata extends GuestMetadata {
   readonly role?: string;
   readonly purpose?: string;
@@ -15,7 +15,7 @@ export interface Metadata extends GuestMetadata {
   readonly vlan?: number;
   /** Includes ippool's marks, which only marks.ts reads and writes. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** By address, the only MAC that may use it; see decide/fixed-macs.ts. */
+  /** Maps an address to the only MAC that may use it; see decide/fixed-macs.ts. */
   readonly fixed_macs?: Readonly<Record<string, string>>;
 }
 
@@ -61,7 +61,7 @@ export function guestMetadataOf(meta: Metadata = {}): GuestMetadata {
 
 /** The metadata of one allocation. */
 export interface AllocationMetadata extends Pick<Metadata, 'role' | 'purpose' | 'environment' | 'labels'> {
-  /** Its network gives the VM its default route. */
+  /** Whether this allocation's network provides the VM's default route. */
   readonly primary?: boolean;
   /** Further DNS names in the domain of its network. */
   readonly aliases?: readonly string[];
@@ -78,7 +78,7 @@ export interface Route {
   readonly via: string;
 }
 
-/** The addresses that VMs get as their routers and servers, as text. */
+/** Returns the addresses that a network announces to its VMs: DNS, NTP, and boot servers, and the next hops of routes. */
 export function announcedBy({
   dns_servers = [],
   ntp_servers = [],
@@ -88,14 +88,14 @@ export function announcedBy({
   return [...dns_servers, ...ntp_servers, ...(boot_server ? [boot_server] : []), ...routes.map(({ via }) => via)];
 }
 
-/** Metadata as requested. Undefined: unchanged; null or false: removed. */
+/** A requested change of metadata. An undefined field stays unchanged; null or false removes it. */
 export type MetadataChange = {
   readonly [Field in keyof AnyMetadata]?: AnyMetadata[Field] | null | undefined;
 } & LabelsChange;
 
 /**
- * The metadata after a change, with its fields in one order, so that equal metadata has equal text.
- * It keeps the marks that the change does not name.
+ * Returns the metadata after a change, with its fields sorted so that equal metadata serializes to equal JSON. Marks that the change does
+ * not mention are kept.
  *
  * @returns undefined when nothing is set
  */
@@ -133,17 +133,17 @@ function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]
   return a < b ? -1 : 1;
 }
 
-/** What a list is filtered by. */
+/** The metadata filters of a list request. */
 export interface MetadataQuery extends Partial<Record<(typeof TEXTS)[number], string | undefined>> {
   /** A key, or a key and a value such as `team=web`. */
   readonly label?: string | undefined;
-  /** All of them. */
+  /** Labels that must all match. */
   readonly labels?: Metadata['labels'] | undefined;
 }
 
 const TEXTS = ['role', 'purpose', 'environment', 'site', 'account'] as const;
 
-/** Whether metadata match every member of a filter. */
+/** Whether the metadata matches every field of the query. */
 export function hasMetadata(meta: Metadata | undefined, query: MetadataQuery): boolean {
   const { label, labels } = query;
   for (const name of TEXTS) if (query[name] !== undefined && meta?.[name] !== query[name]) return false;
@@ -154,7 +154,7 @@ export function hasMetadata(meta: Metadata | undefined, query: MetadataQuery): b
   return label === undefined || own.some(([key, value]) => label === key || label === `${key}=${value}`);
 }
 
-/** Whether {@link hasMetadata} can be false. */
+/** Whether the query has any condition, so that {@link hasMetadata} can return false. */
 export function isNarrowing(query: MetadataQuery): boolean {
   return (query.label ?? query.labels) !== undefined || TEXTS.some((name) => query[name] !== undefined);
 }

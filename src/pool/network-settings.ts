@@ -11,10 +11,10 @@ export interface Retired {
 }
 
 export const COOLDOWN_POLICIES = ['refuse', 'oldest'] as const;
-/** When only cooling addresses are left: allocate none, or the one that has been cooling longest. */
+/** What to do when only cooling addresses are left: refuse the request, or allocate the address that has been cooling longest. */
 export type CooldownPolicy = (typeof COOLDOWN_POLICIES)[number];
 
-/** The settings of a network that can be changed. Ranges have the form of {@link ../net/range.ts}. */
+/** The changeable settings of a network. Ranges use the text format of {@link ../net/range.ts}. */
 export interface NetworkSettings extends Lifecycle {
   readonly excluded: readonly string[];
   readonly strategy: StrategyName;
@@ -25,23 +25,23 @@ export interface NetworkSettings extends Lifecycle {
   readonly name?: string;
   readonly description?: string;
   readonly tags?: readonly string[];
-  /** How long only its previous owner can get a released address; seconds. Absent: 0. */
+  /** For how many seconds a released address can go only to its previous owner. Defaults to 0. */
   readonly cooldown_seconds?: number;
-  /** How long a returning owner gets its previous address, if that is free; seconds. Absent: 0. */
+  /** For how many seconds a returning owner gets its previous address back, if it is still free. Defaults to 0. */
   readonly sticky_seconds?: number;
-  /** Absent: refuse. */
+  /** Defaults to `refuse`. */
   readonly cooldown_policy?: CooldownPolicy;
-  /** When a reserved network is deleted; milliseconds since 1970. Absent: never. */
+  /** When a network with the status `reserved` is deleted, in milliseconds since 1970. If absent, it never expires. */
   readonly expires_at?: number;
-  /** A MAC belongs to one VM. Absent: a second VM with it causes a warning only. */
+  /** Whether a MAC may belong to only one VM. If absent, a second VM with the same MAC only causes a warning. */
   readonly unique_mac?: true;
-  /** How many addresses are allocated at most; absent: any number. */
+  /** The maximum number of allocated addresses; unlimited if absent. */
   readonly max_addresses?: number;
-  /** How many prefixes are delegated at most; absent: any number, or none next to `max_addresses`. */
+  /** The maximum number of delegated prefixes. If absent, it is 0 when `max_addresses` is set, and otherwise unlimited. */
   readonly max_prefixes?: number;
-  /** Ranges with a purpose and settings of their own; absent: none. */
+  /** Named ranges with their own purpose and settings. */
   readonly pools?: readonly PoolSettings[];
-  /** Of the network `default`: the settings of `serve` that it last had, by name; see compose/start-settings.ts. */
+  /** Only for the network `default`: the last values of the `serve` flags that configure it; see compose/start-settings.ts. */
   readonly flags?: Readonly<Record<string, string>>;
   /** Addresses that are allocated only on request while older allocations remain. Users do not set it; see decide/retire.ts. */
   readonly retired?: readonly Retired[];
@@ -72,12 +72,15 @@ const SETTINGS = [
   'meta',
 ] as const satisfies readonly (keyof NetworkSettings)[];
 
-/** Whether DHCP may serve a network: it finds a guest by its MAC, and gives all guests one netmask and gateway. */
+/**
+ * Whether DHCP may serve a network. DHCP identifies a guest by its MAC and gives all guests the same netmask and gateway, so the network
+ * needs unique MACs and no per-VM subnets.
+ */
 export function isForDhcp({ settings }: { readonly settings: NetworkSettings }): boolean {
   return settings.unique_mac === true && settings.subnet_length === undefined;
 }
 
-/** Only the settings of an event. */
+/** Copies only the network settings from an event. */
 export function settingsOf(event: NetworkSettings): NetworkSettings {
   const settings: Record<string, unknown> = {};
   for (const name of SETTINGS) if (event[name] !== undefined) settings[name] = event[name];

@@ -5,15 +5,15 @@ import { announcedBy } from './metadata.ts';
 import type { NetworkSettings } from './network-settings.ts';
 import { isExistingPool } from './ranges.ts';
 
-/** What determines the addresses of a network. */
+/** The properties of a network that determine which addresses it can allocate. */
 export interface NetworkShape {
   readonly cidr: Cidr;
-  /** Undefined: none. */
+  /** Undefined if the network has no gateway. */
   readonly gateway: bigint | undefined;
   readonly settings: NetworkSettings;
 }
 
-/** The gateway as text; undefined: none. */
+/** Returns the gateway as text, or undefined if there is none. */
 export function formatGateway({ cidr, gateway }: Pick<NetworkShape, 'cidr' | 'gateway'>): string | undefined {
   return gateway === undefined ? undefined : formatAddress(cidr.family, gateway);
 }

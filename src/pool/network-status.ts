@@ -2,20 +2,20 @@ import { PoolError } from '../errors.ts';
 
 export const NETWORK_STATUSES = ['planned', 'active', 'reserved', 'blocked', 'deprecated'] as const;
 /**
- * Only what is `active` gives something new: a network addresses, a container networks and containers. What is there already
- * stays, and its leases are renewed. The other statuses say why.
+ * Only an `active` network allocates new addresses, and only an `active` container provides new networks and containers. With any other
+ * status, existing contents stay and leases are still renewed; the status only tells users the reason.
  */
 export type NetworkStatus = (typeof NETWORK_STATUSES)[number];
 
-/** A status as settings and events have it. Earlier releases know only `drain`, and that is enough for them to give nothing. */
+/** A status as it is stored in settings and events. Earlier releases know only `drain`, which is enough to stop them from allocating. */
 export interface Lifecycle {
-  /** It gives nothing new. Absent: `active`. */
+  /** Set for every status except `active`. */
   readonly drain?: true;
-  /** Absent, if it gives nothing new: `deprecated`. */
+  /** If absent, the status is `deprecated` when `drain` is set, and otherwise `active`. */
   readonly status?: Exclude<NetworkStatus, 'active' | 'deprecated'>;
 }
 
-/** A status as requested; `drain` is what earlier clients know. Undefined: unchanged. */
+/** A requested status. Older clients send `drain` instead of `status`. If both are undefined, the status stays unchanged. */
 export interface LifecycleSpec {
   readonly status?: NetworkStatus | undefined;
   readonly drain?: boolean | undefined;
@@ -25,7 +25,7 @@ export function statusOf({ drain, status }: Lifecycle): NetworkStatus {
   return status ?? (drain ? 'deprecated' : 'active');
 }
 
-/** @throws PoolError `invalid_request` when the two members contradict each other */
+/** Returns the stored status after a request. @throws PoolError `invalid_request` if `status` and `drain` contradict each other */
 export function lifecycleOf({ status, drain }: LifecycleSpec, before: Lifecycle): Lifecycle {
   if (status === undefined)
     return drain === undefined || drain === (before.drain ?? false) ? only(before) : drained(drain);
@@ -36,7 +36,7 @@ export function lifecycleOf({ status, drain }: LifecycleSpec, before: Lifecycle)
   return status === 'active' || status === 'deprecated' ? drained(status !== 'active') : { drain: true, status };
 }
 
-/** @throws PoolError `network_draining` unless it gives something new */
+/** @throws PoolError `network_draining` unless the network or container is active */
 export function refuseInactive({
   id,
   kind,
@@ -60,7 +60,7 @@ function drained(drain: boolean): Lifecycle {
   return drain ? { drain } : {};
 }
 
-/** Without other settings. */
+/** Copies only the status fields from a larger settings object. */
 function only({ drain, status }: Lifecycle): Lifecycle {
   return { ...(drain && { drain }), ...(status && { status }) };
 }

@@ -2,21 +2,21 @@ import type { Network } from './network.ts';
 
 interface Reader<T> {
   readonly capture: (network: Network) => T;
-  /** What was captured before a change, and is not read yet. */
+  /** The networks that were captured just before a change, and that the reader has not reached yet. */
   readonly kept: Map<Network, T>;
 }
 
 interface View {
-  /** By {@link Network.sequence}: 1 once a network has been captured. Networks that were added later lie beyond its end. */
+  /** Indexed by {@link Network.sequence}, and 1 once that network has been captured. Networks added later lie beyond the array's end. */
   readonly isCaptured: Uint8Array;
   /** Weak, because a reader may stop at any time. */
   readonly reader: WeakRef<Reader<unknown>>;
 }
 
 /**
- * Lets readers go through the networks of one moment at their own pace, while the networks change. A network is captured when the
- * reader reaches it, or just before its first change. So opening a view takes no time, and its memory grows only with the number of
- * networks that change ahead of the reader.
+ * Lets a reader iterate at its own pace over a point-in-time view of the networks, while they change. A network is captured when the
+ * reader reaches it, or just before its first change (copy on write). So opening a view is instant, and its memory grows only with the
+ * number of networks that change ahead of the reader.
  *
  * The passing of time is not a change: a view may lack a cool-down that has ended since it was opened.
  */
@@ -24,10 +24,10 @@ export class NetworkViews {
   #open: View[] = [];
 
   /**
-   * @param networks iterated when the reader begins
-   * @param sequences more than the sequence of every existing network
-   * @param capture copies what the reader needs of a network
-   * @returns what `capture` returns for each network as it is now
+   * @param networks the networks to read; they are not iterated until the reader starts
+   * @param sequences a number greater than the {@link Network.sequence} of every existing network
+   * @param capture copies the data that the reader needs from a network
+   * @returns the result of `capture` for each network, as it was at the time of this call
    */
   open<T>(networks: Iterable<Network>, sequences: number, capture: (network: Network) => T): Generator<T, void, void> {
     const reader = { capture, kept: new Map<Network, T>() };
@@ -36,7 +36,7 @@ export class NetworkViews {
     return this.#read(view, reader, networks);
   }
 
-  /** Call it before a network or its contents change. */
+  /** Captures a network for each open view that has not captured it yet. Call it before the network or its contents change. */
   keep(network: Network): void {
     for (const view of this.#open) {
       if (view.isCaptured[network.sequence] !== 0) continue;

@@ -43,9 +43,9 @@ const EMPTY_INDEX: Network['reservationIndex'] = new ReservationIndex();
 export class Network {
   readonly kind = 'network';
   readonly id: string;
-  /** Routing domain, within which addresses are unique. In another one, it is another object. */
+  /** The routing domain, within which addresses are unique. Moving a network to another VRF creates a new object. */
   readonly vrf: string;
-  /** The VRF as the events of this network carry it: `default` is left out. */
+  /** The `vrf` field to spread into this network's events; undefined for the VRF `default`, which events omit. */
   readonly vrfField: { readonly vrf: string } | undefined;
   readonly origin: bigint;
   created_at = 0;
@@ -55,24 +55,27 @@ export class Network {
   /** Increases in the order in which this process has added the networks. */
   sequence = 0;
   readonly cursor = new SearchCursor();
-  /** As {@link cooldown}; undefined: nothing was released. */
+  /** The same object as {@link cooldown}, but undefined until that has been created. */
   released: Cooldown | undefined;
   readonly pendingMacs = new PendingMacs();
   #shape: NetworkShape;
-  /** Cached, because most responses contain them. */
+  /** The CIDR and gateway as text, cached because most responses contain them. */
   cidrText: string;
   gatewayText: string | undefined;
-  /** Its free offsets, and those that are earmarked for decisions that are not durable yet. */
+  /** The free offsets, and the offsets that are earmarked for decisions that are not durable yet. */
   readonly freeSpace: FreeSpace;
   readonly #allocations: AllocationTable;
   readonly #seed: number;
   #reservations: Map<string, Reservation> | undefined;
   #reservationIndex: ReservationIndex | undefined;
   #retired: RetiredAddresses | undefined;
-  /** See {@link requestable}; valid while `base` is what is assignable. */
+  /** The cache of {@link requestable}, which is valid while `base` is the current {@link assignable}. */
   #requestable: { readonly base: Assignable; readonly value: Assignable } | undefined;
 
-  /** @param records the allocations of all networks @param seed of the hashes; if it is secret, clients cannot make owners collide */
+  /**
+   * @param records the allocation records of all networks
+   * @param seed the hash seed; if it is secret, clients cannot cause hash collisions
+   */
   constructor(id: string, shape: NetworkShape, records: AllocationRecords, seed: number, vrf = DEFAULT_VRF) {
     this.id = id;
     this.vrf = vrf;
@@ -105,7 +108,9 @@ export class Network {
     return this.freeSpace.assignable;
   }
 
-  /** What a request may name. It is what is assignable, plus the pools `existing-N`; see {@link ./ranges.ts}. */
+  /**
+   * The addresses that a request may ask for explicitly: the assignable addresses, plus the `existing-N` pools; see {@link ./ranges.ts}.
+   */
   get requestable(): Assignable {
     const { assignable: base, settings } = this;
     if (!settings.pools?.some(isExistingPool)) return base;
@@ -136,7 +141,7 @@ export class Network {
     return this.freeSpace.free;
   }
 
-  /** What was released. Made at its first use, because it takes about as much memory as an empty network. */
+  /** The released addresses that are cooling or sticky. Created on first use, because it takes about as much memory as an empty network. */
   get cooldown(): Cooldown {
     return (this.released ??= new Cooldown(this.#seed, () => this.free));
   }
@@ -146,12 +151,12 @@ export class Network {
     return this.#allocations.addresses;
   }
 
-  /** What of that counts against quotas. */
+  /** The allocated addresses and prefixes, as quotas count them. */
   get amount(): AllocationTable['amount'] {
     return this.#allocations.amount;
   }
 
-  /** How many allocations there are; a range is one. */
+  /** The number of allocations; a range counts as one. */
   get count(): number {
     return this.#allocations.count;
   }
@@ -174,7 +179,9 @@ export class Network {
     return this.#allocations.pools;
   }
 
-  /** The free offsets for a request that may name a pool. Those of a pool `existing-N` are free only then. Read only. */
+  /**
+   * Returns the free offsets for a request, read-only. The offsets of an `existing-N` pool are free only if the request names that pool.
+   */
   freeFor(pool: NetworkPool | undefined): Offsets {
     return pool && isExistingPool(pool.settings) ? this.freeSpace.freeUnder(this.requestable, pool) : this.free;
   }
@@ -201,7 +208,7 @@ export class Network {
     return subnets && `${this.ipAt(subnets.startAt(offset))}/${subnets.length}`;
   }
 
-  /** The position of an address in an IPv4 network, or that of its subnet, from 0. */
+  /** Returns the zero-based position of an address in an IPv4 network or, if each VM has a subnet, the position of that subnet. */
   indexAt(offset: bigint): number | undefined {
     if (this.cidr.family === 6) return undefined;
     const { space, subnets } = this.assignable;
@@ -214,7 +221,7 @@ export class Network {
     return this.#allocations.at(offset);
   }
 
-  /** The first allocation that includes an offset of a span. */
+  /** Returns the first allocation that overlaps a span. */
   within(span: Span): Allocation | undefined {
     return this.#allocations.within(span);
   }
@@ -236,12 +243,12 @@ export class Network {
     return this.#allocations.linkedTo(uuid);
   }
 
-  /** What the allocations that begin in a span amount to. */
+  /** Returns the totals of the allocations that begin in a span. */
   contentsOf(span: Span): Contents {
     return this.#allocations.contentsOf(span);
   }
 
-  /** The allocations that include an offset of some spans, in order. @param spans joined */
+  /** Yields the allocations that overlap any of the spans, in address order. @param spans sorted and merged, as by `joinSpans` */
   *touching(spans: readonly Span[]): Generator<Allocation, void, void> {
     let previous: bigint | undefined;
     for (const { first, last } of spans) {
@@ -265,7 +272,7 @@ export class Network {
     return this.#allocations.macs?.count(mac) ?? 0;
   }
 
-  /** Every MAC that several VMs have, and perhaps others. */
+  /** Every MAC that several VMs share. It may also include MACs that are no longer shared. */
   get sharedMacs(): Iterable<string> {
     return this.#allocations.macs?.shared ?? [];
   }
@@ -280,12 +287,12 @@ export class Network {
     return this.#allocations.watch(watcher);
   }
 
-  /** The allocations from an offset on, in the order of their addresses. Safe against changes between two steps. */
+  /** Iterates over the allocations from an offset on, in address order. The network may change during the iteration. */
   allocations(from = this.assignable.space.first): Iterable<Allocation> {
     return this.#allocations.from(from);
   }
 
-  /** The allocations at the moment of the call, in the order of their addresses. Iterate over it once. */
+  /** Returns the allocations as they are at the time of the call, in address order. The result can be iterated only once. */
   snapshotView(): Iterable<Allocation> {
     return this.#allocations.snapshotView();
   }
@@ -299,13 +306,13 @@ export class Network {
     if (this.#retired?.noteAdded(allocation)) this.freeSpace.setAssignable(this.#makeAssignable());
   }
 
-  /** Outside the ranges, an address returns only to its last owner. */
+  /** Makes earlier owners lose their sticky claim on a newly allocated address outside the ranges: only its last owner may get it back. */
   #supersedeOutsideRanges(released: Cooldown, { offset: first, last }: Allocation): void {
     if (this.assignable.isInRanges({ first, last }) || released.sticky.endIn({ first, last }) === undefined) return;
     released.forgetWhere((span) => span.first <= last && span.last >= first);
   }
 
-  /** Removes an allocation. @param cooling its addresses, if they cool or are sticky */
+  /** Removes an allocation. @param cooling the released addresses, if they cool down or stay sticky */
   remove(allocation: Allocation, cooling?: CoolingSpan): void {
     this.#allocations.delete(allocation);
     if (cooling) this.cooldown.add(cooling);
@@ -318,7 +325,7 @@ export class Network {
     this.#allocations.indexIn(vms);
   }
 
-  /** Makes its allocations count in the totals of the pool; see {@link AllocationTable.countIn}. */
+  /** Starts counting this network's allocations in the totals of the address space; see {@link AllocationTable.countIn}. */
   enter(): void {
     this.#allocations.countIn(this.vrf);
   }
@@ -328,7 +335,7 @@ export class Network {
     this.#allocations.countIn(undefined);
   }
 
-  /** Frees the records of a network that is in no pool. */
+  /** Frees the allocation records of a network that is not, or no longer, in the address space. */
   *discard(): Steps {
     for (const allocation of this.allocations()) {
       this.remove(allocation);
@@ -336,7 +343,11 @@ export class Network {
     }
   }
 
-  /** Restores released addresses. @param isSuperseded the owner has had another address since, so they are not sticky */
+  /**
+   * Restores released addresses, for example from a snapshot.
+   *
+   * @param isSuperseded whether the owner has had another address since, so that they are not sticky
+   */
   cool(cooling: CoolingSpan, isSuperseded: boolean): void {
     if (isSuperseded) this.cooldown.cool(cooling);
     else this.cooldown.add(cooling);
@@ -355,14 +366,14 @@ export class Network {
     this.#shape = shape;
     this.updated_at = updated_at;
     this.gatewayText = formatGateway(shape);
-    // An address that was released is no longer the same subnet, so it cannot return to its owner.
+    // With another subnet length, a released address no longer stands for the same subnet, so it cannot return to its owner.
     if (shape.settings.subnet_length !== before.settings.subnet_length) this.released = undefined;
     this.#trackRetired();
     const cidrText = formatCidr(shape.cidr);
     if (cidrText !== this.cidrText) this.#resize(cidrText);
     else if (!hasSameAssignable(before, shape)) this.freeSpace.setAssignable(this.#makeAssignable());
     this.#allocations.pools = poolsOf(this);
-    // Whoever narrows the ranges has other plans for the rest.
+    // A user who narrows the ranges wants the rest for something else, so released addresses there must not return to their owners.
     if (assignable !== this.assignable)
       this.released?.forgetWhere((span) => assignable.isInRanges(span) && !this.assignable.isInRanges(span));
   }
@@ -371,7 +382,7 @@ export class Network {
     this.cidrText = cidrText;
     const assignable = this.#makeAssignable();
     const { first, last } = assignable.space;
-    // A range that is partly outside stops cooling as a whole.
+    // A cooling range that now lies partly outside the network stops cooling entirely.
     const cut = [first, last].flatMap((offset) => this.released?.at(offset) ?? []);
     this.#allocations.move(assignable.space);
     this.released?.keepWithin(assignable.space);

@@ -5,12 +5,16 @@ export function newNicName(isTaken: (name: string) => boolean): string {
   return `eth${number}`;
 }
 
-/** The N of a name that {@link newNicName} has chosen. */
+/** Returns the N of a name of the form `ethN`, or undefined for any other name. */
 export function nicNumberOf(name: string): number | undefined {
   return /^eth\d\d?$/.test(name) ? Number(name.slice('eth'.length)) : undefined;
 }
 
-/** The name under which a VM gets one more address in a network, such as `eth0#1`. @param taken the NICs of its addresses there */
+/**
+ * Returns the NIC name for a VM's additional address in a network, such as `eth0#1`.
+ *
+ * @param taken the NIC names that the VM already uses in that network
+ */
 export function additionalNicName(taken: readonly string[]): string {
   const [base = ''] = (taken[0] ?? '').split('#');
   let number = 1;

@@ -2,29 +2,30 @@ import type { Owner } from './events.ts';
 import type { Network } from './network.ts';
 import { foldVm, isUuid } from './uuid.ts';
 
-// Texts that differ and mean the same. Events and responses keep the spelling of the first request.
+// Compares VM IDs and host names that are spelled differently but mean the same. Events and responses keep the first request's spelling.
 
 /**
- * The spellings of the id of a VM, the exact one first. A UUID is the same in lower and in upper case (RFC 9562, section 4). New
- * owners have one of these two; only data of earlier versions has a UUID in both cases.
+ * Returns the equivalent spellings of a VM ID, with the given spelling first. UUIDs are case-insensitive (RFC 9562, section 4). New
+ * owners are stored in all lower or all upper case; mixed-case UUIDs occur only in data from earlier releases.
  */
 export function spellingsOf(vm_id: string): readonly string[] {
   return isUuid(vm_id) ? [...new Set([vm_id, vm_id.toLowerCase(), vm_id.toUpperCase()])] : [vm_id];
 }
 
-/** As {@link foldVm}, but not for a UUID in both cases, under which an owner may be stored. */
+/** Like {@link foldVm}, but leaves a mixed-case UUID unchanged, because an owner may be stored under that exact spelling. */
 export function foldCapitals(vm_id: string): string {
   return isUuid(vm_id) && vm_id === vm_id.toUpperCase() ? vm_id.toLowerCase() : vm_id;
 }
 
-/** Whether two ids are of the same VM. */
+/** Whether two IDs refer to the same VM. */
 export function isSameVm(a: string, b: string): boolean {
   return a === b || (isUuid(a) && a.toLowerCase() === b.toLowerCase());
 }
 
 /**
- * An owner as a network knows it, so that a UUID in the other case is no second owner: from its allocation, a reservation for it,
- * its previous address, or another NIC of the VM. An unknown owner is as in the argument, but never in both cases.
+ * Returns the owner with its UUID spelled as the network already stores it, so that a different case does not create a second owner. The
+ * spelling comes from the owner's allocation, its reservation, its previous address, or another NIC of the VM. An unknown owner is
+ * returned unchanged, except that a mixed-case UUID becomes lower case.
  */
 export function storedOwner(network: Network, owner: Owner): Owner {
   if (!isUuid(owner.vm_id)) return owner;
@@ -37,7 +38,7 @@ export function storedOwner(network: Network, owner: Owner): Owner {
   return known ?? (spelled.length > 2 ? { ...owner, vm_id: foldVm(owner.vm_id) } : owner);
 }
 
-/** Whether two host names are the same: in either case (RFC 4343), with or without a dot at the end. */
+/** Whether two host names are equal, ignoring case (RFC 4343) and a trailing dot. */
 export function isSameHost(a: string | undefined, b: string): boolean {
   return a !== undefined && canonicalHost(a) === canonicalHost(b);
 }

@@ -1,27 +1,27 @@
 import { parseRange } from '../net/range.ts';
 import type { StrategyName } from './space/strategy.ts';
 
-/** A pool in a network: a named range with a purpose. What is absent is as in the network. */
+/** A pool: a named range inside a network. For an absent setting, the network's setting applies. */
 export interface PoolSettings {
   /** Unique in its network. */
   readonly name: string;
   /** In the form of {@link ../net/range.ts}. The pools of a network do not overlap. */
   readonly range: string;
-  /** Such as dhcp, static, vip, or nat; only people read it. */
+  /** A label such as dhcp, static, vip, or nat. It is informational only. */
   readonly purpose?: string;
   readonly strategy?: StrategyName;
-  /** The lease of an allocation that asks for none; seconds. Absent: the longest one, or none. */
+  /** The lease in seconds for a request that specifies none. Defaults to `max_ttl`; without either, such an allocation never expires. */
   readonly ttl?: number;
-  /** The shortest and the longest lease; seconds. */
+  /** The minimum and maximum lease, in seconds. */
   readonly min_ttl?: number;
   readonly max_ttl?: number;
-  /** See {@link ./events.ts NetworkSettings}. */
+  /** See {@link ./network-settings.ts NetworkSettings}. */
   readonly cooldown_seconds?: number;
-  /** How many addresses are allocated in it at most. */
+  /** The maximum number of allocated addresses in the pool. */
   readonly max_addresses?: number;
 }
 
-/** What two pools of a network must not have in common, as text; undefined: nothing. */
+/** Describes a duplicate name or an overlap among the pools of a network. Returns undefined if there is none. */
 export function findPoolConflict(pools: readonly PoolSettings[]): string | undefined {
   const names = new Set(pools.map(({ name }) => name));
   if (names.size < pools.length) return 'two pools have the same name';

@@ -4,13 +4,16 @@ import type { InNetwork, IpAdopted, IpReleased, IpUpdated, Owner } from './event
 /** Large enough for a bulk release to lie between two commits that were in flight together. */
 export const REMEMBERED_LOSSES = 65_536;
 
-/** An address that was taken from an owner: from `from` in a takeover, and otherwise from the owner itself. */
+/** An address that an owner lost. That owner is `from` for a takeover, and the event's own owner for a release. */
 interface Loss extends Owner, InNetwork {
   readonly ip: string;
   readonly from?: Owner;
 }
 
-/** The latest releases and takeovers of a replay. Adding one costs a single assignment, because searches are rare. */
+/**
+ * A ring buffer of the latest releases and takeovers during replay. Adding is a single assignment and searching is linear, because
+ * searches are rare.
+ */
 export class RecentLosses {
   readonly #ring: Loss[] = [];
   #count = 0;

@@ -15,7 +15,7 @@ import { coolingAt } from './space/network-pools.ts';
 import { snapshotOf } from './snapshot.ts';
 import { PoolTolerance } from './tolerance.ts';
 
-/** The kind under which a summary counts an event of a snapshot. The compiler requires exactly the event types. */
+/** For each event type, the noun under which a snapshot summary counts it, if any. The compiler checks that every type is listed. */
 const KINDS: Readonly<Record<PoolEvent['type'], string | undefined>> = {
   network_added: 'networks',
   network_updated: undefined,
@@ -40,7 +40,7 @@ export function isPoolEvent(event: { readonly type: string }): event is PoolEven
   return Object.hasOwn(KINDS, event.type);
 }
 
-/** The event family of networks and addresses, with its state in a pool. */
+/** The reducer for the events of networks and addresses. Its state is an {@link AddressSpace}. */
 export class PoolReducer {
   readonly name = 'pool';
   readonly types = Object.keys(KINDS) as PoolEvent['type'][];
@@ -88,7 +88,7 @@ export class PoolReducer {
   }
 }
 
-/** The part of the family that offline commands use; see {@link ../store/reducers.ts}. */
+/** The reducer's methods for offline commands; see {@link ../store/reducers.ts}. */
 class PoolOffline {
   readonly #pool: AddressSpace;
 
@@ -109,8 +109,8 @@ class PoolOffline {
   }
 
   /**
-   * Cooling, and the time in which something can be restored, end without an event, so two replays may differ in them.
-   * Snapshots of earlier releases lack the latest time, the times of a network, and who has added it.
+   * Cool-downs and the restore periods of deleted networks end without an event, so two replays may differ in them. Snapshots of earlier
+   * releases lack the latest event time, and each network's timestamps and creator.
    */
   afterReplay(event: PoolEvent): PoolEvent | undefined {
     if (event.type === 'ip_remembered' || event.type === 'time_told' || isDeletion(event)) return undefined;

@@ -1,5 +1,6 @@
-// A stored or exported reservation has a `kind` only if its wording suggests another one. That keeps all others readable for older
-// nodes and importers. This file is the only place that interprets a reason, and its texts must never change.
+// The kind of a reservation is normally inferred from its `reason`. A stored or exported reservation has a `kind` field only if that
+// inference would be wrong, so that older nodes and importers can read all the others. Only this file interprets a reason, and its texts
+// must never change.
 import { parseRange } from '../net/range.ts';
 
 /** How the reason of each kind is worded. Host names follow `hold` and `host`, and a description precedes `preexisting`. */
@@ -16,7 +17,7 @@ export const REASONS = {
   former_address: 'Former address, which the guest may still be using',
   /** A NetBox client has added a new gateway, and has yet to delete this one. */
   previous_gateway: 'Previous gateway (NetBox API)',
-  /** Setup found the address in use. The setup of another host may give it to the VM that has it. */
+  /** Setup found the address in use. Setup on another host may later allocate it to the VM that uses it. */
   preexisting: 'before ippool served the network',
 } as const;
 
@@ -26,7 +27,7 @@ export const DISPUTE_PREFIX = 'dispute-';
 export type ReservationKind = keyof typeof REASONS | 'dispute' | 'user';
 
 interface StoredReservation {
-  /** Its ID. */
+  /** The ID of the reservation. */
   readonly reservation: string;
   readonly kind?: ReservationKind;
   readonly range: string;
@@ -52,17 +53,20 @@ export function kindOf(stored: StoredReservation): ReservationKind {
   return reservation.startsWith(DISPUTE_PREFIX) ? 'dispute' : 'user';
 }
 
-/** Adds the kind to a reservation whose wording would mislead. */
+/** Adds the `kind` field to a reservation if {@link kindOf} would otherwise infer a different kind. */
 export function withKind<Stored extends StoredReservation>(kind: ReservationKind, stored: Stored): Stored {
   return kindOf(stored) === kind ? stored : { ...stored, kind };
 }
 
-/** The hosts that the reason of a hold, or of a host's own address, names. Their names contain no spaces. */
+/** Parses the host names from the reason of a `hold` or `host` reservation. Host names contain no spaces. */
 export function hostsNamedIn(kind: 'hold' | 'host', reason: string): string[] {
   return reason.slice(REASONS[kind].length).split(' ');
 }
 
-/** The old DHCP server may renew a lease until the site has moved, so the end in its file says little. */
+/**
+ * How long setup reserves an address that it found in use. The expiry in the old DHCP server's lease file is unreliable, because that
+ * server may keep renewing the lease until the site has moved to ippool.
+ */
 const PREEXISTING_SECONDS = 7 * 86_400;
 const SETUP_EVIDENCE = /^(guest agent|neighbor|ipconfig|lease|static host) of ([\da-f:]+|an unknown client) /;
 
@@ -72,7 +76,10 @@ export function setupRequestFor(ip: string, source: string, mac = 'an unknown cl
   return { range: ip, reason, ...(source !== 'static host' && { ttl: PREEXISTING_SECONDS }) };
 }
 
-/** Setup cannot state a kind, because older services refuse unknown fields. Its request is therefore recognized as a whole. */
+/**
+ * Whether a request came from `ippool setup`. Setup cannot send a kind, because older services refuse unknown fields, so the whole
+ * request is compared with the one that setup would send.
+ */
 export function isFromSetup(request: Readonly<{ range?: string; reason?: string; ttl?: number }>): boolean {
   const { range = '', reason = '', ttl, ...others } = request;
   const [, source, mac] = SETUP_EVIDENCE.exec(reason) ?? [];

@@ -6,7 +6,7 @@ import { hostsNamedIn, type ReservationKind } from './reservation-kind.ts';
 export interface Reservation extends Span {
   readonly id: string;
   readonly kind: ReservationKind;
-  /** For people only: decisions read `kind`. */
+  /** A human-readable explanation. Decisions use `kind` instead. */
   readonly reason: string;
   /** The responsible person or team, which events and the API call `owner`. It has no effect on allocation. */
   readonly responsible?: string | undefined;
@@ -14,7 +14,7 @@ export interface Reservation extends Span {
   readonly held_for: readonly string[] | undefined;
   /** The MACs to which those hosts may have served the address. */
   readonly held_macs?: readonly string[] | undefined;
-  /** For a hold: the token whose quota limits it. */
+  /** For a hold: the token whose quota the hold counts against. */
   readonly charged_to?: string | undefined;
   /** Undefined if the addresses are reserved for nobody. */
   readonly owner: Owner | undefined;
@@ -24,19 +24,19 @@ export interface Reservation extends Span {
   readonly created_at: number;
 }
 
-/** A reservation, or what is left of it between holds. */
+/** A whole reservation, or a piece of one that remains between holds and host addresses. */
 export interface ReservedSpan extends Span {
   readonly reservation: Reservation;
 }
 
-/** The host whose own address a reservation keeps from VMs. Such a reservation may overlap any other one. */
+/** For the reservation of a hypervisor's own address, returns the host's name. This kind of reservation may overlap any other. */
 export function hostOf({ kind, reason }: Reservation): string | undefined {
   return kind === 'host' ? hostsNamedIn(kind, reason)[0] : undefined;
 }
 
 /**
- * What each reservation decides about, in the order of the addresses. A hold takes its address out of the reservation of a user, and
- * the address of a host takes precedence over both.
+ * Resolves overlapping reservations into the spans in which each applies, in address order. A hold takes precedence over a user's
+ * reservation, and a host's own address takes precedence over both.
  */
 export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSpan[] {
   const all = [...reservations].sort(byAddressAndAge);
@@ -55,7 +55,7 @@ export function reservedSpansOf(reservations: Iterable<Reservation>): ReservedSp
   return spans.sort(byFirst);
 }
 
-/** Leaves out the addresses of hosts that another reservation includes too. The result does not depend on the order. */
+/** Omits each reservation of a host's address that another reservation also covers. The input order does not affect which are kept. */
 export function withoutCoveredHosts(all: readonly Reservation[]): Reservation[] {
   const endOf = ({ expires_at = Number.MAX_SAFE_INTEGER }: Reservation) => expires_at;
   const outranks = (a: Reservation, b: Reservation) =>

@@ -15,18 +15,18 @@ import { foldVm } from './uuid.ts';
 const READ = 6;
 const COPY = 16;
 
-/** A network that takes the place of another one, or of a part of it. */
+/** A network that replaces another network, or a part of it. */
 export interface Part {
   readonly cidr: Cidr;
   readonly gateway: bigint | undefined;
 }
 
 /**
- * Allocations that have no place in networks that take the place of theirs: they would lie in two of them, or have the network,
- * broadcast, or gateway address of one.
+ * Returns the allocations that do not fit into the networks that replace `network`, because they would span two of them, or include a
+ * network, broadcast, or gateway address.
  *
- * @param parts in the order of their addresses
- * @param limit how many at most
+ * @param parts the new networks, in address order
+ * @param limit the maximum number of results
  */
 export function misplacedIn(network: Network, parts: readonly Part[], limit: number): Allocation[] {
   const spaces = parts.map(({ cidr, gateway }) => {
@@ -40,7 +40,7 @@ export function misplacedIn(network: Network, parts: readonly Part[], limit: num
   });
   const misplaced: Allocation[] = [];
   let at = 0;
-  // Only these addresses can be a problem: those that are not for hosts, and those at which a part ends.
+  // Only allocations at non-host addresses, or at the last address of a part, can be misplaced.
   const others = subtractSpans([network.assignable.space], joinSpans(spaces.flatMap(({ hostSpans }) => hostSpans)));
   const ends = spaces.map(({ space: { last } }) => ({ first: last, last }));
   for (const allocation of network.touching(joinSpans([...others, ...ends]))) {
@@ -52,12 +52,12 @@ export function misplacedIn(network: Network, parts: readonly Part[], limit: num
   return misplaced;
 }
 
-/** The offsets that a block has in a network. */
+/** Converts a CIDR to a span of offsets in a network. */
 export function spanOf({ origin }: Network, block: Cidr): Span {
   return { first: block.base - origin, last: lastAddress(block) - origin };
 }
 
-/** An allocation whose owner has one in another of these networks, too. */
+/** Finds an allocation whose owner also has an allocation in another of these networks. */
 export function* findSharedOwner(networks: readonly Network[]): Steps<LocatedAllocation | undefined> {
   const used = networks.filter(({ count }) => count > 0);
   const owners = new Map<string, Network>();
@@ -73,7 +73,7 @@ export function* findSharedOwner(networks: readonly Network[]): Steps<LocatedAll
   return undefined;
 }
 
-/** Copies what is at the addresses of a network to the networks that take its place. */
+/** Copies the reservations, released addresses, and allocations of a network to the networks that replace it. */
 export function* copyContents(from: Network, parts: readonly Network[]): Steps {
   const ids = new AllocationIds();
   const [coolingOnly, returnable] = [from.released?.coolingOnly() ?? [], from.released?.returnable() ?? []];
@@ -85,7 +85,7 @@ export function* copyContents(from: Network, parts: readonly Network[]): Steps {
       to.reserve({ ...reservation, first: reservation.first + shift, last: reservation.last + shift });
       yield COPY;
     }
-    // A range that two networks have a part of can no longer be returned to its owner.
+    // A released range that spans two new networks can no longer be returned to its owner.
     const cool = (cooling: CoolingSpan, isSuperseded: boolean): number => {
       const [begin, end] = [max(cooling.offset, first), min(cooling.last, last)];
       if (begin > end) return 1;
@@ -100,7 +100,7 @@ export function* copyContents(from: Network, parts: readonly Network[]): Steps {
       // Another node may have allocated across two parts since the decision. The copy is then stale, and will be discarded.
       if (allocation.offset < first || allocation.last > last) continue;
       const { offset, allocated_at, attributes } = allocation;
-      // Clients know it by an id that may be derived from its former VRF.
+      // After a move, store the ID that clients know, because it may be derived from the former VRF.
       const storedId = to.vrf === from.vrf ? allocation.storedId : ids.of({ network: from, allocation });
       to.put(new Allocation(allocation, offset + shift, allocation.last + shift, allocated_at, attributes, storedId));
       yield COPY;
@@ -108,7 +108,7 @@ export function* copyContents(from: Network, parts: readonly Network[]): Steps {
   }
 }
 
-/** Lets the searches for free addresses continue in the networks that take the place of one. */
+/** Copies the search cursors of a network to the networks that replace it, so that allocation continues where it left off. */
 export function copyCursors(from: Network, parts: readonly Network[]): void {
   for (const to of parts) {
     const { first, last } = spanOf(from, to.cidr);

@@ -6,9 +6,12 @@ import type { IpAdopted, IpAllocated, IpReleased, IpUpdated, Origin, PoolEvent }
 import type { LocatedAllocation } from './located-allocation.ts';
 import type { Network } from './network.ts';
 
-// What a repair makes of the events of the pool when records around them are lost; see ../store/reducers.ts.
+// How a repair handles the pool's events when records around them have been lost; see ../store/reducers.ts.
 
-/** The events that lost records must have had if an event is right, followed by that event. Empty: nothing can make it fit. */
+/**
+ * Returns the events that the lost records must have contained for `event` to be valid, followed by `event` itself. Returns an empty list
+ * if no events can make it valid.
+ */
 export function overrule(pool: AddressSpace, event: PoolEvent): PoolEvent[] {
   const network = 'network' in event ? pool.find(event.network) : undefined;
   if (!network || !('network' in event) || event.vrf !== network.vrfField?.vrf) return [];
@@ -37,8 +40,9 @@ export function overrule(pool: AddressSpace, event: PoolEvent): PoolEvent[] {
 }
 
 /**
- * A network is deleted together with its allocations or not at all. Without the removal, the releases before it are left out. With
- * it, the removal states how many allocations there were, so that a restore notices the missing ones.
+ * Repairs a commit that has lost records, so that a network is deleted either together with its allocations or not at all. If the removal
+ * event is lost, the releases before it are dropped. If it survives, it is given the number of allocations, so that a restore notices any
+ * that are missing.
  */
 export function ofBrokenCommit(pool: AddressSpace, events: readonly PoolEvent[]): (PoolEvent | undefined)[] {
   const removed = new Set(events.flatMap((event) => (event.type === 'network_removed' ? [event.network] : [])));
@@ -51,7 +55,10 @@ export function ofBrokenCommit(pool: AddressSpace, events: readonly PoolEvent[])
   });
 }
 
-/** The releases of what is in the way of an allocation, and then the allocation. Empty: the network has no such place. */
+/**
+ * Returns the releases of all allocations that conflict with `event`, followed by `event`. Returns an empty list if its addresses or ID
+ * are invalid.
+ */
 function allocating(pool: AddressSpace, network: Network, event: IpAllocated, also?: LocatedAllocation): PoolEvent[] {
   const [first, last] = [network.offsetOf(event.ip), network.offsetOf(event.end_ip ?? event.ip)];
   if (first === undefined || last === undefined || last < first) return [];
@@ -69,7 +76,7 @@ function allocating(pool: AddressSpace, network: Network, event: IpAllocated, al
   ];
 }
 
-/** The allocation that an event changes. The event has all its attributes. */
+/** Reconstructs the event that created the allocation which `event` changes. This works because `event` carries all attributes. */
 function allocationBefore(event: IpUpdated | IpReleased | IpAdopted): IpAllocated {
   const { network, vrf, ip, end_ip, id, at, allocated_at = at } = event;
   return {

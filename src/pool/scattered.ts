@@ -6,7 +6,10 @@ import { blockAt } from './tree/blocks.ts';
 
 type Settings = Pick<NetworkSettings, 'ranges' | 'meta'>;
 
-/** Whether a network consists of the addresses in its ranges. No guest sees its CIDR, which may be as wide as 0.0.0.0/0. */
+/**
+ * Whether a network is only a set of scattered addresses, listed in its ranges. No guest sees its CIDR, which may be as wide as
+ * 0.0.0.0/0.
+ */
 export function isScattered({ family }: Cidr, { ranges, meta }: Settings): boolean {
   return family === 4 && ranges !== undefined && meta?.point_to_point === true;
 }
@@ -22,7 +25,7 @@ export function blocksOf(cidr: Cidr, settings: Settings): Cidr[] {
   });
 }
 
-/** Of several networks around an address, drops the scattered ones that do not use it, so that they do not make it ambiguous. */
+/** If several networks contain an address, drops the scattered networks whose ranges exclude it, so that the address is not ambiguous. */
 export function withoutMereCovers(networks: readonly Network[], ip: string): readonly Network[] {
   if (networks.length < 2) return networks;
   return networks.filter((network) => {

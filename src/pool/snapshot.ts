@@ -29,10 +29,10 @@ import type { Block } from './tree/tree.ts';
 const SNAPSHOT: Omit<Origin, 'at'> = { actor: SNAPSHOT_ACTOR, request_id: '' };
 
 /**
- * The shortest history that leads to the current state: applied to an empty pool, it gives an equal pool.
+ * Returns the shortest list of events that rebuilds the current state when applied to an empty address space.
  *
- * The state is that of the moment of the call. The events are created one by one as they are read, so that a caller can spread
- * the work while the pool changes. {@link ./network-views.ts} and {@link ./table/snapshot-view.ts} say what that costs.
+ * The events describe the state at the time of the call. They are created lazily, so that the caller can spread out the work while the
+ * state changes. {@link ./network-views.ts} and {@link ./table/snapshot-view.ts} describe the cost of this.
  */
 export function snapshotOf(pool: AddressSpace): Iterable<PoolEvent> {
   const captured = pool.view([...pool.networks], capture);
@@ -40,14 +40,14 @@ export function snapshotOf(pool: AddressSpace): Iterable<PoolEvent> {
   const { time } = pool;
   const deleted = pool.deleted.at(time);
   return (function* () {
-    yield* deleted; // first: others may have their addresses
+    yield* deleted; // first, because other networks may now use their addresses
     for (const container of containers) yield containerAdded(container);
     for (const network of captured) {
       const { cursors, reservations, allocations, coolingOnly, returnable } = network;
       const [added, where, text] = [networkAdded(network), whereOf(network), writer(network)];
       yield added;
       for (const reservation of reservations) yield reserved(where, text, reservation);
-      // `requested`, so that they leave an unset cursor unset.
+      // Mark the allocations as `requested`, so that replaying them does not set a cursor that was unset.
       const requested = added.pools || cursors.length === 0 ? { requested: true as const } : undefined;
       for (const allocation of allocations) yield allocated(where, text, allocation, requested);
       yield* coolingEvents(where, text, coolingOnly, returnable);
@@ -58,8 +58,8 @@ export function snapshotOf(pool: AddressSpace): Iterable<PoolEvent> {
 }
 
 /**
- * The state that events alone lead to. The response to a request that adds something comes from it: another node may have removed
- * that from the shared state by then.
+ * Builds a new address space from these events alone. A request that adds something builds its response from this, because another node
+ * may already have removed the new object from the shared state.
  */
 export function stateOf(events: readonly PoolEvent[]): AddressSpace {
   const pool = new AddressSpace();
@@ -67,7 +67,7 @@ export function stateOf(events: readonly PoolEvent[]): AddressSpace {
   return pool;
 }
 
-/** A network at the moment of the call, as the events of a snapshot; everything in the order of addresses. */
+/** Returns the snapshot events of one network as it is at the time of the call, grouped by type and in address order. */
 export function snapshotPartsOf(network: Network) {
   const captured = capture(network);
   return {
@@ -92,7 +92,11 @@ export function* coolingEventsOf(network: CapturedNetwork): Generator<IpCooling>
   yield* coolingEvents(whereOf(network), writer(network), network.coolingOnly, network.returnable.toSorted(byOffset));
 }
 
-/** What restores a network or container once it is removed, as its removal carries it. @param ms for how long; 0: nothing does */
+/**
+ * Returns the `kept` field of a removal event, from which the network or container can be restored.
+ *
+ * @param ms how long it can be restored; with 0, the result is undefined
+ */
 export function restorableFor(block: Block, ms: number, { at }: Origin): { readonly kept: Restorable } | undefined {
   if (ms === 0) return undefined;
   const until = at + ms;
@@ -113,7 +117,7 @@ function* coolingEvents(
 }
 
 const byFirst = (a: Reservation, b: Reservation) => compare(a.first, b.first) || compare(a.id, b.id);
-/** Several owners may get the same address back. */
+/** Sorts by offset and then by owner, because one address may be sticky for several owners. */
 const byOffset = (a: CoolingSpan, b: CoolingSpan) =>
   compare(a.offset, b.offset) || compare(ownerKey(a) ?? '', ownerKey(b) ?? '');
 
@@ -121,7 +125,7 @@ function compare<T extends bigint | string>(a: T, b: T): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Writes offsets as addresses, even after the network has changed or is removed. */
+/** Formats an offset as an address. It keeps working after the network has changed or been removed. */
 type Text = (offset: bigint) => string;
 
 function writer({ origin, cidr: { family } }: NetworkHead): Text {

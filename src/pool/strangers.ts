@@ -4,27 +4,31 @@ import { skipping } from './space/skipping.ts';
 import type { Searchable } from './space/strategy.ts';
 
 /**
- * Knows the unallocated addresses at which a device was seen. It only steers the choice of an address: the state of the pool and
- * replay never depend on it.
+ * Tracks the unallocated addresses at which an unknown device (a "stranger") was seen. It only influences which address is chosen; the
+ * stored state and replay never depend on it.
  */
 export interface Strangers {
-  /** Whether nothing was seen anywhere. Every allocation reads it. */
+  /** Whether there are no sightings at all. Every allocation reads this property. */
   readonly isEmpty: boolean;
   /** Looks for any sighting in a span, even a doubtful one. @returns the offset after which the search continues */
   findSuspected(network: Network, span: Span): bigint | undefined;
-  /** The same for credible sightings. @param mac that of the NIC which needs the address, and is no stranger to it */
+  /**
+   * Like `findSuspected`, but only for credible sightings.
+   *
+   * @param mac the MAC of the NIC that needs the address; sightings of this MAC are ignored
+   */
   findWithheld(network: Network, span: Span, mac: string | undefined): bigint | undefined;
-  /** Whether a credible sighting shows that another MAC than this one uses an address. */
+  /** Whether a credible sighting shows that a MAC other than `mac` uses the address. */
   hasOtherMac(network: Network, offset: bigint, mac: string): boolean;
   /** Whether any stored sighting, however old or doubtful, shows a device other than the previous owner and this MAC. */
   hasSeenOther(network: Network, offset: bigint, mac: string | undefined): boolean;
-  /** The names of the hypervisors that have an address of a span themselves. */
+  /** Returns the names of the hypervisors that have one of their own addresses in the span. */
   hostsIn?(network: Network, span: Span): string[];
   /** The static addresses in the configurations of guests. */
   readonly configured?: {
-    /** @returns the offset of one in a span */
+    /** Returns the offset of a static address in the span, if there is one. */
     find(network: Network, span: Span): bigint | undefined;
-    /** @returns their offsets, possibly repeated */
+    /** Returns the offsets of all static addresses in the network, possibly with duplicates. */
     all(network: Network): bigint[];
     isFor(network: Network, offset: bigint, mac: string | undefined): boolean;
   };

@@ -8,11 +8,11 @@ import { RecentLosses } from './recent-losses.ts';
 import { violation } from './rules/invariants.ts';
 import { isUuid } from './uuid.ts';
 
-/** How long after the time of a snapshot a change that was in flight with its last commit may have been decided. */
+/** A change that was in flight together with a snapshot's last commit was decided at most this long after the snapshot's time. */
 const IN_FLIGHT_MS = 10_000;
 
 /**
- * The contradictions that earlier releases wrote, and their corrections. This is the complete list:
+ * Accepts and corrects, during replay, the invalid events that earlier releases wrote. There are exactly two kinds:
  *
  * 1. A stale change: an update, takeover, or release that was decided while another change of the same allocation was in flight.
  *    When it was applied, the allocation had another owner or had ended. A recent record must have taken the address from the owner
@@ -87,10 +87,10 @@ export class PoolTolerance {
 function isStale(network: Network, event: IpUpdated | IpAdopted | IpReleased): boolean {
   const [first, last] = [network.offsetOf(event.ip), network.offsetOf(event.end_ip ?? event.ip)];
   if (first === undefined || last === undefined || event.vrf !== network.vrfField?.vrf) return false;
-  // The new owner of a takeover was always locked.
+  // The versions with this bug always locked the new owner of a takeover, so a conflict with that owner is a different fault.
   const own = event.type === 'ip_adopted' ? network.byOwner(event) : undefined;
   if (own && own.offset !== first) return false;
-  // The releases with this fault wrote the time of the allocation. Only their updates may lack it.
+  // The ippool versions with this bug always wrote `allocated_at`, except in updates.
   if (event.allocated_at === undefined && event.type !== 'ip_updated') return false;
   const current = network.within({ first, last });
   if (!current) return true;
@@ -98,7 +98,7 @@ function isStale(network: Network, event: IpUpdated | IpAdopted | IpReleased): b
   return offset === first && current.last === last && allocated_at >= (event.allocated_at ?? allocated_at);
 }
 
-/** Whether the only fault of an allocation is that its owner, a VM with a UUID, has another one. */
+/** Whether an allocation is invalid only because its owner, a VM whose ID is a UUID, already has an allocation in the network. */
 function isSecondAddress(pool: AddressSpace, event: IpAllocated): boolean {
   return isUuid(event.vm_id) && violation(pool, { ...event, vm_id: '', key: undefined }) === undefined;
 }

@@ -2,19 +2,19 @@ import { parseRange } from '../net/range.ts';
 import type { IpAllocated, IpReleased, PoolEvent } from './events.ts';
 
 /**
- * What changed in a network within an hour, in addresses. How many were allocated at any time follows from the present: see
- * {@link ../service/reports/usage.ts}.
+ * The changes in one network during one hour, counted in addresses. The number allocated at any past time is computed backwards from the
+ * current number; see {@link ../service/reports/usage.ts}.
  */
 export interface HourOfUse {
   allocated: number;
   released: number;
-  /** How many more are cooling at its end than at its beginning. The end of each cool-down counts in its hour, also before it. */
+  /** The net change in cooling addresses during the hour. The end of a cool-down is counted in advance, in the hour in which it is due. */
   cooling: number;
 }
 
 /**
- * A network, and four numbers for each hour in which something changed: the hours since the one before (of the first: since
- * 1970), and those of {@link HourOfUse}.
+ * A network's ID, and four numbers for each hour with a change: the hours since the previous entry (since 1970 for the first entry),
+ * followed by the three fields of {@link HourOfUse}.
  */
 export type StoredHours = readonly [network: string, numbers: readonly number[]];
 /** {@link StoredHours} as JSON. */
@@ -22,27 +22,27 @@ export type StoredUse = Readonly<Record<string, readonly number[]>>;
 
 const HOUR_MS = 60 * 60 * 1000;
 
-/** What a pool is counted under, as a network is under its id. */
+/** Returns the key under which a pool's usage is counted. A network's key is its ID. */
 export function poolKey(network: string, pool: string): string {
   return `${network}/${pool}`;
 }
 
-/** The hour of a time. @param at milliseconds since 1970 */
+/** Converts a time to whole hours since 1970. @param at milliseconds since 1970 */
 export function hourOf(at: number): number {
   return Math.floor(at / HOUR_MS);
 }
 
 /**
- * Counts events by network and hour. An imported allocation counts when it was imported: how full its network was before that,
- * nothing says.
+ * Counts events by network and hour. An imported allocation is counted at the time of the import, because nothing is known about how full
+ * its network was before.
  */
 export class UseByHour implements Iterable<StoredHours> {
-  /** As in {@link StoredHours}, but with the hours since 1970. Objects would take four times the memory. */
+  /** The numbers of {@link StoredHours} for each network, but with absolute hours since 1970. Objects would take four times the memory. */
   readonly #networks = new Map<string, number[]>();
-  /** The hour of the oldest event; Infinity: there was none. */
+  /** The hour of the oldest event, or Infinity if there has been none. */
   first = Infinity;
 
-  /** @param event of any family */
+  /** @param event an event of any reducer, not only the pool's */
   add(event: { readonly type: string; readonly at?: number }): void {
     const change = event as PoolEvent;
     if (event.at !== undefined) this.first = Math.min(this.first, hourOf(event.at));
@@ -58,7 +58,7 @@ export class UseByHour implements Iterable<StoredHours> {
     }
   }
 
-  /** Adds what was counted elsewhere. */
+  /** Adds stored counts to these counts. */
   merge([network, numbers]: StoredHours): void {
     for (let at = 0, hour = 0; at < numbers.length; at += 4) {
       const [since = 0, allocated = 0, released = 0, cooling = 0] = numbers.slice(at, at + 4);
@@ -121,7 +121,7 @@ export class UseByHour implements Iterable<StoredHours> {
   }
 }
 
-/** How many addresses an event is about: exact up to 2^53, which is enough to draw and to extrapolate. */
+/** Returns the number of addresses in an event. It is exact up to 2^53, which is enough for charts and forecasts. */
 function sizeOf({ ip, end_ip }: { readonly ip: string; readonly end_ip?: string }): number {
   if (end_ip === undefined) return 1;
   const range = parseRange(`${ip}-${end_ip}`);

@@ -12,19 +12,20 @@ import { findConflictingMac, refuseSameMac } from './mac.ts';
 import { placeOf } from './release.ts';
 import { type AttributesSpec, decideUpdate, merge } from './update.ts';
 
-/** Who gets an allocation that exists. */
+/** A request to transfer an existing allocation to a new owner. */
 export interface AdoptionSpec {
   readonly owner: Owner;
-  /** Changed with it. */
+  /** Attributes to change at the same time. */
   readonly attributes: AttributesSpec;
-  /** Takes it away from another VM. */
+  /** Allows taking the allocation from another VM. */
   readonly force: boolean;
-  /** Where the VM runs; undefined: unknown. */
+  /** The host on which the VM runs, if known. */
   readonly report?: HostReport | undefined;
 }
 
 /**
- * Gives an allocation to a VM. It keeps its id, its time, and its lease. An allocation that the VM has already is updated.
+ * Transfers an allocation to a VM. The allocation keeps its ID, time, and lease. If the new owner already has it, only its attributes are
+ * updated.
  *
  * @throws PoolError `address_taken` when another VM has it and `force` is false; `address_mismatch` when the VM has another
  *   allocation in this network; `address_reserved`, `mac_taken`
@@ -56,16 +57,16 @@ export function decideAdopt(
   }
   // An operator may force a handover, but a failover is automatic.
   if (!force || attributes.floating) refuseReserved(network, allocation, owner);
-  // The declaration that listed it was for its previous owner, so one for the new owner must not release it.
+  // The declaration marks belong to the previous owner. Remove them, so that a declaration of the new owner does not release the address.
   const undeclared = merge(allocation.attributes, {
     meta: { marks: UNDECLARED, ...leftBehind(allocation, owner, attributes) },
   });
-  // Its attachments, its epoch, and its link describe the previous VM.
+  // The attachments, the epoch, and the link describe the previous VM.
   const detached = isSameVm(vm_id, owner.vm_id) ? {} : { epoch: null, linked_uuid: null, meta: { marks: DETACHED } };
   // The new owner exists, even if the previous one was missing from a list of live VMs.
   const change = { ...attributes, missing_since: null, host: report?.host ?? null, migrating_to: null, lifetime: null };
   const after = merge(merge(undeclared, detached), change);
-  // A floating address without a MAC of its own leaves that of the NIC with the previous VM, and the failover succeeds.
+  // If the previous VM still uses the MAC, a floating address drops it, so that `unique_mac` does not block the failover.
   const losesMac =
     attributes.floating === true &&
     attributes.mac === undefined &&
@@ -74,7 +75,10 @@ export function decideAdopt(
   return [adoptionOf(network, allocation, owner, losesMac ? merge(after, { mac: null }) : after, origin)];
 }
 
-/** The default route stays with its device. Aliases and the PTR name go to another VM only with the host name, or with a floating address. */
+/**
+ * Returns the metadata to clear in a transfer. `primary` stays only with the same VM and MAC. Aliases and the PTR name move from one VM
+ * to another only if the host name stays the same or the address is floating.
+ */
 function leftBehind({ vm_id, attributes }: Allocation, owner: Owner, change: AttributesSpec): MetadataChange {
   const { mac, hostname } = merge(attributes, change);
   if (isSameVm(vm_id, owner.vm_id)) return mac === attributes.mac ? {} : { primary: false };
@@ -95,7 +99,8 @@ function refuseReserved(network: Network, allocation: Allocation, { vm_id }: Own
 }
 
 /**
- * Gives a NIC an allocation that has no owner, or that belongs to another NIC of its VM. The NIC must have none in this network.
+ * Gives a NIC an allocation that has no owner, or that belongs to another NIC of its VM. The NIC must not have an allocation in this
+ * network yet.
  *
  * @throws PoolError `mac_taken`
  */

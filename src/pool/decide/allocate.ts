@@ -1,3 +1,13 @@
+/*
+ * This folder turns requests into events. A `decide…` function takes the current state, a request (a `…Spec`), and an `Origin`. It
+ * returns the events to commit, which are none if nothing would change, or throws a `PoolError`. The `refuse…` functions are checks that
+ * throw.
+ *
+ * Start with `decideAllocate` below, which calls `findPlace` (place.ts) to choose the address. update.ts, adopt.ts, and release.ts cover
+ * the rest of an allocation's life. network.ts, container.ts, and carve.ts add and change networks and containers; split.ts, merge.ts,
+ * and move.ts replace networks; and restore.ts imports an export.
+ */
+
 import { BITS } from '../../net/address.ts';
 import { firstHost, lastHost } from '../../net/cidr.ts';
 import { firstAttemptIn, macOf } from '../../net/mac.ts';
@@ -26,33 +36,36 @@ const REQUESTED = { requested: true } as const;
 /** A request for an address, a range, or a prefix. */
 export interface AllocationSpec {
   readonly owner: Owner;
-  /** Undefined or null: unchanged; `mac: 'auto'` derives a MAC from the address. */
+  /** The attributes to set. Undefined and null both leave an attribute unchanged; `mac: 'auto'` derives a MAC from the address. */
   readonly attributes: AttributesSpec;
-  /** Seconds until the lease expires. Undefined: never, or unchanged. */
+  /**
+   * Seconds until the lease expires. If undefined, an existing lease is unchanged, and a new allocation gets its pool's default or no
+   * lease.
+   */
   readonly ttl?: number | undefined;
-  /** Instead of `ttl`, which then is only the length of renewals: when the lease expires; milliseconds since 1970. */
+  /** When the lease expires, in milliseconds since 1970. It overrides `ttl`, which then only sets the length of renewals. */
   readonly expires_at?: number | undefined;
-  /** This address, or a range that begins with it. */
+  /** The requested address, or the first address of the requested range. */
   readonly ip?: string | undefined;
-  /** The number of contiguous addresses; undefined: 1. */
+  /** The number of contiguous addresses. Defaults to 1. */
   readonly count?: number | undefined;
-  /** A prefix of this length instead of addresses; see {@link withoutOwnLength}. */
+  /** Requests a delegated prefix of this length instead of addresses; see {@link withoutOwnLength}. */
   readonly prefixLength?: number | undefined;
-  /** The pool that a new address comes from; undefined: see {@link ../space/network-pools.ts NetworkPools.usual}. */
+  /** The pool from which to take a new address. For the default, see {@link ../space/network-pools.ts NetworkPools.usual}. */
   readonly pool?: string | undefined;
-  /** Where the VM runs; undefined: unchanged. */
+  /** The host on which the VM runs. If undefined, the stored host stays unchanged. */
   readonly report?: HostReport | undefined;
-  /** The address is already in use and only gets recorded, which a network that is not active allows too. */
+  /** Whether the address is already in use and is only being recorded. This is allowed even if the network is not active. */
   readonly isInUse?: boolean;
   /** A guest has `ip` already, so it may lie outside the ranges; see {@link ../ranges.ts}. */
   readonly outsideRanges?: boolean | undefined;
-  /** The same commit first releases the allocation that the owner has. */
+  /** Whether the same commit first releases the owner's current allocation. */
   readonly isReplacement?: boolean;
 }
 
 /**
- * Allocates an address, a range, or a prefix. An owner that has one already keeps it, and only its attributes change; without
- * a change, there is no event. Repeating a request with a `ttl` renews the lease.
+ * Allocates an address, a range, or a prefix. If the owner already has an allocation, it keeps it and only the attributes are updated; if
+ * nothing changes, no event is returned. Repeating a request with a `ttl` renews the lease.
  *
  * @throws PoolError `pool_exhausted`, `network_draining`; `address_mismatch` when the owner has another allocation;
  *   `invalid_address`, `address_taken`, `address_reserved` when the requested address is not available; `mac_taken`
@@ -75,7 +88,7 @@ export function decideAllocate(
     const limited = leaseWithin(network, current.offset, lease, origin.at, false);
     const mac = spec.attributes.mac === 'auto' ? current.attributes.mac : spec.attributes.mac;
     const attributes = { ...withoutNulls(spec.attributes), ...limited, ...hostChange(current.attributes, spec.report) };
-    // A VM that sends a request exists, whatever a list of existing VMs said.
+    // A request proves that the VM exists, even if it was missing from a reported list of VMs.
     const alive = current.attributes.missing_since === undefined ? {} : { missing_since: null };
     const auto = mac ?? macFor(pool, network, current.offset, spec);
     const lifetime = repeatedLifetime(current.attributes, spec.attributes.lifetime);
@@ -85,7 +98,7 @@ export function decideAllocate(
   const { owner, ip } = spec;
   const isPrefix = spec.prefixLength !== undefined;
   const standsFor = (host: string) => {
-    // `auto` is a MAC too, and a report names the host on which the VM runs.
+    // Count `auto` as a MAC, and take the VM's host from the report.
     const mac = spec.attributes.mac ?? undefined;
     const placed = { ...(mac !== undefined && { mac }), ...(spec.report && { host: spec.report.host }) };
     return standsForHost(host, owner.vm_id, { ...withoutNulls(spec.attributes), ...placed });
@@ -125,7 +138,7 @@ export function decideAllocate(
     actor,
     request_id,
   };
-  // Rarely more than a host name. Object.assign is much faster here than spreading each part.
+  // Most events add only a host name. Object.assign is much faster here than spreading each part.
   Object.assign(
     event,
     network.vrfField,
@@ -145,7 +158,10 @@ export function decideAllocate(
   return [allocated];
 }
 
-/** The owner for which a place is found. The holds of a linked VM name its domain, so it gets a held address back under that UUID. */
+/**
+ * Returns the owner to use when choosing the address. The holds of a linked VM are stored under its domain's UUID, so that UUID is needed
+ * to get a held address back.
+ */
 function claimantOf(network: Network, { owner, ip, attributes: { linked_uuid } }: AllocationSpec): Owner {
   if (!linked_uuid) return owner;
   const isHeld = network.reservationIndex
@@ -155,8 +171,9 @@ function claimantOf(network: Network, { owner, ip, attributes: { linked_uuid } }
 }
 
 /**
- * Returns a request without the length of the network itself. Responses describe an address with it (`fd00::5`, 1, /64), and may
- * be sent back. Only the whole network is a prefix of that length, so one next to a count, or to an address inside, is no prefix.
+ * Removes `prefixLength` from a request if it only repeats the network's own prefix length. Responses include that length with an
+ * ordinary address (`fd00::5`, count 1, /64), and clients may send them back. Only the whole network could be a prefix of that length, so
+ * together with a count, or with an address inside the network, it does not ask for a prefix.
  */
 export function withoutOwnLength<Spec extends AllocationSpec>(network: Network, spec: Spec): Spec {
   const { ip, count, prefixLength } = spec;
@@ -167,7 +184,11 @@ export function withoutOwnLength<Spec extends AllocationSpec>(network: Network, 
   return count !== undefined || isInside ? { ...spec, prefixLength: undefined } : spec;
 }
 
-/** The lease that a request asks for. @throws PoolError `invalid_request` if it would be over */
+/**
+ * Returns the lease that a request asks for.
+ *
+ * @throws PoolError `invalid_request` if `expires_at` is given alone and is not in the future
+ */
 export function leaseOf(
   { ttl, expires_at }: Pick<AllocationSpec, 'ttl' | 'expires_at'>,
   current: Allocation | undefined,
@@ -180,7 +201,7 @@ export function leaseOf(
   throw new PoolError('invalid_request', text, { field: 'expires_at' });
 }
 
-/** Refuses a number of addresses that a network can never have. @throws PoolError `invalid_request` */
+/** Refuses a request for more addresses than the network has in total. @throws PoolError `invalid_request` */
 export function refuseTooMany(
   { id, cidr, cidrText, subnets, assignable }: Network,
   count: number,
@@ -201,7 +222,7 @@ function resolvePool({ id, pools }: Network, name: string): NetworkPool {
   throw new PoolError('invalid_request', text, { field: 'pool', network: id });
 }
 
-/** For the use over time, which has counted the whole cool-down. */
+/** Records that an allocation ends a cool-down early. The usage history needs this, because it has already counted the whole cool-down. */
 function endedCooling(
   { cooldown }: Network,
   { offset, last }: Placement,
@@ -256,7 +277,10 @@ function refuseOther(
   });
 }
 
-/** The fixed MAC of an address, or a derived one that no other allocation of the VRF has; undefined unless the request is for `auto`. */
+/**
+ * Resolves `mac: 'auto'` to the address's fixed MAC, or to a derived MAC that is unused in the VRF. Returns undefined for any other
+ * request.
+ */
 export function macFor(
   pool: AddressSpace,
   network: Network,

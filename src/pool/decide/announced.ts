@@ -12,10 +12,10 @@ export function isInside(cidr: Cidr, ip: string): boolean {
 }
 
 /**
- * Refuses a next hop or server that is the network or broadcast address of a CIDR, and a next hop that the network loses. A
- * server may lie outside, because VMs reach it through a router.
+ * Refuses a next hop or server that would be the network or broadcast address of the CIDR, and a next hop that would end up outside the
+ * network. A server may lie outside, because VMs reach it through a router.
  *
- * @param before the network until now. What was already wrong in it does not block other changes.
+ * @param before the network before the change. A problem that it already had does not block other changes.
  * @throws PoolError `invalid_request`
  */
 export function refuseUnusable(

@@ -12,10 +12,10 @@ import { decideAddContainer } from './container.ts';
 import { gatewayOrDefault } from './default-gateway.ts';
 import { decideAddNetwork, type NetworkSpec } from './network.ts';
 
-/** Blocks to carve from a container. */
+/** A request to carve networks or containers out of a container's free space. */
 export interface CarveSpec {
   readonly kind: Block['kind'];
-  /** This block; undefined: the strategy chooses. */
+  /** The exact block to carve. If undefined, the strategy chooses. */
   readonly cidr?: Cidr | undefined;
   readonly prefixLength: number;
   readonly strategy: CarveStrategy;
@@ -23,16 +23,16 @@ export interface CarveSpec {
   readonly settings: Omit<NetworkSpec, 'cidr' | 'name' | 'vrf'>;
 }
 
-/** What a new network or container is called. */
+/** The ID and name of a new network or container. */
 export interface ChildName {
   readonly id: string;
   readonly name?: string | undefined;
 }
 
-/** Blocks that are carved and not in the state yet: the next choice leaves them out. */
+/** The blocks that have been chosen but are not in the state yet, and that later choices must skip. */
 export class PendingBlocks {
   readonly #blocks: { readonly free: FreeBlocks; readonly cidr: Cidr }[] = [];
-  /** How many of them are not among the free blocks now. */
+  /** How many of the blocks are currently removed from the containers' free space. */
   #excluded = 0;
 
   get count(): number {
@@ -43,7 +43,10 @@ export class PendingBlocks {
     this.#blocks.push({ free, cidr });
   }
 
-  /** Call it before a choice. After the last one nobody looks for a free block, so that a lone request never needs it. */
+  /**
+   * Removes the pending blocks from the free space. Call it before each choice. Removing them lazily saves the work for a single request,
+   * because no search follows the last choice.
+   */
   exclude(): void {
     for (const { free, cidr } of this.#blocks.slice(this.#excluded)) free.delete(cidr);
     this.#excluded = this.#blocks.length;
@@ -55,7 +58,7 @@ export class PendingBlocks {
     this.#excluded = 0;
   }
 
-  /** Sets those free again that were added last. @param count how many stay */
+  /** Frees the most recently added blocks again. @param count how many blocks to keep */
   release(count: number): void {
     for (const { free, cidr } of this.#blocks.slice(count, this.#excluded)) free.add(cidr);
     this.#blocks.length = count;
@@ -65,9 +68,9 @@ export class PendingBlocks {
 
 /** The cost of deciding about one block; see {@link Steps}. */
 const ADD = 120;
-/** How many free blocks an error names at most. */
+/** The maximum number of free blocks that an error lists. */
 const NAMED = 10;
-/** Every IPv6 network for hosts has this prefix length (RFC 4291, section 2.5.1), however few there are. */
+/** An IPv6 network for hosts has this prefix length, however few hosts it has (RFC 4291, section 2.5.1). */
 const HOSTS_IPV6 = 64;
 
 /** Numbers of host addresses at the beginning and at the end of a network. */
@@ -76,18 +79,18 @@ export interface Ends {
   readonly last: number;
 }
 
-/** What takes addresses of a new network away from its VMs. */
+/** The settings that make some addresses of a new network unavailable to VMs. */
 export interface Overhead extends Pick<NetworkSpec, 'gateway' | 'subnet_length' | 'reserve_first' | 'reserve_last'> {
-  /** Of a network that has more than two addresses and does not set `gateway`. */
+  /** The gateway to use if the network has more than two addresses and does not set `gateway`. */
   readonly defaultGateway?: 'first' | 'last' | undefined;
-  /** What its provider keeps; undefined: it has none. */
+  /** The addresses that the network's cloud provider reserves; undefined if it has no provider. */
   readonly provider?: Ends | undefined;
 }
 
 /** How many addresses a new network has for VMs; negative if it cannot even hold its overhead. */
 function hostsIn(cidr: Cidr, { defaultGateway, provider, ...spec }: Overhead): bigint {
   if (spec.subnet_length && cidr.family === 4) {
-    // The excluded addresses begin behind the network address, and end before the broadcast address.
+    // The excluded addresses begin after the network address, and end before the broadcast address.
     const size = 2 ** (32 - spec.subnet_length);
     const lost = [spec.reserve_first, spec.reserve_last].map((count) => (count ? Math.floor(count / size) + 1 : 0));
     return lost.reduce((rest, count) => rest - BigInt(count), sizeOf(cidr) / BigInt(size));
@@ -101,7 +104,7 @@ function hostsIn(cidr: Cidr, { defaultGateway, provider, ...spec }: Overhead): b
   return lastHost(cidr) - firstHost(cidr) + 1n - BigInt(first + last + between);
 }
 
-/** The prefix length of the smallest network with a number of addresses for VMs. @throws PoolError `invalid_request` */
+/** Returns the prefix length of the smallest network that has `hosts` addresses for VMs. @throws PoolError `invalid_request` */
 export function prefixLengthFor(
   hosts: number,
   { cidr, cidrText }: Pick<Container, 'cidr' | 'cidrText'>,
@@ -124,10 +127,10 @@ export function refuseTooSmall(cidr: Cidr, hosts: number, overhead: Overhead): v
 /**
  * Carves networks or containers of one size from the free space of a container: all of them, or none.
  *
- * @param pending gets what is carved; the caller releases it, in any case, before the state changes
- * @param random uniform in [0, 1)
- * @throws PoolError `network_draining` unless the container is active; `pool_exhausted` with the largest free blocks; `network_overlap` for a CIDR that is not free; as
- *   {@link decideAddNetwork} and {@link decideAddContainer}
+ * @param pending collects the chosen blocks; the caller must release them before the state changes, even after an error
+ * @param random returns a uniform number in [0, 1)
+ * @throws PoolError `network_draining` unless the container is active; `pool_exhausted` with the largest free blocks; `network_overlap`
+ * for a CIDR that is not free; and the errors of {@link decideAddNetwork} and {@link decideAddContainer}
  */
 export function* decideCarve(
   pool: AddressSpace,
@@ -145,7 +148,7 @@ export function* decideCarve(
     const decide = spec.kind === 'container' ? decideAddContainer : decideAddNetwork;
     return decide(pool, id, { ...spec.settings, cidr, name, vrf: container.vrf }, origin);
   };
-  // In one step, because all earlier choices would have to be excluded again after a pause.
+  // Choose all blocks without pausing, because all earlier choices would have to be excluded again after a pause.
   const chosen = children.map((child, nth) => {
     pending.exclude();
     const cidr = spec.cidr ?? free.choose(spec.prefixLength, spec.strategy, random);
@@ -171,7 +174,7 @@ function refuseMisplaced(container: Container, { kind, cidr, prefixLength }: Car
   refuseLength(container, prefixLength, kind, cidr ? 'cidr' : 'prefix_length');
 }
 
-/** @throws PoolError `invalid_request` for a prefix length that no block in a container has */
+/** @throws PoolError `invalid_request` if a block with this prefix length cannot fit into the container */
 export function refuseLength(
   { cidr, cidrText }: Container,
   prefixLength: number,

@@ -11,7 +11,7 @@ import { restorableFor } from '../snapshot.ts';
 import { assertUniqueName } from './network-validation.ts';
 import { changedSettings } from './changed-settings.ts';
 
-/** Settings of a container as requested. Undefined: unchanged, or none; null: removed. */
+/** The requested settings of a container. An undefined field stays unchanged or unset; null removes it. */
 export interface ContainerSpec extends LifecycleSpec {
   /** Set when the container is added, and never changed. */
   readonly vrf?: string | undefined;
@@ -23,7 +23,7 @@ export interface ContainerSpec extends LifecycleSpec {
 }
 
 /**
- * Adds a container around whatever networks and containers there are in it.
+ * Adds a container. Existing networks and containers inside its CIDR become its contents.
  *
  * @throws PoolError `invalid_request` when the VRF has an invalid name; `network_overlap` when a network includes it, or a
  *   container has the same CIDR; `network_exists` for a name that is in use
@@ -54,7 +54,7 @@ export function decideAddContainer(
 }
 
 /**
- * Changes settings of a container; without a difference, there is no event.
+ * Changes the settings of a container. Returns no event if nothing changes.
  *
  * @throws PoolError `network_exists`; `invalid_request` for another VRF or CIDR
  */
@@ -80,7 +80,11 @@ export function decideUpdateContainer(
   return [{ type: 'container_updated', network: id, ...vrfField, cidr, ...settings, changed, ...origin }];
 }
 
-/** Removes a container. What is in it stays, and belongs to the next larger one. @param keepMs for how long it can be restored */
+/**
+ * Removes a container. Its contents remain, and belong to the enclosing container, if any.
+ *
+ * @param keepMs how long the container can be restored
+ */
 export function decideRemoveContainer(container: Container, origin: Origin, keepMs = 0): ContainerEvent[] {
   const { id, vrfField, cidrText: cidr } = container;
   return [
@@ -117,7 +121,7 @@ function overlapError(text: string, { id, cidrText }: { readonly id: string; rea
   return new PoolError('network_overlap', `${text}: choose another`, { field: 'cidr', network: id, cidr: cidrText });
 }
 
-/** @throws PoolError `network_overlap`, `network_exists` for a network that has no place among the containers that exist */
+/** @throws PoolError `network_overlap` if the network would include a container; `network_exists` if a container has its ID or name */
 export function refuseContainers(
   pool: AddressSpace,
   {

@@ -1,10 +1,10 @@
 import type { NetworkSpec } from './network.ts';
 
 /**
- * The gateway of a new network. One or two addresses are a host or a link between routers, and VMs with their own subnets have their own
- * gateways, so neither gets the default.
+ * Returns the gateway for a new network: the requested one, or else the default. The default does not apply to a network of one or two
+ * addresses (a host, or a link between routers), or if each VM has its own subnet and gateway.
  *
- * @param size the number of its addresses
+ * @param size the number of addresses in the network
  */
 export function gatewayOrDefault(
   { gateway, subnet_length }: Pick<NetworkSpec, 'gateway' | 'subnet_length'>,

@@ -11,7 +11,7 @@ import { inUseError } from './in-use.ts';
 
 // A provider may deliver the traffic of an address to only one MAC. An allocation of such an address always has that MAC.
 
-/** Every change of a network stores all of them. */
+/** The maximum number of fixed MACs in a network. It is limited because every update of the network stores all of them. */
 const MAX_FIXED = 256;
 
 interface Place {
@@ -28,7 +28,8 @@ export function fixedMacAt(network: Network, offset: bigint): string | undefined
 }
 
 /**
- * The rule, for every decision that makes or changes an allocation: it gets the MAC of its address, and can have no other.
+ * Returns the attributes with the address's fixed MAC, and refuses any other MAC. Every decision that creates or changes an allocation
+ * must follow this rule.
  *
  * @throws PoolError `address_reserved`
  */
@@ -47,13 +48,13 @@ export function withFixedMac<T extends Attributes>(network: Network, { offset, l
 
 /** How fixed MACs steer the choice of an address. */
 export interface MacChoice {
-  /** The address that has the MAC of the request. */
+  /** The offset whose fixed MAC is the MAC of the requesting NIC. */
   readonly own: bigint | undefined;
   /** Finds the addresses that the request cannot have. */
   readonly findObstacle: FindObstacle;
 }
 
-/** @param requested without a MAC in the request, the NIC has that of its other addresses in the VRF, if any */
+/** @param requested the MAC in the request. Without one, the MAC of the NIC's other addresses in the VRF is used, if any. */
 export function macChoiceIn(
   pool: AddressSpace,
   network: Network,
@@ -74,14 +75,17 @@ export function macChoiceIn(
   };
 }
 
-/** Addresses without a NIC name may belong to different NICs. */
+/**
+ * Returns the MAC of a NIC's existing addresses in the VRF. Unnamed NICs are skipped, because their addresses may belong to different
+ * NICs.
+ */
 function macOfNic(pool: AddressSpace, vrf: string, { vm_id, nic }: Owner): string | undefined {
   if (vm_id === '' || nic === '') return undefined;
   const own = pool.ofVm(vm_id).filter(({ network, allocation }) => network.vrf === vrf && allocation.nic === nic);
   return own.map(({ allocation }) => allocation.attributes).find(({ mac, floating }) => mac && !floating)?.mac;
 }
 
-/** Refuses a requested or reserved address that the choice would have skipped. @throws PoolError `address_reserved` */
+/** Refuses a requested or reserved address whose fixed MAC does not suit the NIC. @throws PoolError `address_reserved` */
 export function refuseUnsuitable(network: Network, { findObstacle }: MacChoice, { offset, last }: Place): void {
   if (findObstacle({ first: offset, last }) === undefined) return;
   const ip = network.ipAt(offset);
@@ -109,7 +113,11 @@ export function refuseInvalidFixedMacs(cidr: Cidr, { fixed_macs = {} }: Metadata
   if (ips.size > MAX_FIXED) throw invalid('fixed_macs', `a network can have at most ${MAX_FIXED}`);
 }
 
-/** Refuses to fix a MAC that the allocation at its address does not have. @throws PoolError `network_in_use` */
+/**
+ * Refuses a fixed MAC for an address that is already allocated with another MAC, or as part of a range.
+ *
+ * @throws PoolError `network_in_use`
+ */
 export function refuseOtherMacs(network: Network, meta: Metadata = {}): void {
   for (const { first, mac } of fixedIn(network, meta)) {
     const allocation = network.byOffset(first);

@@ -16,7 +16,7 @@ import { type AttributesSpec, decideUpdate } from './update.ts';
 /** Where a VM runs, as its hypervisor reports it. */
 export interface HostReport {
   readonly host: string;
-  /** True: a migration to this host begins; false: it has ended there. Undefined: the VM starts. */
+  /** True when a migration to this host begins, false when it has ended there, and undefined for an ordinary start. */
   readonly migrating?: boolean | undefined;
 }
 
@@ -26,8 +26,8 @@ export function isOnHost({ host, migrating_to }: Attributes, name: string): bool
 }
 
 /**
- * Whether an allocation of a host's own address only records that the host has it. Such an allocation is named after the host, as in an
- * inventory, or it floats between machines that configure it themselves, as with keepalived.
+ * Whether an allocation represents the host `name` itself, and so may have that host's own address. This is the case if it is named after
+ * the host, as in an inventory, or if it floats between machines that configure it themselves, as with keepalived.
  */
 export function standsForHost(name: string, vm_id: string, attributes: Attributes): boolean {
   const { floating, mac, host, hostname } = attributes;
@@ -39,19 +39,23 @@ export function standsForHost(name: string, vm_id: string, attributes: Attribute
 /** The change that a report makes to an allocation. */
 export function hostChange({ host, migrating_to }: Attributes, report: HostReport | undefined): AttributesSpec {
   if (!report) return {};
-  if (report.migrating !== false && migrating_to === report.host) return {}; // it starts there while it still runs elsewhere
+  if (report.migrating !== false && migrating_to === report.host) return {}; // it starts on the target while it still runs on the source
   if (report.migrating && host !== undefined && host !== report.host) return { migrating_to: report.host };
   return { host: report.host, migrating_to: null };
 }
 
-/** A release, or why there is none. The events are committed in both cases. */
+/** The result of a host's release request. The events must be committed even if the release is refused. */
 export interface HostRelease {
   readonly events: PoolEvent[];
   /** `host_mismatch`: the VM runs on another host, and keeps its address. */
   readonly refusal?: PoolError;
 }
 
-/** Decides about a release that a host requests for a VM that stopped there. @param host undefined: any host */
+/**
+ * Decides whether to release the address of a VM that has stopped on a host.
+ *
+ * @param host the host that asks; if undefined, the address is released wherever the VM runs
+ */
 export function decideHostRelease(
   network: Network,
   allocation: Allocation,

@@ -8,13 +8,13 @@ import type { Reservation } from '../reservation.ts';
 import { orphansOf } from '../rules/orphans.ts';
 import { recordsOutsideRanges } from './outside-ranges.ts';
 
-/** How many allocations an error names at most. */
+/** The maximum number of allocations that an error lists. */
 export const NAMED = 100;
 
 /**
- * Running VMs use their addresses, so a change of the network must not exclude them.
+ * Refuses a change of a network that would leave no place for an allocation or reservation, because running VMs use those addresses.
  *
- * @param keepsAllocations whether they may stay outside new ranges
+ * @param keepsAllocations whether allocations may stay outside the new ranges
  * @throws PoolError `network_in_use`
  */
 export function refuseOrphans(
@@ -63,7 +63,10 @@ export function refuseOrphans(
   );
 }
 
-/** The reservations that a network would have outside a new CIDR. Those from its growth must also avoid both of its ends. */
+/**
+ * Returns the reservations that would lie outside a new CIDR. Reservations from a resize (see ../growth.ts) also count as outside if they
+ * include the new network or broadcast address.
+ */
 export function reservationsOutside({ reservations, origin }: Network, cidr: Cidr): Reservation[] {
   const ends = { first: cidr.base - origin, last: lastAddress(cidr) - origin };
   const hosts = { first: firstHost(cidr) - origin, last: lastHost(cidr) - origin };
@@ -73,7 +76,7 @@ export function reservationsOutside({ reservations, origin }: Network, cidr: Cid
   });
 }
 
-/** The refusal of a change of a network, because of allocations. */
+/** Builds the error for a change of a network that some allocations prevent. */
 export function inUseError(network: Network, allocations: Iterable<Allocation>, what: string): PoolError {
   const named: { ip: string; vm_id: string }[] = [];
   for (const { offset, vm_id } of allocations) {

@@ -8,7 +8,7 @@ type Lease = Pick<Attributes, 'expires_at' | 'ttl'>;
 /**
  * The lease that an address gets, within the limits of its pool.
  *
- * @param requested empty: none, which is the default of the pool for a new allocation, and no change for another one
+ * @param requested the requested lease. If it is empty, a new allocation gets the pool's default, and an existing one stays unchanged.
  * @param now milliseconds since 1970
  */
 export function leaseWithin(network: Network, offset: bigint, requested: Lease, now: number, isNew = true): Lease {
@@ -26,7 +26,7 @@ function lasting(ttl: number, now: number): Lease {
   return { expires_at: now + ttl * 1000, ttl };
 }
 
-/** Renews a lease from now on. @param ttl seconds; undefined: as long as it was */
+/** Renews a lease, starting now. @param ttl the duration in seconds; defaults to the lease's current duration */
 export function decideRenew(
   network: Network,
   allocation: Allocation,

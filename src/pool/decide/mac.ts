@@ -3,7 +3,7 @@ import type { Allocation } from '../allocation.ts';
 import type { Network } from '../network.ts';
 import { isSameVm } from '../normalize.ts';
 
-/** A MAC as its VM has it. */
+/** A MAC and the VM that uses it. */
 interface OwnedMac {
   readonly vm_id: string;
   readonly mac?: string | undefined;
@@ -11,8 +11,8 @@ interface OwnedMac {
 }
 
 /**
- * The allocation of another VM of a network with the same MAC. The addresses of one VM may share a MAC, and so may those without a
- * VM.
+ * Returns an allocation of another VM in the network that has the same MAC. The addresses of one VM may share a MAC, and allocations
+ * without a VM never conflict.
  */
 export function findSameMac(network: Network, { vm_id, mac }: OwnedMac): Allocation | undefined {
   if (mac === undefined || vm_id === '') return undefined;
@@ -20,8 +20,8 @@ export function findSameMac(network: Network, { vm_id, mac }: OwnedMac): Allocat
 }
 
 /**
- * As {@link findSameMac}, without the allocation that moves to the VM. Floating addresses may also share a MAC: those of a VRRP
- * group have the same one, and fail over one after the other.
+ * Like {@link findSameMac}, but ignores `moving`, the allocation that is being transferred to the VM. Floating addresses may also share a
+ * MAC, because the addresses of a VRRP group have the same MAC and fail over one at a time.
  */
 export function findConflictingMac(
   network: Network,
@@ -39,7 +39,7 @@ export function findConflictingMac(
  * Refuses the MAC of another VM in a network that sets `unique_mac`.
  *
  * @param moving the allocation that the VM takes over
- * @throws PoolError `mac_taken`; `conflict` if the other VM is getting it at this moment
+ * @throws PoolError `mac_taken`; `conflict` if a request in flight is giving the MAC to another VM
  */
 export function refuseSameMac(network: Network, owned: OwnedMac, moving?: Allocation): void {
   const { vm_id, mac } = owned;

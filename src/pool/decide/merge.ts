@@ -21,11 +21,11 @@ import { refuseSubnetConflict } from './subnet-length.ts';
 
 export interface MergeSpec {
   readonly prefixLength: number;
-  /** Undefined: that of the network. */
+  /** The gateway of the merged network. If undefined, the existing gateway is kept. */
   readonly gateway?: Gateway | null | undefined;
 }
 
-/** What may differ: one is chosen, or both apply. */
+/** The settings that may differ between merged networks, because one value is chosen or the values are combined. */
 const OWN: ReadonlySet<string> = new Set([
   'name',
   'description',
@@ -39,9 +39,9 @@ const OWN: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Merges a network with its neighbors, which together are a larger block. It keeps its id, name, description, tags, and gateway.
- * The gateways of the others are excluded, because a router may still have them. A network of that size already stays as it is,
- * so that the request can be repeated.
+ * Merges a network with the neighbors that fill a larger block together with it. The network keeps its ID, name, description, tags, and
+ * gateway. The gateways of the other networks become exclusions, because a router may still use them. If the network already has the
+ * requested size, no event is returned, so the request is idempotent.
  *
  * @throws PoolError `invalid_request`; `network_overlap` for a container in the block; `network_in_use` when a setting differs, or
  *   when an owner has an address in two of them
@@ -54,7 +54,7 @@ export function decideMerge(pool: AddressSpace, network: Network, spec: MergeSpe
   throw inUseError(shared.network, [shared.allocation], what);
 }
 
-/** As {@link decideMerge}, without the comparison of the owners, which is quick only once the event has been prepared. */
+/** Like {@link decideMerge}, but skips the check for shared owners, which is fast only after the event has been prepared. */
 export function draftMerge(pool: AddressSpace, network: Network, spec: MergeSpec, origin: Origin): NetworksReshaped[] {
   const { id, vrf, vrfField, cidr, cidrText, settings } = network;
   if (spec.prefixLength === cidr.prefixLength) return [];
@@ -91,7 +91,7 @@ export function draftMerge(pool: AddressSpace, network: Network, spec: MergeSpec
   return [{ type: 'networks_reshaped', network: id, ...vrfField, cidr: cidrText, merged, parts: [part], ...origin }];
 }
 
-/** The networks that are all of a block. */
+/** Returns the networks in a block. Throws unless they fill it completely. */
 function neighborsIn(pool: AddressSpace, block: Cidr, vrf: string): Network[] {
   const text = formatCidr(block);
   const inner = pool.tree.within(block, vrf);
@@ -114,7 +114,10 @@ function neighborsIn(pool: AddressSpace, block: Cidr, vrf: string): Network[] {
   );
 }
 
-/** Routes via an address of their own network may differ, as they do after a split; see {@link mergedMetadata}. */
+/**
+ * Refuses to merge networks whose settings differ. Routes whose next hop is inside either network may differ, as they do after a split;
+ * see {@link mergedMetadata}.
+ */
 function refuseDifference(network: Network, other: Network): void {
   const { id, cidrText } = other;
   const [a, b] = [network, other].map(({ settings: { meta, ...rest } }): Readonly<Record<string, unknown>> => {
@@ -134,7 +137,10 @@ function refuseDifference(network: Network, other: Network): void {
   throw new PoolError('network_in_use', text, { network: id, settings: differing });
 }
 
-/** The metadata of a network with the routes and fixed MACs of the others. Routes to one destination must agree, unless both go via the gateway. */
+/**
+ * Returns a network's metadata with the routes and fixed MACs of the others added. Routes to the same destination must agree, unless each
+ * goes via the gateway of one of the networks.
+ */
 function mergedMetadata(network: Network, others: readonly Network[]): Metadata | undefined {
   const { meta } = network.settings;
   const all = [network, ...others];
@@ -155,7 +161,7 @@ function mergedMetadata(network: Network, others: readonly Network[]): Metadata 
   return changeMetadata(meta, { routes, fixed_macs: Object.fromEntries(fixed) });
 }
 
-/** The ranges, exclusions, and pools of networks together. */
+/** Combines the ranges, exclusions, and pools of the networks. */
 function placesIn(block: Cidr, networks: readonly Network[], gateway: bigint | undefined): Partial<NetworkSettings> {
   const pools = networks.flatMap(({ settings }) => settings.pools ?? []);
   const conflict = findPoolConflict(pools);

@@ -6,8 +6,8 @@ import type { AddressSpace } from '../address-space.ts';
 import { assertValidNetwork } from './network-validation.ts';
 
 /**
- * Moves a network to another VRF, with everything in it and the same addresses: running VMs have them. In that VRF already, it
- * stays as it is, so that the request can be repeated.
+ * Moves a network and all its contents to another VRF. The addresses stay the same, because running VMs use them. If the network is
+ * already in that VRF, no event is returned, so the request is idempotent.
  *
  * @throws PoolError `invalid_request`; `network_overlap`, `network_exists` when the other VRF has its CIDR or its name
  */

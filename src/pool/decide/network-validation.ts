@@ -7,11 +7,11 @@ import type { AddressSpace } from '../address-space.ts';
 import { blocksOf, isScattered } from '../scattered.ts';
 import type { Block } from '../tree/tree.ts';
 
-/** Prefix lengths of networks: from the largest to the smallest. */
+/** The shortest and longest prefix length that a network may have, for each address family. */
 export const PREFIX_LENGTHS = { 4: [8, 32], 6: [8, 128] } as const;
 
 /**
- * Refuses a CIDR or a name that a network cannot have among the others.
+ * Refuses a network whose CIDR has an invalid size, or whose CIDR or name conflicts with another network or container.
  *
  * @param network the network to change; undefined for a new one
  * @throws PoolError `invalid_request`, `network_overlap`, `network_exists`
@@ -53,9 +53,9 @@ export function assertValidNetwork(
 }
 
 /**
- * Refuses a name that another network or container of the VRF has, or that is the id of any.
+ * Refuses a name that another network or container in the VRF uses, or that equals the ID of one in any VRF.
  *
- * @param own what has the name, or gets it; undefined: it does not exist yet
+ * @param own the network or container to be named; undefined if it does not exist yet
  * @throws PoolError `network_exists`
  */
 export function assertUniqueName(
@@ -72,7 +72,7 @@ export function assertUniqueName(
   });
 }
 
-/** What keeps a network or container from having a name; see {@link assertUniqueName}. */
+/** Returns the other network or container that already uses a name; see {@link assertUniqueName}. */
 export function findNamesake(pool: AddressSpace, own: Block | undefined, vrf: string, name: string): Block | undefined {
   const { tree } = pool;
   const others = [pool.find(name), tree.find(name), ...pool.labelled(name), ...tree.labelled(name)];

@@ -27,9 +27,9 @@ import { refuseOtherSubnetLength, refuseSubnetConflict } from './subnet-length.t
 /** An address, or the first or last host address of the network. */
 export type Gateway = Address | 'first' | 'last';
 
-/** Settings of a network as requested. Undefined: unchanged, or the default; null: removed. */
+/** The requested settings of a network. An undefined field stays unchanged or gets its default; null removes it. */
 export interface NetworkSpec extends LifecycleSpec, TagsChange {
-  /** Set when the network is added, and never changed. */
+  /** Can be set only when the network is added. Afterwards, only a move changes it. */
   readonly vrf?: string | undefined;
   readonly cidr?: Cidr | undefined;
   readonly gateway?: Gateway | null | undefined;
@@ -38,7 +38,7 @@ export interface NetworkSpec extends LifecycleSpec, TagsChange {
   /** Lets allocations stay outside new `ranges`. Not stored. */
   readonly keep_allocations?: boolean | undefined;
   readonly excluded?: readonly Range[] | undefined;
-  /** Of a new network: how many of the first and of the last host addresses are excluded, too. */
+  /** Only for a new network: how many host addresses at the start and at the end to exclude, in addition to `excluded`. */
   readonly reserve_first?: number | null | undefined;
   readonly reserve_last?: number | null | undefined;
   readonly ranges?: readonly Range[] | undefined;
@@ -51,14 +51,14 @@ export interface NetworkSpec extends LifecycleSpec, TagsChange {
   /** Seconds. */
   readonly sticky_seconds?: number | undefined;
   readonly cooldown_policy?: NetworkSettings['cooldown_policy'] | undefined;
-  /** Only with the status `reserved`; milliseconds since 1970. Any other status removes it. */
+  /** When the network expires, in milliseconds since 1970. It requires the status `reserved`, and any other status removes it. */
   readonly expires_at?: number | null | undefined;
-  /** Allocations that share a MAC already stay. */
+  /** Turning this on does not affect allocations that already share a MAC. */
   readonly unique_mac?: boolean | undefined;
-  /** Allocations beyond it stay. Null: any number. */
+  /** Existing allocations above the limit are kept. Null removes the limit. */
   readonly max_addresses?: number | null | undefined;
   readonly max_prefixes?: number | null | undefined;
-  /** All of them. */
+  /** The complete list of pools, which replaces the current list. */
   readonly pools?: readonly PoolSpec[] | undefined;
   readonly flags?: NetworkSettings['flags'] | undefined;
   readonly meta?: MetadataChange | undefined;
@@ -102,7 +102,7 @@ export function decideAddNetwork(
 }
 
 /**
- * Changes settings of a network; without a difference, there is no event.
+ * Changes the settings of a network. Returns no event if nothing changes.
  *
  * @throws PoolError as {@link decideAddNetwork}, and `network_in_use` with the allocations that would be outside
  */
@@ -139,7 +139,7 @@ export function decideUpdateNetwork(
   refuseOrphans(network, cidr, gateway, settings, spec.keep_allocations);
   refuseOtherMacs(network, settings.meta);
   refuseUnusable(cidr, settings.meta, { cidr: network.cidr, meta: network.settings.meta });
-  // Only the reservations that ippool has made for hosts' own addresses or for a growth can be outside by now.
+  // After `refuseOrphans`, the only reservations left outside are those that ippool made for hosts' own addresses or for a resize.
   const outside = after.cidr === before.cidr ? [] : reservationsOutside(network, cidr);
   const ended = outside.flatMap(({ id }) => decideUnreserve(network, id, 'removed', origin));
   const changed = changedSettings(before, after);
@@ -152,9 +152,9 @@ export function decideUpdateNetwork(
 /**
  * Removes a network.
  *
- * @param force releases its allocations; only a drained network permits it
- * @param atOnce the most allocations that are released; a network that has more stays, without them
- * @param keepMs for how long it can be restored
+ * @param force whether to release the network's allocations, which is allowed only if it is drained
+ * @param atOnce the maximum number of releases in one commit; if the network has more allocations, it is not removed yet
+ * @param keepMs how long the network can be restored
  * @param releasedBefore how many allocations earlier commits of this deletion have released
  * @throws PoolError `network_in_use`
  */
@@ -188,7 +188,7 @@ export function decideRemoveNetwork(
 }
 
 /**
- * Whether a reserved network is due for deletion: its end has passed, and no address in it is allocated or cooling down.
+ * Whether a reserved network is due for deletion: it has expired, and no address in it is allocated or cooling down.
  *
  * @param now milliseconds since 1970
  */
@@ -196,7 +196,7 @@ export function isExpired({ settings: { expires_at = Infinity }, count, released
   return expires_at <= now && count === 0 && !released?.cooling;
 }
 
-/** @param current the end that the network has, which a client may send back even if it has passed */
+/** Validates a requested `expires_at`. @param current the network's current expiry, which a client may send back even if it has passed */
 function refuseInvalidEnd(
   { expires_at }: NetworkSpec,
   settings: NetworkSettings,
@@ -239,7 +239,7 @@ function settingsOf(
   const flags = spec.flags ?? before.flags;
   const meta = changeMetadata(before.meta, spec.meta);
   refuseInvalidFixedMacs(cidr, meta);
-  // So wide a CIDR may include loopback and multicast addresses.
+  // A CIDR this wide may include loopback and multicast addresses, which cannot be a gateway.
   if (gateway !== undefined && meta?.point_to_point && cidr.prefixLength < 8)
     routerAt({ family: cidr.family, value: gateway });
   const excluded = spec.excluded ? rangeTexts(cidr, spec.excluded, 'excluded') : before.excluded;
@@ -268,7 +268,7 @@ function settingsOf(
   };
 }
 
-/** The host addresses at both ends of a network that are excluded. */
+/** Returns the ranges that `reserve_first` and `reserve_last` exclude at the two ends of a network. */
 function endsOf(cidr: Cidr, { reserve_first, reserve_last }: NetworkSpec): Range[] {
   const { family } = cidr;
   const [first, last] = [firstHost(cidr), lastHost(cidr)];
@@ -302,7 +302,11 @@ function otherVrfError({ id, vrf }: Network): PoolError {
   return new PoolError('invalid_request', text, { field: 'vrf', network: id });
 }
 
-/** @throws PoolError `invalid_request` for an address that no host of the network has, unless `gateway_on_link` allows it */
+/**
+ * Resolves a requested gateway to an address.
+ *
+ * @throws PoolError `invalid_request` if it is not a host address of the network, unless `gateway_on_link` allows it
+ */
 export function gatewayIn(cidr: Cidr, gateway: Gateway | undefined, meta?: MetadataChange): bigint | undefined {
   if (!gateway) return undefined;
   const [first, last] = [firstHost(cidr), lastHost(cidr)];

@@ -9,20 +9,24 @@ import { isScattered } from '../scattered.ts';
 export interface Claimant {
   readonly space: AddressSpace;
   readonly owner: Owner;
-  /** Whether the owner stands for a host, and may therefore name that host's own address. */
+  /** Whether the owner represents this hypervisor itself, and may therefore request the hypervisor's own address. */
   readonly standsFor: (host: string) => boolean;
 }
 
-/** Whether guests share the rest of a network's CIDR with other devices. Of scattered addresses, the rest belongs to somebody else. */
+/**
+ * Whether addresses outside a network's ranges may be allocated, to record that a guest uses them. This is not the case in a scattered
+ * network, where the rest of the CIDR belongs to somebody else, or if each VM has its own subnet.
+ */
 export function recordsOutsideRanges({ cidr, settings }: Pick<Network, 'cidr' | 'settings'>): boolean {
   return !isScattered(cidr, settings) && settings.subnet_length === undefined;
 }
 
 /**
- * Says why an owner cannot have addresses outside the ranges, such as "reserved: printer". Inside the ranges, hosts have
- * reservations, and the gateways of other networks have exclusions. Outside they have none, so they are looked up.
+ * Returns why an owner cannot have a span outside the ranges, such as "reserved: printer", or undefined if it can. Inside the ranges,
+ * reservations protect the addresses of hypervisors, and exclusions protect the gateways of other networks. Outside the ranges there are
+ * none, so this function looks those addresses up.
  *
- * @param span it has the same reservation, or none, at all offsets
+ * @param span must lie entirely inside one reservation, or outside all reservations
  */
 export function obstacleOutsideRanges(network: Network, span: Span, claimant: Claimant): string | undefined {
   const { space, owner, standsFor } = claimant;

@@ -16,38 +16,42 @@ import { lowest, pickOne, pickRun, pickWithin, type Searchable, type Strategy } 
 import type { MacChoice } from './fixed-macs.ts';
 import { type Claimant, obstacleOutsideRanges, recordsOutsideRanges } from './outside-ranges.ts';
 
-/** What an owner needs. */
+/** An owner's requirements for its addresses. */
 interface Need extends Claimant {
-  /** The requested first address; undefined: any. */
+  /** The requested first address, or undefined if any will do. */
   readonly ip: string | undefined;
   readonly size: bigint;
-  /** Aligned to a multiple of `size` addresses; it may include the network address. */
+  /** Whether a prefix is requested. A prefix is aligned to a multiple of `size`, and may include the network address. */
   readonly isPrefix: boolean;
-  /** The requested pool; undefined: a requested or reserved address may be in any, others are where {@link NetworkPools.usual} says. */
+  /**
+   * The requested pool. If undefined, a requested or reserved address may be in any pool, and others come from
+   * {@link NetworkPools.usual}.
+   */
   readonly pool: NetworkPool | undefined;
   /** Whether the requested address moves between VMs that have the same NIC name. */
   readonly isFloating?: boolean;
   /** Whether the requested address may lie outside the ranges. */
   readonly outsideRanges?: boolean | undefined;
-  /** Undefined: there are none. */
+  /** The sightings of unknown devices; undefined if there are none. */
   readonly strangers?: Strangers | undefined;
-  /** As in the request. */
+  /** The MAC in the request, which may be `auto`. */
   readonly mac?: string | null | undefined;
-  /** Undefined: the network has no fixed MACs. */
+  /** Undefined if the network has no fixed MACs. */
   readonly macChoice?: MacChoice | undefined;
 }
 
-/** A place in a network. */
+/** The offsets that were chosen for an allocation. */
 export interface Placement {
   readonly offset: bigint;
   readonly last: bigint;
-  /** Not chosen by the strategy. */
+  /** Whether the offsets were chosen by something other than the strategy. The search cursor then stays where it is. */
   readonly requested: boolean;
 }
 
 /**
- * Finds a place, in this order: the requested one, a reserved one, the one with the NIC's MAC, the previous one, and what the strategy
- * chooses. An address that a user has replaced is still reserved for its owner, but comes last, because it would undo the replacement.
+ * Chooses the addresses for an allocation. It tries, in order: the requested address, an address reserved for the owner, the address
+ * whose fixed MAC the NIC has, the owner's previous address, and the strategy's choice. An address that a user has replaced is still
+ * reserved for its owner, but comes last, because choosing it would undo the replacement.
  */
 export function findPlace(network: Network, need: Need, strategy: Strategy, now: number): Placement {
   const { owner, ip, size } = need;
@@ -85,7 +89,10 @@ function fixedFor(network: Network, assignable: AssignableTo, { owner, pool, mac
   return isOpen && !isClaimed(network, span, owner) ? span.first : undefined;
 }
 
-/** Whether an owner's previous address needs another MAC, or another device has taken it. Without a MAC to compare, that device may be the owner. */
+/**
+ * Whether an owner's previous address now requires a different MAC, or is used by another device. If the request has no MAC, a sighting
+ * is ignored, because the device may be the owner itself.
+ */
 function isLost(network: Network, { strangers, mac, macChoice, size }: Need, previous: bigint): boolean {
   const span = { first: previous, last: previous + size - 1n };
   if (macChoice?.findObstacle(span) !== undefined) return true;
@@ -100,8 +107,8 @@ function isLost(network: Network, { strangers, mac, macChoice, size }: Need, pre
 }
 
 /**
- * The address outside the ranges that an owner has had, while it is sticky, cooling, or held. A router may have leased it to another
- * device meanwhile, so any sighting of one rules it out.
+ * Returns the owner's previous address outside the ranges, while it is sticky, cooling, or held. A router may have leased that address to
+ * another device in the meantime, so any sighting of another device rules it out.
  */
 function previousOutsideRanges(network: Network, need: Need, now: number): bigint | undefined {
   const { owner, size, isPrefix, pool, strangers, mac } = need;
@@ -145,7 +152,7 @@ function choose(
   const preferred = free === network.free ? sticky.preferred : skipping(free, (span) => sticky.endIn(span));
   const picked = pick(network, skipping(preferred, findObstacle), need, strategy, region);
   if (picked !== undefined) return { offset: picked, last: picked + size - 1n, requested: false };
-  // Nothing else is left: first what is sticky for other owners, then what is cooling.
+  // No other address is free, so fall back to addresses that are sticky for other owners, and then to cooling addresses.
   const isClear = (offset: bigint) => findObstacle?.({ first: offset, last: offset }) === undefined;
   const yielding = size === 1n && !region ? sticky.next() : undefined;
   const first =
@@ -187,7 +194,7 @@ function pickIn(region: Region, free: Searchable, strategy: Strategy, fit: Param
   return pickWithin(free, spans, strategy.start({ first, last }, cursor.position), fit);
 }
 
-/** Whether all of a span is in one part of a region. @param region undefined: the whole network */
+/** Whether the whole span lies in one contiguous part of a region. @param region undefined stands for the whole network */
 function isIn(region: Region | undefined, { first, last }: Span): boolean {
   if (!region) return true;
   const span = spanAt(region.spans, first);
@@ -232,7 +239,7 @@ function named(network: Network, ip: string, need: Need): Placement {
   return { offset: first, last, requested: true };
 }
 
-/** Whether the NIC has an address in its configuration. Such static addresses usually lie outside the ranges. */
+/** Whether the guest's configuration has this address as a static address of the NIC. Such addresses usually lie outside the ranges. */
 function isConfigured(network: Network, offset: bigint, { strangers, mac, size }: Need): boolean {
   return size === 1n && strangers?.configured?.isFor(network, offset, mac ?? undefined) === true;
 }
@@ -244,7 +251,10 @@ function heldForVm(network: Network, offset: bigint, { vm_id }: Owner): Reserved
   return held_for && owner && isSameVm(owner.vm_id, vm_id) ? span : undefined;
 }
 
-/** The reservation of a host's own address, if the owner stands for that host and no reservation for somebody else lies under it. */
+/**
+ * Returns the reservation of a hypervisor's own address, if the owner represents that hypervisor and nobody else has reserved the
+ * address.
+ */
 function ownOfHost(network: Network, offset: bigint, { owner, standsFor }: Need): ReservedSpan | undefined {
   const all = network.reservationIndex.at(offset);
   const hosts = all.flatMap((each) => hostOf(each) ?? []);
@@ -252,7 +262,9 @@ function ownOfHost(network: Network, offset: bigint, { owner, standsFor }: Need)
   return isOpen && hosts.some(standsFor) ? network.requestable.reservedAt(offset) : undefined;
 }
 
-/** A requested address is in the requested pool, and a range in one pool: it counts against the quota of that one. */
+/**
+ * Refuses addresses outside the requested pool, and a range that crosses a pool boundary, because it must count against one pool's quota.
+ */
 function refuseBorder(network: Network, span: Span, pool: NetworkPool | undefined): void {
   if (!network.pools || isIn(pool ?? network.pools.regionAt(span.first), span)) return;
   const ip = network.ipAt(span.first);
@@ -283,7 +295,7 @@ function refuseUnassignable(network: Network, assignable: AssignableTo, span: Sp
 }
 
 function obstacleOf(reason: Unassignable | undefined): string | undefined {
-  // A DNS server may be a VM, too: it gets its address by name.
+  // A DNS server may itself be a VM, which gets its address by requesting it explicitly.
   if (isOnRequest(reason)) return undefined;
   return typeof reason === 'object' ? `reserved: ${reason.reason}` : `not assignable: ${String(reason)}`;
 }
@@ -293,7 +305,7 @@ function takenError(network: Network, offset: bigint, what: string, details: Rec
   return new PoolError('address_taken', `ip ${ip} is ${what}`, { field: 'ip', ip, network: network.id, ...details });
 }
 
-/** An address that is reserved for this owner; its previous one, if that is reserved. */
+/** Returns an available offset that is reserved for this owner, and prefers its previous address. */
 function reservedFor(
   network: Network,
   assignable: AssignableTo,
@@ -326,8 +338,8 @@ function isClaimed(network: Network, span: Span, owner?: Owner): boolean {
 }
 
 /**
- * The last offset of something that overlaps a span and is allocated, earmarked for a pending decision, or cooling for another owner.
- * A search continues after it, because it may be a whole delegated prefix.
+ * Returns the last offset of an allocation, earmark, or other owner's cool-down that overlaps the span. A search continues after that
+ * offset instead of at the next address, because the obstacle may be a whole delegated prefix.
  */
 function endOfClaim(network: Network, span: Span, owner?: Owner): bigint | undefined {
   const taken = network.freeSpace.earmarkIn(span) ?? network.within(span);
@@ -391,7 +403,7 @@ function retiredAdvice(network: Network, size: bigint, pool: NetworkPool | undef
   );
 }
 
-/** The message begins as that of other products, whose clients compare it. */
+/** Builds the `pool_exhausted` error. Its message begins with the same words as in other products, because their clients match on them. */
 function exhausted(
   network: Network,
   { owner, size, isPrefix, pool, strangers, macChoice }: Need,

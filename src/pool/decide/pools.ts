@@ -5,7 +5,7 @@ import { formatRange, parseRange, type Range } from '../../net/range.ts';
 import type { PoolSettings } from '../pool-settings.ts';
 import { placeShares } from './shares.ts';
 
-/** A pool as requested, with a range or with a share of the network. Undefined or null: as in the network. */
+/** A requested pool, with either a range or a percentage share of the network. For an undefined or null setting, the network's applies. */
 export type PoolSpec = {
   readonly name: string;
   readonly range?: Range | undefined;
@@ -15,11 +15,11 @@ export type PoolSpec = {
 };
 
 /**
- * The pools that a network will have. One that is requested as a share gets the first part of the network that no other pool
- * has; a repeated request leaves it where it is.
+ * Returns the pools that a network will have after a request. A pool that is requested as a share gets the first part of the network that
+ * no other pool uses, and stays there when the request is repeated.
  *
- * @param specs undefined: those that it has
- * @param assignable the addresses that a share counts
+ * @param specs the requested pools, or undefined to keep the current pools
+ * @param assignable returns the addresses that count towards a share
  * @throws PoolError `invalid_request`
  */
 export function poolsFor(

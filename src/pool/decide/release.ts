@@ -3,7 +3,7 @@ import type { Origin, PoolEvent, ReleaseReason } from '../events.ts';
 import type { Network } from '../network.ts';
 import { coolingAt, poolField } from '../space/network-pools.ts';
 
-/** Releases an allocation. Its addresses then cool and are sticky as the settings of the network say. */
+/** Releases an allocation. Its addresses then cool down and stay sticky according to the network's settings. */
 export function decideRelease(
   network: Network,
   allocation: Allocation,
@@ -35,7 +35,7 @@ export function decideRelease(
   ];
 }
 
-/** The addresses of an event: `end_ip` only for more than one. */
+/** Returns the `ip` and `end_ip` fields of an event. `end_ip` is omitted for a single address. */
 export function placeOf(network: Network, { offset, last }: { readonly offset: bigint; readonly last: bigint }) {
   const ip = network.ipAt(offset);
   return offset === last ? { ip } : { ip, end_ip: network.ipAt(last) };

@@ -15,16 +15,17 @@ export interface ReservationSpec {
   readonly range: Range;
   readonly reason: string;
   readonly responsible?: string | undefined;
-  /** Undefined: for nobody. */
+  /** Undefined if the addresses are reserved for nobody. */
   readonly owner: Owner | undefined;
-  /** Milliseconds since 1970; undefined: never. */
+  /** Milliseconds since 1970, or undefined if the reservation never expires. */
   readonly expires_at: number | undefined;
 }
 
 /**
- * Reserves addresses for one owner, or for nobody. They may include addresses that are held for the owner's VM, and those of hosts.
+ * Reserves addresses for one owner, or for nobody. The range may include holds for the owner's VM, and the hypervisors' own addresses.
  *
- * @throws PoolError `invalid_address` outside the network, `reservation_overlap`, `address_taken` when another owner has one
+ * @throws PoolError `invalid_address` outside the network; `reservation_overlap`; `address_taken` if an address is allocated to another
+ * owner
  */
 export function decideReserve(network: Network, id: string, spec: ReservationSpec, origin: Origin): [ReservationAdded] {
   const { kind = 'user', range, reason, responsible, expires_at } = spec;

@@ -8,7 +8,7 @@ import { assertValidNetwork, assertUniqueName } from './network-validation.ts';
 /**
  * Adds a deleted network or container again, with its id, settings, and reservations.
  *
- * @throws PoolError `network_overlap`, `network_exists` with what has its addresses, name, or id by now
+ * @throws PoolError `network_overlap` or `network_exists` if another network or container now uses its addresses, name, or ID
  */
 export function decideRestoreDeleted(pool: AddressSpace, { network: id, kept }: Deletion, origin: Origin): PoolEvent[] {
   const { networks, tree } = stateOf(kept.events);
@@ -21,7 +21,7 @@ export function decideRestoreDeleted(pool: AddressSpace, { network: id, kept }: 
     const isOver = 'expires_at' in event && event.expires_at <= origin.at;
     if (event.type === 'reservation_added') return isOver ? [] : [{ ...event, ...origin, created_at }];
     const restored = { ...event, ...origin, created_at, updated_at: origin.at, restored: true } as const;
-    // With an end that has passed, the network would be deleted again at once.
+    // Drop an expiry that has passed, or the network would be deleted again at once.
     if (isOver) Reflect.deleteProperty(restored, 'expires_at');
     return [restored];
   });

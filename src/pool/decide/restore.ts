@@ -22,9 +22,9 @@ import { isSameVm } from '../normalize.ts';
 import { withFixedMac } from './fixed-macs.ts';
 import { placeOf } from './release.ts';
 
-// Turns the records of an export into events with the same outcome: the same owner, time, and end of a lease. The rules for
-// new requests do not apply, because a running service may have what was allowed when it was requested. All times are in
-// milliseconds since 1970. Each function returns undefined when the network has the same already.
+// Turns the records of an export into events with the same outcome: the same owner, time, and lease expiry. The rules for new requests do
+// not apply, because an export may contain allocations that were valid when they were made but would be refused now. All times are in
+// milliseconds since 1970. A function returns undefined if the network already contains the record.
 
 /** How far the clock of the machine that wrote an export may be ahead of the clock here. */
 const MAX_SKEW_MS = 600_000;
@@ -33,12 +33,12 @@ export interface NetworkToRestore extends NetworkSettings {
   readonly id: string;
   readonly vrf: string;
   readonly cidr: string;
-  /** Absent: it gives addresses. */
+  /** Absent for a network. */
   readonly kind?: 'container';
   readonly gateway: string | undefined;
   readonly created_at: number;
   readonly updated_at: number;
-  /** Only of a deleted one. */
+  /** This field and the next two are set only for a deleted network or container. */
   readonly deleted_at?: number | undefined;
   readonly kept_until?: number | undefined;
   readonly reservations?: readonly ReservationToRestore[] | undefined;
@@ -48,7 +48,7 @@ export interface ReservationToRestore {
   readonly id: string;
   readonly range: string;
   readonly reason: string;
-  /** Undefined if the wording tells it. */
+  /** Undefined if the kind can be inferred from the other fields; see `kindOf`. */
   readonly kind?: ReservationKind | undefined;
   readonly responsible?: string | undefined;
   readonly owner: Owner | undefined;
@@ -63,7 +63,7 @@ interface Place {
 }
 
 export interface AllocationToRestore extends Owner, Attributes, Place {
-  /** Undefined: it is derived. */
+  /** Undefined if the ID is derived. */
   readonly id?: string | undefined;
   readonly allocated_at: number;
 }
@@ -71,11 +71,13 @@ export interface AllocationToRestore extends Owner, Attributes, Place {
 export interface ReleasedToRestore extends Owner, Place {
   readonly cooling_until?: number | undefined;
   readonly sticky_until?: number | undefined;
-  /** Its owner has had another address since. */
+  /** Set if the owner has had another address since. */
   readonly superseded?: true | undefined;
 }
 
-/** The network as it was; whether it fits beside the others is for {@link ../rules/invariants.ts}. */
+/**
+ * Returns the event that adds the network as it was exported. {@link ../rules/invariants.ts} checks it for conflicts with other networks.
+ */
 export function restoreNetwork(spec: NetworkToRestore, vrfField: Pick<InNetwork, 'vrf'>, origin: Origin): NetworkAdded {
   const { id, cidr, gateway, created_at, updated_at } = spec;
   return {
@@ -190,7 +192,7 @@ export function restoreAllocation(
   };
 }
 
-/** The id as an event carries it: only if it is not the derived one. @throws PoolError `invalid_request` */
+/** Returns the event's `id` field, or undefined if the exported ID equals the derived ID. @throws PoolError `invalid_request` */
 function storedIdOf(spec: AllocationToRestore, derived: DerivedId): { readonly id: string } | undefined {
   const ids = new AllocationIds();
   const { allocated_at, id = ids.ofDerived({ ...derived, allocated_at }) } = spec;
@@ -202,10 +204,10 @@ function storedIdOf(spec: AllocationToRestore, derived: DerivedId): { readonly i
 }
 
 /**
- * The time of an allocation, at most now. Its release has a later time, and the time of the service never goes back: a time in
- * the future would end all leases.
+ * Limits an imported allocation time to `now`. A future time would end all leases, because the allocation's release gets a still later
+ * time, and the service's time never goes back.
  *
- * @throws PoolError `invalid_request` when the clocks of the two machines cannot explain it
+ * @throws PoolError `invalid_request` if the time is before 1970, or further in the future than clock skew can explain
  */
 function pastTime(field: string, at: number, now: number): number {
   if (at >= 0 && at <= now + MAX_SKEW_MS) return Math.min(at, now);
@@ -214,7 +216,7 @@ function pastTime(field: string, at: number, now: number): number {
   throw new PoolError('invalid_request', `${field} ${new Date(at).toISOString()} ${problem}`, { field });
 }
 
-/** Undefined also when the network knows something newer of these addresses or of their previous owner. */
+/** Restores a cool-down or sticky period. Returns undefined if the network has newer data about these addresses or their previous owner. */
 export function restoreReleased(network: Network, spec: ReleasedToRestore, origin: Origin): IpCooling | undefined {
   const place = spanOf(network, spec.ip, spec.end_ip);
   if (!place) throw outsideError('ip', spec.ip, network);

@@ -15,7 +15,10 @@ interface Change {
   readonly at: number;
 }
 
-/** Retires the ends, gateways, next hops, and servers that new settings give up, and drops the retirements that have ended. */
+/**
+ * Sets `retired` in new settings. It adds the former network and broadcast addresses, and the gateways, next hops, and servers that are
+ * no longer announced, and it drops the entries that are no longer in effect.
+ */
 export function withRetired<After extends NetworkUpdated | NetworkPart>(
   after: After,
   { before, cidr, ends, at }: Change,

@@ -4,14 +4,14 @@ import { clipSpans, joinSpans, type Span, subtractSpans } from '../../collection
 interface Share {
   readonly name: string;
   readonly percent: number;
-  /** Its addresses until now. */
+  /** The pool's current addresses, if it already exists. */
   readonly current: Span | undefined;
 }
 
 /** The addresses of a network that shares are taken from. */
 interface SharedSpace {
   readonly hosts: Span;
-  /** Those that count: without the gateway, exclusions, and the like. Joined. */
+  /** The addresses that count towards a share, without the gateway, exclusions, and the like. The spans are sorted and merged. */
   readonly assignable: readonly Span[];
   /** The pools that have a range. */
   readonly fixed: readonly Span[];
@@ -26,10 +26,10 @@ interface Layout {
   readonly unplaced?: SizedShare;
 }
 
-/** In hundredths of a percent. */
+/** 100%, in hundredths of a percent. */
 const WHOLE = 10_000n;
 
-/** Places shares in the first gaps that fit. One that keeps its size stays where it is, unless the others need the room. */
+/** Places each share in the first gap that fits. A share whose size is unchanged stays where it is, unless the others need the room. */
 export function placeShares(shares: readonly Share[], space: SharedSpace): Layout {
   const sized = withSizes(shares, space);
   const layout = place(sized, space);
@@ -41,8 +41,8 @@ export function placeShares(shares: readonly Share[], space: SharedSpace): Layou
 }
 
 /**
- * Rounds the running total instead of each share, so that shares of 100% in all leave nothing over. The last share also absorbs
- * the rounding errors of pools that were requested as shares earlier, and have ranges now.
+ * Computes the size of each share. It rounds the running total instead of each share, so that shares that add up to 100% leave nothing
+ * over. The last share also absorbs the rounding errors of pools that were once requested as shares and now have ranges.
  */
 function withSizes(shares: readonly Share[], { hosts, assignable, fixed }: SharedSpace): SizedShare[] {
   const total = countIn(assignable, hosts);
@@ -78,7 +78,7 @@ function place(shares: readonly SizedShare[], { hosts, assignable, fixed }: Shar
   return { placed };
 }
 
-/** The first part of a gap that has a number of assignable addresses; all of the gap if it has no more. */
+/** Returns the start of a gap up to its `size`th assignable address, or the whole gap if it has no more than that. */
 function beginningOf(gap: Span, size: bigint, assignable: readonly Span[]): Span {
   if (countIn(assignable, gap) === size) return gap;
   let missing = size;

@@ -15,23 +15,26 @@ import { PREFIX_LENGTHS } from './network-validation.ts';
 import { gatewayIn } from './network.ts';
 import { refuseSubnetConflict } from './subnet-length.ts';
 
-/** A record of a shared store has all of them, with their settings. */
+/** The maximum number of networks in a split or merge. One record in a shared store must hold all parts with their settings. */
 export const MAX_PARTS = 256;
 
 export interface SplitSpec {
   readonly prefixLength: number;
-  /** Of the parts without one; null: none. Undefined: they need none, because the network has none, or they share its on-link gateway. */
+  /**
+   * The gateway for the parts that get none otherwise, or null for no gateway. It may be undefined only if the network has no gateway, or
+   * if the parts share its on-link gateway.
+   */
   readonly gateway?: 'first' | 'last' | null | undefined;
-  /** Each for the part that it is in. */
+  /** Explicit gateways. Each applies to the part that contains it. */
   readonly gateways?: readonly Address[] | undefined;
 }
 
 /**
- * Splits a network into smaller ones of the same size. The first one keeps the id and the name, and each gets what is at its
- * addresses. A network of that size already stays as it is, so that the request can be repeated.
+ * Splits a network into smaller networks of equal size. The first keeps the ID and the name, and each takes over the contents at its
+ * addresses. If the network already has the requested size, no event is returned, so the request is idempotent.
  *
  * @param idOf makes the id of a new network
- * @throws PoolError `invalid_request`; `network_in_use` when something would lie in two parts, or lose its place
+ * @throws PoolError `invalid_request`; `network_in_use` if an allocation, reservation, or pool would not fit into one part
  */
 export function decideSplit(network: Network, spec: SplitSpec, idOf: () => string, origin: Origin): NetworksReshaped[] {
   const { id, vrfField, cidr, cidrText, settings } = network;
@@ -79,7 +82,7 @@ function refuseLength({ cidr, cidrText, subnets }: Network, length: number): voi
   throw invalid('prefix_length', `${cidrText} ${rule}`);
 }
 
-/** Refuses what would lie in two parts. Allocations are checked with their gateways. */
+/** Refuses pools and reservations that would span two parts. Allocations are checked later, once the gateways are known. */
 function refuseDivided(network: Network, size: bigint): void {
   const { id, cidr, origin, reservations, settings } = network;
   const isDivided = (first: bigint, last: bigint) => (first - cidr.base) / size !== (last - cidr.base) / size;
@@ -98,7 +101,9 @@ function refuseDivided(network: Network, size: bigint): void {
   });
 }
 
-/** The gateway of a part: the one that is requested, or that the network has there. */
+/**
+ * Returns the gateway of a part: a requested address in it, or the network's gateway if that lies in it, or else as `spec.gateway` says.
+ */
 function gatewayOf({ gateway, gatewayText = '', settings }: Network, part: Cidr, spec: SplitSpec): bigint | undefined {
   const requested = spec.gateways?.find((each) => contains(part, each))?.value;
   const kept = gateway !== undefined && contains(part, { family: part.family, value: gateway }) ? gateway : undefined;
@@ -118,7 +123,7 @@ function gatewayOf({ gateway, gatewayText = '', settings }: Network, part: Cidr,
   return gatewayIn(part, spec.gateway ?? undefined);
 }
 
-/** The settings of a network as they are for a part of it, without the metadata. */
+/** Restricts a network's settings to one part, and omits the metadata. */
 function settingsIn(
   { ranges, excluded, pools = [], retired = [], meta: _, ...rest }: NetworkSettings,
   part: Cidr,
@@ -136,7 +141,7 @@ function settingsIn(
   const poolsOfPart = pools.filter(({ range }) => inPart([range]).length > 0);
   return {
     ...rest,
-    // Without any ranges, all addresses of the part would be allocated.
+    // A part that gets none of the ranges is excluded entirely, because no ranges would mean that all its addresses can be allocated.
     excluded: ranges && rangesOfPart.length === 0 ? [formatRange(whole)] : inPart(excluded),
     ...(rangesOfPart.length > 0 && { ranges: rangesOfPart }),
     ...(poolsOfPart.length > 0 && { pools: poolsOfPart }),
@@ -145,8 +150,8 @@ function settingsIn(
 }
 
 /**
- * The metadata of a part. A route stays in the part that has its next hop, or in all parts with `gateway_on_link`.
- * One via the gateway gets the gateway of each part.
+ * Returns the metadata of a part. A route stays in the part that contains its next hop, or in all parts with `gateway_on_link`. A route
+ * via the network's gateway is changed to use each part's own gateway.
  */
 function metadataIn({ cidr, gatewayText, settings: { meta } }: Network, part: Part): Pick<NetworkSettings, 'meta'> {
   const routes = meta?.routes?.flatMap((route) => {

@@ -12,7 +12,7 @@ interface RequestedPlace {
   readonly prefixLength?: number | undefined;
 }
 
-/** The field that keeps a network from giving each VM a subnet, and why. */
+/** Returns the field that conflicts with `subnet_length`, and an error message, or undefined if there is no conflict. */
 export function findSubnetConflict({ cidr, gateway, settings }: NetworkShape): [string, string] | undefined {
   const { subnet_length: length, meta } = settings;
   if (length === undefined) return undefined;

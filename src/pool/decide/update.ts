@@ -6,7 +6,7 @@ import { withFixedMac } from './fixed-macs.ts';
 import { refuseSameMac } from './mac.ts';
 import { placeOf } from './release.ts';
 
-/** A change of attributes. Undefined: unchanged; null: removed. */
+/** A requested change of attributes. An undefined field stays unchanged; null removes it. */
 export type AttributesSpec = {
   readonly [Name in Exclude<keyof Attributes, 'meta'>]?: Attributes[Name] | null | undefined;
 } & { readonly meta?: MetadataChange | undefined };
@@ -48,7 +48,7 @@ function oldValues(before: Attributes, after: Attributes): NonNullable<IpUpdated
   return Object.fromEntries(changed.map((name) => [name, before[name] ?? null]));
 }
 
-/** Attributes after a change, in a fixed order. */
+/** Applies a change to attributes. The result has its fields in a fixed order. */
 export function merge(before: Attributes, spec: AttributesSpec): Attributes {
   const after: Record<string, unknown> = { ...before };
   for (const name in spec) {

@@ -26,7 +26,7 @@ export class NetworkOverlay implements NetworkView {
   #subnetLength: number | undefined;
   #assignable: NetworkView['assignable'] | undefined;
   // An import may add 100,000 empty networks, so the collections are created at their first use.
-  /** By ID; undefined for a removed one. */
+  /** The changed reservations by ID. The value is undefined for a removed reservation. */
   #reservations: Map<string, Reservation | undefined> | undefined;
   #added: SortedIntervals<Allocation> | undefined;
   #addedByOwner: Map<string, Allocation> | undefined;

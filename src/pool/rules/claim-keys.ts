@@ -5,18 +5,19 @@ import { parseIPv6 } from '../../net/ipv6.ts';
 import type { Span } from '../../collections/span.ts';
 import type { Network } from '../network.ts';
 
-// The aspects of the state and the addresses that the claims of the pool refer to.
+// The keys and encoded addresses in the pool's claims. An "aspect" is a named part of the state that a commit can require to be
+// unchanged.
 
-/** What allocations in a network depend on: its CIDR, gateway, ranges, exclusions, reservations, and drain. */
+/** The aspect that allocations in a network depend on: its CIDR, gateway, ranges, exclusions, reservations, and drain flag. */
 export const shapeOf = (network: string) => `shape/${network}`;
-/** Which addresses of a network have fixed MACs. */
+/** The aspect for the fixed MACs of a network. */
 export const fixedMacsOf = (network: string) => `fixed-macs/${network}`;
-/** Which networks a VRF has. */
+/** The aspect for the set of networks and containers in a VRF. */
 export const networksOf = (vrf: string) => `networks/${vrf}`;
-/** Whether there is a container with an id. */
+/** The aspect for the existence of a container with this ID. */
 export const containerOf = (id: string) => `container/${id}`;
 
-/** The aspects that an allocation in a network changes, because its number is limited. */
+/** Returns the quota aspects that an allocation changes, so that concurrent allocations cannot exceed a quota. */
 export type LimitsOf = (allocated: {
   readonly id: string;
   readonly vrf: string;

@@ -5,13 +5,13 @@ import type { Owner } from '../events.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { storedOwner } from '../normalize.ts';
 
-/** The spaces of a network's owners, of its MACs, of stored ids, and of the ids of networks. */
+/** The namespaces of `own` claims: a network's owners, a network's MACs, stored allocation IDs, and network IDs. */
 export const OWNERS = 'owner/';
 export const MACS = 'mac/';
 export const IDS = 'id';
 export const NETWORKS = 'network';
 
-/** What the pool answers when claims are tested. */
+/** Answers the queries that are needed to test claims against the address space. */
 export class ClaimedPool implements ClaimedState {
   readonly #pool: AddressSpace;
 
@@ -44,7 +44,7 @@ export class ClaimedPool implements ClaimedState {
   }
 }
 
-/** The owner of a key; see `ownerKey` in {@link ../allocation.ts}. */
+/** Parses an owner key; this reverses `ownerKey` in {@link ../allocation.ts}. */
 function ownerOfKey(text: string): Owner {
   const [vm_id = '', second = ''] = text.split('\0');
   return vm_id === '' ? { vm_id, nic: '', key: second } : { vm_id, nic: second };

@@ -30,7 +30,7 @@ import { declaredPosition } from '../declaration.ts';
 import { foldCapitals, storedOwner } from '../normalize.ts';
 import { foldVm } from '../uuid.ts';
 
-/** Derives from the events of a commit what it requires of the state; see {@link ../../claim.ts}. @param pool the state that it was decided on */
+/** Derives the claims of a commit from its events; see {@link ../../claim.ts}. @param pool the state on which the commit was decided */
 export function requirementsOf(pool: AddressSpace, events: readonly PoolEvent[], limitsOf?: LimitsOf): Requirements {
   const [first] = events;
   // The gate refuses a commit that combines this event with others.
@@ -44,7 +44,7 @@ function isDeclared(event: PoolEvent): event is IpAllocated | IpUpdated | IpAdop
   return 'meta' in event && 'vm_id' in event && declaredPosition(event) !== undefined;
 }
 
-/** Where the owner of an event has an allocation under another spelling of its UUID. */
+/** Returns the addresses that the event's owner has under a different spelling of its UUID, if any. */
 function otherSpellingOf(network: Network, event: IpAllocated | IpAdopted): ReturnType<typeof placeIn> | undefined {
   const owner = storedOwner(network, { vm_id: event.vm_id, nic: event.nic });
   const allocation = owner.vm_id === event.vm_id ? undefined : network.byOwner(owner);
@@ -91,7 +91,7 @@ class Draft {
       if (event.type === 'ip_allocated') this.#own(IDS, event.id);
       return;
     }
-    // Two declarations of one VM may name different networks, so that no other claim makes them conflict.
+    // Two declarations of one VM may involve different networks, in which case no other claim would make them conflict.
     if (isDeclared(event)) this.#change(`vm/${foldVm(event.vm_id)}`);
     // Two VMs must not be linked to one domain at the same time.
     if ('linked_uuid' in event) this.#change(`vm/${event.linked_uuid}`);
@@ -143,7 +143,7 @@ class Draft {
         if (cidr) {
           this.#free(NETWORKS, network);
           this.claims.push(['clear', network, placeOf(cidr, cidr.base), placeOf(cidr, lastAddress(cidr))]);
-        } else this.#own(NETWORKS, network); // an import says that it was deleted elsewhere
+        } else this.#own(NETWORKS, network); // an import records a network that was deleted elsewhere
         return;
       }
       case 'network_updated':
@@ -159,7 +159,7 @@ class Draft {
     }
   }
 
-  /** What may be added to a VRF depends on its containers too. */
+  /** Claims a change of a container. It also changes the VRF's aspect, because containers limit which networks can be added. */
   #changeContainer(id: string, vrf: string): void {
     this.#change(networksOf(vrf));
     this.#change(containerOf(id));
@@ -195,7 +195,9 @@ class Draft {
   }
 
   /**
-   * An import keeps a UUID that a network has in both cases. `own` ignores the case, so the allocation in the other case stands in for it.
+   * Claims that the event's owner has no allocation yet. An import may contain the same UUID in both lower and upper case, and an `own`
+   * claim would then fail because it ignores case. In that situation, claim instead that the allocation under the other spelling is
+   * intact.
    *
    * @param network undefined if the event cannot come from such an import
    */

@@ -2,9 +2,9 @@ import { spanAt } from '../../collections/span.ts';
 import { type Allocation, ownerKey } from '../allocation.ts';
 import type { Network } from '../network.ts';
 
-/** Addresses about which two parts of the state say different things. */
+/** A span of addresses about which two parts of the state disagree. */
 export interface Inconsistency {
-  /** `double`: others may get what somebody has. `lost`: it will never become free. */
+  /** `double` means that an address in use could be given to another owner. `lost` means that an address will never become free. */
   readonly kind: 'double' | 'lost';
   readonly first: bigint;
   readonly last: bigint;
@@ -12,8 +12,8 @@ export interface Inconsistency {
 }
 
 /**
- * Compares the parts of the state that say who has an address, and whether it is free. Each step looks at the state of its moment, so
- * that the network may change between two of them.
+ * Checks that a network's allocations, indexes, cool-downs, and free set agree with each other. Each step reads the current state, so the
+ * network may change between two steps.
  *
  *     assignable    |--------------------------------------|
  *     allocations       [---]      [-]
@@ -24,10 +24,10 @@ export interface Inconsistency {
  * @returns undefined for a step without a finding
  */
 export function* checkConsistency(network: Network): Generator<Inconsistency | undefined, void, void> {
-  if (isUntouched(network)) return; // reading `free` would make its bitset
+  if (isUntouched(network)) return; // reading `free` would allocate its bitset
   for (const allocation of network.allocations()) yield checkIndexes(network, allocation);
   for (let at = network.assignable.space.first; ;) {
-    // The spans may be others than at the last step.
+    // Look the span up again, because the spans may have changed since the last step.
     const first = network.assignable.nextAssignable(at);
     const span = first === undefined ? undefined : spanAt(network.assignable.spans, first);
     if (first === undefined || !span) return;
@@ -43,7 +43,7 @@ function isUntouched({ count, released, available, assignable }: Network): boole
   return available === assignable.size;
 }
 
-/** Whether the indexes lead to an allocation, and nobody else can get its addresses. */
+/** Checks that the indexes find an allocation, and that its addresses are not free. */
 function checkIndexes(network: Network, allocation: Allocation): Inconsistency | undefined {
   const { offset: first, last, attributes } = allocation;
   const isThis = (other: Allocation | undefined) => other?.offset === first;
@@ -54,12 +54,12 @@ function checkIndexes(network: Network, allocation: Allocation): Inconsistency |
     return place('is allocated with a MAC that does not lead to it');
   const free = network.free.next(first);
   if (free !== undefined && free <= last) return place('is allocated and free');
-  // A heap cannot be searched cheaply, so a missing lease shows only once it should be the next to expire.
+  // A heap cannot be searched cheaply, so a lease that is missing from it is detected only when it should be the next to expire.
   const isMissing = attributes.expires_at !== undefined && attributes.expires_at < (network.leases.next ?? Infinity);
   return isMissing ? { kind: 'lost', first, last, problem: 'has a lease that will never be released' } : undefined;
 }
 
-/** What is known about an offset, and up to where the same holds. */
+/** Checks the offset `first`. Returns an inconsistency, or the last offset up to which the state is the same. */
 function checkSpan(network: Network, first: bigint, end: bigint): Inconsistency | { readonly last: bigint } {
   const { free, freeSpace, released } = network;
   if (free.has(first)) {

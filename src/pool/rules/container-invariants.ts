@@ -3,7 +3,7 @@ import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
 import type { ContainerEvent } from '../events.ts';
 import type { PoolView } from './pool-view.ts';
 
-/** The rule that an event of a container breaks; see {@link ./invariants.ts}. */
+/** Returns the rule that a container event breaks, if any; see {@link ./invariants.ts}. */
 export function containerViolation(pool: PoolView, event: ContainerEvent): string | undefined {
   const { network: id, vrf = DEFAULT_VRF } = event;
   const known = pool.tree.find(id);

@@ -1,3 +1,12 @@
+/*
+ * This folder protects the state from invalid commits in two ways. Invariants say whether one event is valid in a state: start with
+ * `violation` below, which calls the other `…-invariants.ts` files. They read the state through `PoolView`, so that they also work on an
+ * overlay.
+ *
+ * Claims say which parts of the state a commit depends on, so that concurrent commits can be checked for conflicts: start with
+ * `requirementsOf` in claims.ts. Apart from both, consistency.ts checks that a network's in-memory indexes agree with each other.
+ */
+
 import { parseAddress } from '../../net/address.ts';
 import { parseCidr } from '../../net/cidr.ts';
 import { DEFAULT_VRF, isVrfName } from '../../net/vrf.ts';
@@ -23,14 +32,14 @@ import { badRanges, badShape } from './shape-invariants.ts';
 import { isContainerEvent } from '../tree/tree.ts';
 
 /**
- * The rule that an event breaks in the current state, as text, or undefined if it breaks none. The gate checks these rules before an
- * event is written, and a start checks them again before it applies the event.
+ * Returns the rule that an event breaks in the current state, as text, or undefined if it breaks none. The gate checks these rules before
+ * an event is written, and replay at startup checks them again before it applies the event.
  */
 export function violation(pool: AddressSpace, event: PoolEvent): string | undefined {
   return event.type === 'networks_reshaped' ? reshapeViolation(pool, event) : violationIn(pool, event);
 }
 
-/** As {@link violation}, for the events that an overlay can follow. */
+/** Like {@link violation}, but also works on an overlay, and therefore excludes splits, merges, and moves. */
 export function violationIn(pool: PoolView, event: Exclude<PoolEvent, NetworksReshaped>): string | undefined {
   if (event.type === 'network_added') {
     if (pool.find(event.network) ?? pool.tree.find(event.network)) return `network ${event.network} is added twice`;

@@ -5,10 +5,10 @@ import type { Network } from '../network.ts';
 import type { NetworkShape } from '../network-shape.ts';
 
 /**
- * Allocations that a new shape of their network has no place for: outside its ranges, or on the network, broadcast, or
- * gateway address. An allocation that is outside the ranges already, such as a guest's static address, may stay there.
+ * Returns the allocations that would not fit a new shape of their network, because they would be outside its ranges, or on the network,
+ * broadcast, or gateway address. An allocation that is already outside the ranges, such as a guest's static address, may stay there.
  *
- * @param limit how many at most
+ * @param limit the maximum number of results
  */
 export function orphansOf(network: Network, { cidr, gateway, settings }: NetworkShape, limit: number): Allocation[] {
   const assignable = new Assignable(cidr, gateway, settings, [], network.origin);

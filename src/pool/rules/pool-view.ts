@@ -31,6 +31,6 @@ export interface NetworkView extends Pick<
 export interface PoolView extends IdLookup<NetworkView> {
   readonly tree: Pick<Tree, 'find' | 'at' | 'within'>;
   find(id: string): NetworkView | undefined;
-  /** A network of a VRF that has an address in common with a CIDR. */
+  /** Returns any network of a VRF that overlaps a CIDR, other than `except`. */
   overlapping(cidr: Cidr, vrf: string, except?: NetworkView): NetworkView | undefined;
 }

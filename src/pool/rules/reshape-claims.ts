@@ -10,9 +10,10 @@ import { innerGateway } from '../network-shape.ts';
 import type { AddressSpace } from '../address-space.ts';
 
 /**
- * The claims of a split, merge, or move. An allocation belongs to whichever part has its address, so a late allocation or release
- * does no harm to a split unless it lies at a gateway or where two parts meet. A merge or move allows no late change at all: an owner
- * might have an address in each merged network by then, and a late event would name the former VRF.
+ * Returns the claims of a split, merge, or move. An allocation belongs to whichever part contains its address, so a concurrent allocation
+ * or release does not affect a split, unless it lies at a gateway or at the boundary between two parts. A merge or move allows no
+ * concurrent change at all: an owner could get an address in two of the merged networks, and a concurrent event would name the former
+ * VRF.
  */
 export function reshapeRequirements(pool: AddressSpace, event: NetworksReshaped, limitsOf?: LimitsOf): Requirements {
   const { network: id, vrf = DEFAULT_VRF, to_vrf = vrf, merged = [], parts, actor } = event;

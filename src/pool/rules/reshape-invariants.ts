@@ -7,7 +7,7 @@ import { AddressSpace } from '../address-space.ts';
 import { misplacedIn, type Part } from '../reshape.ts';
 import { badShape } from './shape-invariants.ts';
 
-/** The rule that an event breaks which puts networks in the place of others; see {@link ./invariants.ts}. */
+/** Returns the rule that a split, merge, or move breaks, if any; see {@link ./invariants.ts}. */
 export function reshapeViolation(pool: AddressSpace, event: NetworksReshaped): string | undefined {
   const { network: id, vrf = DEFAULT_VRF, to_vrf = vrf, merged = [] } = event;
   if (!isVrfName(to_vrf)) return `network ${id} has an invalid vrf ${to_vrf}`;
@@ -19,7 +19,7 @@ export function reshapeViolation(pool: AddressSpace, event: NetworksReshaped): s
   }
   if (event.parts[0]?.network !== id) return `network ${id} has no part`;
   const parts: Part[] = [];
-  // The parts must fit together, and with all networks but those whose place they take.
+  // The parts must not conflict with each other, or with any network other than those that they replace.
   const others = new AddressSpace();
   for (const part of event.parts) {
     const isKnown = part.network !== id && (pool.find(part.network) ?? pool.tree.find(part.network)) !== undefined;

@@ -37,7 +37,7 @@ export function badShape(
   return badRanges(id, cidrText, [...ranges, ...pools.map(({ range }) => range)]) ?? findPoolConflict(pools);
 }
 
-/** The first of some ranges that a network does not include. */
+/** Returns an error text for the first range that is not inside the network, if any. */
 export function badRanges(id: string, cidrText: string, texts: readonly string[]): string | undefined {
   const cidr = parseCidr(cidrText);
   for (const text of texts) {

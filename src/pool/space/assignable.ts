@@ -1,3 +1,12 @@
+/*
+ * This folder tracks which addresses of a network can be allocated. `Assignable`, below, is what the settings and reservations allow.
+ * `FreeSpace` subtracts from it the allocated, cooling, and earmarked addresses. `Cooldown` and `StickySpace` track released addresses,
+ * and `NetworkPools` divides a network into its pools.
+ *
+ * All of them work with offsets from the network's origin, and with spans of offsets. A `Strategy` chooses where the search for a free
+ * offset begins, and ../decide/place.ts runs that search.
+ */
+
 import { type Cidr, firstHost, lastAddress, lastHost } from '../../net/cidr.ts';
 import { parseRange } from '../../net/range.ts';
 import { ownerKey } from '../allocation.ts';
@@ -21,7 +30,7 @@ export type Unassignable =
   | 'retired'
   | Reservation;
 
-/** Whether an address is never chosen, but is allocated to an owner that asks for it. */
+/** Whether an address is never chosen automatically, but can be allocated to an owner that requests it. */
 export function isOnRequest(reason: Unassignable | undefined): boolean {
   return reason === 'announced' || reason === 'retired';
 }
@@ -29,7 +38,7 @@ export function isOnRequest(reason: Unassignable | undefined): boolean {
 type Settings = Pick<NetworkSettings, 'ranges' | 'excluded' | 'meta'> & { readonly subnet_length?: number | undefined };
 
 const NONE: readonly never[] = [];
-/** The most spans that an update replaces in place. They become the arguments of one call, which must fit on the stack. */
+/** The maximum number of spans that an update replaces in place. They become the arguments of one call, and must fit on the stack. */
 const MAX_REPLACED = 10_000;
 
 /** A copy for long-term storage: a list that was built with `push` has room for 16 more entries. */
@@ -56,12 +65,12 @@ export class Assignable {
   readonly #gateway: bigint | undefined;
   readonly #ranges: readonly Span[];
   readonly #excluded: readonly Span[];
-  /** Routers and DNS servers of the network. Only an owner that names such an address, or has it reserved, gets it. */
+  /** The next hops and servers that the network announces. An owner gets such an address only by requesting it or having it reserved. */
   readonly #announced: readonly Span[];
   readonly #reservations: ReservedSpan[];
-  /** The same by owner, built at first use. */
+  /** The reserved spans by owner key, built on first use. */
   #owned: SetMap<string, ReservedSpan> | undefined;
-  /** The reservations of users never overlap, except in a journal that was edited by hand. */
+  /** Whether no reserved spans overlap. Users' reservations never do, except in a journal that was edited by hand. */
   readonly #isDisjoint: boolean;
   readonly #cidr: Cidr;
   readonly #settings: Settings;
@@ -104,7 +113,7 @@ export class Assignable {
     this.#spans = this.#openIn(this.space, this.#reservations).slice();
   }
 
-  /** The offsets that are assignable to every owner; joined. The list changes with the reservations. */
+  /** The offsets that are assignable to every owner, as sorted and merged spans. The list is updated in place when reservations change. */
   get spans(): readonly Span[] {
     return this.#spans;
   }
@@ -130,11 +139,11 @@ export class Assignable {
   }
 
   /**
-   * Follows the addition or removal of one reservation, and reads only its neighbors.
+   * Updates this object in place after one reservation was added or removed. It reads only the neighboring reservations.
    *
-   * @param span that of the reservation; see {@link around}
+   * @param span the span of the reservation, extended by {@link around}
    * @param overlapping finds the reservations as they are after the change
-   * @returns false if it has changed nothing, because this change needs a new object
+   * @returns false if the update cannot be done in place; nothing has changed then, and the caller must build a new object
    */
   update({ first, last }: Span, overlapping: (span: Span) => readonly Reservation[]): boolean {
     if (!this.#isDisjoint) return false;
@@ -203,7 +212,7 @@ export class Assignable {
     return own.length > 1 ? own.toSorted((a, b) => (a.first < b.first ? -1 : 1)) : own;
   }
 
-  /** What reserves or holds an offset. */
+  /** Returns the reservation or hold that applies at an offset. */
   reservedAt(offset: bigint): ReservedSpan | undefined {
     if (this.#isDisjoint) return spanAt(this.#reservations, offset);
     return this.#reservations.find(({ first, last }) => offset >= first && offset <= last);
@@ -214,7 +223,7 @@ export class Assignable {
     return this.including(this.reservedFor(owner));
   }
 
-  /** The assignable addresses, including some that are reserved. @param own in order */
+  /** Returns the assignable addresses plus the reserved spans `own`, which must be in address order. */
   including(own: readonly ReservedSpan[]): AssignableTo {
     if (own.length === 0) return this;
     const { first } = this.space;
@@ -270,7 +279,7 @@ export class Assignable {
     return undefined;
   }
 
-  /** Whether an offset belongs to a subnet without being its VM's. */
+  /** Whether an offset is one of the other addresses of a per-VM subnet, instead of the VM's own address. */
   #isPart(offset: bigint): boolean {
     return this.subnets !== undefined && offset !== this.subnets.vmAt(offset);
   }
@@ -287,7 +296,10 @@ export class Assignable {
     return this.reservedAt(offset)?.reservation ?? (spanAt(this.retired, offset) ? 'retired' : 'announced');
   }
 
-  /** The last offset up to which {@link unassignableAt} is sure to give the same answer as for this one, or for the VMs of further subnets. */
+  /**
+   * Returns the last offset up to which {@link unassignableAt} is certain to give the same answer as at `offset`. With per-VM subnets,
+   * this applies to the VMs' addresses.
+   */
   lastAlike(offset: bigint): bigint {
     const gateway = this.#gateway === undefined ? NONE : [{ first: this.#gateway, last: this.#gateway }];
     let { last } = this.space;
@@ -316,7 +328,7 @@ export class Assignable {
     return this.#gateway === undefined || this.#gateway < first || this.#gateway > last;
   }
 
-  /** The offsets with which {@link isForHosts} is true for any allocation that the network can have; joined. */
+  /** The offsets at which {@link isForHosts} is true for any kind of allocation, as sorted and merged spans. */
   get hostSpans(): Span[] {
     return subtractSpans(
       [this.#hosts],
@@ -324,7 +336,7 @@ export class Assignable {
     );
   }
 
-  /** The offsets in its ranges; joined. */
+  /** The offsets inside the network's ranges, as sorted and merged spans. */
   get rangeSpans(): readonly Span[] {
     return this.#ranges;
   }

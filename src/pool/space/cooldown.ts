@@ -11,18 +11,21 @@ import type { Span } from '../../collections/span.ts';
 import { HashIndex } from '../../collections/hash-index.ts';
 import { StickySpace } from './sticky-space.ts';
 
-/** Stale entries that are tolerated before a queue is filtered. */
+/** How many extra stale entries are tolerated before a queue is compacted. */
 const SPARE = 1024;
-/** Sticky spans of a network, about 10 MB in a snapshot. VMs with a new id each would add one for every VM of a day. */
+/**
+ * The maximum number of sticky spans in a network, about 10 MB in a snapshot. Without a limit, VMs that always have new IDs would each
+ * add a span.
+ */
 export const MAX_STICKY = 65_536;
 
 /**
- * Released addresses that are cooling, or that their previous owner gets again.
+ * Tracks the released addresses that are cooling down, or that are sticky for their previous owner.
  *
  *     released        cooling_until            sticky_until
  *        |--- cooling ------|--- free, sticky -------|--- removed
  *
- * Time is a parameter: see {@link expire}.
+ * This class reads no clock; the caller passes the time to {@link expire}.
  */
 export class Cooldown {
   readonly #cooling = new SortedIntervals<CoolingSpan>(ownBounds());
@@ -35,8 +38,8 @@ export class Cooldown {
   #addresses = 0n;
 
   /**
-   * @param seed of the hash over owners
-   * @param free the free offsets of the network, at the time of the call
+   * @param seed the seed for hashing owners
+   * @param free returns the network's current free offsets
    */
   constructor(seed: number, free: () => Offsets) {
     this.sticky = new StickySpace(free);
@@ -79,14 +82,14 @@ export class Cooldown {
   returnable(): CoolingSpan[] {
     const returnable: CoolingSpan[] = [];
     for (const cooling of this.#returnable.values()) {
-      // Allocated to another owner early, it is no longer cooling.
+      // If another owner got the address early, it is no longer cooling.
       const isEnded = cooling.cooling_until > 0 && !this.#isCooling(cooling);
       returnable.push(isEnded ? { ...cooling, cooling_until: 0 } : cooling);
     }
     return returnable;
   }
 
-  /** Cooling spans whose owner has had another address since, and gets them only on request. */
+  /** Returns the cooling spans that are not returned to their owner automatically, usually because it has had another address since. */
   coolingOnly(): CoolingSpan[] {
     return this.#cooling.values().filter((cooling) => this.of(cooling) !== cooling);
   }
@@ -105,7 +108,7 @@ export class Cooldown {
     this.#compact();
   }
 
-  /** Adds a cooling span that its owner gets only on request. */
+  /** Starts a cool-down without making the span sticky. Its owner gets it back only by requesting it. */
   cool(cooling: CoolingSpan): void {
     const { offset, last, cooling_until } = cooling;
     if (cooling_until === 0) return;
@@ -121,22 +124,22 @@ export class Cooldown {
     for (const cooling of this.#returnable.values()) if (!isWithin(cooling, span)) this.#forget(cooling);
   }
 
-  /** Keeps some released addresses from returning to their owners. They continue to cool. */
+  /** Stops the matching spans from returning to their previous owners. They continue to cool down. */
   forgetWhere(matches: (span: Span) => boolean): void {
     for (const cooling of this.#returnable.values())
       if (matches({ first: cooling.offset, last: cooling.last })) this.#forget(cooling);
   }
 
   /**
-   * Ends the cool-down of addresses that were allocated, and removes what their owner had before. The rest of a partly
-   * allocated range continues to cool.
+   * Ends the cool-down of newly allocated addresses, and forgets the previous address of their owner. The rest of a partly allocated
+   * range continues to cool down.
    */
   allocated(allocation: Owner & OffsetRange): void {
     this.#forget(allocation);
     this.#endCooling(allocation);
   }
 
-  /** Ends what is over by now. Returns the spans that are no longer cooling. @param now milliseconds since 1970 */
+  /** Ends the cool-downs and sticky periods that are due, and returns the spans that stopped cooling. @param now milliseconds since 1970 */
   expire(now: number): CoolingSpan[] {
     const freed: CoolingSpan[] = [];
     for (const cooling of takeUntil(this.#coolingEnds, now)) {
@@ -153,7 +156,7 @@ export class Cooldown {
 
   /** The span that has been cooling longest, among those that may be allocated. */
   oldest(isAllocatable: (cooling: CoolingSpan) => boolean): CoolingSpan | undefined {
-    // Held for a pending decision, or not assignable: few, and they stay in the heap.
+    // The spans that are earmarked or not assignable. There are few, and they are put back into the heap below.
     const skipped: CoolingSpan[] = [];
     let oldest: CoolingSpan | undefined;
     for (let cooling = this.#coolingEnds.peek(); cooling; cooling = this.#coolingEnds.peek()) {
@@ -218,7 +221,7 @@ export class Cooldown {
     if (this.of(cooling) === cooling) this.#forget(cooling);
   }
 
-  /** Each release and each allocation may leave stale entries. */
+  /** Removes stale queue entries when there are too many. Each release and each allocation may leave some. */
   #compact(): void {
     if (this.#coolingEnds.length > 2 * this.#cooling.size + SPARE) {
       this.#coolingEnds = filterQueue(this.#coolingEnds, (cooling) => this.#isCooling(cooling));
@@ -233,6 +236,6 @@ export class Cooldown {
 function takeUntil(ends: FlatQueue<CoolingSpan>, now: number): CoolingSpan[] {
   const taken: CoolingSpan[] = [];
   while ((ends.peekValue() ?? Infinity) <= now) taken.push(ends.pop() as CoolingSpan);
-  if (taken.length > 0) ends.shrink(); // it would keep references to them
+  if (taken.length > 0) ends.shrink(); // otherwise the queue keeps references to them
   return taken;
 }

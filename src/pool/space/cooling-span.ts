@@ -5,9 +5,9 @@ import type { Owner } from '../events.ts';
 export interface CoolingSpan extends Owner {
   readonly offset: bigint;
   readonly last: bigint;
-  /** Until then, only its previous owner gets it; milliseconds since 1970, 0: free at once. */
+  /** Until this time (milliseconds since 1970), only the previous owner can get the address. 0 means that there is no cool-down. */
   readonly cooling_until: number;
-  /** Until then, its previous owner gets it again if it is free; milliseconds since 1970, 0: not sticky. */
+  /** Until this time (milliseconds since 1970), the previous owner gets the address back if it is free. 0 means that it is not sticky. */
   readonly sticky_until: number;
 }
 

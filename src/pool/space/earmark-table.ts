@@ -24,7 +24,7 @@ export class EarmarkTable {
     return earmark;
   }
 
-  /** All earmarks, until the next one is added. */
+  /** Returns all earmarks in sorted order. The result is complete only until the next earmark is added. */
   sorted(): SortedIntervals<Interval> {
     if (this.#unsorted.size > 0) {
       for (const earmark of this.#unsorted.values()) this.#sorted.set(earmark);

@@ -19,14 +19,14 @@ interface Claim {
  */
 export class FreeSpace {
   #assignable: Assignable;
-  /** Undefined until it is read or changed: all assignable offsets are free. */
+  /** Undefined until the set is first read or changed. Until then, all assignable offsets are free. */
   #free: Offsets | undefined;
   /** The offsets of pending decisions. */
   #earmarks: EarmarkTable | undefined;
   readonly #allocations: AllocationTable;
   readonly #released: () => Cooldown | undefined;
 
-  /** @param released what was released; undefined: nothing */
+  /** @param released returns the network's released addresses, or undefined if none are tracked */
   constructor(assignable: Assignable, allocations: AllocationTable, released: () => Cooldown | undefined) {
     this.#allocations = allocations;
     this.#released = released;
@@ -54,7 +54,7 @@ export class FreeSpace {
     let available = this.#free.count;
     if (!this.#earmarks) return available;
     for (const { offset, last } of this.#earmarks.sorted().values()) {
-      // It may have been delivered already, or was cooling before.
+      // An earmarked offset may already be allocated, or may have been cooling before; it then does not count as free.
       if (offset === last) {
         // An import earmarks tens of thousands of single addresses.
         const claim = this.#allocations.spanAt(offset) ?? this.#released()?.at(offset);
@@ -68,13 +68,13 @@ export class FreeSpace {
     return available;
   }
 
-  /** Removes offsets that now have a claim. */
+  /** Removes offsets from the free set, because they are now allocated, cooling, or earmarked. */
   take(claim: Claim): void {
     this.free.delete(claim.offset, claim.last);
     this.#released()?.sticky.take(claim);
   }
 
-  /** Frees offsets, except those that still have a claim. */
+  /** Frees offsets, except those that are still allocated, cooling, or earmarked. */
   release({ offset, last }: Claim): void {
     for (const span of clipSpans(this.#assignable.spans, offset, last)) this.free.add(span.first, span.last);
     for (const claim of this.#claimsWithin(offset, last)) this.take(claim);
@@ -110,7 +110,7 @@ export class FreeSpace {
     return undefined;
   }
 
-  /** A new set of the offsets in a span that would be free if something else were assignable. */
+  /** Returns a new set of the offsets in a span that would be free under a different {@link Assignable}. */
   freeUnder({ spans, subnets }: Assignable, { first, last }: Span): Offsets {
     const free = makeAddressSet(subnets, { first, last });
     for (const open of clipSpans(spans, first, last)) free.add(open.first, open.last);
@@ -124,14 +124,18 @@ export class FreeSpace {
     return this.#earmarks?.sorted().from(offset) ?? [];
   }
 
-  /** Replaces the assignable offsets, and perhaps the space. @param spans those that may have changed; default: those that have */
+  /**
+   * Replaces the assignable offsets, which may also resize the network.
+   *
+   * @param spans the spans that may have changed; defaults to the difference between the old and new offsets
+   */
   setAssignable(assignable: Assignable, spans = differenceOf(this.#assignable.spans, assignable.spans)): void {
     const { first, last } = assignable.space;
     const before = this.#assignable;
     const isResized = first !== before.space.first || last !== before.space.last;
     this.#assignable = assignable;
     if (assignable.subnets?.length !== before.subnets?.length) {
-      // The network has no allocations and nothing cools, but a decision that has lost to this change may still have an earmark.
+      // The network has no allocations or cool-downs now, but a decision that lost a race with this change may still have an earmark.
       this.#free = undefined;
       for (const earmark of this.#earmarks?.sorted().values() ?? []) this.take(earmark);
       return;

@@ -8,40 +8,40 @@ import type { PoolSettings } from '../pool-settings.ts';
 import { SearchCursor } from './search-cursor.ts';
 import type { StrategyName } from './strategy.ts';
 
-/** What pools need of their network. */
+/** The parts of a network that its pools need. */
 interface Network extends NetworkShape {
   /** The address of offset 0. */
   readonly origin: bigint;
   readonly cursor: SearchCursor;
   readonly assignable: Assignable;
   readonly reservationIndex: { readonly fromGrowth: readonly Span[] };
-  /** Undefined: none until now. */
+  /** The network's current pools, or undefined if it has none yet. */
   readonly pools: NetworkPools | undefined;
   contentsOf(span: Span): Contents;
 }
 
-/** Where an allocation may get its address: a pool, or what is outside all pools. */
+/** An area from which an allocation can get its address: a pool, or the addresses outside all pools. */
 export interface Region {
-  /** In order. They neither overlap nor touch. */
+  /** The spans in address order. They neither overlap nor touch. */
   readonly spans: readonly Span[];
   readonly cursor: SearchCursor;
-  /** Undefined: that of the network. */
+  /** If undefined, the network's strategy applies. */
   readonly strategy: StrategyName | undefined;
 }
 
-/** A pool in a network, and what is allocated in it. */
+/** A pool in a network, with the totals of its allocations. */
 export class NetworkPool implements Region, Span {
   readonly settings: PoolSettings;
   readonly first: bigint;
   readonly last: bigint;
   readonly spans: readonly Span[];
   readonly cursor: SearchCursor;
-  /** What counts against its quota. */
+  /** The addresses and prefixes that count against the pool's quota. */
   readonly amount: Amount;
   /** How many addresses are allocated, those of delegated prefixes included. */
   allocated: bigint;
 
-  /** @param before the pool of that name until now */
+  /** @param before the previous object for the pool of this name, if any */
   constructor(settings: PoolSettings, { first, last }: Span, network: Network, before: NetworkPool | undefined) {
     this.settings = settings;
     this.first = first;
@@ -57,7 +57,7 @@ export class NetworkPool implements Region, Span {
     this.allocated = addresses;
   }
 
-  /** Counts an allocation. @param size how many addresses it has; negative: it ends */
+  /** Counts an allocation. @param size its number of addresses, negated when the allocation is removed */
   count({ attributes: { prefix_length } }: Pick<Allocation, 'attributes'>, size: bigint): void {
     this.allocated += size;
     this.amount.add(prefix_length === undefined ? {} : { prefix_length }, size);
@@ -69,15 +69,15 @@ export class NetworkPool implements Region, Span {
 }
 
 /**
- * The pools of a network that has any. An allocation belongs to the pool that its first address is in; nothing stores that, so
- * it cannot be wrong after a change of the pools.
+ * The pools of a network. An allocation belongs to the pool that contains its first address. This membership is not stored, so it cannot
+ * become stale when the pools change.
  *
  *     space       |.......................................|
  *     pools          [---- dhcp ----][ vip ]    [ nat ]
  *     remainder   [-]                       [--]       [--]
  */
 export class NetworkPools {
-  /** As configured. */
+  /** The pools in their configured order. */
   readonly all: readonly NetworkPool[];
   readonly remainder: Region;
   readonly #network: Network;
@@ -93,7 +93,7 @@ export class NetworkPools {
       return span ? [new NetworkPool(each, span, network, before?.named(each.name))] : [];
     });
     this.#inOrder = [...this.all].sort((a, b) => (a.first < b.first ? -1 : 1));
-    // Not those of the network, which reservations change.
+    // Do not use the network's own assignable spans, because they change with the reservations.
     const { space, spans } = new Assignable(cidr, gateway, network.settings, [], origin);
     const outside = subtractSpans([space], this.#inOrder);
     if (cursor.last !== undefined && !spanAt(outside, cursor.last)) cursor.last = undefined;
@@ -103,9 +103,9 @@ export class NetworkPools {
   }
 
   /**
-   * Where an allocation without a pool gets its address: outside all pools, or in the first one if nothing is outside. The addresses
-   * that a resize has added do not count while they are reserved, or no new VM could start until all hosts serve them. Neither do
-   * retired addresses.
+   * The default region, for a request that names no pool: the addresses outside all pools, or the first pool if none of those is usable.
+   * Addresses that a resize has added do not count as usable while they are reserved; otherwise no new VM could start until all hosts
+   * serve them. Retired addresses do not count either.
    */
   get usual(): Region {
     const { fromGrowth } = this.#network.reservationIndex;
@@ -121,12 +121,12 @@ export class NetworkPools {
     return this.all.find(({ settings }) => settings.name === name);
   }
 
-  /** The pool that includes an offset; undefined: it is outside all pools. */
+  /** Returns the pool that includes an offset, or undefined if the offset is outside all pools. */
   at(offset: bigint): NetworkPool | undefined {
     return spanAt(this.#inOrder, offset);
   }
 
-  /** The pool that includes an offset, or what is outside all pools. */
+  /** Returns the pool that includes an offset, or else the region outside all pools. */
   regionAt(offset: bigint): Region {
     return this.at(offset) ?? this.remainder;
   }
@@ -137,34 +137,34 @@ export class NetworkPools {
   }
 }
 
-/** The pools that a network has by its settings, with the cursors and counts of those that stay; undefined: none. */
+/** Builds a network's pools from its settings, and keeps the cursors and counts of existing pools. Returns undefined if it has no pools. */
 export function poolsOf(network: Network): NetworkPools | undefined {
   const { pools } = network.settings;
   return pools && new NetworkPools(network, pools);
 }
 
-/** The parts of a network that are searched on their own: all of it, or its pools and what is outside them. */
+/** Returns the regions that are searched separately: the whole network, or each pool and the addresses outside all pools. */
 export function regionsOf({ pools, cursor, assignable }: Network): readonly Region[] {
   return pools ? [pools.remainder, ...pools.all] : [{ spans: [assignable.space], cursor, strategy: undefined }];
 }
 
-/** The strategy of a pool; undefined: of where an allocation without a pool gets its address. */
+/** Returns the strategy of a pool or, if `pool` is undefined, of the default region. */
 export function strategyIn({ pools, settings }: Pick<Network, 'pools' | 'settings'>, pool?: string): StrategyName {
   return (pool === undefined ? pools?.usual : pools?.named(pool))?.strategy ?? settings.strategy;
 }
 
-/** Where the search for an address near an offset begins. */
+/** Returns the search cursor of the region that contains an offset. */
 export function cursorAt({ pools, cursor }: Pick<Network, 'pools' | 'cursor'>, offset: bigint): SearchCursor {
   return pools ? pools.regionAt(offset).cursor : cursor;
 }
 
-/** The pool of an offset as events name it; undefined: it is in none. */
+/** Returns the `pool` field for an event at this offset, or undefined if the offset is in no pool. */
 export function poolField({ pools }: Pick<Network, 'pools'>, offset: bigint): { readonly pool: string } | undefined {
   const pool = pools?.at(offset);
   return pool && { pool: pool.settings.name };
 }
 
-/** How long a released address cools and is sticky; seconds. */
+/** Returns the cool-down and sticky periods, in seconds, for an address that is released at this offset. */
 export function coolingAt({ pools, settings }: Pick<Network, 'pools' | 'settings'>, offset: bigint) {
   const { cooldown_seconds = 0, sticky_seconds = 0 } = settings;
   return { cooldown_seconds: pools?.at(offset)?.settings.cooldown_seconds ?? cooldown_seconds, sticky_seconds };

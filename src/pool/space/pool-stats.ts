@@ -2,10 +2,10 @@ import type { Span } from '../../collections/span.ts';
 import type { Network } from '../network.ts';
 import type { NetworkPool } from './network-pools.ts';
 
-/** What reports call the addresses outside all pools. No pool can have this name. */
+/** The name that reports use for the addresses outside all pools. No pool can have this name. */
 const OUTSIDE = '(outside)';
 
-/** How full a pool of a network is. What is left of the total is reserved, excluded, or the gateway. */
+/** The utilization of a pool. The addresses in `total` that no other field counts are reserved, excluded, or the gateway. */
 export interface PoolStats {
   readonly name: string;
   readonly total: bigint;
@@ -16,7 +16,11 @@ export interface PoolStats {
   readonly isDefault: boolean;
 }
 
-/** The pools of a network in their order, followed by {@link statsOutsidePools}. @param occupied free offsets that count as allocated */
+/**
+ * Returns the statistics of each pool in the configured order, followed by {@link statsOutsidePools}.
+ *
+ * @param occupied free offsets that count as allocated
+ */
 export function poolStatsOf(network: Network, occupied: readonly bigint[] = []): PoolStats[] {
   const countIn = ({ first, last }: Span) => occupied.filter((offset) => first <= offset && offset <= last).length;
   const all = network.pools?.all ?? [];
@@ -36,7 +40,9 @@ function withOccupied(stats: PoolStats, count: number): PoolStats {
   return { ...stats, allocated: stats.allocated + BigInt(count), available: stats.available - BigInt(count) };
 }
 
-/** The addresses outside all pools, as a pool of their own; undefined: the network has no pools, or they cover it. */
+/**
+ * Returns the statistics of the addresses outside all pools, or undefined if the network has no pools or no usable address outside them.
+ */
 export function statsOutsidePools(network: Network): PoolStats | undefined {
   const { pools } = network;
   if (!pools || pools.usual !== pools.remainder) return undefined;

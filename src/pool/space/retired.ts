@@ -5,13 +5,13 @@ import type { Retired } from '../network-settings.ts';
 type AllocationsFrom = (offset?: bigint) => Iterable<Allocation>;
 
 /**
- * Tracks which retired addresses are in effect, because an allocation from before their retirement remains. It remembers only the lowest
- * such allocation, and searches on from there when that one is released.
+ * Tracks which retired addresses are in effect. A retirement is in effect as long as an allocation from before it remains. This class
+ * remembers only the lowest such allocation, and continues the search from there when that allocation is released.
  */
 export class RetiredAddresses {
   readonly #all: readonly Retired[];
   readonly #allocationsFrom: AllocationsFrom;
-  /** By the time of a retirement, the offset of the lowest allocation that is at least as old. */
+  /** Maps the time of each retirement to the offset of the lowest allocation that is at least as old. */
   readonly #lowest = new Map<number, bigint | undefined>();
 
   /** @param previous the object that this one replaces, whose results save a search */
@@ -25,7 +25,7 @@ export class RetiredAddresses {
     return this.#all.filter(({ at }) => this.#lowest.get(at) !== undefined);
   }
 
-  /** A snapshot or an import adds old allocations. @returns whether {@link inEffect} has changed */
+  /** Notes a new allocation, which may be old if it comes from a snapshot or an import. @returns whether {@link inEffect} has changed */
   noteAdded({ offset, allocated_at }: Allocation): boolean {
     let hasChanged = false;
     for (const [at, lowest] of this.#lowest) {

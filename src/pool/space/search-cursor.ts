@@ -7,14 +7,14 @@ export class SearchCursor {
   #start: bigint | undefined;
 
   /**
-   * The next search begins behind this offset instead of the last one. It belongs to this process and not to the state: no
-   * event or snapshot has it, and the next allocation replaces it.
+   * Makes the next search begin after this offset instead of after `last`. The value is local to this process: no event or snapshot
+   * stores it, and the strategy's next allocation clears it.
    */
   startAt(offset: bigint): void {
     this.#start = offset;
   }
 
-  /** The offset behind which the next search begins; undefined: at the first address. */
+  /** The offset after which the next search begins, or undefined to begin at the first address. */
   get position(): bigint | undefined {
     return this.#start ?? this.last;
   }
@@ -25,7 +25,7 @@ export class SearchCursor {
     this.#start = undefined;
   }
 
-  /** Drops what the network no longer contains. */
+  /** Resets the cursor if it lies outside the span, and clears the offset from {@link startAt}. */
   keepWithin({ first, last }: Span): void {
     if (this.last !== undefined && (this.last < first || this.last > last)) this.last = undefined;
     this.#start = undefined;

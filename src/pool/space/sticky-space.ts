@@ -6,33 +6,33 @@ import type { Offsets } from '../../collections/offsets.ts';
 import type { Span } from '../../collections/span.ts';
 import type { CoolingSpan } from './cooling-span.ts';
 
-/** Stale entries that are tolerated before the queue is filtered. */
+/** How many extra stale entries are tolerated before the queue is compacted. */
 const SPARE = 1024;
 
 /**
- * The addresses that previous owners may return to. They are free, but others get them last: by name, or when no other
- * address is free, and then the one that was released first.
+ * The addresses that are sticky for their previous owners. They are free, but another owner gets one only by requesting it, or when no
+ * other address is free. In that case, the address that was released first is chosen.
  */
 export class StickySpace {
   readonly #covered = new Coverage();
   readonly #spans = new Set<CoolingSpan>();
-  /** What yields next. An entry ends with its span, or once its addresses have another owner. */
+  /** The order in which sticky addresses go to other owners. An entry is stale once its span is removed or its addresses are taken. */
   #queue = new FlatQueue<CoolingSpan>();
   /** The free offsets that are not sticky; undefined until they are needed. */
   #preferred: Offsets | undefined;
   readonly #freeNow: () => Offsets;
 
-  /** @param freeNow what is free in the network, sticky or not */
+  /** @param freeNow returns the network's free offsets, sticky or not */
   constructor(freeNow: () => Offsets) {
     this.#freeNow = freeNow;
   }
 
-  /** How many spans. */
+  /** The number of sticky spans. */
   get size(): number {
     return this.#spans.size;
   }
 
-  /** The free offsets that nobody may return to. Read only. */
+  /** The free offsets that are not sticky for any owner. Read only. */
   get preferred(): Offsets {
     if (this.#preferred) return this.#preferred;
     const free = this.#freeNow();
@@ -43,7 +43,7 @@ export class StickySpace {
     return preferred;
   }
 
-  /** The last offset of the first sticky addresses that overlap a span. */
+  /** Returns the last offset of the first sticky run that overlaps a span. */
   endIn({ first, last }: Span): bigint | undefined {
     const [covered] = this.#covered.from(first);
     return covered && covered.offset <= last ? covered.last : undefined;
@@ -61,7 +61,7 @@ export class StickySpace {
     this.update(span);
   }
 
-  /** The addresses of a span are not cooling, or no longer: they yield in the order of their end. */
+  /** Queues a span that is not, or no longer, cooling. Other owners get queued spans in the order in which their sticky periods end. */
   enqueue(span: CoolingSpan): void {
     this.#queue.push(span, span.sticky_until);
     if (this.#queue.length > 2 * this.#spans.size + SPARE) {
@@ -69,7 +69,7 @@ export class StickySpace {
     }
   }
 
-  /** The free offset that yields next; undefined when none is in the queue. */
+  /** Returns the sticky offset that another owner should get next, or undefined if no queued offset is free. */
   next(): bigint | undefined {
     const free = this.#freeNow();
     for (let span = this.#queue.peek(); span; span = this.#queue.peek()) {
@@ -80,12 +80,12 @@ export class StickySpace {
     return undefined;
   }
 
-  /** Offsets are not free any more. */
+  /** Notes that these offsets are no longer free. */
   take({ offset, last }: Interval): void {
     this.#preferred?.delete(offset, last);
   }
 
-  /** Some of the offsets may be free now, or not sticky any more. */
+  /** Recomputes {@link preferred} for these offsets, after some may have become free or stopped being sticky. */
   update({ offset, last }: Interval): void {
     const preferred = this.#preferred;
     if (!preferred) return;
@@ -102,7 +102,7 @@ export class StickySpace {
     }
   }
 
-  /** The space itself has changed. */
+  /** Discards the cached {@link preferred} set, after the network was resized. */
   reset(): void {
     this.#preferred = undefined;
   }

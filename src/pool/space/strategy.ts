@@ -1,7 +1,7 @@
 import type { Offsets } from '../../collections/offsets.ts';
 import { clipSpans, type Span } from '../../collections/span.ts';
 
-/** What a search needs of the free offsets. */
+/** The methods of a set of free offsets that a search needs. */
 export type Searchable = Pick<Offsets, 'next' | 'nextRun'>;
 
 /** Chooses where the search for a free offset begins. Stateless: the cursor belongs to the network, so the strategy may change. */
@@ -27,7 +27,8 @@ export const lowest: Strategy = {
 };
 
 /**
- * The first free offset after a random one: uniform in an empty network; later, it favors addresses behind allocated blocks.
+ * Chooses the first free offset after a random offset. This is uniform in an empty network, but later favors addresses after allocated
+ * blocks.
  *
  * @param random  uniform in [0, 1), like Math.random
  */
@@ -55,11 +56,11 @@ export function pickOne(free: Searchable, space: Span, start: bigint): bigint | 
 }
 
 /**
- * The first run of free offsets from a start on, wrapping around once: first fit.
+ * Returns the first run of free offsets at or after `start` (first fit), wrapping around once.
  *
- * @param count    how many, without a gap
- * @param aligned  the first is a multiple of this many addresses, as an address (not as an offset)
- * @param origin   the address of offset 0
+ * @param count the number of contiguous offsets
+ * @param aligned the run's first address (not its offset) must be a multiple of this number
+ * @param origin the address of offset 0
  */
 export function pickRun(
   free: Searchable,
@@ -73,7 +74,7 @@ export function pickRun(
 /**
  * The first run of free offsets that lies in one of several spans, from a start on, wrapping around once.
  *
- * @param spans joined; at least one
+ * @param spans sorted and merged, and not empty
  * @param fit as for {@link pickRun}
  */
 export function pickWithin(

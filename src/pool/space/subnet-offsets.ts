@@ -16,7 +16,7 @@ export class SubnetOffsets implements Offsets {
   readonly #space: Span;
   /** The offset of the VM with index 0. */
   readonly #firstVm: bigint;
-  /** The members, by the position of their subnet. Like an offset, it counts from the origin, and survives a resize. */
+  /** The members, stored as subnet indexes. Like offsets, the indexes count from the origin, and so survive a resize. */
   readonly #indexes: Offsets;
 
   constructor(subnets: Subnets, space: Span, indexes?: Offsets) {
@@ -44,7 +44,7 @@ export class SubnetOffsets implements Offsets {
     return offset === this.#subnets.vmAt(offset) && this.#indexes.has(this.#indexFrom(offset));
   }
 
-  /** The share of members among the subnets that the offsets touch. */
+  /** Returns the fraction of the subnets between these offsets that are in the set. */
   share(first: bigint, last: bigint): number {
     return this.#indexes.share(this.#indexAt(first), this.#indexAt(last));
   }

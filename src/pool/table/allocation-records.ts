@@ -29,32 +29,32 @@ const JSONS: readonly string[] = ['tags', 'floating', 'meta'] satisfies Fact[];
  *     0              8      9
  *     | allocated_at | head | offset | vm_id | fact, text | fact, text | … | 0 |
  *
- * The head contains the length of the offset and flags. Facts that are not set take no space. The others follow in any order,
- * as text or JSON, and end with a 0 or with the slot.
+ * The head byte contains the length of the offset, and flags. A "fact" is an optional field; see {@link ./record-format.ts}. Facts that
+ * are not set take no space. The others follow in any order, as text or JSON, and end with a 0 or at the end of the slot.
  *
- * Records are better than columns here: one or two cache lines contain a whole allocation, only one slot has to be freed, and
- * no rare fact needs a Map entry.
+ * Rows are better than columns here: one or two cache lines contain a whole allocation, only one slot has to be freed, and a rare fact
+ * needs no Map entry.
  */
 export class AllocationRecords implements Bounds<number> {
-  /** Of the records in a table, which maintains it. */
+  /** The totals across all networks. The allocation tables maintain them. */
   readonly tally = new Tally();
-  /** Undefined while there are few networks; from then on, the tables maintain it. */
+  /** The index of VMs across networks. It is undefined while there are few networks; once it exists, the tables maintain it. */
   vms: VmIndex | undefined;
-  /** Whether an allocation has been linked since the start. The tables set it. */
+  /** Whether any allocation has had a `linked_uuid` since the process started. The tables set this flag. */
   hasLinks = false;
-  /** The same for aliases and PTR names. */
+  /** Whether any allocation has had aliases or a PTR name since the process started. */
   hasFurtherNames = false;
   readonly #slabs = new SlabAllocator();
-  /** Shared by all lists, because a test of a record is synchronous. */
+  /** One cursor is shared by all scans, which is safe because testing a record is synchronous. */
   readonly cursor = new RecordCursor(this.#slabs, this);
   readonly #writer = new ByteWriter();
   /** The facts of the record that is being written, as bits. */
   #written = 0;
   readonly #reader = new ByteReader();
-  /** Only the allocations with a stored id. */
+  /** Indexes the allocations that have a stored ID. */
   readonly #byId: HashIndex;
 
-  /** @param seed of the hash over ids; random where ids come from clients */
+  /** @param seed the seed for hashing IDs; it should be random if clients choose them */
   constructor(seed = 0) {
     this.#byId = new HashIndex((record, id) => this.#fact(record, 'id') === id, seed);
   }
@@ -69,7 +69,11 @@ export class AllocationRecords implements Bounds<number> {
     return this.#byId.size;
   }
 
-  /** @param network id of its network; needed only for an allocation with a stored id */
+  /**
+   * Stores an allocation and returns its record number.
+   *
+   * @param network the network's ID, which is needed only if the allocation has a stored ID
+   */
   add(allocation: Allocation, network = ''): number {
     const { offset, last, vm_id, nic, key, attributes, allocated_at, storedId } = allocation;
     const writer = this.#writer;
@@ -111,17 +115,20 @@ export class AllocationRecords implements Bounds<number> {
     this.#slabs.free(record);
   }
 
-  /** The records with a stored id, each with the id of its network. There are two while a network is being replaced. */
+  /** Returns the records with this stored ID, each with its network's ID. There are two while a network is being replaced. */
   withId(id: string): { readonly network: string; readonly record: number }[] {
     return this.#byId.all(id).map((record) => ({ network: this.#fact(record, 'network') ?? '', record }));
   }
 
-  /** Records that may contain a text, in parts of at most a few thousand: it may also be in what nobody searches. */
+  /**
+   * Yields the records that may contain a pattern, in batches of at most a few thousand. A match may lie in bytes that are not searchable
+   * text.
+   */
   containing(pattern: BytePattern): Iterable<number[]> {
     return this.#slabs.containing(pattern);
   }
 
-  /** Whether a number may be that of a record, so that it can be read. */
+  /** Whether a number may refer to a record, and so is safe to read. */
   has(record: number): boolean {
     return this.#slabs.has(record);
   }
@@ -139,7 +146,7 @@ export class AllocationRecords implements Bounds<number> {
       const attributes = hostname === undefined ? {} : { hostname }; // the common case
       return new Allocation({ vm_id, nic: '' }, offset, offset, allocated_at, attributes);
     }
-    const attributes = named(facts); // an allocation picks those that are attributes
+    const attributes = named(facts); // the constructor of Allocation picks out the attributes
     const { more = 0, nic = '', key, id } = attributes;
     return new Allocation({ vm_id, nic, key }, offset, offset + BigInt(more), allocated_at, attributes, id);
   }
@@ -162,7 +169,7 @@ export class AllocationRecords implements Bounds<number> {
     return text === undefined ? undefined : Number(text);
   }
 
-  /** Whether its owner has this {@link ownerKey}. */
+  /** Whether the record's owner has this {@link ownerKey}. */
   isOwnedBy(record: number, key: string): boolean {
     const reader = this.#open(record);
     const head = reader.byte();
@@ -230,7 +237,7 @@ function nextFact(reader: ByteReader, end: number): number {
   return reader.at < end ? reader.byte() : 0;
 }
 
-/** The facts by name, with their types. */
+/** Converts the texts of facts, indexed by number, to an object with named and typed fields. */
 function named(
   facts: readonly (string | undefined)[],
 ): Attributes & Partial<Record<'more' | 'nic' | 'key' | 'id', string>> {

@@ -1,3 +1,11 @@
+/*
+ * This folder stores allocations compactly. `AllocationRecords` holds the allocations of all networks as bytes, and identifies each by a
+ * record number. Each network has an `AllocationTable`, which adds, removes, and indexes its records.
+ *
+ * scan.ts and record-cursor.ts filter records without decoding them, and snapshot-view.ts reads a table as it was at one moment. The
+ * other files are indexes and totals: leases, MACs, VMs, reservations, and the amounts that quotas count.
+ */
+
 import { type Allocation, ownerKey } from '../allocation.ts';
 import { Amount, type Contents } from './amount.ts';
 import type { Owner } from '../events.ts';
@@ -34,16 +42,16 @@ const NO_LEASES: Leases = new LeaseExpiry(
  * visit. An {@link Allocation} object is created when it is read.
  */
 export class AllocationTable {
-  /** They count what is allocated in them; undefined: the network has none. */
+  /** The network's pools, whose counters this table updates; undefined if the network has none. */
   pools: NetworkPools | undefined;
-  /** Counts the changes. */
+  /** Incremented on every change. */
   version = 0;
-  /** Whether a VM has ever had a UUID in both cases, which only its exact spelling finds. */
+  /** Whether the table has ever contained a VM ID that is a mixed-case UUID. Such a VM is found only by its exact spelling. */
   hasOddSpelling = false;
   readonly #records: AllocationRecords;
   readonly #network: string;
   #space: Span;
-  // Each index is made for its first entry, because many networks stay empty.
+  // Each index is created on first use, because many networks stay empty.
   #byAddress: Intervals<number> | undefined;
   #byOwner: HashIndex | undefined;
   /** The allocations for a named NIC, by VM. `#byOwner` finds the others. */
@@ -57,16 +65,19 @@ export class AllocationTable {
   #watchers: ((offset: bigint) => void)[] | undefined;
   #addresses = 0n;
   readonly #amount = new Amount();
-  /** The amount of its VRF; undefined: its network is not in a pool, and its allocations count in no total. */
+  /**
+   * The total of the network's VRF. It is undefined while the network is not in the address space, and its allocations then count in no
+   * total.
+   */
   #total: Amount | undefined;
-  /** The index that has its allocations. */
+  /** The global index in which this table maintains its VMs and MACs. */
   #vms: VmIndex | undefined;
 
   /**
    * @param records the allocations of all networks
    * @param space all offsets of this network
-   * @param seed of the hashes; if it is secret, clients cannot choose texts that collide
-   * @param network id of the network
+   * @param seed the hash seed; if it is secret, clients cannot cause hash collisions
+   * @param network the ID of the network
    */
   constructor(records: AllocationRecords, space: Span, seed: number, network = '') {
     this.#records = records;
@@ -76,12 +87,12 @@ export class AllocationTable {
     this.#vms = records.vms;
   }
 
-  /** Read it for each use: the first lease replaces the object. */
+  /** The lease expiries. Do not keep the result, because the object is replaced when the first lease is added. */
   get leases(): Leases {
     return this.#leases ?? NO_LEASES;
   }
 
-  /** Undefined: no allocation has had a MAC. */
+  /** The index by MAC; undefined until an allocation has had a MAC. */
   get macs(): MacIndex | undefined {
     return this.#macs;
   }
@@ -110,13 +121,13 @@ export class AllocationTable {
     return this.#read(this.#byAddress?.get(offset));
   }
 
-  /** The allocation of a record; undefined when it belongs to another table, or to none any more. */
+  /** Returns the allocation in a record, or undefined if the record belongs to another table or has been freed. */
   find(record: number): Allocation | undefined {
     if (!this.#records.has(record)) return undefined;
     return this.#byAddress?.get(this.#records.offset(record)) === record ? this.#records.read(record) : undefined;
   }
 
-  /** The first allocation that includes an offset of a span. */
+  /** Returns the first allocation that overlaps a span. */
   within({ first, last }: Span): Allocation | undefined {
     if (first === last) return this.at(first); // the common case, without a search for the next allocation
     const record = this.#byAddress?.next(first);
@@ -140,7 +151,7 @@ export class AllocationTable {
     return this.#byLink?.all(foldVm(uuid)).map((record) => this.#records.read(record)) ?? NONE;
   }
 
-  /** Takes some nanoseconds for each allocation, because it reads only the sizes. */
+  /** Returns the totals of the allocations that begin in a span. It takes only nanoseconds per allocation, because it reads only sizes. */
   contentsOf({ first, last }: Span): Contents {
     const records = this.#records;
     const mayHavePrefixes = this.#amount.prefixes > 0n;
@@ -171,7 +182,7 @@ export class AllocationTable {
     return { count: singles + others, addresses: addresses + BigInt(singles), amount };
   }
 
-  /** Adds its allocations to an index, and maintains them there from now on. */
+  /** Adds this table's allocations to the global index, and keeps that index up to date from now on. */
   indexIn(vms: VmIndex): void {
     if (this.#vms === vms) return;
     this.#vms = vms;
@@ -183,8 +194,8 @@ export class AllocationTable {
   }
 
   /**
-   * Makes its allocations count in a VRF, or nowhere. The other totals stay as they are: a network that has allocations enters or
-   * leaves a pool only in exchange for others that have the same ones.
+   * Counts this table's allocations in the total of a VRF, or in none if `vrf` is undefined. The other totals need no update, because a
+   * network with allocations enters or leaves the address space only in exchange for networks with the same allocations.
    */
   countIn(vrf: string | undefined): void {
     this.#total?.addAll(this.#amount, -1n);
@@ -218,12 +229,13 @@ export class AllocationTable {
     for (const record of this.#recordsFrom(offset)) yield this.#intervalOf(record);
   }
 
-  /** The allocations at the moment of the call, in the order of their addresses. It can be read once, and slowly. */
+  /** Returns the allocations as they are at the time of the call, in address order. The result can be iterated only once, at any pace. */
   snapshotView(): Iterable<Allocation> {
     if (this.count === 0) return NONE;
     const snapshotView: SnapshotView = new SnapshotView(
       (offset) => this.#read(this.#byAddress?.next(offset)),
-      // A weak reference that stays keeps its target until the next full garbage collection, and a backup makes one for each network.
+      // Drop the weak reference early. It would keep the view alive until the next full garbage collection, and a backup opens a view for
+      // each network.
       () => this.#dropViews(snapshotView),
     );
     this.#dropViews();
@@ -232,7 +244,7 @@ export class AllocationTable {
   }
 
   /**
-   * From now on, passes the first offset of each allocation that is added, replaced, or removed. A watcher must not read the table.
+   * Calls `watcher` with the first offset of each allocation that is added, replaced, or removed. The watcher must not read the table.
    *
    * @returns a function that removes the watcher
    */
@@ -277,7 +289,7 @@ export class AllocationTable {
     this.#leases?.change(offset, attributes.expires_at, undefined);
   }
 
-  /** Changes the space; all allocations are within the new one. */
+  /** Changes the span of offsets that the table covers. All allocations must lie within the new span. */
   move(space: Span): void {
     this.#space = space;
     this.#byAddress &&= resizeIntervals(this.#byAddress, space.first, space.last - space.first + 1n, this.#records);
@@ -289,7 +301,7 @@ export class AllocationTable {
       const last = this.#records.last(record);
       yield record;
       record = this.#byAddress?.next(last + 1n);
-      const isLonger = record !== undefined && this.#records.offset(record) <= last; // it replaced the previous one
+      const isLonger = record !== undefined && this.#records.offset(record) <= last; // a longer allocation replaced the previous one
       if (record !== undefined && isLonger) record = this.#byAddress?.next(this.#records.last(record) + 1n);
     }
   }
@@ -342,7 +354,7 @@ export class AllocationTable {
     return record === undefined ? undefined : this.#records.expiresAt(record);
   }
 
-  /** Removes a record and its entries in all indexes but the one by address. */
+  /** Frees a record and removes it from all indexes except the index by address. */
   #unlink(record: number, allocation: Allocation): void {
     const { mac, linked_uuid } = allocation.attributes;
     const key = ownerKey(allocation);
@@ -377,7 +389,7 @@ export class AllocationTable {
     this.#dropViews();
   }
 
-  /** Forgets the views that their readers have abandoned, and one that has ended. */
+  /** Forgets the views that their readers have abandoned, and the view `ended`. */
   #dropViews(ended?: SnapshotView): void {
     const open = this.#views.filter((reference) => ![undefined, ended].includes(reference.deref()));
     this.#views = open.length > 0 ? open : NONE;

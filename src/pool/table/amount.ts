@@ -1,23 +1,23 @@
 import type { Attributes } from '../events.ts';
 
 /**
- * What quotas count: addresses, and delegated prefixes. A prefix does not count as addresses, because a /64 has more of them than
- * any quota.
+ * The quantities that quotas count: addresses and delegated prefixes. A prefix is not counted as addresses, because a single /64 would
+ * exceed any quota.
  */
 export class Amount {
   addresses = 0n;
   prefixes = 0n;
-  /** Addresses of VMs that the last list of live VMs did not have. No quota counts them. */
+  /** The addresses of VMs that were missing from the last reported list of VMs. No quota uses this number. */
   missing = 0n;
 
-  /** Counts an allocation. @param size how many addresses it has; negative: it ends */
+  /** Counts an allocation. @param size its number of addresses, negated when the allocation is removed */
   add({ prefix_length, missing_since }: Pick<Attributes, 'prefix_length' | 'missing_since'>, size: bigint): void {
     if (missing_since !== undefined) this.missing += size;
     if (prefix_length === undefined) this.addresses += size;
     else this.prefixes += size > 0n ? 1n : -1n;
   }
 
-  /** @param sign -1: subtracts it */
+  /** Adds another amount, or subtracts it if `sign` is -1. */
   addAll({ addresses, prefixes, missing }: Readonly<Amount>, sign: 1n | -1n = 1n): void {
     this.addresses += sign * addresses;
     this.prefixes += sign * prefixes;
@@ -25,12 +25,12 @@ export class Amount {
   }
 }
 
-/** What the allocations that begin in a span amount to. */
+/** The totals of the allocations that begin in a span. */
 export interface Contents {
-  /** A range counts as one. */
+  /** The number of allocations; a range counts as one. */
   readonly count: number;
-  /** Those of delegated prefixes included. */
+  /** The number of addresses, including those in delegated prefixes. */
   readonly addresses: bigint;
-  /** What counts against quotas. */
+  /** The addresses and prefixes, as quotas count them. */
   readonly amount: Amount;
 }

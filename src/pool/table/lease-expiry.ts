@@ -2,10 +2,10 @@ import FlatQueue from 'flatqueue';
 import { filterQueue } from '../../collections/filter-queue.ts';
 import type { Allocation } from '../allocation.ts';
 
-/** Stale expiries that are tolerated before the queue is filtered. */
+/** How many extra stale entries are tolerated before the queue is compacted. */
 const SPARE = 1024;
 
-/** The expiries of leases, by the first offset of the allocation. */
+/** A priority queue of lease expiries. Each entry identifies its allocation by the first offset. */
 export class LeaseExpiry {
   #expiries = new FlatQueue<number | bigint>();
   readonly #expiryAt: (offset: bigint) => number | undefined;
@@ -15,7 +15,7 @@ export class LeaseExpiry {
   #duplicates = 0;
 
   /**
-   * @param expiryAt the expiry of the allocation that begins at an offset; undefined without an allocation or an expiry
+   * @param expiryAt returns the expiry of the allocation that begins at an offset, or undefined if there is no allocation or no lease
    * @param at the allocation at an offset
    */
   constructor(expiryAt: (offset: bigint) => number | undefined, at: (offset: bigint) => Allocation | undefined) {
@@ -28,7 +28,7 @@ export class LeaseExpiry {
     return this.#count;
   }
 
-  /** Call it when the allocation at an offset is added, changed, or removed. The times are its expiries before and after. */
+  /** Call it when the allocation at an offset is added, changed, or removed. `before` and `now` are its old and new expiry. */
   change(offset: bigint, before: number | undefined, now: number | undefined): void {
     if (before === now) return;
     if (before !== undefined) this.#count--;
@@ -54,7 +54,7 @@ export class LeaseExpiry {
     return (this.next ?? Infinity) <= now;
   }
 
-  /** Allocations that have expired and are not released yet, the earliest expiry first. @param limit how many at most */
+  /** Returns up to `limit` allocations that have expired but are not released yet, the earliest expiry first. */
   expired(now: number, limit: number): Allocation[] {
     const expired = new Map<number | bigint, Allocation>();
     while (expired.size < limit && this.hasExpired(now)) {
@@ -63,17 +63,17 @@ export class LeaseExpiry {
       const allocation = expired.has(offset) ? undefined : this.#at(BigInt(offset));
       if (allocation) expired.set(offset, allocation);
     }
-    // They stay until their release is durable.
+    // Put the entries back, because they must stay in the queue until their release is durable.
     for (const [offset, { attributes }] of expired) this.#expiries.push(offset, attributes.expires_at ?? 0);
     return [...expired.values()];
   }
 
-  /** How many leases expire until then. @param most where counting ends */
+  /** Counts the leases that expire by the time `until`, and stops counting at `most`. */
   countUntil(until: number, most: number): number {
     return this.#count === 0 ? 0 : this.#findUntil(until, most).size;
   }
 
-  /** Where the allocations begin whose leases expire until then, in order; undefined: there are more than `most`. */
+  /** Returns the sorted first offsets of the allocations that expire by the time `until`, or undefined if there are more than `most`. */
   offsetsUntil(until: number, most: number): bigint[] | undefined {
     const found = this.#findUntil(until, most + 1);
     return found.size > most ? undefined : [...found].sort((a, b) => (a < b ? -1 : 1)).map(BigInt);
@@ -82,7 +82,7 @@ export class LeaseExpiry {
   #findUntil(until: number, most: number): Set<number | bigint> {
     const { ids, values, length } = this.#expiries;
     const found = new Set<number | bigint>();
-    // In a heap, nothing below an expiry is earlier.
+    // In a heap, no child is earlier than its parent, so the subtree of a later entry can be skipped.
     const open = [0];
     for (let index = open.pop(); index !== undefined && found.size < most; index = open.pop()) {
       const [offset, at] = [ids[index], values[index]];
@@ -97,7 +97,7 @@ export class LeaseExpiry {
     return this.#expiryAt(BigInt(offset)) === at;
   }
 
-  /** Each renewal and each release leaves a stale expiry. */
+  /** Removes stale entries when there are too many. Each renewal and each release leaves one. */
   #compact(): void {
     const { ids, length } = this.#expiries;
     if (ids.length > 2 * length + SPARE) this.#expiries.shrink(); // after many leases have ended
@@ -107,7 +107,7 @@ export class LeaseExpiry {
   }
 }
 
-/** A small integer is stored inline; a bigint takes 24 bytes. */
+/** Converts a small offset to a number, which is stored inline, whereas a bigint takes 24 bytes. */
 function compact(offset: bigint): number | bigint {
   return offset >= -0x4000_0000n && offset < 0x4000_0000n ? Number(offset) : offset;
 }

@@ -8,13 +8,13 @@ export class MacIndex {
   readonly #index: HashIndex;
   #shared: Set<string> | undefined;
 
-  /** @param seed of the hashes */
+  /** @param seed the hash seed */
   constructor(records: AllocationRecords, seed: number) {
     this.#records = records;
     this.#index = new HashIndex((record, mac) => records.hasMac(record, mac), seed);
   }
 
-  /** Every MAC that several VMs have, and some that several have had. */
+  /** Every MAC that several VMs share. It may also include MACs that are no longer shared. */
   get shared(): Iterable<string> {
     return this.#shared ?? [];
   }
@@ -23,7 +23,7 @@ export class MacIndex {
     return this.#index.all(mac).map((record) => this.#records.read(record));
   }
 
-  /** How many allocations have a MAC. It reads none of them. */
+  /** Returns the number of allocations with this MAC, without decoding them. */
   count(mac: string): number {
     return this.#index.all(mac).length;
   }

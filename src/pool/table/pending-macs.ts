@@ -1,9 +1,9 @@
-/** The MACs of decisions that are not durable yet, with their VMs: for networks in which a MAC belongs to one VM. */
+/** The MACs that decisions in flight are assigning, with their VMs. It is used for networks with `unique_mac`. */
 export class PendingMacs {
-  /** By MAC. Several addresses of a VM may share one. */
+  /** The VM IDs by MAC, with one entry for each pending address, because several addresses of a VM may share a MAC. */
   #vms: Map<string, string[]> | undefined;
 
-  /** The VM that gets a MAC; undefined: none. */
+  /** Returns the VM to which a decision in flight is assigning this MAC, if any. */
   vmOf(mac: string): string | undefined {
     return this.#vms?.get(mac)?.[0];
   }

@@ -5,7 +5,7 @@ import { type Fact, FACTS, NUMBER_OF, OFFSET_LENGTH, WIDE } from './record-forma
 
 const ZERO = 0x30;
 const UNKNOWN = -1;
-/** Glances that the filter of a block counts as. */
+/** The cost of building the search filter of a block, in the units of {@link RecordCursor.work}. */
 const FILTER = 2000;
 
 interface Records {
@@ -14,20 +14,20 @@ interface Records {
   isRange(record: number): boolean;
 }
 
-/** Chooses the allocations that are worth reading. It must not keep the cursor, which moves on to the next record. */
+/** Tests whether a record is worth decoding. The predicate must not keep the cursor, which moves on to the next record. */
 export type RecordPredicate = (cursor: RecordCursor) => boolean;
 
-/** Some facts as one number, for {@link RecordCursor.facts}. */
+/** Returns a bit mask of these facts, to test against {@link RecordCursor.facts}. */
 export function factsOf(...facts: readonly Fact[]): number {
   return facts.reduce((all, fact) => all | (1 << NUMBER_OF[fact]), 0);
 }
 
 /**
- * Looks at the bytes of a record of {@link ./allocation-records.ts} where they are. To read an allocation takes up to two
- * microseconds; a glance takes a fiftieth of that, because it creates no object and no text.
+ * Inspects the bytes of a record (see {@link ./allocation-records.ts}) in place. Decoding an allocation takes up to two microseconds;
+ * inspecting a record takes a fiftieth of that, because it creates no objects or strings.
  */
 export class RecordCursor {
-  /** What the last {@link find} took, in glances, apart from the records that it skipped. */
+  /** The work that the last {@link find} did, where inspecting one record is one unit. Skipped records are not counted. */
   work = 0;
   readonly #slabs: SlabAllocator;
   readonly #records: Records;
@@ -35,9 +35,9 @@ export class RecordCursor {
   #record = 0;
   #facts = UNKNOWN;
   #bytes = new Uint8Array(0);
-  /** Where each text begins and ends: that of the VM, then those of the facts by their numbers. */
+  /** The start and end position of each text: first the VM ID, and then the facts, indexed by their numbers. */
   readonly #bounds = new Int32Array(2 * (FACTS.length + 1));
-  /** A record whose block had no filter. */
+  /** A record whose block has no search filter yet. */
   #unindexed: number | undefined;
 
   constructor(slabs: SlabAllocator, records: Records) {
@@ -45,7 +45,7 @@ export class RecordCursor {
     this.#records = records;
   }
 
-  /** The index of the first record that passes a predicate, from an index on; -1: none does. */
+  /** Returns the index of the first record at or after `from` that passes the predicate, or -1 if none does. */
   find(records: readonly number[], from: number, predicate: RecordPredicate): number {
     const slabs = this.#slabs;
     this.#predicate = predicate;
@@ -57,7 +57,8 @@ export class RecordCursor {
       this.work++;
       if (predicate(this)) break;
     }
-    // One filter at most, so that a call stays short, and only for a search that is long.
+    // Build at most one filter per call, so that the call stays short, and only for a long search, which found nothing in the rest of the
+    // batch.
     if (this.#unindexed !== undefined && at === records.length) {
       slabs.index(this.#unindexed);
       this.work += FILTER;
@@ -66,12 +67,12 @@ export class RecordCursor {
     return at < records.length ? at : -1;
   }
 
-  /** Which facts are set; test them with {@link factsOf}. */
+  /** A bit mask of the facts that are set; test it with {@link factsOf}. */
   get facts(): number {
     return this.#facts === UNKNOWN ? this.#parse() : this.#facts;
   }
 
-  /** Whether a text has characters beyond Latin-1, so that its bytes are not its characters. */
+  /** Whether any text in the record has characters beyond Latin-1, and so is stored with two bytes per character. */
   get isWide(): boolean {
     return (this.facts & WIDE) !== 0;
   }
@@ -80,39 +81,45 @@ export class RecordCursor {
     return this.facts !== UNKNOWN && this.#bounds[0] !== this.#bounds[1];
   }
 
-  /** Whether it has more than one address. */
+  /** Whether the allocation has more than one address. */
   get isRange(): boolean {
     return this.#records.isRange(this.#record);
   }
 
-  /** The offset of its last address. */
+  /** The offset of the allocation's last address. */
   get last(): bigint {
     return this.#records.last(this.#record);
   }
 
-  /** When the lease expires; milliseconds since 1970. Infinity: never. */
+  /** When the lease expires, in milliseconds since 1970, or Infinity if there is no lease. */
   get expiry(): number {
     return this.scan(NUMBER_OF.expires_at, digitsOf) ?? Infinity;
   }
 
-  /** Passes the bytes of a fact to a function; undefined: it is not set. @param fact its number */
+  /** Calls `read` with the bytes of a fact, or returns undefined if the fact is not set. @param fact the fact's number */
   scan<T>(fact: number, read: (bytes: Uint8Array, from: number, until: number) => T): T | undefined {
     if ((this.facts & (1 << fact)) === 0) return undefined;
     return read(this.#bytes, this.#bounds[2 * fact] as number, this.#bounds[2 * fact + 1] as number);
   }
 
-  /** Whether the bytes have a pattern, also outside of the texts. */
+  /** Whether the record's bytes contain a pattern. The match may lie outside the texts. */
   contains(pattern: BytePattern): boolean {
     const record = this.#record;
     return pattern.indexIn(this.#slabs.bytesOf(record), byteAt(record) + 8, this.#slabs.endOf(record)) >= 0;
   }
 
-  /** The {@link facts} of this record and of those nearby, which may belong to any network: what is skipped tells about them. */
+  /**
+   * The combined {@link facts} of all records in this record's block. These may belong to any network, so skipping based on them reveals
+   * something about other networks.
+   */
   get factsNearby(): number {
     return this.#slabs.marksOf(this.#record);
   }
 
-  /** False only if the record neither {@link contains} a pattern nor {@link isWide}. It depends on others, as {@link factsNearby}. */
+  /**
+   * Whether this record's block may contain the pattern. It is false only if the record neither {@link contains} the pattern nor
+   * {@link isWide}. Like {@link factsNearby}, the result depends on other records.
+   */
   isNear(pattern: BytePattern): boolean {
     if ((this.factsNearby & WIDE) !== 0) return true;
     const isNear = this.#slabs.mayContain(this.#record, pattern);
@@ -120,7 +127,7 @@ export class RecordCursor {
     return isNear ?? true;
   }
 
-  /** Spares the predicate the records nearby, when {@link factsNearby} or {@link isNear} show that none of them can pass. */
+  /** Skips the other records of this block. Call it when {@link factsNearby} or {@link isNear} shows that none can pass the predicate. */
   skipNearby(): false {
     this.#slabs.skip(this.#record, this.#predicate);
     return false;
@@ -130,7 +137,7 @@ export class RecordCursor {
     return this.#records.read(this.#record);
   }
 
-  /** As {@link ../../collections/bytes.ts} reads texts, but without a call for each byte. */
+  /** Locates the record's texts. It decodes them like {@link ../../collections/bytes.ts}, but inline, to avoid a call for each byte. */
   #parse(): number {
     const record = this.#record;
     const bytes = (this.#bytes = this.#slabs.bytesOf(record));
@@ -156,7 +163,7 @@ export class RecordCursor {
   }
 }
 
-/** The number that some bytes spell. */
+/** Parses a decimal number from bytes. */
 function digitsOf(bytes: Uint8Array, from: number, until: number): number {
   let value = 0;
   for (let at = from; at < until; at++) {

@@ -1,6 +1,6 @@
-// What the bytes of a record mean; {@link ./allocation-records.ts} draws them.
+// The constants of the record format. {@link ./allocation-records.ts} shows the layout.
 
-/** Optional facts, numbered from 1 in this order; the most common one comes first. */
+/** The optional fields ("facts") of a record, numbered from 1 in this order. The most common comes first. */
 export const FACTS = [
   'hostname',
   'expires_at',
@@ -30,11 +30,11 @@ export const NUMBER_OF = Object.fromEntries(FACTS.map((fact, index) => [fact, in
   Record<Fact, number>
 >;
 
-/** Among the bits of the facts of a record, each at its number: one of its texts has two bytes for each character. */
+/** In a record's bit mask of facts, this bit means that one of its texts has two bytes per character. */
 export const WIDE = 1 << 30;
 
 export const OFFSET_LENGTH = 0x1f;
 export const IS_RANGE = 0x20;
-/** The owner has a NIC or a key. */
+/** Set if the owner has a NIC name or an idempotency key. */
 export const HAS_OWNER_FACTS = 0x40;
 export const HAS_ID = 0x80;

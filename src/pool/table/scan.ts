@@ -3,26 +3,26 @@ import type { Allocation } from '../allocation.ts';
 import type { AllocationRecords } from './allocation-records.ts';
 import type { RecordPredicate } from './record-cursor.ts';
 
-/** Records that are skipped in the time of a glance. */
+/** Skipping this many records costs one unit of work, which is the time to inspect one record. */
 const SKIPPED = 8;
-/** Glances that any batch counts as: to find a single record in a large network may take a scan of 1,024 addresses. */
+/** The minimum units of work for a batch, because finding a single record in a large network may take a scan of 1,024 addresses. */
 const BATCH = 32;
-/** Glances after which the caller may pause. */
+/** After this many units of work, the scan yields so that the caller can pause. */
 const STEP = 1000;
 
-/** Allocations in the order of their addresses; between them, the work done, in glances, so that the caller can pause. */
+/** Yields allocations in address order, and between them numbers: the units of work done, so that the caller can pause. */
 export type Scan = Generator<Allocation | number, void, void>;
 
 /** The records of a network in the order of their addresses. */
 interface Table {
-  /** Another number after each change, which may have freed any record. */
+  /** Changes whenever the table changes, after which any record may have been freed. */
   readonly version: number;
   batch(offset: bigint): readonly number[];
 }
 
 /**
- * The allocations of a span that match a predicate, which sees each at most once. The table may change between two steps: it continues
- * with the first allocation that begins behind the previous one.
+ * Yields the allocations in a span that match a predicate, which tests each at most once. The table may change between two steps; the
+ * scan then continues with the first allocation that begins after the previous one.
  */
 export function* scan(
   table: Table,
@@ -37,7 +37,7 @@ export function* scan(
     let batch = table.batch(next);
     if (batch.length === 0) break;
     if (!isFirst && records.offset(batch[0] as number) < next) {
-      next = records.last(batch[0] as number) + 1n; // a longer one has replaced the previous one
+      next = records.last(batch[0] as number) + 1n; // a longer allocation has replaced the previous one
       continue;
     }
     batch = until(last, batch, records);
@@ -62,7 +62,7 @@ export function* scan(
 /** The records of a batch that begin at an offset or before it. */
 function until(last: bigint, batch: readonly number[], records: AllocationRecords): readonly number[] {
   let [low, high] = [0, batch.length];
-  // The first try is at the end, because a long span has all of most batches.
+  // Start the binary search at the end, because a long span usually includes the whole batch.
   for (let middle = high - 1; low < high; middle = (low + high) >>> 1) {
     if (records.offset(batch[middle] as number) <= last) low = middle + 1;
     else high = middle;

@@ -17,23 +17,23 @@ const START = -FAR;
  * the part that is still to read.
  */
 export class SnapshotView implements Iterable<Allocation> {
-  /** The current allocation that ends at an offset or later. */
+  /** Returns the first current allocation that ends at or after an offset. */
   readonly #next: (offset: bigint) => Allocation | undefined;
   readonly #onEnd: () => void;
-  /** Offsets of allocations that were added, changed, or removed since. */
+  /** The first offsets of the allocations that were added, changed, or removed since the view was opened. */
   #changed: SparseOffsets | undefined;
   /** The previous allocations at these offsets. */
   #previous: SortedIntervals<Allocation> | undefined;
   /** All allocations that begin before this offset have been read. */
   #position = START;
 
-  /** @param next the current allocation that ends at an offset or later @param onEnd called when everything has been read */
+  /** @param next returns the first current allocation that ends at or after an offset @param onEnd called when everything has been read */
   constructor(next: (offset: bigint) => Allocation | undefined, onEnd: () => void) {
     this.#next = next;
     this.#onEnd = onEnd;
   }
 
-  /** Call it before the allocation at an offset is added, changed, or removed. @param previous the allocation until then */
+  /** Call it before the allocation at an offset is added, changed, or removed. @param previous the allocation before the change */
   keep(offset: bigint, previous: Allocation | undefined): void {
     if (offset < this.#position || this.#changed?.has(offset)) return;
     (this.#changed ??= new SparseOffsets(START, 2n * FAR)).add(offset, offset);

@@ -1,19 +1,19 @@
 import { Amount } from './amount.ts';
 import type { Attributes } from '../events.ts';
 
-/** What allocations are counted by. */
+/** The attributes by which allocations are totaled. */
 const FACTS = ['host', 'allocated_by'] as const satisfies readonly (keyof Attributes)[];
 export type TallyFact = (typeof FACTS)[number];
 
 const NOTHING: Readonly<Amount> = new Amount();
 
-/** How much of all networks is allocated in each VRF, on each host, and by each token with a quota. */
+/** The totals of allocations across all networks: for each VRF, each host, and each token with a quota. */
 export class Tally {
   readonly #amounts: Readonly<Record<TallyFact, Map<string, Amount>>> = { host: new Map(), allocated_by: new Map() };
   readonly #vrfs = new Map<string, Amount>();
   readonly all = new Amount();
 
-  /** @param size negative: the allocation ends */
+  /** @param size the allocation's number of addresses, negated when it is removed */
   add(attributes: Attributes, size: bigint): void {
     this.all.add(attributes, size);
     for (const fact of FACTS) {
@@ -27,7 +27,7 @@ export class Tally {
     }
   }
 
-  /** That of a VRF, which the tables of its networks maintain. */
+  /** Returns the total of a VRF, which the allocation tables of its networks update directly. */
   inVrf(vrf: string): Amount {
     let amount = this.#vrfs.get(vrf);
     if (!amount) this.#vrfs.set(vrf, (amount = new Amount()));

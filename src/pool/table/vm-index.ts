@@ -12,13 +12,13 @@ export class VmIndex {
   /** The ID of each network, at its number minus 1. */
   readonly #ids: string[] = [];
 
-  /** @param seed of the hashes */
+  /** @param seed the hash seed */
   constructor(seed: number) {
     this.#vms = new HashIndex(() => true, seed);
     this.#macs = new HashIndex(() => true, seed);
   }
 
-  /** The IDs of the networks in which a VM has an allocation, and perhaps of others. */
+  /** Returns the IDs of the networks in which a VM has an allocation. Hash collisions may add false positives. */
   networksOf(vmId: string): string[] {
     return this.#idsOf(this.#vms.all(foldVm(vmId)));
   }

@@ -4,10 +4,10 @@ import { FreeBlocks } from './free-blocks.ts';
 import type { Block, Tree } from './tree.ts';
 
 export const BLOCK_STATUSES = ['free', 'partial', 'used'] as const;
-/** Whether a block can be carved; `partial`: only smaller ones can. */
+/** Whether a block can be carved. In a `partial` block, only smaller blocks can. */
 export type BlockStatus = (typeof BLOCK_STATUSES)[number];
 
-/** A block of a container, and which children have addresses of it: the first {@link HOLDERS}. */
+/** A block inside a container, its status, and the first {@link HOLDERS} children that overlap it. */
 export interface BlockState {
   readonly cidr: Cidr;
   readonly status: BlockStatus;
@@ -15,20 +15,20 @@ export interface BlockState {
 }
 
 export interface BlockFilter {
-  /** Undefined: the free space as the fewest CIDRs, and the children. */
+  /** The size of the blocks to list. If undefined, the list has the children, and the free space as the fewest possible CIDRs. */
   readonly prefixLength?: number | undefined;
   readonly status?: BlockStatus | undefined;
-  /** Blocks that are in use although no child has them. */
+  /** Blocks that count as used although they belong to no child. */
   readonly occupied?: readonly Cidr[];
 }
 
 const HOLDERS = 10;
 
 /**
- * The blocks of a container in order. What a filter leaves out is skipped as a whole, however many blocks that are. Safe against
- * changes between two steps.
+ * Yields the blocks of a container in address order. A region that the filter excludes is skipped in one step, however many blocks it
+ * has. The tree may change between two steps.
  *
- * @param from the address at which they begin; none begins after `to`
+ * @param from the address at which to start; no block begins after `to`
  * @yields undefined for a step without a result, so that the caller can pause
  */
 export function* blocksOf(
@@ -45,10 +45,10 @@ export function* blocksOf(
       if (!next) return;
       if (next.base > at) at = next.base;
     }
-    // Everything at this address that is free, or has one owner.
+    // Find the region at this address that is uniformly free or occupied, or that belongs to one child.
     const gap = tree.free(container).at(at);
     const region = gap ? uniformPart(gap, at, inUse) : tree.childAt(container, at)?.cidr;
-    if (!region) return; // not possible: it is one or the other
+    if (!region) return; // unreachable: an address is either free or in a child
     const cidr = prefixLength === undefined ? region : blockAt(region, at, prefixLength);
     const state = stateOf(tree, container, cidr, inUse);
     const isWanted = status === undefined || state.status === status;
@@ -57,12 +57,12 @@ export function* blocksOf(
   }
 }
 
-/** The first free block from an address on, past all children at once. */
+/** Returns the first free block from an address on, and skips all children in one step. */
 function nextFree(free: FreeBlocks, address: bigint, prefixLength: number | undefined): Cidr | undefined {
   return prefixLength === undefined ? (free.from(address).next().value ?? undefined) : free.next(prefixLength, address);
 }
 
-/** The largest part of a free block around an address that is either all in use, or not at all. */
+/** Returns the largest part of a free block around an address that is either entirely in `inUse` or entirely outside it. */
 function uniformPart(gap: Cidr, address: bigint, inUse: FreeBlocks): Cidr {
   let part = gap;
   while (inUse.hasAnyOf(part) && !inUse.has(part)) part = blockAt(part, address, part.prefixLength + 1);

@@ -6,9 +6,9 @@ import { NameIndex } from './name-index.ts';
 
 /** The containers of one VRF and family. */
 interface Row {
-  /** Each before those in it. */
+  /** The containers in address order, each before the containers inside it. */
   readonly order: SortedIntervals<Container>;
-  /** How many there are of each prefix length. */
+  /** The number of containers with each prefix length. */
   readonly lengths: number[];
 }
 
@@ -35,7 +35,7 @@ export class ContainerIndex {
     return this.#byId.get(id);
   }
 
-  /** The containers with a name or CIDR, at most one in each VRF. */
+  /** Returns the containers whose name or CIDR is `label`; there is at most one in each VRF. */
   labelled(label: string): readonly Container[] {
     const cidr = parseCidr(label);
     if (!cidr) return this.#names.get(label);
@@ -62,14 +62,14 @@ export class ContainerIndex {
     if (row) row.lengths[cidr.prefixLength] = (row.lengths[cidr.prefixLength] ?? 1) - 1;
   }
 
-  /** Changes what a container is found by. */
+  /** Runs `change`, which may change the container's name, and updates the name index. */
   rename(container: Container, change: () => void): void {
     this.#names.delete(container);
     change();
     this.#names.add(container);
   }
 
-  /** The smallest container that a CIDR lies in, or that has the same one. @param longest the longest prefix that counts */
+  /** Returns the smallest container that contains or equals a CIDR. @param longest the longest prefix length to consider */
   around({ family, base, prefixLength }: Cidr, vrf: string, longest = prefixLength): Container | undefined {
     const row = this.#rows.get(vrf)?.[family];
     for (let length = longest; row && length >= 0; length--) {
@@ -81,13 +81,17 @@ export class ContainerIndex {
     return undefined;
   }
 
-  /** The first container of a VRF that begins at an address or later; the largest if several do. @param shortest the shortest prefix that counts at the address itself */
+  /**
+   * Returns the first container of a VRF that begins at or after an address, and the largest if several begin at the same address.
+   *
+   * @param shortest the shortest prefix length to consider at `address` itself
+   */
   next(vrf: string, family: 4 | 6, address: bigint, shortest = 0): Container | undefined {
     return this.#rows.get(vrf)?.[family].order.next(placeOf({ base: address, prefixLength: shortest }));
   }
 }
 
-/** Orders containers by address, and those that begin at the same one by size. */
+/** Returns a sort key that orders containers by address, and then from the largest to the smallest. */
 function placeOf({ base, prefixLength }: Pick<Cidr, 'base' | 'prefixLength'>): bigint {
   return (base << 8n) | BigInt(prefixLength);
 }

@@ -4,7 +4,7 @@ import type { FreeBlocks } from './free-blocks.ts';
 import type { ContainerSettings } from '../network-settings.ts';
 
 /**
- * A block of addresses from which networks and smaller containers are carved. It gives no addresses itself.
+ * A block of addresses from which networks and smaller containers are carved. It does not allocate addresses itself.
  *
  *     10.0.0.0/8        container
  *     ├ 10.1.0.0/16     container
@@ -12,13 +12,13 @@ import type { ContainerSettings } from '../network-settings.ts';
  *     │ └ 10.1.1.0/24   network
  *     └ 10.2.0.0/24     network
  *
- * What it contains follows from the addresses alone: no object stores its parent, so that the tree is never wrong.
+ * A container's contents are derived from the addresses alone. No object stores its parent, so the tree cannot become inconsistent.
  */
 export class Container {
   readonly kind = 'container';
   readonly id: string;
   readonly vrf: string;
-  /** The VRF as events carry it: `default` is left out. */
+  /** The `vrf` field to spread into this container's events; undefined for the VRF `default`, which events omit. */
   readonly vrfField: { readonly vrf: string } | undefined;
   readonly cidr: Cidr;
   readonly cidrText: string;
@@ -27,7 +27,7 @@ export class Container {
   updated_at: number;
   /** See {@link ../creator.ts}. */
   created_by: string | undefined;
-  /** What no child has, once somebody has asked for them; see {@link ./tree.ts}. */
+  /** The free blocks, computed on first use; see {@link ./tree.ts}. */
   free: FreeBlocks | undefined;
 
   constructor(id: string, cidr: Cidr, settings: ContainerSettings, created_at: number, vrf = DEFAULT_VRF) {

@@ -17,19 +17,19 @@ export const CARVE_STRATEGIES = ['best', 'first', 'largest', 'sparse', 'random']
 export type CarveStrategy = (typeof CARVE_STRATEGIES)[number];
 
 /**
- * The free space of a container as CIDRs, each as large as possible: the lists of a buddy allocator.
+ * The free space of a container as CIDRs, each as large as possible, like the free lists of a buddy allocator.
  *
  *     10.0.0.0/24, without .0/26 and .64/27     free   10.0.0.96/27  10.0.0.128/25
  *
- * A change costs a step for each prefix length in between, and a choice one for each prefix length that is free, whatever the
- * number of blocks.
+ * Splitting or merging a block takes one step for each prefix length involved, and choosing a block takes one step for each prefix length
+ * that has free blocks. Neither depends on the number of blocks.
  */
 export class FreeBlocks {
   readonly #whole: Cidr;
   /** Where the free blocks of each prefix length begin. */
   readonly #starts: (SortedIntervals<bigint> | undefined)[] = [];
 
-  /** The first address that is not known yet: from there on, nothing counts as free. */
+  /** The first address that {@link learn} has not reached yet. No address from here on counts as free. */
   #unknown: bigint;
 
   constructor(whole: Cidr) {
@@ -37,7 +37,7 @@ export class FreeBlocks {
     this.#unknown = whole.base;
   }
 
-  /** The set of the addresses that some blocks have in a CIDR. They may overlap each other. */
+  /** Builds a set whose members are the addresses of `blocks` inside `whole`. The blocks may overlap each other. */
   static of(whole: Cidr, blocks: readonly Cidr[]): FreeBlocks {
     const set = new FreeBlocks(whole);
     set.learn(whole);
@@ -49,7 +49,7 @@ export class FreeBlocks {
     return set;
   }
 
-  /** The set must not change between two steps. */
+  /** Copies the set in steps. The set must not change between two steps. */
   *copy(): Steps<FreeBlocks> {
     const copy = new FreeBlocks(this.#whole);
     copy.#unknown = this.#unknown;
@@ -67,10 +67,10 @@ export class FreeBlocks {
   }
 
   /**
-   * Makes the addresses known up to the next block that is not free. Call it with one after the other; what changes in
-   * between may be anywhere.
+   * Builds the set incrementally: marks the addresses up to `block` as free, and skips the block. Call it with each used block in address
+   * order. Between calls, blocks may be added or deleted anywhere.
    *
-   * @param block undefined: there is none
+   * @param block the next used block, or undefined if the rest is free
    */
   learn(block: Cidr | undefined): void {
     const end = block ? block.base : lastAddress(this.#whole) + 1n;
@@ -86,13 +86,13 @@ export class FreeBlocks {
     if (block) this.#skip(block);
   }
 
-  /** The smallest CIDRs that are the free space, in order. */
+  /** Yields the free blocks in address order, beginning with the block that contains or follows `address`. */
   *from(address: bigint): Generator<Cidr, void, void> {
     for (let block = this.#at(address) ?? this.#next(address); block; block = this.#next(lastAddress(block) + 1n))
       yield block;
   }
 
-  /** The largest free blocks, the largest first. @param limit how many at most */
+  /** Returns up to `limit` of the largest free blocks, the largest first. */
   largest(limit: number): Cidr[] {
     const found: Cidr[] = [];
     for (const [prefixLength, starts] of this.#starts.entries()) {
@@ -126,7 +126,7 @@ export class FreeBlocks {
     return first !== undefined && first.base <= lastAddress(block);
   }
 
-  /** Runs a synchronous function while nothing of some blocks is free. */
+  /** Runs a synchronous function with these blocks temporarily removed from the free space. */
   without<T>(blocks: readonly Cidr[], run: () => T): T {
     const removed = blocks.flatMap((block) => {
       const parts = this.within(block);
@@ -151,7 +151,7 @@ export class FreeBlocks {
     return parts;
   }
 
-  /** Where a strategy carves a block; undefined: there is no room. @param random uniform in [0, 1) */
+  /** Returns the block that a strategy chooses, or undefined if there is no room. @param random returns a uniform number in [0, 1) */
   choose(prefixLength: number, strategy: CarveStrategy, random: () => number): Cidr | undefined {
     const { base, prefixLength: shortest } = this.#whole;
     if (prefixLength < shortest) return undefined;
@@ -175,7 +175,7 @@ export class FreeBlocks {
     return found && this.#block(found.base, prefixLength);
   }
 
-  /** Removes a block, of which a part may be free. */
+  /** Removes a block from the free space. The block may be only partly free. */
   delete(block: Cidr): void {
     const { base, prefixLength } = block;
     if (base < this.#unknown) this.#skip(block);
@@ -192,7 +192,7 @@ export class FreeBlocks {
     }
   }
 
-  /** Adds a block of which nothing is free. */
+  /** Adds a block to the free space. No part of it may be free already. */
   add({ base, prefixLength }: Cidr): void {
     if (base >= this.#unknown) return;
     for (; prefixLength > this.#whole.prefixLength; prefixLength--) {
@@ -206,13 +206,13 @@ export class FreeBlocks {
     this.#listOf(prefixLength).set(base);
   }
 
-  /** None of the unknown addresses of a block is free. */
+  /** Advances `#unknown` past a used block. */
   #skip(block: Cidr): void {
     const end = lastAddress(block) + 1n;
     if (end > this.#unknown) this.#unknown = end;
   }
 
-  /** As {@link at}. @param longest the longest prefix that counts */
+  /** Like {@link at}. @param longest the longest prefix length to consider */
   #at(address: bigint, longest = BITS[this.#whole.family]): Cidr | undefined {
     if (address < 0n) return undefined;
     for (let length = Math.min(longest, this.#starts.length - 1); length >= 0; length--) {
@@ -224,7 +224,7 @@ export class FreeBlocks {
     return undefined;
   }
 
-  /** The first free block that begins at an address or later. @param longest the longest prefix that counts */
+  /** Returns the first free block that begins at or after an address. @param longest the longest prefix length to consider */
   #next(address: bigint, longest = BITS[this.#whole.family]): Cidr | undefined {
     let found: Cidr | undefined;
     for (let length = Math.min(longest, this.#starts.length - 1); length >= 0; length--) {
@@ -247,7 +247,7 @@ export class FreeBlocks {
     return largest && largest.prefixLength <= longest ? largest : undefined;
   }
 
-  /** The first address of a block of a prefix length, from an address on. */
+  /** Rounds an address up to the next block boundary for this prefix length. */
   #align(address: bigint, prefixLength: number): bigint {
     const size = this.#size(prefixLength);
     return address + ((size - (address % size)) % size);

@@ -4,10 +4,10 @@ interface Described {
   readonly settings: { readonly meta?: Metadata };
 }
 
-/** What the metadata of a network must have. */
+/** The metadata values that a network must have to match. */
 export type MetadataFilter = Pick<Metadata, 'role' | 'site' | 'labels' | 'gateway_on_link'>;
 
-/** Finds networks by role, site, labels, and `gateway_on_link`. One without these costs nothing here. */
+/** Finds networks by role, site, labels, and `gateway_on_link`. A network without any of these takes no space in the index. */
 export class MetadataIndex<T extends Described> {
   readonly #found = new Map<string, Set<T>>();
 
@@ -28,7 +28,7 @@ export class MetadataIndex<T extends Described> {
     }
   }
 
-  /** Everything that matches all of a filter, in no order that means anything. @returns undefined for a filter without members */
+  /** Returns the entries that match the whole filter, in no particular order, or undefined if the filter is empty. */
   matching(filter: MetadataFilter): T[] | undefined {
     const sets = factsOf(filter).map((fact) => this.#found.get(fact) ?? new Set<T>());
     const [smallest, ...others] = sets.sort((a, b) => a.size - b.size);
@@ -36,7 +36,7 @@ export class MetadataIndex<T extends Described> {
   }
 }
 
-/** Each as one text. A label has a `=` in it, and the names of the others have none. */
+/** Returns one index key for each value. The key of a label contains `=`, whereas the names of the other fields do not. */
 function factsOf({ role, site, labels = {}, gateway_on_link }: Metadata = {}): string[] {
   const facts = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
   if (role !== undefined) facts.push(`role ${role}`);

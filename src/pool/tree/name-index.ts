@@ -1,9 +1,9 @@
-/** What has a name that is unique within a VRF. */
+/** A network or container, whose name is unique within its VRF. */
 interface Named {
   readonly settings: { readonly name?: string };
 }
 
-/** Finds networks or containers by name, at most one in each VRF. One without a name costs nothing here. */
+/** Finds networks or containers by name, at most one in each VRF. An unnamed entry takes no space in the index. */
 export class NameIndex<T extends Named> {
   readonly #found = new Map<string, readonly T[]>();
 

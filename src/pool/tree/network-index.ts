@@ -54,7 +54,7 @@ export class NetworkIndex {
     this.unlabel(network);
   }
 
-  /** Adds what a network is found by; call it after its name, CIDR, or metadata has changed, and {@link unlabel} before. */
+  /** Indexes a network by its CIDR, name, and metadata. To change any of these, call {@link unlabel} before and this method afterwards. */
   label(network: Network): void {
     let rows = this.#rows.get(network.vrf);
     if (!rows) this.#rows.set(network.vrf, (rows = { 4: newRow(), 6: newRow() }));
@@ -85,7 +85,10 @@ export class NetworkIndex {
     return this.#domains.size > 0 && this.#domains.has(label.toLowerCase());
   }
 
-  /** The networks with a name or CIDR, at most one in each VRF. A name has no `/`. */
+  /**
+   * Returns the networks whose name or CIDR is `label`; there is at most one in each VRF. A name cannot contain `/`, so it is never a
+   * CIDR.
+   */
   labelled(label: string): readonly Network[] {
     const cidr = parseCidr(label);
     if (!cidr) return this.#names.get(label);
@@ -100,7 +103,7 @@ export class NetworkIndex {
     return this.#metadata.matching(filter);
   }
 
-  /** The networks that contain an address, at most one in each VRF. @param vrf undefined: in every VRF */
+  /** Returns the networks that contain an address, at most one in each VRF. @param vrf undefined searches all VRFs */
   containing({ family, value }: Address, vrf: string | undefined): Network[] {
     const found = vrf === undefined ? [...this.#rows.values()] : [this.#rows.get(vrf)];
     return found.flatMap((rows) => rows?.[family].get(value) ?? []);
@@ -116,13 +119,13 @@ export class NetworkIndex {
     return this.#rows.get(vrf)?.[family].batch(address) ?? [];
   }
 
-  /** A network of a VRF that has an address in common with a CIDR. */
+  /** Returns any network of a VRF that overlaps a CIDR, other than `except`. */
   overlapping(cidr: Cidr, vrf: string, except?: Network): Network | undefined {
     for (const network of this.allOverlapping(cidr, vrf)) if (network !== except) return network;
     return undefined;
   }
 
-  /** The networks of a VRF that have addresses in common with a CIDR, in order. */
+  /** Yields the networks of a VRF that overlap a CIDR, in address order. */
   *allOverlapping(cidr: Cidr, vrf: string): Generator<Network, void, void> {
     const end = lastAddress(cidr);
     for (const network of this.#rows.get(vrf)?.[cidr.family].from(cidr.base) ?? []) {

@@ -1,7 +1,10 @@
 import { compareVrfs } from '../../net/vrf.ts';
 import type { Block } from './tree.ts';
 
-/** The order of lists and exports: by VRF (`default` first), IPv4 before IPv6, by address, the largest first, a container before its only network. */
+/**
+ * The sort order of lists and exports: by VRF (`default` first), IPv4 before IPv6, by address, the largest first, and a container before
+ * a network with the same CIDR.
+ */
 export function byPosition(a: Block, b: Block): number {
   if (a.vrf !== b.vrf) return compareVrfs(a.vrf, b.vrf);
   if (a.cidr.family !== b.cidr.family) return a.cidr.family - b.cidr.family;

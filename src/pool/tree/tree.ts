@@ -1,3 +1,12 @@
+/*
+ * This folder indexes networks and containers, which together are called blocks. `NetworkIndex` and `ContainerIndex` find them by ID,
+ * name, and address. `Tree`, below, derives the hierarchy from those indexes: a block's parent is the smallest container around it, and
+ * is never stored.
+ *
+ * `FreeBlocks` holds the free space of one container, from which ../decide/carve.ts takes new blocks. blocks.ts lists the free and used
+ * blocks of a container for the API.
+ */
+
 import { PoolError } from '../../errors.ts';
 import { BITS } from '../../net/address.ts';
 import { type Cidr, lastAddress, parseCidr } from '../../net/cidr.ts';
@@ -11,18 +20,18 @@ import type { ContainerSettings } from '../network-settings.ts';
 import type { Network } from '../network.ts';
 import type { NetworkIndex } from './network-index.ts';
 
-/** A part of the address space: what lies in it directly are its children. */
+/** A node of the tree: a container or a network. */
 export type Block = Container | Network;
 
 type Place = Pick<Block, 'kind' | 'vrf' | 'cidr'>;
 
-/** Where an iteration goes on: at an address, and there with containers of at least this prefix length. */
+/** The position at which an iteration resumes: an address, and the shortest prefix length of the containers to visit at that address. */
 export interface TreePlace {
   readonly address: bigint;
   readonly shortest: number;
 }
 
-/** What contains what, derived from the addresses. */
+/** The hierarchy of containers and networks, derived from their addresses. */
 export class Tree {
   readonly #networks: NetworkIndex;
   readonly #containers = new ContainerIndex();
@@ -49,19 +58,19 @@ export class Tree {
     return this.#containers.get(id);
   }
 
-  /** The container of an id. @throws PoolError `network_not_found` */
+  /** Returns the container with this ID. @throws PoolError `network_not_found` */
   container(id: string): Container {
     const container = this.find(id);
     if (!container) throw new PoolError('network_not_found', `No container has the id ${id}`, { network: id });
     return container;
   }
 
-  /** The containers with a name or CIDR, at most one in each VRF. */
+  /** Returns the containers whose name or CIDR is `label`; there is at most one in each VRF. */
   labelled(label: string): readonly Container[] {
     return this.#containers.labelled(label);
   }
 
-  /** Changes the containers. Cannot fail, because {@link ../rules/container-invariants.ts} finds events that contradict the state before. */
+  /** Applies a container event. It cannot fail, because {@link ../rules/container-invariants.ts} has already rejected invalid events. */
   apply(event: ContainerEvent): void {
     const { network: id, at, vrf } = event;
     const container = this.#containers.get(id);
@@ -83,7 +92,7 @@ export class Tree {
     }
   }
 
-  /** What lies in a container and in no smaller one, in order. Safe against changes between two steps. */
+  /** Yields the direct children of a container in address order. The tree may change between two steps. */
   *children({ vrf, cidr }: Pick<Container, 'vrf' | 'cidr'>, from = cidr.base): Generator<Block, void, void> {
     const end = lastAddress(cidr);
     for (let at = from; at <= end;) {
@@ -95,10 +104,10 @@ export class Tree {
   }
 
   /**
-   * Everything of a VRF and family from a place on, each container before what is in it. A step is one container, or networks
-   * between which no container begins. Safe against changes between two steps.
+   * Yields all blocks of a VRF and address family from a position on, each container before its contents. Each step yields either one
+   * container, or a run of networks up to the next container. The tree may change between two steps.
    *
-   * @param place as {@link placeAfter} returns it; undefined: from the beginning
+   * @param place a result of {@link placeAfter}; by default, the iteration starts at the beginning
    */
   *from(vrf: string, family: 4 | 6, place: TreePlace = { address: 0n, shortest: 0 }): Generator<Block[], void, void> {
     for (let next = place; ;) {
@@ -128,12 +137,12 @@ export class Tree {
     return found?.cidr.prefixLength === cidr.prefixLength ? found : undefined;
   }
 
-  /** The smallest container that a block lies in; undefined: none. A network may be all of its container. */
+  /** Returns the smallest container around a block, if any. A network may have the same CIDR as its container. */
   parent({ kind, vrf, cidr }: Place): Container | undefined {
     return this.#containers.around(cidr, vrf, kind === 'container' ? cidr.prefixLength - 1 : cidr.prefixLength);
   }
 
-  /** The child of a container that has an address; undefined: it is free. */
+  /** Returns the direct child of a container that includes an address, or undefined if the address is free. */
   childAt(container: Container, address: bigint): Block | undefined {
     const { vrf, cidr } = container;
     const { family } = cidr;
@@ -145,7 +154,7 @@ export class Tree {
     return network && network.cidr.base <= address ? network : undefined;
   }
 
-  /** What none of the children of a container has. */
+  /** Returns the free space of a container: the addresses that belong to none of its children. */
   free(container: Container): FreeBlocks {
     for (;;) {
       const { free } = container;
@@ -156,9 +165,9 @@ export class Tree {
   }
 
   /**
-   * Prepares {@link free} in steps, between which anything may change. It is done once for each container that needs it.
+   * Computes the result of {@link free} in steps, between which the tree may change. The result is cached in the container.
    *
-   * @yields how many children a step had
+   * @yields the number of children that the step processed
    */
   *findFree(container: Container): Generator<number, void, void> {
     const { vrf, cidr } = container;
@@ -173,21 +182,21 @@ export class Tree {
     }
   }
 
-  /** Call it after a block was added. */
+  /** Updates the parent's free space. Call it after a block was added. */
   added(block: Place): void {
     this.parent(block)?.free?.delete(block.cidr);
   }
 
-  /** Call it after a block was removed. */
+  /** Updates the parent's free space. Call it after a block was removed. */
   removed(block: Place): void {
     const parent = this.parent(block);
     if (!parent) return;
     if (block.kind === 'container')
-      parent.free = undefined; // it has what was in that one
+      parent.free = undefined; // recomputed later, because the parent inherits the children
     else parent.free?.add(block.cidr);
   }
 
-  /** What begins at a place or later: a container, or networks up to the next container. */
+  /** Returns the next blocks from a position on: either one container, or a batch of networks up to the next container. */
   #run(vrf: string, family: 4 | 6, { address, shortest }: TreePlace): Block[] {
     const container = this.#containers.next(vrf, family, address, shortest);
     const networks = this.#networks.batch(vrf, family, address);
@@ -196,7 +205,7 @@ export class Tree {
     return isBehind(networks[0]) ? [container] : networks.slice(0, networks.findIndex(isBehind));
   }
 
-  /** What begins at an address or later; a container before the network that has all of it. */
+  /** Returns the next block from an address on. A container comes before a network that begins at the same address. */
   #next(vrf: string, family: 4 | 6, address: bigint, shortest: number): Block | undefined {
     const container = this.#containers.next(vrf, family, address, shortest);
     const network = this.#networks.next(vrf, family, address);
@@ -204,7 +213,7 @@ export class Tree {
   }
 }
 
-/** The place behind a block, where {@link Tree.from} goes on. */
+/** Returns the position after a block, at which {@link Tree.from} resumes. */
 export function placeAfter({ kind, cidr }: Place): TreePlace {
   if (kind === 'container') return { address: cidr.base, shortest: cidr.prefixLength + 1 };
   return { address: lastAddress(cidr) + 1n, shortest: 0 };
