@@ -15,13 +15,13 @@ import { type Token, TokenTable } from './token-table.ts';
 
 const LIFETIME_MS = 3_600_000;
 
-/** No other token can have such a name. */
+/** Returns the name of a host's join token. No other token can have a name of this form. */
 export function joinTokenName(host: string): string {
   return `join:${host}`;
 }
 
 /**
- * Decides to add a join token. This also removes the host's earlier one, and all that have expired.
+ * Decides to add a join token. This also revokes the host's previous join token, and all expired join tokens.
  *
  * @throws PoolError `last_admin`, `token_exists`
  */
@@ -52,7 +52,7 @@ export interface Claim extends Pick<TokenSpec, 'id_key'> {
 }
 
 /**
- * Decides to claim a join token, and to give the host its token. That keeps the tenant and the quotas of the token that it replaces.
+ * Decides to claim a join token, and to create the host's own token. If that replaces an existing token, it keeps its tenant and quotas.
  *
  * @throws PoolError `token_not_found`, `unauthorized`, `token_exists`
  */
@@ -129,7 +129,7 @@ function revocationOf({ id, name }: Token, origin: Origin): TokenRevoked {
   return { type: 'token_revoked', token: id, name, ...origin };
 }
 
-/** A copy of the table with the earlier events of the same commit. */
+/** Returns a copy of the token table with the earlier events of the same commit applied. */
 function after(tokens: TokenTable, events: readonly TokenEvent[]): TokenTable {
   const copy = new TokenTable();
   for (const event of [...tokens.snapshot(), ...events]) copy.apply(event);

@@ -6,16 +6,16 @@ import type { TokenTable } from './token-table.ts';
 export interface TenantSpec extends CallerQuota {
   readonly name: string;
   readonly vrfs: readonly string[];
-  /** Ids. */
+  /** The IDs of the networks that are delegated to the tenant. */
   readonly networks: readonly string[];
-  /** A new one, if it has none yet; see {@link TenantSet}. */
+  /** A newly generated key, which is used only if the tenant has none yet; see {@link TenantSet}. */
   readonly id_key?: string | undefined;
 }
 
 /**
- * Decides what a tenant has, which is all that it has from then on; no event if that is so already.
+ * Decides to create a tenant, or to replace its VRFs, networks, and quota. Returns no event if nothing changes.
  *
- * @throws PoolError `tenant_conflict` when another tenant has some of it
+ * @throws PoolError `tenant_conflict` if one of the VRFs or networks belongs to another tenant
  */
 export function decideSetTenant({ tenants }: TokenTable, spec: TenantSpec, origin: Origin): TenantSet[] {
   const known = tenants.find(spec.name);
@@ -45,7 +45,7 @@ export function decideSetTenant({ tenants }: TokenTable, spec: TenantSpec, origi
   ];
 }
 
-/** @throws PoolError `tenant_not_found`, `tenant_conflict` while it has tokens */
+/** @throws PoolError `tenant_not_found`; `tenant_conflict` if the tenant still has tokens */
 export function decideRemoveTenant(tokens: TokenTable, name: string, origin: Origin): TenantRemoved[] {
   requireTenant(tokens, name);
   const token = [...tokens].find(({ tenant }) => tenant === name);

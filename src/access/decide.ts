@@ -9,21 +9,21 @@ export interface TokenSpec extends CallerQuota {
   readonly name: string;
   readonly digest: string;
   readonly role: string;
-  /** Ids; undefined: all networks. */
+  /** The IDs of the networks to which the token is limited; undefined allows all networks. */
   readonly networks?: readonly string[] | undefined;
   readonly tenant?: string | undefined;
-  /** Only the allocations of the host with its name. */
+  /** Limits the token to the allocations of the host that has the token's name. */
   readonly own?: boolean;
   /** Milliseconds since 1970. */
   readonly expires_at?: number | undefined;
-  /** A new one; see {@link TokenAdded}. */
+  /** A newly generated key; see {@link TokenAdded}. */
   readonly id_key?: string | undefined;
   /** See {@link TokenAdded}. */
   readonly people?: readonly string[] | undefined;
 }
 
 /**
- * Decides to add a token; no event if it exists already, so that a setup can be repeated.
+ * Decides to add a token. Returns no event if an identical token exists, so that setup can be repeated.
  *
  * @throws PoolError `invalid_request`, `token_exists`, `last_admin`
  */
@@ -90,8 +90,8 @@ export function decideAddToken(tokens: TokenTable, id: string, spec: TokenSpec, 
 /**
  * Decides to give a token a new secret.
  *
- * @param graceMs for how long the old one is still accepted
- * @param people those who get the new one
+ * @param graceMs how long the old secret is still accepted
+ * @param people the users who receive the new secret
  * @throws PoolError `token_not_found`, `token_expired`
  */
 export function decideRotateToken(
@@ -117,7 +117,7 @@ export function decideRotateToken(
 /**
  * Decides to revoke a token.
  *
- * @param mayOpen whether the last token may be revoked, after which nobody needs one
+ * @param mayOpen whether the last token may be revoked, which turns authentication off
  * @throws PoolError `token_not_found`, `last_admin`
  */
 export function decideRevokeToken(tokens: TokenTable, text: string, mayOpen: boolean, origin: Origin): TokenRevoked[] {
@@ -134,7 +134,7 @@ export function decideRevokeToken(tokens: TokenTable, text: string, mayOpen: boo
   return [{ type: 'token_revoked', token, name, ...origin }];
 }
 
-/** The token with an id or a name. @throws PoolError `token_not_found` */
+/** Returns the token with this ID or name. @throws PoolError `token_not_found` */
 export function resolveToken(tokens: TokenTable, text: string): Token {
   const found = tokens.byId(text) ?? byName(tokens, text);
   if (found) return found;
@@ -152,7 +152,7 @@ function hasLastingAdmin(tokens: TokenTable): boolean {
   return [...tokens].some(isLastingAdmin);
 }
 
-/** Whether a token can always make others. */
+/** Whether a token is an admin token that never expires, and so can always create other tokens. */
 function isLastingAdmin({ role, expires_at }: Token): boolean {
   return role === 'admin' && expires_at === undefined;
 }

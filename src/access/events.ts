@@ -10,37 +10,37 @@ export interface Origin {
 }
 
 interface OfToken {
-  /** Its id. */
+  /** The ID of the token. */
   readonly token: string;
   readonly name: string;
 }
 
-/** A token is known by the SHA-256 of its secret, in hexadecimal digits. The secret itself is never stored. */
+/** Adds a token. It is identified by the SHA-256 digest of its secret, in hexadecimal; the secret itself is never stored. */
 export interface TokenAdded extends Origin, OfToken, CallerQuota {
   readonly type: 'token_added';
   readonly digest: string;
   readonly role: Role;
-  /** Ids of the networks that it is limited to; absent: all. */
+  /** The IDs of the networks to which the token is limited. If absent, all networks are allowed. */
   readonly networks?: readonly string[];
-  /** Whose networks it may see; absent: all. */
+  /** The tenant to whose networks the token is limited, if any. */
   readonly tenant?: string;
-  /** It is that of a hypervisor with its name, and sees and changes only the allocations of VMs there. */
+  /** Set if the token belongs to the hypervisor of the same name, and can see and change only the allocations of that host's VMs. */
   readonly own?: true;
-  /** Milliseconds since 1970; absent: never. */
+  /** Milliseconds since 1970. If absent, the token never expires. */
   readonly expires_at?: number;
   /**
-   * 128 random bits in hexadecimal digits: the key to the ids of events that its callers see; see http/caller-ids.ts. Absent: they see
-   * everything, or belong to a tenant with a key.
+   * The key for the event IDs that this token's callers see, as 128 random bits in hexadecimal; see http/caller-ids.ts. It is absent if
+   * the token sees everything, or belongs to a tenant, whose key is used instead.
    */
   readonly id_key?: string;
   /**
-   * Issuer and subject of the people who have got its secret, themselves or through other tokens: they do not approve what it
-   * proposes. Absent: none are known.
+   * The issuer and subject of each user who is known to have received the secret, directly or through other tokens. These users cannot
+   * approve the token's proposals.
    */
   readonly people?: readonly string[];
-  /** Makes it a join token. */
+  /** Present if this is a join token. */
   readonly join?: Join;
-  /** For the token of a host that has joined: the digest of the join secret, to explain why that no longer works. */
+  /** For the token of a host that has joined: the digest of the join secret, so that an error can explain that it has been used. */
   readonly joined_with?: string;
   /** Only in snapshots: see {@link TokenRotated}. */
   readonly previous?: PreviousDigest;
@@ -50,15 +50,15 @@ export interface TokenAdded extends Origin, OfToken, CallerQuota {
 export interface TokenRotated extends Origin, OfToken {
   readonly type: 'token_rotated';
   readonly digest: string;
-  /** The secret until then, while it is still accepted; absent: it no longer is. */
+  /** The previous secret's digest, and the end of its grace period. If absent, the previous secret stops working at once. */
   readonly previous?: PreviousDigest;
   /** Present if a machine claims a join token. */
   readonly join?: Join;
-  /** They are added to those of the token. */
+  /** The users who received the new secret. They are added to the token's `people`. */
   readonly people?: readonly string[];
 }
 
-/** What a join token is for; see {@link ./decide-join.ts}. */
+/** The host and the stage of a join token; see {@link ./decide-join.ts}. */
 export interface Join {
   readonly host: string;
   readonly claimed?: true;
@@ -74,17 +74,17 @@ export interface TokenRevoked extends Origin, OfToken {
   readonly type: 'token_revoked';
 }
 
-/** A VRF or the id of a network, and since when a tenant has it; milliseconds since 1970. */
+/** A VRF name or network ID, and the time at which the tenant got it, in milliseconds since 1970. */
 export type Since = readonly [id: string, at: number];
 
-/** What a tenant has, instead of what it had before; and its quota, for all of its networks together. */
+/** Creates a tenant, or replaces its VRFs, networks, and quota. The quota applies to all of its networks together. */
 export interface TenantSet extends Origin, CallerQuota {
   readonly type: 'tenant_set';
   readonly name: string;
   readonly vrfs: readonly Since[];
-  /** In shared VRFs. */
+  /** The networks that are delegated to the tenant in shared VRFs. */
   readonly networks: readonly Since[];
-  /** As that of a token. It stays the same. */
+  /** The tenant's key for event IDs, like {@link TokenAdded.id_key}. It never changes. */
   readonly id_key?: string;
 }
 
@@ -93,18 +93,18 @@ export interface TenantRemoved extends Origin {
   readonly name: string;
 }
 
-/** A person has signed out: copies of its cookie are refused from then on. */
+/** A user has signed out. From now on, any copy of the session cookie is refused. */
 export interface SignedOut extends Origin {
   readonly type: 'signed_out';
-  /** Of the person. */
+  /** The name of the user. */
   readonly name: string;
-  /** The SHA-256 of its ID token, in hexadecimal digits. */
+  /** The SHA-256 digest of the session's ID token, in hexadecimal. */
   readonly session: string;
-  /** When the ID token is refused anyway; milliseconds since 1970. */
+  /** When the ID token would be refused even without the sign-out; milliseconds since 1970. */
   readonly until: number;
 }
 
 export type TokenEvent = TokenAdded | TokenRotated | TokenRevoked;
 export type TenantEvent = TenantSet | TenantRemoved;
-/** Every type of this family that was ever written stays readable. */
+/** The events of tokens, tenants, and sessions. Every type that was ever written must stay readable. */
 export type AccessEvent = TokenEvent | TenantEvent | SignedOut;

@@ -25,7 +25,7 @@ export interface AccessRule {
    * counts the allocations of other hosts.
    */
   readonly allowsHostTokens?: boolean;
-  /** What such a token needs instead of `permission`, because it affects only its own host. */
+  /** The permission that a host token needs instead of `permission`, because its call affects only its own host. */
   readonly hostPermission?: Permission;
 }
 
@@ -33,7 +33,7 @@ interface Caller {
   readonly role: Role;
   /** A signed-in user who has the role `approver` in addition to `role`. */
   readonly isApprover?: boolean | undefined;
-  /** The host whose allocations the caller sees; undefined: it sees all. */
+  /** The host to whose allocations the caller is limited, if any. */
   readonly host?: string | undefined;
 }
 

@@ -1,14 +1,17 @@
-/** How much somebody, or a network, has at most. */
+/** The limits on how much a token, tenant, or network may have allocated. */
 export interface Quota {
-  /** Absent: any number. */
+  /** The maximum number of addresses; unlimited if absent. */
   readonly addresses?: number | undefined;
-  /** Delegated prefixes, which do not count as addresses. Absent: any number, or none if the number of addresses is limited. */
+  /**
+   * The maximum number of delegated prefixes, which do not count as addresses. If absent, it is 0 when `addresses` is set, and otherwise
+   * unlimited.
+   */
   readonly prefixes?: number | undefined;
 }
 
-/** A quota with a number of requests, of which the limits on requests take care. */
+/** The quota of a token or tenant, which also limits requests. The rate limiter enforces that part. */
 export interface CallerQuota extends Quota {
-  /** Within a minute; absent: any number. */
+  /** The maximum number of requests per minute; unlimited if absent. */
   readonly requests?: number | undefined;
 }
 
@@ -16,7 +19,7 @@ export function hasQuota({ addresses, prefixes }: Quota): boolean {
   return (addresses ?? prefixes) !== undefined;
 }
 
-/** Only the quota of an object, without undefined members. */
+/** Copies only the quota fields of an object, and omits undefined values. */
 export function quotaOf({ addresses, prefixes, requests }: CallerQuota): CallerQuota {
   return {
     ...(addresses !== undefined && { addresses }),

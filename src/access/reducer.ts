@@ -12,14 +12,14 @@ const TYPES: Readonly<Record<AccessEvent['type'], true>> = {
   signed_out: true,
 };
 
-/** The aspect of the state that every change of a token changes. */
+/** The aspect (see ../claim.ts) that every access event changes. */
 const TOKENS = 'tokens';
 
-/** The aspect of how many addresses a tenant has, or a token, as `token/NAME`. */
+/** Returns the aspect for a quota. `name` is a tenant's name, or `token/NAME` for a token. */
 const aspectOf = (name: string) => `quota/${name}`;
 const NONE: readonly string[] = [];
 
-/** For the claims of allocations: the aspects that they change in the networks of tenants, or by tokens, with a quota. */
+/** Returns a function that lists the quota aspects which an allocation changes: those of the network's tenant and of the calling token. */
 export function limitsOf(tokens: TokenTable): (allocated: InNetwork & { readonly actor: string }) => readonly string[] {
   return (allocated) => {
     const tenant = tokens.tenants.limitedBy(allocated);
@@ -29,7 +29,7 @@ export function limitsOf(tokens: TokenTable): (allocated: InNetwork & { readonly
   };
 }
 
-/** The event family of who may do what; see {@link ../store/reducers.ts}. */
+/** The reducer for the events of tokens, tenants, and sessions; see {@link ../store/reducers.ts}. */
 export class AccessReducer {
   readonly name = 'access';
   readonly types = Object.keys(TYPES) as AccessEvent['type'][];
@@ -40,7 +40,7 @@ export class AccessReducer {
     this.tokens = tokens;
   }
 
-  /** A decision about a token depends on all of them: the last admin stays, and names are unique. */
+  /** A decision about one token depends on all tokens, because the last admin token must remain and names must be unique. */
   requirementsOf(events: readonly AccessEvent[]): Requirements {
     if (events.length === 0) return { claims: [], changes: [] };
     const quotas = events.flatMap((event) => (event.type === 'tenant_set' ? [aspectOf(event.name)] : []));
@@ -66,7 +66,10 @@ export class AccessReducer {
     return this.tokens.snapshot();
   }
 
-  /** Nothing: whoever may import networks could otherwise make an admin. A copy of the data folder has the tokens. */
+  /**
+   * Exports nothing, because a user who may import networks could otherwise create an admin token. A copy of the data folder has the
+   * tokens.
+   */
   export(): Readonly<Record<string, Iterable<object>>> {
     return {};
   }
@@ -76,7 +79,7 @@ export class AccessReducer {
   }
 }
 
-/** The part of the family that offline commands use. */
+/** The reducer's methods for offline commands. */
 class AccessOffline {
   readonly #tokens: TokenTable;
 

@@ -6,10 +6,10 @@ export const ROLES = ['viewer', 'approver', 'auditor', 'allocator', 'operator', 
  */
 export const ALL_ROLES = [...ROLES, 'backup'] as const;
 export type Role = (typeof ALL_ROLES)[number];
-/** Only people approve. */
+/** The roles that a token can have. Only signed-in users can be approvers. */
 export const TOKEN_ROLES: readonly Exclude<Role, 'approver'>[] = ALL_ROLES.filter((role) => role !== 'approver');
 
-/** Names of other products for two of them. */
+/** The names that other products use for two of the roles. */
 const ALIASES: Readonly<Record<string, Role>> = { read: 'viewer', write: 'operator' };
 
 /** One of {@link ROLES}, by its name or an alias. */

@@ -1,6 +1,6 @@
 import type { SignedOut } from './events.ts';
 
-/** Sessions of people that have ended before their time. */
+/** The user sessions that were signed out before they expired. */
 export class SignOuts {
   /** By the digest of the session. */
   readonly #byDigest = new Map<string, SignedOut>();
@@ -13,7 +13,7 @@ export class SignOuts {
     return this.#byDigest.has(digest);
   }
 
-  /** Adds one, and forgets those whose time is over. */
+  /** Adds a sign-out, and forgets those whose sessions have expired. */
   apply(event: SignedOut): void {
     for (const [digest, { until }] of this.#byDigest) if (until <= event.at) this.#byDigest.delete(digest);
     this.#byDigest.set(event.session, event);

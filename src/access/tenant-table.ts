@@ -3,10 +3,10 @@ import type { TenantEvent, TenantSet } from './events.ts';
 
 /** A network, or an event in it. */
 export interface InNetwork {
-  /** Of the network. */
+  /** The ID of the network. */
   readonly id: string;
   readonly vrf: string;
-  /** Of the event, in milliseconds since 1970; undefined: now. */
+  /** The time of the event, in milliseconds since 1970; undefined stands for now. */
   readonly at?: number | undefined;
 }
 
@@ -16,14 +16,14 @@ export function isTenantEvent({ type }: { readonly type: string }): boolean {
 }
 
 /**
- * All tenants. A tenant has whole VRFs, and in VRFs without an owner the networks that are delegated to it. Nothing follows from
- * where a network lies.
+ * All tenants. A tenant owns whole VRFs, and individual networks that are delegated to it in shared VRFs. A network's position in a
+ * container has no effect on its tenant.
  */
 export class TenantTable {
   readonly #byName = new Map<string, TenantSet>();
-  /** The tenant that has a VRF, by its name. */
+  /** Maps a VRF to the name of the tenant that owns it. */
   readonly #ownerOf = new Map<string, string>();
-  /** The tenant that a network is delegated to, by its id: every allocation asks once any tenant has a quota. */
+  /** Maps a network ID to the tenant to which it is delegated. Once any tenant has a quota, every allocation needs this lookup. */
   readonly #delegatedTo = new Map<string, string>();
   #limited = 0;
 
@@ -35,7 +35,7 @@ export class TenantTable {
     return this.#byName.get(name);
   }
 
-  /** The tenant that has a VRF; undefined: it is shared. */
+  /** Returns the name of the tenant that owns a VRF, or undefined if the VRF is shared. */
   ownerOf(vrf: string): string | undefined {
     return this.#ownerOf.get(vrf);
   }
@@ -45,13 +45,13 @@ export class TenantTable {
     return this.#limited > 0;
   }
 
-  /** The tenant that has a network; undefined: nobody. */
+  /** Returns the name of the tenant that owns a network, if any. */
   nameOf({ id, vrf }: InNetwork): string | undefined {
-    if (this.#delegatedTo.size === 0) return this.#ownerOf.get(vrf); // to read an id is a cache miss
+    if (this.#delegatedTo.size === 0) return this.#ownerOf.get(vrf); // reading the ID would cost a CPU cache miss
     return this.#ownerOf.get(vrf) ?? this.#delegatedTo.get(id);
   }
 
-  /** The tenant that has a network, if it has a quota. */
+  /** Returns the tenant that owns a network, but only if that tenant has a quota. */
   limitedBy(network: InNetwork): TenantSet | undefined {
     if (!this.hasQuotas) return undefined;
     const name = this.nameOf(network);
@@ -59,13 +59,15 @@ export class TenantTable {
     return found && hasQuota(found) ? found : undefined;
   }
 
-  /** Whether a tenant may see a network, or an event in it. What happened before it had the network belongs to others. */
+  /** Whether a tenant may see a network, or an event in it. Events from before the tenant owned the network are hidden from it. */
   has(name: string, network: InNetwork): boolean {
     const since = this.since(name, network);
     return since !== undefined && since <= (network.at ?? Infinity);
   }
 
-  /** Since when a tenant has a network, or has had its VRF; milliseconds since 1970. Undefined: it has not. */
+  /**
+   * Returns since when a tenant has owned a network or its VRF, in milliseconds since 1970, or undefined if it does not own the network.
+   */
   since(name: string, { id, vrf }: Omit<InNetwork, 'at'>): number | undefined {
     const owner = this.#ownerOf.get(vrf);
     const tenant = owner === undefined || owner === name ? this.#byName.get(name) : undefined;

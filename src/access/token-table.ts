@@ -1,3 +1,11 @@
+/*
+ * This folder holds the state of access control. `TokenTable`, below, contains the tokens, the `TenantTable`, and the signed-out
+ * sessions. The `decide…` files turn requests into the events of events.ts, and reducer.ts connects the table to the stores.
+ *
+ * To authorize a request, the HTTP layer finds the token by the digest of its secret (`TokenTable.find`), and passes the caller's role
+ * (roles.ts) to `isPermitted` (permissions.ts). decide-join.ts describes how a new host gets its token.
+ */
+
 import { SignOuts } from './sign-outs.ts';
 import type { AccessEvent, Join, SignedOut, TenantSet, TokenAdded, TokenEvent, TokenRotated } from './events.ts';
 import { type CallerQuota, hasQuota, quotaOf } from './quota.ts';
@@ -8,13 +16,13 @@ export interface Token extends CallerQuota {
   readonly id: string;
   readonly name: string;
   readonly role: Role;
-  /** Ids of the networks that it is limited to; undefined: all. */
+  /** The IDs of the networks to which the token is limited; undefined allows all networks. */
   readonly networks: ReadonlySet<string> | undefined;
-  /** Undefined: it is for the networks of all tenants. */
+  /** The tenant to whose networks the token is limited, if any. */
   readonly tenant: string | undefined;
-  /** Whether it sees and changes only the allocations of the host with its name. */
+  /** Whether the token can see and change only the allocations of the host that has the token's name. */
   readonly own: boolean;
-  /** Milliseconds since 1970; undefined: never. */
+  /** Milliseconds since 1970, or undefined if the token never expires. */
   readonly expires_at: number | undefined;
   readonly created_at: number;
   readonly created_by: string;
@@ -28,17 +36,17 @@ interface Entry {
   readonly token: Token;
 }
 
-/** All tokens that are not revoked, in the order in which they were added, the tenants that they belong to, and what has ended. */
+/** All tokens that are not revoked, in the order in which they were added, together with the tenants and the signed-out sessions. */
 export class TokenTable {
   readonly tenants = new TenantTable();
   readonly signOuts = new SignOuts();
   readonly #byId = new Map<string, Entry>();
-  /** Also with the previous digests, until the next rotation. */
+  /** Also contains each token's previous digest, until the next rotation. */
   readonly #byDigest = new Map<string, Entry>();
-  /** Those with a quota, by name. */
+  /** The tokens that have a quota, by name. */
   readonly #limited = new Map<string, Token>();
 
-  /** While there is no token, nobody needs one. */
+  /** Whether there are no tokens, in which case requests need no token. */
   get isEmpty(): boolean {
     return this.#byId.size === 0;
   }
@@ -59,8 +67,8 @@ export class TokenTable {
   }
 
   /**
-   * The token whose secret has a digest, unless it has expired. A lookup by digest takes the time that it takes whatever the
-   * secret is: its duration says nothing about how much of a guess was right.
+   * Returns the token whose secret has this digest, unless it has expired. Looking up the digest instead of the secret prevents timing
+   * attacks: the duration reveals nothing about how much of a guessed secret was right.
    *
    * @param now milliseconds since 1970
    */
@@ -96,7 +104,7 @@ export class TokenTable {
     return limits.flatMap(({ caller, requests }) => (requests === undefined ? [] : [{ caller, requests }]));
   }
 
-  /** The key to the ids of events for a limited caller; see {@link TokenAdded}. */
+  /** Returns the key for the event IDs that a limited caller sees; see {@link TokenAdded}. */
   idKeyOf(actor: string, tenant: string | undefined): string | undefined {
     if (tenant !== undefined) return this.tenants.find(tenant)?.id_key;
     for (const { added } of this.#byId.values()) if (added.name === actor) return added.id_key;
@@ -108,7 +116,7 @@ export class TokenTable {
     return this.#byId.get(id)?.added.digest;
   }
 
-  /** The rule that an event breaks; undefined: none. */
+  /** Returns the rule that an event breaks, or undefined if it breaks none. */
   violation(event: AccessEvent): string | undefined {
     if (!isOfToken(event)) return undefined;
     const isKnown = this.#byId.has(event.token);
