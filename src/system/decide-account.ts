@@ -2,10 +2,10 @@ import { PoolError } from '../errors.ts';
 import type { AccountFacts, AccountRemoved, AccountSet, Origin } from './events.ts';
 import type { SystemState } from './state.ts';
 
-/** What is known from now on. What is not in it is not known. */
+/** The complete new contents of an account. Fields that are absent here are removed. */
 export interface AccountSpec extends AccountFacts {
   readonly key: string;
-  /** Of an import: when a new one was first set; milliseconds since 1970. */
+  /** Set by an import: when the account was first created, in milliseconds since 1970. It is ignored if the account exists. */
   readonly created_at?: number;
 }
 
@@ -27,7 +27,7 @@ export function decideSetAccount(
   return [{ ...event, ...origin }];
 }
 
-/** Networks keep its key. @throws PoolError `account_not_found` */
+/** Removes an account. Networks that refer to its key keep that reference. @throws PoolError `account_not_found` */
 export function decideRemoveAccount({ accounts }: SystemState, key: string, origin: Origin): AccountRemoved[] {
   if (accounts.has(key)) return [{ type: 'account_removed', account: key, ...origin }];
   throw accountNotFound(key);

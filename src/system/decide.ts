@@ -5,17 +5,17 @@ import type { SystemState } from './state.ts';
 export interface WebhookSpec {
   readonly url: string;
   readonly secret: string;
-  /** Undefined: all. */
+  /** The event types to deliver; undefined means all. */
   readonly types?: readonly string[] | undefined;
 }
 
-/** Each has its own reader of the log, and its own messages. */
+/** The number of webhooks is limited because each has its own log reader and sends its own messages. */
 const MAX_WEBHOOKS = 50;
 
 /**
- * Decides to add a webhook; no event if it exists already, so that a setup can be repeated.
+ * Decides to add a webhook. Returns no event if an identical webhook exists, so that setup can be repeated.
  *
- * @param after id of the newest event
+ * @param after the ID of the newest event; delivery starts after it
  * @throws PoolError `webhook_exists`, `quota_exceeded`
  */
 export function decideAddWebhook(
@@ -41,7 +41,7 @@ export function decideAddWebhook(
   return [{ type: 'webhook_added', webhook: id, url, secret, ...more, ...origin }];
 }
 
-/** @param text its id or its URL. @throws PoolError `webhook_not_found` */
+/** @param text the webhook's ID or URL @throws PoolError `webhook_not_found` */
 export function requireWebhook({ webhooks }: SystemState, text: string): WebhookAdded {
   const found = webhooks.get(text) ?? [...webhooks.values()].find(({ added }) => added.url === text);
   if (found) return found.added;
@@ -60,11 +60,11 @@ export interface Seen {
   /** Names of the running nodes. */
   readonly nodes: readonly string[];
   readonly members: readonly { readonly id: string; readonly node: string; readonly address: string }[];
-  /** The name of the leading member; undefined: none, or unknown. */
+  /** The name of the leader, or undefined if there is none or it is unknown. */
   readonly leader: string | undefined;
 }
 
-/** Decides what has changed since the cluster was seen last, by whichever node. */
+/** Returns the events for the differences between the cluster as this node sees it and as any node last recorded it. */
 export function decideSeen(system: SystemState, { nodes, members, leader }: Seen, origin: Origin): ClusterEvent[] {
   const ids = new Set(members.map(({ id }) => id));
   return [

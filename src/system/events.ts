@@ -6,17 +6,17 @@ export interface Origin {
   readonly request_id: string;
 }
 
-/** A program outside that is to learn what happens. */
+/** Adds a webhook: a URL to which events are delivered. */
 export interface WebhookAdded extends Origin {
   readonly type: 'webhook_added';
-  /** Its id. */
+  /** The ID of the webhook. */
   readonly webhook: string;
   readonly url: string;
-  /** With which its messages are signed, so it is needed as it is. Never shown after the webhook was added. */
+  /** The key for signing messages, which must therefore be stored in plain text. It is never shown after the webhook was added. */
   readonly secret: string;
-  /** Types of events; absent: all. */
+  /** The event types to deliver. If absent, all are delivered. */
   readonly types?: readonly string[];
-  /** Id of the last event that it has got, or before which it was added; absent: nothing had happened. */
+  /** The ID of the last delivered event, or of the newest event when the webhook was added. Absent if there was no event yet. */
   readonly after?: string;
 }
 
@@ -26,30 +26,33 @@ export interface WebhookRemoved extends Origin {
   readonly url: string;
 }
 
-/** How far a webhook has got, now and then: after a restart, some messages come twice, and none is missing. */
+/**
+ * Records a webhook's delivery position. It is written only occasionally, so after a restart some messages are sent twice, but none is
+ * lost.
+ */
 export interface WebhookAdvanced {
   readonly type: 'webhook_advanced';
   readonly at: number;
   readonly webhook: string;
   readonly after: string;
-  /** The time of that event, which stays the same when a restore renumbers the history. Absent in events of earlier releases. */
+  /** The time of the event `after`, which stays the same when a restore renumbers the history. Absent in events of earlier releases. */
   readonly after_at?: number;
 }
 
-/** An event that could not be delivered for a day, or that has been after all. */
+/** Records that an event could not be delivered for a day (`webhook_failed`), or was delivered later after all (`webhook_resent`). */
 export interface WebhookFailed {
   readonly type: 'webhook_failed' | 'webhook_resent';
   readonly at: number;
   readonly webhook: string;
-  /** Its id. */
+  /** The ID of the event that was to be delivered. */
   readonly event: string;
-  /** What went wrong last. */
+  /** The error of the last attempt. */
   readonly reason?: string;
   /** The receiver responded with 410 Gone. Nothing is sent to it while this failure is remembered. */
   readonly gone?: true;
 }
 
-/** What is known about a cloud account, a project, or a hypervisor cluster. Absent: not set. */
+/** The descriptive fields of a cloud account, a project, or a hypervisor cluster. */
 export interface AccountFacts {
   readonly name?: string;
   readonly provider?: string;
@@ -62,12 +65,12 @@ export interface AccountFacts {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** With all that is known: it replaces what was known before. */
+/** Creates an account, or replaces all of its fields. */
 export interface AccountSet extends Origin, AccountFacts {
   readonly type: 'account_set';
-  /** Its key, such as `aws:123456789012`, which networks have as `account`. */
+  /** The account's key, such as `aws:123456789012`. Networks refer to it in their `account` field. */
   readonly account: string;
-  /** When it was first set; milliseconds since 1970. Absent: at `at`. */
+  /** When the account was created, in milliseconds since 1970. Defaults to `at`. */
   readonly created_at?: number;
 }
 
@@ -97,7 +100,7 @@ export interface LeaderChanged extends OfNode {
   readonly type: 'leader_changed';
 }
 
-/** A background job that a node begins. Of several nodes that do so for the same time, one succeeds. */
+/** Records that a node has begun a background job. If several nodes try this for the same due time, only one succeeds. */
 export interface JobBegun {
   readonly type: 'job_begun';
   readonly at: number;
@@ -106,21 +109,21 @@ export interface JobBegun {
   readonly due: number;
 }
 
-/** What a background job came to. */
+/** Records the result of a background job. */
 export interface JobFinished extends Origin {
   readonly type: 'job_finished';
   readonly job: string;
-  /** It has changed nothing. */
+  /** Set if the run was a dry run, which changed nothing. */
   readonly dry_run?: true;
   readonly counts: Readonly<Record<string, number>>;
-  /** Why it failed; absent: it has succeeded. */
+  /** Why the job failed; absent if it succeeded. */
   readonly reason?: string;
 }
 
-/** Silences a recommendation until what it depends on changes. */
+/** Hides a recommendation until the facts on which it is based change. */
 export interface DismissedRecommendation extends Origin {
   readonly type: 'recommendation_dismissed';
-  /** Its id. */
+  /** The ID of the recommendation. */
   readonly recommendation: string;
   readonly reason: string;
   readonly facts: string;
@@ -130,5 +133,5 @@ export type WebhookEvent = WebhookAdded | WebhookRemoved | WebhookAdvanced | Web
 export type AccountEvent = AccountSet | AccountRemoved;
 export type JobEvent = JobBegun | JobFinished;
 export type ClusterEvent = NodeChanged | MemberChanged | LeaderChanged;
-/** Every type of this family that was ever written stays readable. */
+/** The events of the system reducer. Every type that was ever written must stay readable. */
 export type SystemEvent = WebhookEvent | AccountEvent | JobEvent | ClusterEvent | DismissedRecommendation;

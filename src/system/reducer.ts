@@ -2,7 +2,7 @@ import { NOTHING_CLAIMED, type Requirements } from '../claim.ts';
 import type { AccountSet, SystemEvent } from './events.ts';
 import { SystemState } from './state.ts';
 
-/** The kind under which a summary counts an event of a snapshot. */
+/** For each event type, the noun under which a snapshot summary counts it, if any. */
 const KINDS: Readonly<Record<SystemEvent['type'], string | undefined>> = {
   webhook_added: 'webhooks',
   webhook_removed: undefined,
@@ -20,7 +20,7 @@ const KINDS: Readonly<Record<SystemEvent['type'], string | undefined>> = {
   member_removed: undefined,
   leader_changed: undefined,
 };
-/** They say how far the service has got with its own work: nobody has to know. */
+/** The event types that only record the service's own progress, and are of no interest to users. */
 const UPKEEP: ReadonlySet<string> = new Set([
   'webhook_advanced',
   'webhook_failed',
@@ -30,7 +30,7 @@ const UPKEEP: ReadonlySet<string> = new Set([
   'host_reported',
   'guests_reported',
 ]);
-/** The aspects of the state that decisions depend on. */
+/** The aspects (see ../claim.ts) on which decisions depend. */
 const [WEBHOOKS, ACCOUNTS, JOBS, ADVICE, CLUSTER] = ['webhooks', 'accounts', 'jobs', 'advice', 'cluster'] as const;
 
 /** Whether an event belongs to this family. */
@@ -38,7 +38,7 @@ export function isSystemEvent(event: { readonly type: string }): event is System
   return Object.hasOwn(KINDS, event.type);
 }
 
-/** Whether an event changes nothing that anybody has asked for, so that the audit log leaves it out. */
+/** Whether an event is internal bookkeeping instead of a requested change. The audit log omits such events. */
 export function isHousekeeping({ type }: { readonly type: string }): boolean {
   return UPKEEP.has(type);
 }
@@ -50,7 +50,7 @@ function aspectOf({ type }: SystemEvent): string {
   return type.startsWith('account') ? ACCOUNTS : CLUSTER;
 }
 
-/** Without the time of the last change, which an import is. */
+/** Returns an account's export record. It omits the time of the last change, because an import itself counts as a change. */
 function accountRecord({
   type: _,
   account: key,
@@ -63,7 +63,7 @@ function accountRecord({
   return { key, ...facts, created_at: new Date(created_at).toISOString() };
 }
 
-/** The event family of what runs at a site; see {@link ../store/reducers.ts}. */
+/** The reducer for webhooks, accounts, jobs, dismissed recommendations, and cluster membership; see {@link ../store/reducers.ts}. */
 export class SystemReducer {
   readonly name = 'site';
   readonly types = Object.keys(KINDS) as SystemEvent['type'][];
@@ -75,8 +75,8 @@ export class SystemReducer {
   }
 
   /**
-   * Of several nodes that see the same change of the cluster, or begin the same job, one records it. The progress of a webhook
-   * contradicts nothing.
+   * If several nodes see the same change of the cluster, or begin the same job, these claims let only one of them record it. Other
+   * housekeeping events, such as a webhook's progress, cannot conflict and claim nothing.
    */
   requirementsOf(events: readonly SystemEvent[]): Requirements {
     const decided = events.filter((event) => event.type === 'job_begun' || !isHousekeeping(event));
@@ -84,7 +84,7 @@ export class SystemReducer {
     return { claims: aspects.map((aspect) => ['same', aspect] as const), changes: aspects };
   }
 
-  /** Nothing contradicts the state: what is unknown is ignored. */
+  /** No event can be invalid: an event about an unknown object is ignored. */
   violation(): undefined {
     return undefined;
   }
@@ -97,7 +97,9 @@ export class SystemReducer {
     return [...this.system.snapshot()];
   }
 
-  /** The accounts. Whoever may export networks must not learn the secrets of webhooks: only a backup has them. */
+  /**
+   * Exports only the accounts. A user who may export networks must not learn the secrets of webhooks, so only a backup contains webhooks.
+   */
   export({ isPartial = false }: { readonly isPartial?: boolean }): Readonly<Record<string, Iterable<object>>> {
     const accounts = isPartial ? [] : [...this.system.accounts.values()];
     if (accounts.length === 0) return {}; // earlier releases do not know this section
@@ -111,7 +113,7 @@ export class SystemReducer {
       isEmpty: () => system.webhooks.size + system.accounts.size === 0,
       kindOf: ({ type }: SystemEvent) => KINDS[type],
       afterReplay: (event: SystemEvent) => event,
-      // The ids of events differ in another store, and other nodes run there.
+      // In another store, event IDs are different, and so are the nodes.
       afterMove: (event: SystemEvent) => {
         if (event.type === 'account_set') return event;
         if (event.type !== 'webhook_added') return undefined;

@@ -1,3 +1,9 @@
+/*
+ * This folder holds the stored state that is about the installation instead of addresses. `SystemState`, below, contains webhooks,
+ * accounts, background jobs, dismissed recommendations, and the cluster's nodes and members. The `decide…` files produce the events of
+ * events.ts, and reducer.ts connects the state to the stores. Hypervisors have their own state and reducer in hosts/.
+ */
+
 import type {
   AccountEvent,
   AccountSet,
@@ -16,13 +22,13 @@ import type {
 
 export interface Webhook {
   readonly added: WebhookAdded;
-  /** Id of the last event that it is known to have got. */
+  /** The ID of the last event that is known to have been delivered. */
   readonly after: string | undefined;
-  /** The events that it did not get, oldest first, by their ids. */
+  /** The events that could not be delivered, by event ID, oldest first. */
   readonly failed: ReadonlyMap<string, WebhookFailed>;
 }
 
-/** A background job: when it began last, and what it came to last. */
+/** The last start and the last result of a background job. */
 export interface Job {
   readonly begun?: JobBegun;
   readonly finished?: JobFinished;
@@ -30,10 +36,10 @@ export interface Job {
 
 /** How many failures a webhook remembers; the oldest are forgotten first. */
 export const MAX_FAILED = 1000;
-/** As many dismissals of recommendations. */
+/** How many dismissed recommendations are remembered; the oldest are forgotten first. */
 const MAX_DISMISSED = 1000;
 
-/** What belongs to a site: its accounts, the nodes and members of its cluster, and who is told what happens. */
+/** The state of an installation: its webhooks, accounts, jobs, dismissed recommendations, and cluster nodes and members. */
 export class SystemState {
   readonly #webhooks = new Map<
     string,
@@ -65,7 +71,7 @@ export class SystemState {
     return this.#dismissals;
   }
 
-  /** The running nodes by name; the one first that has been running longest. */
+  /** The running nodes by name, with the longest-running node first. */
   get nodes(): ReadonlyMap<string, NodeChanged> {
     return this.#nodes;
   }
@@ -113,7 +119,7 @@ export class SystemState {
     }
   }
 
-  /** The shortest history that leads here. */
+  /** Yields the shortest list of events that rebuilds this state. */
   *snapshot(): Generator<SystemEvent> {
     for (const { added, after, failed } of [...this.#webhooks.values()]) {
       yield after === undefined ? added : { ...added, after };
@@ -151,7 +157,7 @@ export class SystemState {
   }
 }
 
-/** Sets an entry, and forgets the oldest one if there are more than a number. */
+/** Sets an entry, and removes the oldest entry if the map then has more than `most`. */
 function keepNewest<T>(map: Map<string, T>, key: string, value: T, most: number): void {
   map.set(key, value);
   const [oldest] = map.keys();

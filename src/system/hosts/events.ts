@@ -10,7 +10,7 @@ export interface KeptHold {
   readonly name?: string;
 }
 
-/** A VM that its hypervisor lacks, although the agent has not seen its deletion. */
+/** A VM that is missing from its hypervisor, although the agent did not see it being deleted. */
 export interface MissingVm {
   readonly vm_id: string;
   readonly remedy: string;
@@ -24,7 +24,7 @@ export interface DisputedAddress {
   readonly mac?: string;
 }
 
-/** A NIC of a guest that has no address from the pool, but may have leased that of another VM with its MAC. */
+/** A guest's NIC that has no address from ippool, but may have leased the address of another VM with the same MAC. */
 export interface UnservedNic {
   readonly vm_id: string;
   readonly mac: string;
@@ -32,10 +32,10 @@ export interface UnservedNic {
   readonly networks: readonly string[];
 }
 
-/** What keeps a host from serving all of a network: the netmask of its bridge, or a restart of dnsmasq. */
+/** What a host needs before it can serve all of a network: a new netmask on its bridge, or a restart of dnsmasq. */
 export type SubnetNeed = 'netmask' | 'restart';
 
-/** How far a host has followed a network to a CIDR. */
+/** A host's progress in adopting the new CIDR of a resized network. */
 export interface ReportedSubnet {
   readonly network: string;
   readonly cidr: string;
@@ -51,7 +51,7 @@ export interface HostSettings {
   readonly all_guests?: boolean;
 }
 
-/** A machine that has used the name of a host which belongs to another machine. */
+/** A machine that was refused because it used a host name that belongs to another machine. */
 export interface RefusedMachine {
   readonly machine: readonly string[];
   /** The time of its last stored request; milliseconds since 1970. */
@@ -64,35 +64,38 @@ export interface HostReported extends Origin {
   readonly name: string;
   /** The IDs of the networks for which the agent feeds DHCP and DNS. */
   readonly networks: readonly string[];
-  /** Those of them that the agent's settings name by CIDR. Absent: none. */
+  /** The networks among `networks` that the agent's settings specify by CIDR. Absent if there are none. */
   readonly named_by_cidr?: readonly string[];
   /** The IDs of the networks that the agent no longer serves, but in which its guests may still have addresses. Absent: none. */
   readonly former_networks?: readonly string[];
-  /** Only for the networks that have reservations from a growth. */
+  /** Reported only for the networks that still have reservations from a resize. */
   readonly subnets?: readonly ReportedSubnet[];
-  /** The host's own addresses in those networks. Absent: none, or the agent does not report them. */
+  /** The host's own addresses in its networks. Absent if it has none, or if the agent does not report them. */
   readonly addresses?: readonly string[];
   /** Why DHCP and DNS are not in step with the pool. */
   readonly problems: readonly string[];
-  /** When a backup was restored, until the agent has registered its VMs again; milliseconds since 1970. */
+  /** When a backup was restored, in milliseconds since 1970. It is present until the agent has registered its VMs again. */
   readonly restored_at?: number;
   /** With `restored_at`: the agent has registered everything else, so only these addresses still wait for it. Never empty. */
   readonly disputed?: readonly DisputedAddress[];
   /** The version of the agent, if it has sent one. */
   readonly version?: string;
-  /** The first marks of hardware that an agent has sent. Only an operator's command changes them. */
+  /** The hardware identifiers that an agent first sent for this host. Only an operator's command changes them. */
   readonly machine?: readonly string[];
   readonly refused?: RefusedMachine;
-  /** The last sign of life, if this event is not one because the host's agent has not caused it; milliseconds since 1970. */
+  /** When the agent was last heard from, in milliseconds since 1970. It is set only if something other than the agent caused this event. */
   readonly seen_at?: number;
   readonly kept?: readonly KeptHold[];
   readonly missing?: readonly MissingVm[];
   readonly unserved?: readonly UnservedNic[];
   /** The hosts of its Proxmox cluster, including itself. They can start its VMs without the service. */
   readonly peers?: readonly string[];
-  /** Absent: unchanged, or none after the host was declared dead. It is large, so {@link ./table.ts} carries it over. */
+  /**
+   * The guests that the host has found. If absent, the inventory is unchanged, or empty if the host had been declared dead. It is large,
+   * so {@link ./table.ts} carries it over from the previous report.
+   */
   readonly inventory?: readonly ConfiguredGuest[];
-  /** What its port filter has found recently. Absent: the filter is off. */
+  /** The recent findings of the host's port filter. Absent if the filter is off. */
   readonly filter?: readonly FilterFinding[];
   /** At most one entry for each network, by its ID. Absent: the agent does not report them. */
   readonly settings?: readonly (HostSettings & { readonly network: string })[];

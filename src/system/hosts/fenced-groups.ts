@@ -35,7 +35,7 @@ export class FencedGroupTable {
     return [...this.#groups.values()].filter(({ hosts }) => hosts.includes(host));
   }
 
-  /** The hosts that share a group with a host and a VM, including that host. @param ids those of the VM, with UUIDs in lower case */
+  /** Returns the members of all groups that contain both this host and the VM. @param ids the VM's IDs, with UUIDs in lower case */
   hostsFor(host: string, ids: readonly string[]): string[] {
     return this.including(host).flatMap(({ hosts, vms }) => (ids.some((id) => vms.includes(id)) ? hosts : []));
   }

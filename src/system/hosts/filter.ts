@@ -1,6 +1,6 @@
 import type { Origin } from '../events.ts';
 
-/** Something that a guest has sent, and that the port filter of its host objects to. */
+/** Traffic from a guest that violates the rules of its host's port filter. */
 export interface FilterFinding {
   readonly vm_id: string;
   /** `server`: DHCP offers or router advertisements. */
@@ -21,7 +21,7 @@ export interface FilterTriggered extends Origin {
   readonly vm_id: string;
   /** The address or MAC that the guest has used. Absent for DHCP offers and router advertisements. */
   readonly used?: string;
-  /** The ID of the VM that has it. */
+  /** The ID of the VM to which that address or MAC belongs. */
   readonly owner?: string;
   readonly blocked: boolean;
   readonly text: string;

@@ -11,8 +11,8 @@ export interface StartForced extends Origin {
   readonly started_at: number;
   /** The addresses that the guest got, or may have had in its memory. */
   readonly addresses: readonly string[];
-  /** Those of them that belong to another owner. */
+  /** The addresses among `addresses` that belong to another owner. */
   readonly disputed: readonly string[];
-  /** The host on which the pool places the VM, if that is another one. */
+  /** The host that ippool has recorded for the VM, if that is a different host. */
   readonly other_host?: string;
 }

@@ -1,8 +1,8 @@
 import type { Origin } from '../events.ts';
 
-/** A host keeps the latest refused start of this many VMs. */
+/** For each host, the latest refused start is kept for at most this many VMs. */
 const MAX_REFUSALS = 100;
-/** The addresses in one event of a snapshot. */
+/** The maximum number of addresses in one snapshot event. */
 const BATCH = 200;
 
 interface Place {
@@ -19,17 +19,20 @@ export interface OtherLease {
 /** The state of an address that an agent serves. It has no times, so the renewal of a lease does not change it. */
 export interface GuestAddress extends Place {
   readonly mac: string;
-  /** `booting`: it may not have asked for a lease yet. `unknown`: no hypervisor has reported the VM. */
+  /** `booting` means that the guest may not have asked for a lease yet, and `unknown` that no hypervisor has reported the VM. */
   readonly guest: 'booting' | 'running' | 'stopped' | 'unknown';
-  /** `earlier`: not renewed since the VM started. `never`: none since then. `none`: none now. Absent for a stopped or booting guest. */
+  /**
+   * The state of the DHCP lease. `earlier` means that it has not been renewed since the VM started, `never` that there has been no lease
+   * since the start, and `none` that there is no lease now. Absent for a stopped or booting guest.
+   */
   readonly lease?: 'current' | 'earlier' | 'never' | 'none';
-  /** The MAC that answered a probe; null if none did. Absent: not probed, or as the lease suggests. */
+  /** The MAC that answered a probe, or null if none did. Absent if there was no probe, or if its result only confirms the lease. */
   readonly answer?: string | null;
-  /** The last lease of its NIC since the guest started, if another server gave it. That may be a lease of this very address. */
+  /** The NIC's last lease since the guest started, if another DHCP server issued it. It may be a lease for this same address. */
   readonly other_lease?: OtherLease;
   /** Whether dnsmasq leaves the address to another DHCP server. */
   readonly external?: true;
-  /** The first of its DNS names that dnsmasq withholds from it, or that is also the host name of another VM. */
+  /** The first of the address's DNS names that dnsmasq withholds, or that is also the host name of another VM. */
   readonly name_fault?: { readonly name: string; readonly kind: 'withheld' | 'shared' };
 }
 
@@ -50,14 +53,17 @@ export interface RefusedStart {
   readonly at: number;
 }
 
-/** What has changed among the guests of a host. It explains faults, prolongs leases, and can stop a takeover, but frees no address. */
+/**
+ * Reports changes among the guests of a host. The data is used to explain faults, extend leases, and stop takeovers, but never frees an
+ * address.
+ */
 export interface GuestsReported extends Origin {
   readonly type: 'guests_reported';
   /** The name of the host. */
   readonly name: string;
   readonly addresses?: readonly GuestAddress[];
   readonly gone?: readonly Place[];
-  /** Absent: unchanged. */
+  /** The complete list of faults. If absent, they are unchanged. */
   readonly faults?: readonly DhcpFault[];
   readonly refusals?: readonly RefusedStart[];
 }

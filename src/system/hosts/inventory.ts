@@ -7,7 +7,7 @@ interface StaticAddress {
   readonly vrf: string;
   readonly ip: string;
   readonly mac: string;
-  /** Only a snapshot, a pending change, or an unfinished clone has it. */
+  /** Whether the address appears only in a snapshot, a pending change, or an unfinished clone. */
   readonly dormant?: boolean;
 }
 
@@ -17,7 +17,7 @@ export interface ConfiguredGuest {
   readonly vmid: string;
   readonly kind: 'VM' | 'container';
   readonly name: string;
-  /** The host that has its file. */
+  /** The host that has the guest's configuration file. */
   readonly host: string;
   readonly addresses?: readonly StaticAddress[];
   /** Why the agent allocates nothing for it. */

@@ -33,7 +33,7 @@ export class HostReducer {
     this.#hosts = hosts;
   }
 
-  /** Reports about guests claim nothing: they are valid in any order. */
+  /** Reports about guests need no claims, because they are valid in any order. */
   requirementsOf(events: readonly FamilyEvent[]): Requirements {
     const aspects = [...new Set(events.filter(isHostEvent).map(({ name }) => `hosts/${name}`))];
     if (events.some(isFencedGroupEvent)) aspects.push('fenced-groups');
@@ -41,7 +41,7 @@ export class HostReducer {
     return { claims: aspects.map((aspect) => ['same', aspect] as const), changes: aspects };
   }
 
-  /** Nothing contradicts the state: an event about an unknown host is ignored. */
+  /** No event can be invalid: an event about an unknown host is ignored. */
   violation(): undefined {
     return undefined;
   }
@@ -84,7 +84,7 @@ export class HostReducer {
   }
 }
 
-/** The event without any time after this one. */
+/** Returns the event with its timestamps limited to `time`. */
 function movedBack(event: FamilyEvent, time: number): FamilyEvent {
   if (event.type === 'guests_reported' && event.refusals)
     return { ...event, at: time, refusals: event.refusals.map((each) => ({ ...each, at: Math.min(each.at, time) })) };

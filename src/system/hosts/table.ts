@@ -1,3 +1,11 @@
+/*
+ * This folder holds what the service knows about hypervisors. Each agent reports its host's state in a `HostReported` event (events.ts).
+ * `HostTable`, below, keeps the latest report of each host, and indexes which hosts serve which networks. It also holds each host's
+ * `Guests` and `Inventory`, the fenced groups, and the exemptions from the port filter.
+ *
+ * reducer.ts connects the table to the stores. The decisions that produce these events are in service/hosts/.
+ */
+
 import { SetMap } from '../../collections/set-map.ts';
 import type { HostDeclaredDead, HostEvent, HostReported } from './events.ts';
 import { FencedGroupTable } from './fenced-groups.ts';
@@ -24,7 +32,7 @@ export class HostTable {
   readonly #exemptions = new Map<string, ExemptionEvent>();
   readonly #guests = new Map<string, Guests>();
   readonly #inventories = new Map<string, Inventory>();
-  /** For each network, the names of the hosts that serve it, that it awaits, and that have left it. */
+  /** For each network, the hosts that serve it, the hosts that have yet to report after a restore, and the hosts that used to serve it. */
   readonly #serving = new SetMap<string, string>();
   readonly #awaited = new SetMap<string, string>();
   readonly #formerlyServing = new SetMap<string, string>();
@@ -32,7 +40,7 @@ export class HostTable {
   readonly #disputing = new Set<string>();
   #revision = 0;
 
-  /** Changes with every event about a host, so that what is derived from the reports can be cached. */
+  /** Changes with every event about a host, so that values derived from the reports can be cached. */
   get revision(): number {
     return this.#revision;
   }
@@ -52,7 +60,7 @@ export class HostTable {
     return this.#exemptions;
   }
 
-  /** Those of the living hosts, by name. */
+  /** The inventories of the hosts that are not declared dead, by host name. */
   get inventories(): ReadonlyMap<string, Inventory> {
     return this.#inventories;
   }
@@ -63,7 +71,9 @@ export class HostTable {
     return host !== undefined && !host.death && host.report.networks.includes(network);
   }
 
-  /** Whether guests of a host may have addresses of a network, which it serves or has served. Such addresses are held for it. */
+  /**
+   * Whether a host's guests may have addresses in a network, because the host serves it or used to. Such addresses are held for the host.
+   */
   guards(name: string, network: string): boolean {
     return this.serves(name, network) || this.#formerlyServing.get(network).includes(name);
   }
@@ -87,7 +97,7 @@ export class HostTable {
     return this.#serving.has(network);
   }
 
-  /** Whether the agent of a host has yet to report its VMs after a restore. A report with disputed addresses counts. */
+  /** Whether a host's agent has yet to report its VMs after a restore. A host that has reported disputed addresses is no longer awaited. */
   isAwaited(name: string): boolean {
     const host = this.#hosts.get(name);
     return host !== undefined && !host.death && host.report.restored_at !== undefined && !host.report.disputed;
