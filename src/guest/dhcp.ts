@@ -17,7 +17,7 @@ import {
   type Warn,
 } from './settings.ts';
 
-// The part of a network's settings that DHCP can carry. dnsmasq/ writes it, and the service warns of the rest.
+// Computes the network settings that DHCP can deliver. dnsmasq/ writes them to its configuration, and the service warns about the rest.
 
 export interface GuestNetwork extends NetworkSettings {
   readonly cidr: Cidr;
@@ -25,9 +25,9 @@ export interface GuestNetwork extends NetworkSettings {
   readonly other_resolvers?: readonly string[] | undefined;
 }
 
-/** All addresses are of the network's family. */
+/** The settings that DHCPv4 and DHCPv6 share. All addresses are of the network's family. */
 interface DhcpSettings {
-  /** None: dnsmasq announces itself. */
+  /** If the list is empty, dnsmasq announces itself. */
   readonly dnsServers: readonly string[];
   readonly domains: readonly string[];
   readonly ntpServers: readonly string[];
@@ -45,7 +45,10 @@ interface Dhcp6Settings extends DhcpSettings {
   readonly bootUrl: string | undefined;
 }
 
-/** For an address of a VM with a primary NIC. `chosen`: its network has the default route. `withheld`: another NIC has it. */
+/**
+ * How DHCP treats an address of a VM that has a primary NIC: `chosen` if its network provides the default route, and `withheld` if
+ * another NIC does.
+ */
 export type DefaultRoute = 'chosen' | 'withheld';
 
 /** The length of an option is one byte, and dnsmasq does not split long options. */
@@ -55,7 +58,7 @@ const MIN_MESSAGE_BYTES = 576;
 
 const ignore: Warn = () => undefined;
 
-/** A NIC with an address in a network, which stands for that of any guest. */
+/** Returns a placeholder NIC with an address in the network, which represents any guest's NIC. */
 export function nicIn({ cidr, ...settings }: GuestNetwork): Nic {
   const prefix_length = settings.point_to_point ? BITS[cidr.family] : cidr.prefixLength;
   // The address of a /32 must not be mistaken for its gateway.
@@ -63,7 +66,7 @@ export function nicIn({ cidr, ...settings }: GuestNetwork): Nic {
   return { addresses: [{ ...settings, ip, prefix_length }] };
 }
 
-/** Why dnsmasq can give no guest of a network its address, with the remedy. */
+/** Returns why dnsmasq cannot serve the network at all, with the remedy, or undefined if it can. */
 export function dhcpObstacleOf({ cidr: { family, prefixLength }, gateway_on_link }: GuestNetwork): string | undefined {
   if (family === 6 && prefixLength < 64)
     return 'Guests get no address by DHCP, because dnsmasq needs a /64 or a longer prefix: use such a network, or a static configuration';
@@ -116,7 +119,10 @@ export function dhcp6SettingsOf(network: GuestNetwork, warn = ignore): Dhcp6Sett
   return { ...common, bootUrl: common.bootServer && `tftp://[${common.bootServer}]/${path}` };
 }
 
-/** Undefined while no NIC of the VM is primary: DHCP then gives each NIC the gateway of its network. */
+/**
+ * Returns whether an address gets the default route. While no NIC of the VM is primary, the result is undefined, and DHCP gives each NIC
+ * the gateway of its network.
+ */
 export function defaultRouteOf(
   nics: readonly Nic[],
   { vrf, ip }: Pick<NicAddress, 'vrf' | 'ip'>,
@@ -154,7 +160,7 @@ function commonSettingsOf(network: GuestNetwork, warn: Warn): DhcpSettings {
   };
 }
 
-/** dnsmasq replaces the unspecified address with its own. */
+/** Returns the DNS servers for a network that configures none. dnsmasq replaces the unspecified address with its own. */
 function defaultResolversOf({ cidr, other_resolvers = [] }: GuestNetwork): string[] {
   return other_resolvers.length === 0 ? [] : [formatAddress(cidr.family, 0n), ...other_resolvers];
 }
@@ -168,12 +174,15 @@ function ofFamily({ cidr: { family } }: GuestNetwork, field: string, ips: readon
   return ips.filter((ip) => familyOf(ip) === family);
 }
 
-/** Without compression; RFC 1035, section 3.1. */
+/** Returns the encoded size of domain names in bytes, without compression (RFC 1035, section 3.1). */
 function sizeOfNames(names: readonly string[]): number {
   return names.reduce((sum, name) => sum + name.length + 2, 0);
 }
 
-/** dnsmasq puts each option into the first of three fields that has room, and drops an option that fits into none. */
+/**
+ * Whether the settings fit into a 576-byte message. dnsmasq puts each option into the first of three fields that has room, and drops an
+ * option that fits into none.
+ */
 function fitsSmallMessage(
   { domain = '', boot_file = '', boot_file_uefi = '' }: GuestNetwork,
   settings: Dhcp4Settings,

@@ -2,7 +2,9 @@ import { describeNic, formatError, type Guest, type GuestInterface } from './gue
 import { deviceNumberOf, hostnameOf } from './names.ts';
 import { familyOf, type Warn, withPrefix } from './settings.ts';
 
-/** The body of Firecracker's `PUT /mmds`, in the layout of EC2's metadata. MMDS serves only texts and objects as plain text. */
+/**
+ * Renders the body of Firecracker's `PUT /mmds`, in the layout of EC2's metadata. MMDS can serve only strings and objects as plain text.
+ */
 export function renderFirecracker(guest: Guest, warn: Warn): string[] {
   const macs = Object.fromEntries(guest.interfaces.map((nic) => [macOf(nic), entryOf(guest, nic, warn)]));
   const metaData = {

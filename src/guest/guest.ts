@@ -19,7 +19,7 @@ export interface GuestVm {
 interface GuestNic {
   readonly name: string;
   readonly mac: string | null;
-  /** Its position in the declaration, if that is not its index. */
+  /** The NIC's position in the VM's declaration, if that differs from its index in `nics`. */
   readonly position?: number;
   readonly addresses: readonly GuestAddress[];
 }
@@ -35,7 +35,7 @@ export interface GuestAddress extends NicAddress {
   readonly replaced_by?: string;
 }
 
-/** What a guest configures. */
+/** The network configuration of a guest, independent of any output format. */
 export interface Guest {
   readonly id: string;
   readonly hostname: string | undefined;
@@ -49,7 +49,7 @@ export interface Guest {
 export interface GuestInterface extends InterfaceSettings {
   /** The name of the NIC in ippool, which need not be valid in the guest. */
   readonly name: string;
-  /** Its number, from 0. */
+  /** The NIC's number, from 0. */
   readonly position: number;
   /** Whether the number comes from a declaration, instead of the names of the NICs. */
   readonly isDeclared: boolean;
@@ -57,7 +57,7 @@ export interface GuestInterface extends InterfaceSettings {
   readonly addresses: readonly GuestAddress[];
 }
 
-/** A part of a VM, for formats that cannot hold all of it. */
+/** Selects one NIC or address family of a VM, for formats that cannot describe all of them. */
 export interface Selection {
   readonly nic?: string | undefined;
   readonly family?: 4 | 6 | undefined;
@@ -72,8 +72,8 @@ export function formatError(text: string, field = 'format'): PoolError {
 }
 
 /**
- * What the guest of a VM configures. It leaves out the addresses that ippool may give to another VM while this one exists: floating
- * addresses, and those that a renumbering replaces.
+ * Computes the configuration of a VM's guest. It omits the addresses that ippool may give to another VM while this VM exists: floating
+ * addresses, and addresses that a renumbering replaces.
  *
  * @throws PoolError `invalid_request` if no address is left, or two NICs cannot be told apart
  */
@@ -116,7 +116,7 @@ export function onlyInterface({ interfaces }: Guest, format: string): GuestInter
   throw formatError(`The format ${format} describes one NIC: set nic to one of ${names}`, 'nic');
 }
 
-/** The address of a family; undefined if there is none. @throws PoolError `invalid_request` if there are several */
+/** Returns the NIC's only address of a family, or undefined if it has none. @throws PoolError `invalid_request` if there are several */
 export function onlyAddress(nic: GuestInterface, family: 4 | 6, format: string): GuestAddress | undefined {
   const [address, second] = nic.addresses.filter(({ ip }) => familyOf(ip) === family);
   if (!second) return address;

@@ -32,7 +32,7 @@ export function renderKernelIp(guest: Guest, warn: Warn): string[] {
   return [`ip=${[...fields, ...optional].join(':')}`];
 }
 
-/** Empty for a VM with one NIC: the guest then uses its only interface, whatever its name is. */
+/** Returns the `device` field. It is usually empty for a VM with one NIC, and the guest then uses its only interface, whatever its name. */
 function deviceOf({ nicNames }: Guest, nic: GuestInterface, warn: Warn): string {
   const { name, position, isDeclared } = nic;
   if (nicNames.length > 1) {

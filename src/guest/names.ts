@@ -2,11 +2,11 @@ import { isHostName } from '../net/host-name.ts';
 import { describeNic, formatError, type Guest, type GuestInterface, numberIn } from './guest.ts';
 import type { Warn } from './settings.ts';
 
-// ippool accepts more in a name than a guest does.
+// Validates interface and host names, because ippool accepts names that a guest does not.
 
 /** At most 15 characters for Linux. systemd refuses numbers, and a colon would be an alias. */
 const INTERFACE_NAME = /^(?!(?:\d+|0x[\da-f]+|lo|all|default)$)[a-z\d][a-z\d._-]{0,14}$/i;
-/** The limit of Linux. */
+/** The maximum length of a host name in Linux. */
 export const MAX_HOST_NAME_LENGTH = 64;
 
 export function isInterfaceName(name: string): boolean {
@@ -14,7 +14,7 @@ export function isInterfaceName(name: string): boolean {
 }
 
 /**
- * The name of an interface in the guest: that of its NIC if that is valid, and otherwise `ethN`.
+ * Returns the name of an interface in the guest: the NIC's name if Linux accepts it, and otherwise `ethN`.
  *
  * @throws PoolError `invalid_request` if the guest can find the NIC neither by its MAC nor by its name
  */
@@ -25,7 +25,7 @@ export function interfaceNameOf({ nicNames, nicCount }: Guest, nic: GuestInterfa
     throw formatError(text, 'nic');
   }
   let number = nic.position;
-  // With this step, two positions never arrive at the same number.
+  // Stepping by `nicCount` ensures that two NICs never get the same number.
   while (nicNames.includes(`eth${number}`)) number += nicCount;
   return `eth${number}`;
 }

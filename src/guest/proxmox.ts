@@ -28,7 +28,10 @@ export function renderProxmox(guest: Guest, warn: Warn): string[] {
   ];
 }
 
-/** Proxmox appends the whole option to a name without a dot, as in `fqdn: db1.a.example b.example` (get_hostname_fqdn in Cloudinit.pm). */
+/**
+ * Returns the search domains, but only the first if the VM's name has no dot. Proxmox appends the whole option to such a name, as in
+ * `fqdn: db1.a.example b.example` (get_hostname_fqdn in Cloudinit.pm).
+ */
 function searchDomainsOf({ hostname, interfaces }: Guest, warn: Warn): string[] {
   const domains = [...new Set(interfaces.flatMap((nic) => nic.domains))];
   if (domains.length < 2 || hostname?.includes('.')) return domains;

@@ -1,3 +1,10 @@
+/*
+ * This folder computes the network configuration of a VM's guest. settings.ts derives the gateways, routes, and DNS settings of one
+ * interface from its addresses. guest.ts combines all NICs of a VM into a `Guest`, and `renderConfig`, below, passes that to the renderer
+ * of a format, such as cloud-init (yaml.ts). dhcp.ts derives DHCP options from the same settings. A setting that cannot reach the guest
+ * is reported through a `Warn` callback.
+ */
+
 import { renderEnv } from './env.ts';
 import { renderFirecracker } from './firecracker.ts';
 import { type Guest, guestOf, type GuestVm, type Selection } from './guest.ts';
@@ -7,7 +14,7 @@ import { renderProxmox } from './proxmox.ts';
 import type { Warn } from './settings.ts';
 import { renderCloudInit, renderMetaData, renderNetplan } from './yaml.ts';
 
-/** Each returns the lines of its format. */
+/** The renderer of each format, which returns the lines of the output. */
 const RENDERERS = {
   'cloud-init': renderCloudInit,
   'meta-data': renderMetaData,

@@ -1,6 +1,9 @@
 import type { GuestVm } from './guest.ts';
 
-/** Gives resolvers to a guest whose networks have no DNS servers. One with any is left alone, because the defaults could displace them. */
+/**
+ * Adds default DNS servers if none of the VM's networks has any. Otherwise the NICs are unchanged, because defaults could displace the
+ * configured servers.
+ */
 export function withDefaultResolvers<Nic extends GuestVm['nics'][number]>(
   nics: readonly Nic[],
   defaultsOf: (address: Nic['addresses'][number]) => string[],

@@ -1,9 +1,9 @@
 import { type Family, parseAddress } from '../net/address.ts';
 import { contains, enclosingNetwork } from '../net/cidr.ts';
 
-// What a guest configures on an interface. DHCP, CNI, and all static formats render the result of this file.
+// Computes the settings of one guest interface. DHCP, CNI, and all static formats are based on this result.
 
-/** What a network tells its guests, with the names of the API. */
+/** The settings that a network passes to its guests, under their names in the API. */
 export interface NetworkSettings {
   readonly gateway?: string | null | undefined;
   readonly gateway_on_link?: boolean | undefined;
@@ -136,7 +136,7 @@ export function isPrimary({ addresses }: Nic): boolean {
   return addresses.some(({ primary }) => primary);
 }
 
-/** A chosen network comes first, and a default route among the `routes` replaces the `gateway`. */
+/** Returns a NIC's gateway. The network of a primary address takes precedence, and a default route in `routes` overrides `gateway`. */
 export function gatewayOf(nic: Nic, family: Family): string | undefined {
   if (!hasFamily(nic, family)) return undefined;
   const routers = [nic.addresses.filter(({ primary }) => primary), nic.addresses].flatMap((addresses) => [
@@ -153,7 +153,7 @@ export function defaultRoutesOf({ gateway4, gateway6 }: InterfaceSettings): Rout
   ];
 }
 
-/** See {@link InterfaceSettings.onLink}. Every interface has the link-local prefix. */
+/** Whether a next hop lies outside the NIC's prefixes; see {@link InterfaceSettings.onLink}. Every interface has the link-local prefix. */
 export function needsOnLink({ addresses }: Nic, hop: string): boolean {
   const address = parseAddress(hop);
   if (!address || isZero(hop)) return false;

@@ -58,12 +58,12 @@ function routeLine({ to, via }: Route, more: readonly string[]): string {
   return `- { ${[`to: ${quote(to)}`, `via: ${quote(via)}`, ...more].join(', ')} }`;
 }
 
-/** Nothing if it would be empty. */
+/** Returns a YAML key with indented lines, or nothing if there are no lines. */
 function section(key: string, lines: readonly string[]): string[] {
   return lines.length === 0 ? [] : [`${key}:`, ...lines.map((line) => `  ${line}`)];
 }
 
-/** Nothing if it would be empty. */
+/** Returns a YAML key with an inline list, or nothing if the list is empty. */
 function list(key: string, texts: readonly string[]): string[] {
   return texts.length === 0 ? [] : [`${key}: [${texts.map(quote).join(', ')}]`];
 }
