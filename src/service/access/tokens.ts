@@ -64,7 +64,7 @@ export class Tokens {
 
   /** @throws PoolError `token_not_found`, `last_admin` */
   async revoke(scope: Scope, text: string): Promise<void> {
-    // A caller without a role has direct access to the data folder and could delete it anyway, so it may revoke the last admin token.
+    // A caller without a role has direct access to the data folder and could delete it anyway, so it may revoke the last token.
     const mayOpen = scope.role === undefined;
     await this.#change(scope, (origin) => decideRevokeToken(this.#options.tokens, text, mayOpen, origin));
   }

@@ -109,7 +109,7 @@ export class AllocationWaitQueue {
   }
 
   /**
-   * Returns whether one more request may wait. When the queue is full, it evicts the newest waiter of the caller with the most waiters,
+   * Returns whether one more request may wait. When the queue is full, it evicts a waiter of the caller with the most waiters,
    * provided that caller has at least two more than this one. So other callers cannot keep a caller from its fair share.
    */
   #makeRoom(caller: string | undefined): boolean {

@@ -7,7 +7,7 @@ import { THRESHOLDS } from './thresholds.ts';
 
 /** Receives deliveries after they have been applied. */
 export interface Listener {
-  /** For the log. */
+  /** The name of the listener in log messages. */
   readonly name: string;
   /** Selects the events that the listener needs when it catches up from the history. If undefined, it gets all events. */
   readonly where?: Where | undefined;

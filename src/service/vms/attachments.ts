@@ -21,10 +21,10 @@ import { affectedOf, type VmChanges } from './changes.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import type { Vm, VmAddress, VmFinder } from './vm.ts';
 
-/** The networks of a configuration. */
+/** The networks that a CNI configuration names. */
 export type AttachedNetworks = Pick<DeclaredNic, 'networks' | 'vrf' | 'pool'>;
 
-/** A restart detaches and attaches, so an address is sticky for this long in a network that has no such setting. */
+/** How long a detached address stays sticky if its network does not make it sticky, because a restart detaches and then attaches again. */
 const RESTART_MS = 3_600_000;
 
 interface AttachmentsOptions {
@@ -45,7 +45,7 @@ export class Attachments {
     this.#options = options;
   }
 
-  /** Gives a NIC its addresses, or those that it has. @throws PoolError as {@link VmChanges.add} and {@link markAttached} */
+  /** Allocates the addresses of a NIC, or returns its existing ones. @throws PoolError as {@link VmChanges.add} and {@link markAttached} */
   async attach(scope: Scope, attachment: Attachment, nic: DeclaredNic): Promise<{ vm: Vm; addresses: VmAddress[] }> {
     const { vmId, key } = attachment;
     const declaration = (): Declaration => ({
@@ -64,7 +64,7 @@ export class Attachments {
   /** Releases the addresses of an attachment, unless another one uses them. An unknown attachment is no error. */
   async detach(scope: Scope, reference: AttachmentReference): Promise<void> {
     const { key } = reference;
-    // A runtime that gives up on a slow attachment detaches it at once.
+    // A runtime that gives up on a slow attachment detaches it at once, so attachments that are still in progress count too.
     const pending = [...this.#attaching].filter((each) => each.key === key).map(({ vmId }) => vmId);
     for (const vmId of new Set([...pending, ...(await this.#vmIdsOf(scope, reference))]))
       await this.#detach(scope, vmId, (each) => each === key);
@@ -106,7 +106,9 @@ export class Attachments {
     }
   }
 
-  /** The VMs that have an attachment. If the expected one does not, it searches all networks, because the configuration may have changed. */
+  /**
+   * Finds the VMs that have an attachment. If the expected VM does not, it searches all networks, as the configuration may have changed.
+   */
   async #vmIdsOf(scope: Scope, { vmId, key }: AttachmentReference): Promise<string[]> {
     const { listing, transactions } = this.#options;
     await transactions.latest();
@@ -127,7 +129,7 @@ export class Attachments {
     return Promise.all(networks.map((text) => this.#options.transactions.resolveNetwork(scope, text, vrf)));
   }
 
-  /** Where a new VM gets its address: in this network, or in the one that a renumbering leads to. */
+  /** Returns the network in which a new VM gets its address: this network, or its target if it is being renumbered. */
   #successorOf(scope: Scope, { id }: Network): Network {
     return this.#options.forwarding.resolve(scope, { network: id, owner: { vm_id: '', nic: '' } }).network;
   }
@@ -160,7 +162,7 @@ export class Attachments {
   }
 }
 
-/** A runtime never asks again, so it would go on using an address that has gone to another VM. */
+/** Refuses a floating or expiring address. A runtime never asks again, so it would keep using the address after another VM has got it. */
 function refuseFleeting({ network, allocation: { offset, attributes } }: LocatedAllocation): void {
   if (!attributes.floating && attributes.expires_at === undefined) return;
   const ip = network.ipAt(offset);

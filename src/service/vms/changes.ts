@@ -36,7 +36,7 @@ export interface Declared {
 interface Removal extends VmReference {
   /** Release nothing if the VM runs on another host. */
   readonly host?: string | undefined;
-  /** Release nothing in the realms where another instance has declared the VM last. */
+  /** If set, nothing is released in the realms where a different instance has declared the VM last. */
   readonly instance?: string | undefined;
   /** Confirms that the allocations in several realms belong to one VM. */
   readonly allVrfs?: boolean | undefined;
@@ -55,12 +55,12 @@ interface VmChangesOptions {
   readonly random: () => number;
 }
 
-/** What a declaration concerns. */
+/** The slots and allocations that a declaration works on, together with its locks. */
 interface Subject extends Affected {
   readonly slots: readonly Slot[];
   /** The VM's allocations in the realms of the declaration, on any host. */
   readonly existing: readonly LocatedAllocation[];
-  /** Those of them that are released unless a slot keeps them. */
+  /** The existing allocations that are released unless a slot keeps them. */
   readonly releasable: readonly LocatedAllocation[];
 }
 
@@ -97,7 +97,7 @@ export class VmChanges {
   /**
    * Allocates what a declaration lists and the VM lacks, and releases nothing. It ignores that a token is limited to a host.
    *
-   * @param prepare called once, on the latest state. Its result is called for each attempt, and refuses what the token of a host may not do
+   * @param prepare called once, on the latest state. It returns a function, called for each attempt, that enforces the limits of a host's token
    * @throws PoolError as {@link declare}
    */
   add(scope: Scope, prepare: () => Promise<() => Declaration>, assurances: Assurances): Promise<Declared> {
@@ -119,7 +119,7 @@ export class VmChanges {
     }));
   }
 
-  /** @param wanted how many addresses a failure counts as */
+  /** Updates the allocation counters with the outcome. @param wanted the number of addresses to count if the declaration fails */
   async #counted(declared: Promise<Declared>, wanted: number): Promise<Declared> {
     const { counters } = this.#options;
     try {
@@ -133,7 +133,7 @@ export class VmChanges {
   }
 
   /**
-   * Releases all allocations of a VM, or none. Returns the VM as it was, without what another instance keeps.
+   * Releases all allocations of a VM, or none. Returns the VM as it was, without the allocations that stay for another instance.
    *
    * @throws PoolError `allocation_not_found`, `host_mismatch`, `ambiguous_vrf`
    */
@@ -238,7 +238,7 @@ function macOf(nic: DeclaredNic, slots: readonly Slot[], existing: readonly Loca
   return macsOf(own)[0] ?? nic.mac;
 }
 
-/** Keeping either MAC would move the other address to an interface that does not have it. */
+/** Refuses a NIC whose addresses have different MACs. Keeping either MAC would move the other address to an interface that lacks it. */
 function refuseSeveralMacs(slots: readonly Slot[]): void {
   const [first] = slots;
   const macs = macsOf(slots.flatMap(({ current }) => current ?? []));
@@ -247,7 +247,7 @@ function refuseSeveralMacs(slots: readonly Slot[]): void {
   throw new PoolError('address_mismatch', text, { field: `nics[${first.position}].mac` });
 }
 
-/** What a change of a VM waits for. */
+/** Returns the locks for a change of a VM: the VM itself, and the owners of its existing and new allocations. */
 export function affectedOf(
   vm_id: string,
   existing: readonly LocatedAllocation[],

@@ -8,20 +8,23 @@ import type { VmReference } from './vm.ts';
 /** All NICs that a VM should have. */
 export interface Declaration extends VmReference {
   readonly nics: readonly DeclaredNic[];
-  /** Undefined: unchanged; null: removed. */
+  /** The new host name. Undefined leaves it unchanged, and null removes it. */
   readonly hostname?: string | null | undefined;
   readonly names?: NamesChange;
-  /** Takes the VM over from the instance that declared it before, whose removal then releases nothing. Undefined: unchanged. */
+  /**
+   * The declaring instance, such as a Terraform resource. It takes the VM over from the previous instance, whose removal then releases
+   * nothing. Undefined leaves the instance unchanged.
+   */
   readonly instance?: string | undefined;
-  /** Of each listed address. Undefined: unchanged; null: removed. */
+  /** The description of each listed address. Undefined leaves it unchanged, and null removes it. */
   readonly description?: string | null | undefined;
-  /** Where the VM runs; undefined: unchanged. */
+  /** The host on which the VM runs. Undefined leaves it unchanged. */
   readonly report?: HostReport | undefined;
   /** The host from which the VM migrates, if its addresses do not name that host. Only the requests of agents set it. */
   readonly source?: string | undefined;
   /** Takes the VM from the host that has it, without a migration. */
   readonly force?: boolean | undefined;
-  /** Lets the `ips` of a NIC replace the addresses that it has. Undefined: the caller, such as an agent, has no such option. */
+  /** Lets the `ips` of a NIC replace its current addresses. It is undefined if the caller, such as an agent, has no such option. */
   readonly replace?: boolean | undefined;
   /** Lets the `ips` of a NIC lie outside the ranges of its networks. */
   readonly outsideRanges?: boolean | undefined;
@@ -29,16 +32,16 @@ export interface Declaration extends VmReference {
   readonly epoch?: number | undefined;
   /** Links the VM to a domain, or keeps it linked. Only the requests of agents set it. */
   readonly link?: Link | undefined;
-  /** Starts or renews a lease for each address; seconds. Undefined: unchanged, or the default of the pool. */
+  /** Starts or renews a lease of this many seconds for each address. If undefined, leases stay unchanged or get the pool's default. */
   readonly ttl?: number | undefined;
-  /** The marks of a CNI attachment for a listed address, given its attributes unless it is new. It may throw to refuse. */
+  /** Returns the marks of a CNI attachment for a listed address, given its current attributes, if any. It may throw to refuse. */
   readonly marksOf?: (current: Attributes | undefined) => MarksChange;
   /** Sees each listed address as it would be committed. It throws to refuse the declaration. */
   readonly check?: (address: LocatedAllocation) => void;
 }
 
 interface Link {
-  /** In lower case. */
+  /** The UUID of the domain, in lower case. */
   readonly uuid: string;
   /** The allocations of the VM that belong to the domain from now on. The declaration concerns no others. */
   readonly allocations: readonly LocatedAllocation[];
@@ -46,22 +49,22 @@ interface Link {
 
 export interface DeclaredNic {
   readonly name: string;
-  /** Its place among the NICs of the VM, from 0; undefined: its place in the declaration. */
+  /** The NIC's position among the NICs of the VM, from 0. Defaults to its position in the declaration. */
   readonly position?: number | undefined;
-  /** Each by ID, name, or CIDR. The NIC has one address in each. */
+  /** The networks, each by ID, name, or CIDR. The NIC has one address in each. */
   readonly networks: readonly string[];
-  /** The VRF of these networks; undefined: that of the declaration, or the only one that has them. */
+  /** The VRF of these networks. Defaults to the VRF of the declaration, or else to the only VRF that has them. */
   readonly vrf?: string | undefined;
-  /** Undefined: unchanged; `auto`: unchanged, or derived from the first address if the NIC has no MAC. */
+  /** The NIC's MAC. Undefined leaves it unchanged. So does `auto`, but if the NIC has no MAC, one is derived from its first address. */
   readonly mac?: string | undefined;
-  /** At most one address of each network. */
+  /** The requested addresses, at most one in each network. */
   readonly ips?: readonly string[] | undefined;
   /** Allocations without an owner that the NIC gets instead of new addresses. Only the requests of agents set it. */
   readonly claims?: readonly LocatedAllocation[] | undefined;
   /** Where new addresses come from, in those networks that have a pool of this name. */
   readonly pool?: string | undefined;
-  /** Whether it has the default route; undefined: unchanged. */
+  /** Whether the NIC has the default route. Undefined leaves that unchanged. */
   readonly primary?: boolean | undefined;
-  /** Those of its networks that give the gateway. Empty: any; undefined: unchanged. */
+  /** Which of the NIC's networks provide the gateway. An empty list allows all of them, and undefined leaves the choice unchanged. */
   readonly primaryNetworks?: readonly string[] | undefined;
 }

@@ -24,9 +24,9 @@ interface VmFilter {
   /** The VM runs there, or migrates there. */
   readonly host?: string | undefined;
   readonly hostname?: string | undefined;
-  /** See {@link isKnownAs}. */
+  /** A DNS name of the VM, or its name in a hypervisor; see {@link isKnownAs}. */
   readonly name?: string | undefined;
-  /** An address, such a name, or a part of any text of an allocation. */
+  /** An address, a name as in `name`, or a substring of any text field of an allocation. */
   readonly text?: string | undefined;
   /** Only VMs after this position. */
   readonly after?: string | undefined;
@@ -55,7 +55,10 @@ interface VmDirectoryOptions {
   readonly transactions: Transactions;
 }
 
-/** A list reads a VM with up to this many addresses again at each of them, which saves remembering all VMs. */
+/**
+ * A list looks a VM up again at each of its addresses, so that it need not remember all VMs. Only VMs with more than this many addresses
+ * are remembered instead.
+ */
 const FEW_ADDRESSES = 8;
 
 /** The use cases that read VMs. */
@@ -126,7 +129,7 @@ export class VmDirectory {
     }
   }
 
-  /** Each VM once, at its first matching address. */
+  /** Yields each matching VM once, at its first matching address. */
   async *#matching(scope: Scope, { host, name, text: typed, ...filter }: VmFilter): AsyncGenerator<Match[]> {
     const { vrf, hostname } = filter;
     const named =
@@ -145,7 +148,7 @@ export class VmDirectory {
         mentions(allocation, text) ||
         (otherName !== undefined && isKnownAs({ network, allocation }, otherName))) &&
       (!containing || isPlacedIn(network, allocation, { containing }));
-    const large = new Set<string>(); // these VMs are listed by now, on this page or an earlier one
+    const large = new Set<string>(); // VMs with many addresses that were already listed, on this page or an earlier one
     for await (const slice of this.#listing.list(scope, { ...filter, text: mentioned, containing })) {
       yield slice.filter(matches).flatMap((located) => {
         const vmId = located.allocation.vm_id;

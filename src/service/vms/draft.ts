@@ -35,7 +35,7 @@ interface DraftOptions {
   readonly earmark: Earmark;
   readonly replace: (replacement: Replacement) => Replaced;
   readonly declaration: Declaration;
-  /** The VM until now. New addresses get its spelling of the ID, and its host name unless the declaration has one. */
+  /** The VM before the declaration. New addresses get its spelling of the ID, and its host name unless the declaration has one. */
   readonly before: Vm;
   readonly placement: Placement;
   readonly slots: readonly Slot[];
@@ -83,8 +83,8 @@ export class Draft {
   }
 
   /**
-   * Keeps an allocation that is not listed. If it has a host, it moves with the VM, or the old host could release it. If it has an
-   * instance, it goes to the new one, which could otherwise not remove the VM.
+   * Keeps an allocation that is not listed. If it names a host, it moves with the VM, because the old host could otherwise release it. If
+   * it names an instance, it passes to the new instance, which could otherwise not remove the VM.
    */
   leave({ network, allocation }: LocatedAllocation): void {
     const { attributes } = allocation;
@@ -145,7 +145,7 @@ export class Draft {
     return { network, allocation: allocationOf(network, event), created: true };
   }
 
-  /** The address keeps the names and the labels that a user has entered. */
+  /** Gives an allocation without an owner to the VM. The allocation keeps the names and the labels that a user has entered. */
   #claim({ network, allocation }: LocatedAllocation, owner: Owner, attributes: AttributesSpec): AllocationResult {
     const change = { ...attributes, hostname: allocation.attributes.hostname ?? attributes.hostname, meta: undefined };
     const [event] = this.#add(decideAssign(network, allocation, owner, change, this.#options.origin));

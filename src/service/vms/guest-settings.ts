@@ -5,7 +5,7 @@ import { guestMetadataOf } from '../../pool/metadata.ts';
 import { guestPrefixLength } from '../../pool/network-shape.ts';
 import type { Network } from '../../pool/network.ts';
 
-// Networks and allocations in the form that guest/ reads.
+// Converts networks and allocations to the form that guest/ reads.
 
 export function guestNetworkOf({ cidr, gatewayText, settings }: Network): GuestNetwork {
   return { cidr, gateway: gatewayText, ...guestMetadataOf(settings.meta) };

@@ -19,14 +19,14 @@ import { type GuestState, Preview } from './preview.ts';
 import { primaryIndexOf } from './primary.ts';
 import type { Vm, VmAddress, VmFinder, VmNic } from './vm.ts';
 
-/** The size of a header is limited. */
+/** Warnings are sent in a response header, whose size is limited. */
 const MAX_WARNINGS = 5;
 /** The cost of checking a network or a VM; see {@link Steps}. */
 const CHECK = 100;
 /** The cost of previewing an event. */
 const PREVIEW = 20;
 
-/** The agents that ignore these settings are those that report no version. */
+/** The settings that old agents ignore. An agent is old if it reports no version. */
 const NEWER_SETTINGS = ['gateway_on_link', 'point_to_point', 'search_domains', 'ntp_servers', ...DHCP_ONLY] as const;
 
 interface GuestWarningsOptions {
@@ -37,7 +37,7 @@ interface GuestWarningsOptions {
   readonly growth: GrowthGuard;
 }
 
-/** The IDs of what a request has changed. */
+/** The networks and VMs that a request has changed, by ID. */
 interface Changed {
   readonly networks: Set<string>;
   readonly vms: Set<string>;
@@ -76,7 +76,7 @@ export class GuestWarnings {
     if (isDryRun && this.#changed.has(scope)) this.#changedBy(scope).pending = events;
   }
 
-  /** The warnings of a request that has succeeded. It is undefined for most requests, which then need not wait. */
+  /** Returns the warnings of a request that has succeeded. For most requests it returns undefined, so that they need not wait. */
   of(scope: Scope): Promise<string[]> | undefined {
     const [ofNames, changed] = [this.#options.names.of(scope), this.#changed.get(scope)];
     if (!changed) return ofNames;
@@ -131,7 +131,7 @@ export class GuestWarnings {
     }
     for (const vmId of vms) {
       const all = state.allocationsOf(vmId);
-      // A single address has only the problems of its network, of which only the worst is repeated.
+      // A VM with a single address can only have the problems of its network. Only the worst is repeated here: that DHCP cannot serve it.
       if (all.length > 1 || all.some(({ network }) => obstacleOf(network) !== undefined))
         texts.push(...this.#ofVm(finder.assemble(vmId, all)));
       yield CHECK * all.length;
@@ -163,7 +163,7 @@ export class GuestWarnings {
     return texts;
   }
 
-  /** Where DHCP cannot follow the choice of a primary NIC. */
+  /** Warns about the cases in which DHCP cannot honor the choice of a primary NIC. */
   #ofDefaultRoutes(all: readonly VmNic[], host: string): string[] {
     if (primaryIndexOf(all) === -1) return [];
     const nics = all.map(({ name, mac, addresses }) => {
@@ -220,12 +220,12 @@ function isFixed({ allocation, replacedBy }: VmAddress): boolean {
   return allocation.size === 1n && !allocation.attributes.floating && !replacedBy;
 }
 
-/** Why a network that is meant for DHCP gets none. */
+/** Returns why DHCP cannot serve a network that is meant for DHCP, or undefined if there is no such problem. */
 function obstacleOf(network: Network): string | undefined {
   return isForDhcp(network) ? dhcpObstacleOf(guestNetworkOf(network)) : undefined;
 }
 
-/** What an old agent does not send. */
+/** Returns the settings of a network that an old agent does not send to guests. */
 function newerSettingsIn(network: GuestNetwork): string[] {
   const fields = NEWER_SETTINGS.filter((field) => network[field]);
   if (network.cidr.family === 6) return fields;

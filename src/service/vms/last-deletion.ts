@@ -18,7 +18,10 @@ export interface DeletionSource {
   readonly visibility: Visibility;
 }
 
-/** The last release of a fixed address of a VM, the releases just before it, and those of floating addresses since; newest first. */
+/**
+ * Returns the last release of a fixed address of a VM, the releases just before it, and later releases of floating addresses. The newest
+ * comes first.
+ */
 export async function findLastDeletion(
   source: DeletionSource,
   scope: Scope,
@@ -53,7 +56,7 @@ async function search(
   return [...releases.values()];
 }
 
-/** Takes releases off the hosts that have been deleted since, as the deletion of a host does with the VMs that exist. */
+/** Removes the host from each release whose host has since been deleted, just as deleting a host does for existing VMs. */
 export async function withoutDeletedHosts(
   { history, hosts }: DeletionSource,
   releases: readonly IpReleased[],
@@ -70,7 +73,10 @@ export async function withoutDeletedHosts(
   });
 }
 
-/** An address that an earlier request released was no longer part of the VM. A reconciliation may take one request for each network. */
+/**
+ * Whether two releases belong to one deletion. An address that an earlier request released was no longer part of the VM. The exception is a
+ * reconciliation, which may take one request for each network.
+ */
 export function isSameDeletion(last: IpReleased, earlier: IpReleased): boolean {
   const isReconciled = last.reason === 'reconciled' && earlier.reason === 'reconciled';
   return isReconciled || last.request_id === earlier.request_id;

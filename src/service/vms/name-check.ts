@@ -16,7 +16,7 @@ import type { VmFinder } from './vm.ts';
 
 /** The cost of checking a name; see {@link Steps}. */
 const CHECK = 20;
-/** For more aliases, one pass over all allocations is cheaper than a search for each. */
+/** The maximum number of aliases that are searched one by one. For more, one pass over all allocations is cheaper. */
 const MAX_SEARCHES = 16;
 /** Bounds the search for an alias that many allocations mention, at the price of a missed warning. */
 const MAX_MATCHES = 1000;
@@ -55,7 +55,7 @@ export interface NameCheckOptions {
   readonly siteDns: (() => SiteZones | undefined) | undefined;
 }
 
-/** Finds what DNS makes of the changes of one request. It consults only what the caller may see. */
+/** Checks how DNS will serve the names that one request has changed. It reads only the data that the caller may see. */
 export class NameCheck {
   readonly #options: NameCheckOptions;
   readonly #scope: Scope;
@@ -63,7 +63,7 @@ export class NameCheck {
   readonly #domains: Domains;
   readonly #texts: Set<string>;
 
-  /** @param networks those of one VRF @param texts receives the warnings */
+  /** @param networks the networks of one VRF @param texts receives the warnings */
   constructor(options: NameCheckOptions, scope: Scope, networks: readonly Network[], texts: Set<string>) {
     this.#options = options;
     this.#scope = scope;
@@ -97,7 +97,7 @@ export class NameCheck {
   *#checkAliases(namings: readonly Naming[]): Steps {
     const vmsByAlias = new Map<string, string>();
     const networks = new Set<Network>();
-    // By owner and alias: a network that serves it, if any does. A VM's storage network needs no names.
+    // For each owner and alias, keep a network that serves the alias, if any does. A VM's storage network needs no names.
     const best = new Map<string, [string, Network]>();
     for (const [network, { vmId, ip, aliases = [] }] of this.#located(namings)) {
       for (const alias of aliases) {
@@ -120,7 +120,7 @@ export class NameCheck {
     yield* this.#checkDisplaced(vmsByAlias, new Set([...networks].map((network) => this.#spaceOf(network).domain)));
   }
 
-  /** Whether any stored address of a VM gets an alias. */
+  /** Whether DNS serves an alias for any stored address of a VM. */
   #resolves(vmId: string, alias: string): boolean {
     return this.#allocationsOf(vmId).some(
       ({ network, allocation }) =>
@@ -128,7 +128,7 @@ export class NameCheck {
     );
   }
 
-  /** The agents that ignore aliases are those that report no version. */
+  /** Warns about agents that ignore aliases, which are the agents that report no version. */
   #checkAgents({ id }: Network): void {
     const { hosts } = this.#options;
     for (const [name, { report }] of hosts.all) {
@@ -151,7 +151,10 @@ export class NameCheck {
     else for (const alias of vmsByAlias.keys()) yield* this.#visit(networks, check, this.#mayHave(alias), MAX_MATCHES);
   }
 
-  /** Selects the records that contain the first label of a name. The index depends on others' records, so a limited caller does without. */
+  /**
+   * Selects the records that contain the first label of a name. The index depends on others' records, so it is not used for a limited
+   * caller.
+   */
   #mayHave(name: string): RecordPredicate {
     const [label = ''] = name.split('.', 1);
     const [narrow, wide] = [new BytePattern(label), new BytePattern(label, 2)];
@@ -184,7 +187,7 @@ export class NameCheck {
     }
   }
 
-  /** Only a declaration gives a new address the names of its VM. @returns how many allocations it has read */
+  /** Warns if a new address lacks the names of its VM, which only a declaration copies. @returns how many allocations it has read */
   #checkAddition(network: Network, { vmId, ip }: VmAddress): number {
     const { finder, tenants } = this.#options;
     const offset = network.offsetOf(ip);
@@ -205,7 +208,7 @@ export class NameCheck {
 
   /** Checks the existing names of the networks with a new domain, and those that a new subdomain covers. */
   *#checkDomains(domains: NameChanges['domains']): Steps {
-    // A dry run has left the former domain in place.
+    // Skip the networks that still have their former domain, as they do after a dry run.
     const changed = this.#networks.filter(
       ({ id, settings }) => domains.has(id) && domains.get(id) === settings.meta?.domain,
     );

@@ -7,9 +7,9 @@ import { TimeSlicer } from '../../time-slicer.ts';
 import type { Scope } from '../core/scope.ts';
 import { hasDns, NameCheck, type NameCheckOptions, type NameChanges } from './name-check.ts';
 
-/** The size of a header is limited. */
+/** Warnings are sent in a response header, whose size is limited. */
 const MAX_WARNINGS = 3;
-/** The VMs of a larger decision are looked up later, in slices. */
+/** In a decision with more events than this, the VMs are not looked up at once, but later, in time slices. */
 const FEW_EVENTS = 16;
 
 interface NameWarningsOptions extends NameCheckOptions {
@@ -22,7 +22,7 @@ interface NameWarningsOptions extends NameCheckOptions {
  */
 export class NameWarnings {
   readonly #options: NameWarningsOptions;
-  /** By VRF. */
+  /** The changes of each request that need a check, by VRF. */
   readonly #doubtful = new WeakMap<Scope, Map<string, NameChanges>>();
 
   constructor(options: NameWarningsOptions) {
@@ -47,7 +47,7 @@ export class NameWarnings {
     }
   }
 
-  /** The warnings of a request that has succeeded. It is undefined for most requests, which then need not wait. */
+  /** Returns the warnings of a request that has succeeded. For most requests it returns undefined, so that they need not wait. */
   of(scope: Scope): Promise<string[]> | undefined {
     const byVrf = this.#doubtful.get(scope);
     if (!byVrf) return undefined;

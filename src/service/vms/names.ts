@@ -9,10 +9,10 @@ export interface VmNames {
   readonly ptr: string | undefined;
 }
 
-/** Undefined: unchanged; null or empty: removed. */
+/** A change of the names. Undefined leaves a name unchanged, and null or an empty value removes it. */
 export type NamesChange = Pick<MetadataChange, 'aliases' | 'ptr'>;
 
-/** Whether an address gets the names of its VM. A floating one is named after a service. @param vmName the host name of the VM */
+/** Whether an address gets the names of its VM. A floating address is named after a service instead. @param vmName the VM's host name */
 export function sharesNames({ floating, hostname }: Attributes, vmName: string | undefined): boolean {
   return !floating && (hostname ?? vmName) === vmName;
 }

@@ -12,10 +12,10 @@ import { epochOf } from './vm.ts';
 
 /** Where a VM runs after a declaration. */
 export interface Placement {
-  /** For each declared address. */
+  /** The host of each declared address. */
   readonly host: string | null;
   readonly migrating_to: string | null;
-  /** For each new address. It inherits the epoch of the VM, which would otherwise fall when the older addresses are released. */
+  /** The epoch of each new address. It is inherited from the VM, whose epoch would otherwise fall when the older addresses are released. */
   readonly epoch: number | undefined;
   /** Whether the declaration reports a host; otherwise, existing addresses keep theirs. */
   readonly isReported: boolean;
@@ -24,7 +24,7 @@ export interface Placement {
 /**
  * Applies the report of a declaration to the VM as a whole.
  *
- * @param allocations those of the VM on any host
+ * @param allocations the VM's allocations on any host
  * @throws PoolError `host_mismatch` if another host has the VM; `forbidden`
  */
 export function placementOf(
@@ -48,7 +48,9 @@ export function placementOf(
   return { host, migrating_to, epoch, isReported: report !== undefined };
 }
 
-/** A host other than the target on which a VM may be running: one that has it or is receiving it, and was not declared dead. */
+/**
+ * Returns a host other than the target on which a VM may be running: a host that has the VM or is receiving it, and is not declared dead.
+ */
 export function livingRivalOf(
   hosts: HostTable,
   allocations: readonly LocatedAllocation[],
@@ -72,7 +74,7 @@ export function isStranded(
 }
 
 /**
- * For a declaration that would release addresses. Until a migration has ended, either host may be running the guest.
+ * Guards a declaration that would release addresses. Until a migration has ended, either host may be running the guest.
  *
  * @param allocations those of the VM before the declaration, on any host
  * @throws PoolError `host_mismatch` if a migration is pending, or the declaration begins one

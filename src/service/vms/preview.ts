@@ -70,7 +70,9 @@ export class Preview implements GuestState {
     return [...kept.map((located) => this.#inCopy(located)), ...assigned];
   }
 
-  /** The copy of a network that was resized has another origin. */
+  /**
+   * Moves an allocation into the preview's copy of its network. The offsets are shifted, because a resized copy may have another origin.
+   */
   #inCopy({ network: stored, allocation }: LocatedAllocation): LocatedAllocation {
     const network = this.#networks.get(stored.id) ?? stored;
     const shift = stored.origin - network.origin;

@@ -6,7 +6,7 @@ import { isSameAllocation, type VmNic } from './vm.ts';
 
 // The primary NIC of a VM has its default route. The mark `primary` is stored on those of its addresses whose networks give the gateway.
 
-/** The position of the primary NIC, or -1. The first one wins if an import or several VRFs have left marks on more. */
+/** Returns the position of the primary NIC, or -1. If an import or several VRFs have left marks on several NICs, the first wins. */
 export function primaryIndexOf(nics: readonly VmNic[]): number {
   return nics.findIndex(({ addresses }) => addresses.some(isMarkedPrimary));
 }
@@ -19,7 +19,7 @@ function isMarkedPrimary({ allocation }: LocatedAllocation): boolean {
  * Whether the address of a slot has the mark after a declaration.
  *
  * @param slots all slots of the declaration
- * @param released what it releases: a new address takes the mark of one that its NIC gives up in the same family
+ * @param released the allocations that it releases; a new address inherits the mark from a released one of its NIC and family
  */
 export function isPrimarySlot(slot: Slot, slots: readonly Slot[], released: readonly LocatedAllocation[]): boolean {
   const { nic } = slot;

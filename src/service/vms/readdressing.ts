@@ -15,7 +15,7 @@ import { type VmFinder, vmNotFoundError, type VmReference } from './vm.ts';
 interface NewAddresses extends VmReference {
   /** Each replaces the address that the VM has in the same network. */
   readonly ips: readonly string[];
-  /** The name or the MAC of the NIC; undefined: the only one in that network. */
+  /** The name or the MAC of the NIC. It may be omitted if the VM has only one NIC in that network. */
   readonly nic: string | undefined;
 }
 
@@ -95,7 +95,7 @@ export class Readdressing {
   }
 }
 
-/** An address with a fixed MAC gives it to its allocation, but only a declaration gives it to the other addresses of the NIC. */
+/** Refuses a new address whose fixed MAC would apply to only part of its NIC. Only a declaration changes the MAC of all its addresses. */
 function refusePartialMac({ allocated, released }: Replaced, all: readonly LocatedAllocation[]): void {
   const { nic, attributes } = allocated.allocation;
   if (attributes.mac === released.allocation.attributes.mac) return;

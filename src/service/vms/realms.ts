@@ -25,7 +25,7 @@ export class Realms {
     return this.#tenants.nameOf(network);
   }
 
-  /** The distinct keys. */
+  /** Returns the distinct keys of the realms that these items are in. */
   of(all: readonly InNetwork[]): string[] {
     return [...new Set(all.map(({ network }) => this.keyOf(network)))];
   }

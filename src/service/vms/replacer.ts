@@ -31,7 +31,7 @@ export interface Replacement {
   readonly ip: string;
   /** The field of the request that errors name. */
   readonly field: string;
-  /** A declaration may change these at the same time. */
+  /** A declaration may change the following fields together with the address. */
   readonly nic?: string;
   readonly pool?: string | undefined;
   readonly ttl?: number | undefined;
@@ -162,7 +162,10 @@ export function keptMacWarnings({ nics }: Vm, released: readonly Released[]): st
   });
 }
 
-/** The allocation would be refused anyway, but with the advice to change the MAC, which the old address may not allow. */
+/**
+ * Refuses a new address with another fixed MAC. The allocation would be refused anyway, but with the advice to change the MAC, which the
+ * old address may not allow.
+ */
 function refuseOtherFixedMac({ network, ip }: Replacement, current: string | undefined): void {
   const offset = network.offsetOf(ip);
   const mac = offset === undefined ? undefined : fixedMacAt(network, offset);
@@ -172,7 +175,10 @@ function refuseOtherFixedMac({ network, ip }: Replacement, current: string | und
   throw new PoolError('address_reserved', text, { field: 'mac', ip, mac, network: network.id });
 }
 
-/** An agent renews a lease only in a pool that requires one, so such a lease must not follow the VM out of these pools. */
+/**
+ * Returns the lease of the new address. An agent renews a lease only in a pool that requires one, so the lease is dropped when the VM
+ * leaves such pools.
+ */
 function leaseChange({ old, network, ip, ttl }: Replacement, { at }: Origin): AttributesSpec {
   if (ttl !== undefined) return leaseOf({ ttl }, undefined, at);
   const leavesPool = requiresLease(old.network, old.allocation.offset) && !requiresLease(network, network.offsetOf(ip));

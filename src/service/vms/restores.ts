@@ -35,7 +35,7 @@ interface Restored {
   readonly vm: Vm;
   /** Milliseconds since 1970. */
   readonly deletedAt: number;
-  /** It is empty if the VM had all its addresses again already. */
+  /** The restored allocations. The list is empty if the VM already had all its addresses back. */
   readonly allocated: readonly AllocationResult[];
   readonly skipped: readonly Skipped[];
 }
@@ -53,7 +53,7 @@ interface Subject extends Affected {
   readonly newest: IpReleased;
   readonly wanted: readonly Wanted[];
   readonly skipped: readonly Skipped[];
-  /** What the VM and its domain have now, in the realms of the deletion. */
+  /** The current allocations of the VM and its domain, in the realms of the deletion. */
   readonly existing: readonly LocatedAllocation[];
 }
 
@@ -77,7 +77,7 @@ export class VmRestores {
   async restore(scope: Scope, reference: VmReference, options: ChangeOptions): Promise<Restored> {
     const { finder, transactions, counters } = this.#options;
     await transactions.latest();
-    // The history must show that the VM has expired, or an earlier deletion would pass for its last one.
+    // Release expired leases first. Otherwise the history would not show the expiry, and an earlier deletion would be taken for the last.
     for (const network of new Set(finder.visible(scope, reference).map((each) => each.network)))
       await transactions.settle(network);
     const releases = await withoutDeletedHosts(this.#options, await findLastDeletion(this.#options, scope, reference));
@@ -161,7 +161,7 @@ function skippedOf(release: IpReleased, last: IpReleased | undefined, now: numbe
   return last && !isSameDeletion(last, release) ? { ip, reason: 'separate' } : undefined;
 }
 
-/** Only the holds say what has become of the guest since its deletion. */
+/** Returns the attributes of a restored allocation. Only the holds tell what has happened to the guest since its deletion. */
 function restoredAttributes(release: IpReleased, networks: readonly Network[]): Attributes {
   const { vm_id, linked_uuid, host = '', migrating_to = '' } = release;
   const holders = networks.flatMap((each) => heldOfVm(linked_uuid ?? vm_id, each)).flatMap(({ hosts }) => hosts);
@@ -178,7 +178,7 @@ function restoredAttributes(release: IpReleased, networks: readonly Network[]): 
   });
 }
 
-/** Names all new owners, whereas an allocation would fail at the first. */
+/** Refuses the restore if any address is taken. The error names the new owners together, whereas an allocation would fail at the first. */
 function refuseTaken(vmId: string, wanted: readonly Wanted[]): void {
   const taken = wanted.flatMap(({ network, first, last }) => {
     const other = network.within({ first, last });
@@ -194,7 +194,7 @@ function refuseTaken(vmId: string, wanted: readonly Wanted[]): void {
   throw new PoolError('address_taken', text, { ip: one.ip, network: one.network.id, vm_id: one.other.vm_id });
 }
 
-/** A merge of networks can bring two addresses of one NIC together. */
+/** Refuses two addresses of one NIC in the same network, which a merge of networks can cause. */
 function refuseSameNic(vmId: string, wanted: readonly Wanted[]): void {
   const seen = new Map<string, string>();
   for (const { network, release } of wanted) {

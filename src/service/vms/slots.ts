@@ -19,7 +19,7 @@ export interface Slot {
   readonly ip: string | undefined;
   /** Whether the NIC names the network among its `primaryNetworks`. */
   readonly isPreferred: boolean;
-  /** The allocation that the slot keeps or replaces, perhaps under another NIC name until now; undefined: it needs a new one. */
+  /** The allocation that the slot keeps or replaces, which may have had another NIC name. Undefined if the slot needs a new allocation. */
   readonly current: LocatedAllocation | undefined;
 }
 
@@ -123,7 +123,7 @@ export class SlotMatcher {
 }
 
 /**
- * Pairs each new address of a declaration with the one of the same family and VRF that it gives up, for a NIC that changes its network
+ * Pairs each new address of a declaration with the released address of the same family and VRF, for a NIC that changes its network
  * or its name.
  *
  * @throws PoolError `invalid_request` if an address would be exchanged without the protection of a replacement
@@ -186,7 +186,7 @@ function isRenamable({ allocation: { nic, size, attributes } }: LocatedAllocatio
   return size === 1n && attributes.prefix_length === undefined && !attributes.floating && !nic.includes('#');
 }
 
-/** A renumbering may lead two networks of a NIC to the same one. */
+/** Removes duplicate slots, which arise when a renumbering forwards two networks of a NIC to the same network. */
 function distinct(slots: readonly Slot[]): Slot[] {
   const found = new Map<string, Slot>();
   for (const slot of slots) {
@@ -216,7 +216,9 @@ function refuseShared(slots: readonly Slot[]): void {
   }
 }
 
-/** Any guess would release or move an address that the guest may be using. */
+/**
+ * Returns the error for a NIC that matches several existing NICs. Any guess would release or move an address that the guest may be using.
+ */
 function renameError({ nic, position }: Wish, { network, allocation }: LocatedAllocation): PoolError {
   const ip = network.ipAt(allocation.offset);
   const holder = allocation.nic === '' ? 'the unnamed NIC' : allocation.nic;

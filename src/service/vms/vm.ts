@@ -1,3 +1,13 @@
+/*
+ * This folder has the use cases that treat a VM as a whole. A `Vm` is not stored: `VmFinder`, in this file, assembles it from the
+ * allocations that have the same ID. Tenants choose IDs independently, so an ID identifies a VM only within a realm (realms.ts).
+ *
+ * The main change is a `Declaration`, which lists all NICs that a VM should have. `VmChanges` (changes.ts) matches it with the existing
+ * allocations (slots.ts), determines the VM's host (placement.ts), and collects the events in a `Draft` (draft.ts) for one commit.
+ * directory.ts reads VMs, and use-cases.ts lists the other use cases. After a request, guest-warnings.ts and name-warnings.ts report the
+ * settings and names that will not reach the guest or DNS.
+ */
+
 import { PoolError } from '../../errors.ts';
 import { findTwin } from '../../plan/renumbering/addresses.ts';
 import type { RenumberingTable } from '../../plan/renumbering/table.ts';
@@ -42,7 +52,7 @@ export interface VmAddress extends LocatedAllocation {
 /** Names a VM. */
 export interface VmReference {
   readonly vmId: string;
-  /** Only its allocations in this VRF; undefined: in all VRFs. */
+  /** Limits the VM to its allocations in this VRF. If undefined, all VRFs are included. */
   readonly vrf?: string | undefined;
 }
 
@@ -67,13 +77,13 @@ export class VmFinder {
     this.#realms = realms;
   }
 
-  /** The allocations of a VM that a scope may see, in the order of a list. Leases may have expired. */
+  /** Returns the allocations of a VM that a scope may see, in address order. They may include expired leases that are not yet released. */
   visible(scope: Scope, reference: VmReference): LocatedAllocation[] {
     const all = this.onAnyHost(scope, reference);
     return all.filter(({ allocation }) => this.#visibility.canSeeAllocation(scope, allocation.attributes));
   }
 
-  /** As {@link visible}, including what a token that is limited to a host must not see. */
+  /** As {@link visible}, but includes the allocations on other hosts, which a token that is limited to a host must not see. */
   onAnyHost(scope: Scope, { vmId, vrf }: VmReference): LocatedAllocation[] {
     return this.#withOtherId(vmId, this.#pool.ofVm(vmId))
       .filter(({ network }) => (vrf ?? network.vrf) === network.vrf && this.#visibility.canSee(scope, network))
@@ -104,7 +114,7 @@ export class VmFinder {
     return this.#renumberings.all.get(id)?.target === partner || this.twinOf(located) !== undefined;
   }
 
-  /** @param vmId used if there is no allocation, which would have the stored spelling */
+  /** Builds the view of a VM. @param vmId used only if there is no allocation; otherwise the ID has its stored spelling */
   assemble(vmId: string, allocations: readonly LocatedAllocation[]): Vm {
     const sorted = inOrderOfNics(allocations);
     const nics = new Map<string, VmAddress[]>();
@@ -145,8 +155,8 @@ export class VmFinder {
   }
 
   /**
-   * Tells apart the addresses that have one NIC name: by their MAC. An address that is floating or has no MAC goes with the only MAC
-   * of that name in its realm, or else with the other such addresses of its realm.
+   * Returns a function that groups the addresses with one NIC name by their MAC. An address that is floating or has no MAC joins the only
+   * MAC of that name in its realm, or else the other such addresses of its realm.
    */
   #interfaces(all: readonly LocatedAllocation[]): (located: LocatedAllocation) => string {
     if (all.length === 1) return () => '';
@@ -175,7 +185,7 @@ export class VmFinder {
   }
 }
 
-/** What the allocations of a VM say about the VM as a whole. */
+/** Derives the host name, the host, and the migration target of a VM from its allocations. */
 export function factsOf(allocations: readonly LocatedAllocation[]): Pick<Vm, 'hostname' | 'host' | 'migratingTo'> {
   const attributes = inOrderOfNics(allocations).map(({ allocation }) => allocation.attributes);
   const placed = attributes.find(({ host }) => host !== undefined);
@@ -208,7 +218,7 @@ export function isSameAllocation(a: LocatedAllocation, b: LocatedAllocation): bo
   return a.network === b.network && a.allocation.offset === b.allocation.offset;
 }
 
-/** The distinct MACs of the VM's own interfaces. That of a floating address belongs to a service. */
+/** Returns the distinct MACs of the VM's own interfaces. The MAC of a floating address belongs to a service, and is left out. */
 export function macsOf(all: readonly LocatedAllocation[]): string[] {
   const macs = new Set<string>();
   for (const { allocation } of all) {
