@@ -3,15 +3,15 @@ import { backoffMs, retry, type RetryPolicy } from '../retry.ts';
 import { type Failure, isTemporary, ProviderError } from './error.ts';
 
 export interface CallLimits {
-  /** Requests that are under way at the same time. One that waits for its next attempt does not count. */
+  /** The maximum number of concurrent requests. A request that is waiting for a retry does not count. */
   readonly concurrency: number;
-  /** Of one attempt; milliseconds. */
+  /** The timeout of one attempt, in milliseconds. */
   readonly timeoutMs: number;
-  /** Including the first. */
+  /** The maximum number of attempts, including the first. */
   readonly attempts: number;
-  /** The longest wait after the first attempt; it doubles with each further one. Milliseconds. */
+  /** The maximum backoff after the first attempt, in milliseconds. It doubles with each further attempt. */
   readonly backOffMs: number;
-  /** The limit of that wait; milliseconds. A provider can ask for up to {@link PATIENCE} times as much. */
+  /** The upper limit of the backoff, in milliseconds. A provider's `Retry-After` may be up to {@link PATIENCE} times as long. */
   readonly maxBackOffMs: number;
 }
 
@@ -19,18 +19,20 @@ export interface CallLimits {
 export type CallOutcome = 'ok' | 'aborted' | Failure;
 
 export interface CallOptions extends Partial<CallLimits> {
-  /** From 0 to below 1. */
+  /** Returns a random number that is at least 0 and less than 1. */
   readonly random: () => number;
-  /** For metrics and spans: called when an attempt begins, and what it returns when the attempt ends. */
+  /**
+   * A hook for metrics and spans. It is called when an attempt begins, and the function that it returns is called when the attempt ends.
+   */
   readonly observe?: ((operation: string) => (outcome: CallOutcome) => void) | undefined;
 }
 
 const LIMITS: CallLimits = { concurrency: 8, timeoutMs: 60_000, attempts: 8, backOffMs: 250, maxBackOffMs: 30_000 };
 
-/** 15 minutes by default. Azure's `Retry-After` can be several minutes, and an earlier attempt is refused again. */
+/** Allows waits of 15 minutes with the default limits. Azure's `Retry-After` can be several minutes, and an earlier retry is refused. */
 const PATIENCE = 30;
 
-/** The requests of one provider: limits them, and repeats those that may succeed later. */
+/** Limits the concurrency of one provider's requests, and retries the requests that fail temporarily. */
 export class Calls {
   readonly #options: CallOptions & CallLimits;
   readonly #slots: Semaphore;
@@ -41,10 +43,10 @@ export class Calls {
   }
 
   /**
-   * Sends a request, and again while it is `throttled` or `transient`. The waits have full jitter, so that callers that failed
-   * together do not return together (https://aws.amazon.com/blogs/architecture/exponential-backoff-and-jitter/).
+   * Sends a request, and retries it while it fails as `throttled` or `transient`. The backoff has full jitter, so that callers that failed
+   * together do not retry together (https://aws.amazon.com/blogs/architecture/exponential-backoff-and-jitter/).
    *
-   * @throws ProviderError of the last attempt; the reason of `signal` when that is aborted
+   * @throws the ProviderError of the last attempt, or the reason of `signal` if it is aborted
    */
   async call<T>(operation: string, signal: AbortSignal, send: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { attempts, backOffMs, maxBackOffMs, random } = this.#options;
@@ -75,7 +77,7 @@ export class Calls {
     signal.addEventListener('abort', abort);
     const end = observe?.(operation);
     try {
-      // The attempt ends with its signal, even if the request does not heed that.
+      // The attempt ends when its signal is aborted, even if the request ignores the signal.
       const result = await new Promise<T>((resolve, reject) => {
         attempt.signal.addEventListener('abort', () => reject(attempt.signal.reason as Error));
         send(attempt.signal).then(resolve, reject);

@@ -1,18 +1,21 @@
-// Brings what a provider reports into the one form that is stored, so that two readings of an unchanged resource are equal.
+// Normalizes what a provider reports into the stored form, so that two reads of an unchanged resource are equal.
 import type { Resource } from '../drift/resource.ts';
 import { formatAddress, parseAddress } from '../net/address.ts';
 import { enclosingNetwork, formatCidr, sizeOf } from '../net/cidr.ts';
 
-/** Undefined for anything but an address. */
+/** Returns an address in canonical form, or undefined if the text is not an address. */
 export function canonicalAddress(text: string | undefined): string | undefined {
   const address = parseAddress(text ?? '');
   return address && formatAddress(address.family, address.value);
 }
 
-/** Each address is stored as a resource. The usual blocks are a /28 or a /24. */
+/** Limits how many addresses of a block are expanded, because each is stored as a resource. Typical blocks are a /28 or a /24. */
 const MAX_BLOCK_SIZE = 1024;
 
-/** An address, or the addresses of an IPv4 block, up to 1,024. Of an IPv6 block, only the first. None for other text. */
+/**
+ * Expands an address or a CIDR into addresses: up to 1,024 for an IPv4 block, and only the first for an IPv6 block. Returns an empty list
+ * for any other text.
+ */
 export function canonicalAddresses(text = ''): string[] {
   const block = text.includes('/') ? enclosingNetwork(text) : undefined;
   if (block?.family !== 4) return [canonicalAddress(text.split('/')[0]) ?? []].flat();
@@ -20,12 +23,12 @@ export function canonicalAddresses(text = ''): string[] {
   return Array.from({ length }, (_, nth) => formatAddress(4, block.base + BigInt(nth)));
 }
 
-/** Without host bits, each once, and sorted. What is not a CIDR is left out. */
+/** Returns the CIDRs without host bits, deduplicated and sorted. Texts that are not CIDRs are dropped. */
 export function canonicalCidrs(texts: readonly (string | undefined)[]): string[] {
   return [...new Set(texts.flatMap((text) => enclosingNetwork(text ?? '') ?? []).map(formatCidr))].sort();
 }
 
-/** The members that every resource has. An empty name and empty tags are left out. */
+/** Builds the fields that every resource has. An empty name and empty tags are omitted. */
 export function named(
   id: string,
   name: string | undefined,

@@ -1,11 +1,11 @@
-// What clouds have in common: the addresses that they keep, and what their writers check in an action.
+// Helpers that the clouds share: the addresses that they reserve, and the checks that their writers apply to an action.
 import type { CreateSubnet, ProviderAction } from '../drift/action.ts';
 import { PoolError } from '../errors.ts';
 import { formatAddress } from '../net/address.ts';
 import { type Cidr, lastAddress, parseCidr } from '../net/cidr.ts';
 import { ProviderError } from './error.ts';
 
-/** @throws PoolError `invalid_request`, which says what the member of the action must be, unless it is valid */
+/** @throws PoolError `invalid_request` with the message "`field` must be `rule`", unless `isValid` is true */
 export function requireThat(isValid: boolean, field: string, rule: string): asserts isValid {
   if (!isValid) throw new PoolError('invalid_request', `${field} must be ${rule}`, { field });
 }
@@ -17,7 +17,7 @@ export function prefixOf({ cidr }: ProviderAction): Cidr {
   return prefix;
 }
 
-/** The router of a subnet in a cloud has its second address. */
+/** Returns the address of a cloud subnet's router, which is the first address after the network address. */
 export function routerOf({ family, base }: Cidr): string {
   return formatAddress(family, base + 1n);
 }
@@ -32,7 +32,7 @@ export function fiveReservedIn(prefix: Cidr): string[] {
   return [base, base + 1n, base + 2n, base + 3n, lastAddress(prefix)].map((value) => formatAddress(family, value));
 }
 
-/** @throws PoolError `invalid_request` if it asks for another gateway than {@link routerOf} */
+/** @throws PoolError `invalid_request` if the action requests a gateway other than {@link routerOf} */
 export function requireRouter(action: CreateSubnet, cloud: string): void {
   const router = routerOf(prefixOf(action));
   requireThat(
@@ -43,9 +43,9 @@ export function requireRouter(action: CreateSubnet, cloud: string): void {
 }
 
 /**
- * Checks an action again before its members become parts of a request.
+ * Validates an action again before its fields are used in a request.
  *
- * @throws ProviderError `denied` in place of the PoolError of `check`
+ * @throws ProviderError `denied` instead of the PoolError that `check` throws
  */
 export function recheck(check: () => unknown): void {
   try {
@@ -55,7 +55,7 @@ export function recheck(check: () => unknown): void {
   }
 }
 
-/** Such as `2 interfaces and 1 static address`; undefined if all are 0. */
+/** Describes what uses a subnet, such as `2 interfaces and 1 static address`. Returns undefined if all counts are 0. */
 export function formatUsers(
   ...users: readonly (readonly [count: number, one: string, many: string])[]
 ): string | undefined {

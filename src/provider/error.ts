@@ -4,7 +4,9 @@
  */
 export type Failure = 'throttled' | 'denied' | 'gone' | 'transient';
 
-/** A failed call of a provider. Its message is stored and shown, so it contains no credential; for that reason it has no cause. */
+/**
+ * A failed call to a provider. The message is stored and shown, so it must not contain credentials. For the same reason, it has no `cause`.
+ */
 export class ProviderError extends Error {
   override readonly name = 'ProviderError';
   readonly failure: Failure;
@@ -26,7 +28,7 @@ export function isTemporary(error: unknown): error is ProviderError & { readonly
   return error instanceof ProviderError && (error.failure === 'throttled' || error.failure === 'transient');
 }
 
-/** What a status of HTTP means, unless the provider's body says more. RFC 9110 section 15, RFC 6585 section 4. */
+/** Classifies an HTTP status, for responses whose body says no more. See RFC 9110 section 15, and RFC 6585 section 4. */
 export function failureOfStatus(status: number): Failure {
   if (status === 429) return 'throttled';
   if (status === 404 || status === 410) return 'gone';

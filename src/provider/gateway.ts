@@ -4,7 +4,7 @@ import { firstHost, lastHost } from '../net/cidr.ts';
 import { prefixOf, requireThat } from './cloud-rules.ts';
 
 /**
- * The gateway of a new subnet, where any of its hosts can be that: the one of the action, or else the first.
+ * Returns the gateway of a new subnet, for providers that allow any host address: the action's gateway, or else the first host address.
  *
  * @throws PoolError `invalid_request`
  */

@@ -10,14 +10,14 @@ export interface JsonRequest {
   readonly headers?: Readonly<Record<string, string>>;
   /** Sent as JSON, or as a form if it is `URLSearchParams`. */
   readonly body?: unknown;
-  /** Certificates in PEM to trust in place of those of the system. */
+  /** CA certificates in PEM format, to trust instead of the system's. */
   readonly ca?: string | undefined;
   /** For `HTTPS_PROXY` and `NO_PROXY`. */
   readonly environment: ProviderContext['environment'];
   readonly signal: AbortSignal;
   /**
-   * Reads the body of an error (undefined if it is no JSON), where the API says more than its status. Nothing else of that body
-   * is shown. The message is stored: leave it out where a server might repeat a credential.
+   * Interprets the body of an error response, for APIs that say more than the status. `body` is undefined if it is not JSON. Only the
+   * returned message is shown and stored, so omit the message if the server might echo a credential.
    */
   readonly explain?: (status: number, body: unknown, response: IncomingMessage) => Explanation | undefined;
 }
@@ -32,11 +32,11 @@ export interface Explanation {
 
 export interface JsonResponse {
   readonly headers: IncomingHttpHeaders;
-  /** Undefined if it is empty. */
+  /** The parsed JSON, or undefined if the body is empty. */
   readonly body: unknown;
 }
 
-/** Of a response. A page of a thousand ports of Neutron has about 1 MiB. */
+/** The maximum size of a response. A page of a thousand Neutron ports is about 1 MiB. */
 const MAX_BYTES = 32 * 1024 * 1024;
 const MAX_MESSAGE_LENGTH = 300;
 /** The codes of OpenSSL and Node for a certificate that is not trusted, or for a server that speaks no TLS. */
@@ -127,7 +127,7 @@ function refusal(
   const { statusCode: status = 0, headers } = response;
   const reason = status < 400 ? 'redirects are not followed, so set the final URL' : message;
   const detail = reason ? `: ${reason.slice(0, MAX_MESSAGE_LENGTH)}` : '';
-  // RFC 9110 section 10.2.3. Its other form, a date, is of no use if the clocks differ.
+  // RFC 9110 section 10.2.3. The header's other form, a date, is ignored because the clocks may differ.
   const seconds = /^\d+$/.exec(headers['retry-after'] ?? '')?.[0];
   const retryAfterMs = seconds === undefined ? byDefault : Number(seconds) * 1000;
   return new ProviderError(

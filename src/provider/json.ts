@@ -1,4 +1,6 @@
-/** Undefined for text that is not JSON. The error of `JSON.parse` quotes the text, which may be a secret. */
+/**
+ * Parses JSON, or returns undefined if it is invalid. The error of `JSON.parse` is dropped because it quotes the text, which may be secret.
+ */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);

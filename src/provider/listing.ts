@@ -1,7 +1,7 @@
 import type { ResourceKind } from '../drift/resource.ts';
 import type { Capability, Listing, Page, Provider } from './provider.ts';
 
-/** The capability of listing each kind. What others refer to comes first. */
+/** The capability that is needed to list each kind of resource. A kind comes before the kinds that refer to it. */
 export const CAPABILITY_OF = {
   network: 'networks',
   subnet: 'subnets',

@@ -1,6 +1,6 @@
 import type { ProviderAccount, ProviderContext } from './provider.ts';
 
-/** The accounts of a provider that has neither accounts nor regions, such as a hypervisor: one, which has its name. */
+/** Lists the single account of a provider without accounts or regions, such as a hypervisor. The account is named after the provider. */
 // eslint-disable-next-line @typescript-eslint/require-await -- the port asks for an asynchronous list
 export async function* ownAccount({ name }: ProviderContext): AsyncIterable<ProviderAccount> {
   yield { key: `onprem:${name}`, name, regions: [''] };

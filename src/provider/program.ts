@@ -4,13 +4,13 @@ import type { ProviderContext } from './provider.ts';
 
 export interface ProgramRun {
   readonly program: string;
-  /** They reach the program as they are, without a shell. */
+  /** The arguments, which are passed unchanged and without a shell. */
   readonly args: readonly string[];
   /** The Debian package that has the program. */
   readonly package: string;
-  /** Of this, the program gets only what it needs to be found, and to find the keys of SSH. */
+  /** The program inherits only `PATH`, `HOME`, and `SSH_AUTH_SOCK`, which are needed to find it and its SSH keys. */
   readonly environment: ProviderContext['environment'];
-  /** Its working directory; default: that of the process. */
+  /** The working directory. The default is that of the current process. */
   readonly folder?: string | undefined;
   readonly signal: AbortSignal;
 }
@@ -18,7 +18,7 @@ export interface ProgramRun {
 export interface ProgramResult {
   readonly isSuccess: boolean;
   readonly stdout: string;
-  /** In English. */
+  /** The error output, in English, because the program runs with `LC_ALL=C`. */
   readonly stderr: string;
 }
 
@@ -47,7 +47,7 @@ export function runProgram({
         reject(new ProviderError('denied', `${program} is not installed: apt-get install ${debian}`));
       } else reject(new ProviderError('transient', `${program} did not finish (${error.code ?? error.signal})`));
     });
-    // A program that asks for a password gets none, and does not wait for it.
+    // Close stdin, so that a program that prompts for a password does not wait for one.
     child.stdin?.end();
   });
 }

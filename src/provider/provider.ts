@@ -1,3 +1,13 @@
+/*
+ * The adapters for clouds and hypervisors. Each subfolder exports a `ProviderType`, listed in types.ts, which turns settings into a
+ * `Provider`. A `Provider` lists its accounts, and then the networks, subnets, addresses, and VMs of each account and region, in `Page`s of
+ * provider-independent resources (drift/resource.ts). A provider that ippool can change also has a `Writer` (writer.ts).
+ *
+ * The other files here are shared helpers: calls.ts limits and retries requests, error.ts classifies failures, json-request.ts and
+ * program.ts send HTTP requests and run programs, steps.ts pages through listings, and canonical.ts normalizes the results. "The mark" is
+ * the UUID by which ippool recognizes a subnet that it has created; see drift/action.ts.
+ */
+
 import type {
   Location,
   ObservedAddress,
@@ -11,44 +21,46 @@ import type { Writer } from './writer.ts';
 /**
  * A cloud or a hypervisor. One conformance suite runs against every implementation.
  *
- * A provider only translates. It sends each request through {@link ProviderContext.call}, repeats none by itself, and throws
- * nothing but a `ProviderError`, or the reason of an aborted signal.
+ * A provider only translates. It sends each request through {@link ProviderContext.call}, never retries by itself, and throws only a
+ * `ProviderError` or the reason of an aborted signal.
  */
 export interface Provider {
   /** The name of its type, such as `aws`. */
   readonly name: string;
   readonly capabilities: readonly Capability[];
-  /** Tries the settings and the credentials. Resolves with who ippool is there, in words for an operator. */
+  /**
+   * Tests the settings and the credentials. Resolves with a description, for operators, of the identity that ippool has at the provider.
+   */
   validate(signal: AbortSignal): Promise<string>;
   accounts(signal: AbortSignal): AsyncIterable<ProviderAccount>;
   listNetworks(listing: Listing): AsyncIterable<Page<ObservedNetwork>>;
   listSubnets(listing: Listing): AsyncIterable<Page<ObservedSubnet>>;
   listAddresses(listing: Listing): AsyncIterable<Page<ObservedAddress>>;
-  /** With the capability `vms`. */
+  /** Present only if the provider has the capability `vms`. */
   listVms?(listing: Listing): AsyncIterable<Page<ObservedVm>>;
   /**
-   * With the capability `events`: waits up to 20 seconds for notices of changes, and resolves with the accounts that they are
-   * about. They are hints that shorten the wait for the next sync; one may be lost or come twice.
+   * Waits up to 20 seconds for change notifications, and resolves with the affected accounts. Notifications are only hints that make the
+   * next sync start sooner, so they may be lost or duplicated. Present only if the provider has the capability `events`.
    */
   waitForChanges?(signal: AbortSignal): Promise<readonly string[]>;
-  /** Absent: ippool can only read it. */
+  /** Absent if the provider is read-only. */
   readonly writer?: Writer;
 }
 
-/** What a provider can tell. The list of a kind that it does not declare is empty, and says nothing. */
+/** What a provider can report. For a kind that it does not declare, its list is empty, which does not mean that no such resources exist. */
 export type Capability = 'networks' | 'subnets' | 'addresses' | 'vms' | 'events';
 
 export interface ProviderAccount {
   /** See {@link Location.account}. */
   readonly key: string;
   readonly name?: string;
-  /** Those to list, at least one; see {@link Location.region}. */
+  /** The regions to list, at least one; see {@link Location.region}. */
   readonly regions: readonly string[];
 }
 
 /** The request for all resources of one kind in one location. It does not depend on an earlier call of `accounts`. */
 export interface Listing extends Location {
-  /** That of a page: the listing continues behind it, also in another process. One that has expired is `gone`. */
+  /** The checkpoint of a page after which to resume the listing, even in another process. An expired checkpoint fails with `gone`. */
   readonly checkpoint?: string | undefined;
   readonly signal: AbortSignal;
 }
@@ -58,26 +70,28 @@ export interface Page<R extends Resource = Resource> {
   readonly resources: readonly R[];
   /** Absent on the last page. It is stored, so it contains no secret. */
   readonly checkpoint?: string | undefined;
-  /** Something could not be read, such as a host that is down: what the listing lacks may still exist. */
+  /** Set if something could not be read, such as a host that is down. Resources that the listing lacks may then still exist. */
   readonly isPartial?: boolean;
-  /** The same by design, as with a neighbor table, so that it is no problem of the sync. Set on every page of its listing. */
+  /**
+   * Set on every page of a listing that is incomplete by design, such as a neighbor table. Unlike `isPartial`, it is not a sync problem.
+   */
   readonly isSample?: boolean;
 }
 
 /** What a provider gets from the service. */
 export interface ProviderContext {
-  /** The name under which it was added. One without accounts of its own has the account `onprem:` and this name. */
+  /** The name under which the provider was added. A provider without accounts uses the account `onprem:NAME`. */
   readonly name: string;
   /**
-   * Sends one request to the provider's API: within the limit of concurrent calls, with a timeout, measured and traced, and
-   * again after a back-off if it is `throttled` or `transient`.
+   * Sends one request to the provider's API, with a concurrency limit, a timeout, metrics, and tracing. A request that fails as `throttled`
+   * or `transient` is retried with backoff.
    *
-   * @param operation one of a few fixed names, such as `DescribeVpcs`: it is a label of metrics
+   * @param operation one of a few fixed names, such as `DescribeVpcs`, because it becomes a metric label
    */
   call<T>(operation: string, signal: AbortSignal, send: (signal: AbortSignal) => Promise<T>): Promise<T>;
   /** The content of a file in the folder of secrets, read anew each time. @throws ProviderError `denied` if there is none */
   readSecret(name: string): Promise<string>;
-  /** Of the process, for the variables that the provider's own tools define, such as `OS_AUTH_URL`. */
+  /** The environment of the process, for the variables that the provider's own tools define, such as `OS_AUTH_URL`. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -86,11 +100,11 @@ export interface ProviderContext {
 /** What an operator sets, such as `regions`. Settings are stored and shown: they may name a secret, but never contain one. */
 export type ProviderSettings = Readonly<Record<string, string>>;
 
-/** A type of providers: each folder next to this file exports one. */
+/** A type of provider, such as AWS. Each subfolder exports one. */
 export interface ProviderType {
   readonly name: string;
-  /** The settings that it knows, each with a line of help. Any other is refused. */
+  /** The supported settings, each with a line of help. Any other setting is refused. */
   readonly settings: Readonly<Record<string, string>>;
-  /** Does no I/O, and loads no SDK. @throws PoolError `invalid_request`, which names the setting and the remedy */
+  /** Creates a provider without doing I/O or loading an SDK. @throws PoolError `invalid_request`, which names the setting and the remedy */
   create(settings: ProviderSettings, context: ProviderContext): Provider;
 }

@@ -10,7 +10,7 @@ import type { ProviderContext } from './provider.ts';
 type Target = Parameters<HttpsProxyAgent<string>['connect']>[1];
 
 export interface ProxyOptions extends Pick<AgentOptions, 'keepAlive' | 'timeout'> {
-  /** Certificates to trust for the targets, in place of those of the system. */
+  /** CA certificates to trust for the target hosts, instead of the system's. */
   readonly ca: string | Buffer | undefined;
   /** Ends a connection to the proxy, even while it waits for its tunnel. */
   readonly signal?: AbortSignal;

@@ -4,16 +4,16 @@ import { PoolError } from '../errors.ts';
 import { decode } from '../input/decode.ts';
 import { ProviderError } from './error.ts';
 
-/** Neither a path nor a hidden file. */
+/** Matches a plain file name, which excludes paths and hidden files. */
 const NAME = /^[A-Za-z0-9][\w.-]{0,127}$/;
-/** The certificates of all public authorities have about 200 KiB. */
+/** The maximum size of a secret. A bundle of all public CA certificates is about 200 KiB. */
 const MAX_BYTES = 1024 * 1024;
 
 /**
- * The content of a file in the folder of secrets. It may be a symbolic link, as in a volume of Kubernetes.
+ * Reads a file from the secrets folder. The file may be a symbolic link, as in a Kubernetes volume.
  *
- * @param folder undefined: the server has none
- * @throws ProviderError `denied`; it does not repeat a name that is none, which may be the secret itself
+ * @param folder undefined if no secrets folder is configured
+ * @throws ProviderError `denied`; the message does not quote an invalid name, which may be the secret itself
  */
 export async function readSecret(folder: string | undefined, name: string): Promise<string> {
   if (!NAME.test(name)) {

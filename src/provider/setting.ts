@@ -6,14 +6,14 @@ export function invalidSetting(name: string, rule: string): PoolError {
   return new PoolError('invalid_request', `settings.${name} must be ${rule}`, { field: `settings.${name}` });
 }
 
-/** A setting; undefined if it is absent. @throws PoolError `invalid_request` with `rule` unless it matches */
+/** Returns a setting, or undefined if it is absent. @throws PoolError `invalid_request` with `rule` if it does not match `form` */
 export function textSetting(settings: ProviderSettings, name: string, form: RegExp, rule: string): string | undefined {
   const value = settings[name];
   if (value !== undefined && !form.test(value)) throw invalidSetting(name, rule);
   return value;
 }
 
-/** The same for values with commas between them, each of which has to match. One that is repeated counts once. */
+/** Like {@link textSetting}, but for a comma-separated list. Each value must match `form`, and duplicates are dropped. */
 export function listSetting(
   settings: ProviderSettings,
   name: string,

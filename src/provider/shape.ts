@@ -3,11 +3,11 @@ import { Check } from 'typebox/schema';
 import { ProviderError } from './error.ts';
 
 /**
- * Returns a response if it has the members that a provider reads. Otherwise, the response of something else, such as a proxy,
- * could pass for an empty list.
+ * Checks a response against a schema, and returns it. Without this check, a response from something else, such as a proxy, could be
+ * mistaken for an empty list.
  *
- * @param source who has responded, for the error
- * @throws ProviderError `denied`, which shows nothing of the response
+ * @param source the name of the server, for the error message
+ * @throws ProviderError `denied`, which does not quote the response
  */
 export function withShape<Schema extends TSchema>(schema: Schema, response: unknown, source: string): Static<Schema> {
   if (Check(schema as TSchema, response)) return response as Static<Schema>;

@@ -2,18 +2,18 @@ import type { Resource } from '../drift/resource.ts';
 import { ProviderError } from './error.ts';
 import type { Page } from './provider.ts';
 
-/** One paged call of a listing that takes several, such as interfaces and then elastic addresses. */
+/** One paginated API call in a listing that needs several, such as interfaces followed by elastic IPs. */
 export interface Step<R extends Resource> {
-  /** Unique in its listing, and without a colon. Checkpoints contain it, so it never changes. */
+  /** Must be unique in the listing, and must not contain a colon. Checkpoints store it, so it must never change. */
   readonly name: string;
   /** Reads the page that the provider's token stands for, or the first one. `next` is absent or empty on the last page. */
   read(token: string | undefined): Promise<{ readonly resources: readonly R[]; readonly next?: string | undefined }>;
 }
 
 /**
- * The pages of all steps as one listing. A checkpoint is `STEP:TOKEN`, without a token at the start of a step.
+ * Yields the pages of all steps as one listing. A checkpoint has the form `STEP:TOKEN`; the token is empty at the start of a step.
  *
- * @throws ProviderError `gone` if the checkpoint is of no step
+ * @throws ProviderError `gone` if the checkpoint names an unknown step
  */
 export async function* pagesOf<R extends Resource>(
   steps: readonly Step<R>[],

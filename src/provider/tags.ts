@@ -6,9 +6,9 @@ export type Tags = Readonly<Record<string, string>>;
 export type Tagging = Pick<TagSubnet, 'tags' | 'untags'>;
 
 /**
- * Checks the tags of an action, each written as `key=value`.
+ * Validates the tags of an action, each written as `key=value`.
  *
- * @throws PoolError `invalid_request` with `rule` unless all have this form, and for the mark
+ * @throws PoolError `invalid_request` if a tag does not match `form`, or if the action sets or removes the mark
  */
 export function requireTags(action: CreateSubnet | TagSubnet, form: RegExp, rule: string): void {
   const { tags = {}, untags = [] }: Tagging = action;
@@ -20,7 +20,7 @@ export function requireTags(action: CreateSubnet | TagSubnet, form: RegExp, rule
   }
 }
 
-/** The tags after a change; undefined if it changes nothing. */
+/** Returns the tags after a change, or undefined if the change has no effect. */
 export function retagged(current: Tags, { tags = {}, untags = [] }: Tagging): Tags | undefined {
   const entries = Object.entries({ ...current, ...tags }).filter(([key]) => !untags.includes(key));
   const isSame =
@@ -28,7 +28,7 @@ export function retagged(current: Tags, { tags = {}, untags = [] }: Tagging): Ta
   return isSame ? undefined : Object.fromEntries(entries);
 }
 
-/** For a confirmation: `+env=prod -tier`. */
+/** Formats a change of tags for a confirmation, such as `+env=prod -tier`. */
 export function formatTagging({ tags = {}, untags = [] }: Tagging): string {
   return [...Object.entries(tags).map(([key, value]) => `+${key}=${value}`), ...untags.map((key) => `-${key}`)].join(
     ' ',

@@ -1,6 +1,6 @@
 import type { ProviderType } from './provider.ts';
 
-/** Loads a type of providers. */
+/** Maps the name of each provider type to a function that loads it. */
 export type ProviderTypes = Readonly<Record<string, () => Promise<ProviderType>>>;
 
 /** All types of providers, by name. The code of each is loaded when it is first needed, so that it does not delay the start. */

@@ -9,7 +9,7 @@ interface Account {
   readonly name?: string | undefined;
 }
 
-/** The accounts of the settings, each with its regions. */
+/** Lists the accounts that the settings select, each with its regions. */
 export async function* listAccounts(
   session: Session,
   settings: AwsSettings,
@@ -34,7 +34,7 @@ async function* members(session: Session, signal: AbortSignal): AsyncGenerator<A
       client.send(new ListAccountsCommand({ NextToken }), options),
     );
     for (const { Id, Name, State, Status } of page.Accounts ?? []) {
-      // No role can be assumed in one that is suspended or closed. `State` replaces `Status`, which emulators still send.
+      // No role can be assumed in a suspended or closed account. `State` replaces `Status`, which emulators still send.
       if (Id && ['ACTIVE', 'PENDING_CLOSURE'].includes(State ?? Status ?? '')) yield { id: Id, name: Name };
     }
     NextToken = page.NextToken;
@@ -42,8 +42,8 @@ async function* members(session: Session, signal: AbortSignal): AsyncGenerator<A
 }
 
 /**
- * Those that are enabled. One account that refuses must not end the sync of the others, nor seem to have lost a region: it gets
- * all regions that exist, and its listings report the refusal.
+ * Returns the enabled regions of an account. If the account denies access, it returns all regions that exist, and the account's listings
+ * then report the error. That way, one account neither ends the sync of the others nor appears to have lost its regions.
  */
 async function regionsOf(session: Session, account: string, signal: AbortSignal): Promise<string[]> {
   const { EC2Client, DescribeRegionsCommand } = loadEc2();

@@ -3,16 +3,15 @@ import { loadSqs } from './sdk.ts';
 import type { Session } from './session.ts';
 import type { AwsSettings } from './settings.ts';
 
-/** What matters here of an event of EventBridge. */
+/** The fields of an EventBridge event that ippool reads. */
 interface Event {
   readonly account?: unknown;
 }
 
 /**
- * Waits up to 20 seconds for events in the queue, and deletes them. They are only hints, so one that is deleted and then lost in a
- * crash does no harm.
+ * Waits up to 20 seconds for events in the queue, and deletes them. Events are only hints, so it does no harm if a crash loses one.
  *
- * @returns the keys of the accounts that they are about
+ * @returns the keys of the affected accounts
  */
 export async function receiveChanges(
   session: Session,

@@ -1,6 +1,6 @@
 import { type Failure, failureOfStatus, ProviderError } from '../error.ts';
 
-/** What the SDK throws: an error of AWS with its code as the name, or one of Node. */
+/** An error from the SDK: either an AWS error, whose `name` is its code, or a Node.js error. */
 interface SdkError extends NodeJS.ErrnoException {
   readonly $metadata?: {
     readonly httpStatusCode?: number;
@@ -15,16 +15,16 @@ const THROTTLED = /^(RequestLimitExceeded|RequestThrottled|Throttling|TooManyReq
 const GONE = /^(InvalidPaginationToken|InvalidNextToken|.*\.NotFound)$/;
 const FORBIDDEN = /^(UnauthorizedOperation|AccessDenied(Exception)?)$/;
 const REFUSED = /^(AuthFailure|InvalidClientTokenId|SignatureDoesNotMatch|ExpiredToken|RequestExpired|Unrecognized)/;
-/** Their messages say what is wrong with a change, and quote only its parameters. */
+/** The errors whose message is safe to show: it explains what is wrong with a change, and quotes only the change's parameters. */
 const EXPLAINED = /^(InvalidSubnet\..*|InvalidParameterValue|DependencyViolation|\w+LimitExceeded|TagPolicyViolation)$/;
 const MAX_MESSAGE_LENGTH = 300;
 const UNTRUSTED = /CERT|UNABLE_TO_VERIFY/;
 
 /**
- * Classifies what the SDK has thrown. Most messages of AWS are left out: that of a wrong signature quotes the session token.
+ * Classifies an error from the SDK. Most AWS messages are omitted, because the message for a wrong signature quotes the session token.
  *
- * @param action as a policy names it, such as `ec2:DescribeVpcs`
- * @param subject what it was called for, such as an account and a region
+ * @param action the IAM action, such as `ec2:DescribeVpcs`
+ * @param subject the target of the call, such as an account and a region
  */
 export function toProviderError(thrown: unknown, action: string, subject: string): ProviderError {
   const { name, message, code = name, $metadata = {} } = thrown as SdkError;
@@ -44,7 +44,7 @@ export function toProviderError(thrown: unknown, action: string, subject: string
   if (status === 400 && EXPLAINED.test(name))
     return failed('denied', `${name}: ${message.slice(0, MAX_MESSAGE_LENGTH)}`);
   if (status < 300) return failed('transient', 'the response is incomplete');
-  // A 404 is from something else than AWS, and says nothing about a resource.
+  // A 404 comes from a server other than AWS, so it does not mean that a resource is gone.
   return failed(status === 404 ? 'denied' : failureOfStatus(status), `${name} (status ${status})`);
 }
 

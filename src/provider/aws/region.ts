@@ -8,7 +8,7 @@ import { addressesOfInterface, toElasticAddress, toNetwork, toPool, toSubnet } f
 import { loadEc2 } from './sdk.ts';
 import { type Session, sendOnce } from './session.ts';
 
-/** EC2 allows 5 to 1,000. The SDK parses a page in one go, while allocations wait. */
+/** The page size. EC2 allows 5 to 1,000, but the SDK parses a page synchronously, which delays allocations. */
 const MaxResults = 200;
 
 type Query = Pick<DescribeSubnetsRequest, 'Filters' | 'NextToken'>;
@@ -46,7 +46,7 @@ export class Region {
     return { name: 'vpcs', read };
   }
 
-  /** Of VPC IPAM. The home region of the IPAM reports them. */
+  /** Lists the pools of VPC IPAM. Only the IPAM's home region reports them. */
   pools(): Step<ObservedNetwork> {
     const read = async (NextToken?: string) => {
       const page = await this.#call('DescribeIpamPools', (options) =>
@@ -72,7 +72,8 @@ export class Region {
   }
 
   /**
-   * The owner of a shared VPC also sees the interfaces of the other accounts in it. It reports those that nobody else does.
+   * Lists the addresses of network interfaces. The owner of a shared VPC also sees the interfaces of other accounts in it, and reports them
+   * unless the provider reads that account too.
    *
    * @param isRead whether the provider reads an account
    */
@@ -101,7 +102,7 @@ export class Region {
     return { name: 'elastic', read };
   }
 
-  /** With a filter, a subnet that does not exist is no error. */
+  /** Finds subnets with a filter, because a missing subnet then gives an empty list instead of an error. */
   findSubnets(filter: 'subnet-id' | 'vpc-id', id: string): Promise<Subnet[]> {
     const Filters = [{ Name: filter, Values: [id] }];
     return allPages(async (NextToken) => {
@@ -110,7 +111,7 @@ export class Region {
     });
   }
 
-  /** All in a subnet: also those of services, and of the accounts with which it is shared. */
+  /** Returns all interfaces in a subnet, including those of AWS services and of the accounts that the subnet is shared with. */
   findInterfaces(subnet: string): Promise<NetworkInterface[]> {
     const Filters = [{ Name: 'subnet-id', Values: [subnet] }];
     return allPages(async (NextToken) => {
@@ -119,7 +120,7 @@ export class Region {
     });
   }
 
-  /** A request that changes this region. The client already has its credentials, so sending it takes no other request. */
+  /** Builds a call that changes this region. The client already has its credentials, so sending the call needs no other request. */
   change(
     operation: string,
     send: (ec2: EC2, options: { abortSignal: AbortSignal }) => Promise<{ $metadata: { requestId?: string } }>,
@@ -155,7 +156,7 @@ export class Region {
     );
   }
 
-  /** The keys of their accounts, by the id of the VPC. */
+  /** Maps the ID of each VPC that another account owns to the key of that account. */
   async #ownersOfSharedVpcs(): Promise<Map<string | undefined, string>> {
     const vpcs = await allPages(async (token) => {
       const { Vpcs, NextToken } = await this.#describeVpcs(token);
@@ -168,7 +169,7 @@ export class Region {
     );
   }
 
-  /** Undefined if the pool has been deleted since it was listed. */
+  /** Returns the CIDRs of an IPAM pool, or undefined if the pool has been deleted since it was listed. */
   #cidrsOfPool(IpamPoolId: string | undefined) {
     return allPages(async (NextToken) => {
       const page = await this.#call('GetIpamPoolCidrs', (options) =>
@@ -194,7 +195,10 @@ export class Region {
   }
 }
 
-/** EC2 sends its list also when it is empty. The SDK accepts any XML, and the page of a proxy must not count as "nothing is there". */
+/**
+ * Checks that a page contains its list, which EC2 sends even when empty. The SDK accepts any XML, and a proxy's error page must not be
+ * mistaken for an empty result.
+ */
 function complete<K extends string, T extends Partial<Record<K, unknown>>>(list: K, page: T) {
   if (page[list] === undefined) throw new ProviderError('transient', `The EC2 response has no ${list}`);
   return page as T & { [P in K]: NonNullable<T[P]> };

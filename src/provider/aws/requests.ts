@@ -49,7 +49,10 @@ export function callsOf(action: ProviderAction, settings: AwsSettings): PlannedC
   return [{ operation, detail: `SubnetId=${action.subnet} Ipv6CidrBlock=${action.cidr}` }];
 }
 
-/** The mark is in the same request, so that the subnet never exists without it. An IPv6 prefix makes a subnet without IPv4. */
+/**
+ * Builds the request that creates a subnet. It includes the mark, so the subnet never exists without it. An IPv6 CIDR makes an IPv6-only
+ * subnet.
+ */
 export function creationOf(action: CreateSubnet): CreateSubnetRequest {
   const { parent, cidr, zone, name, mark, tags } = action;
   return {
@@ -60,7 +63,7 @@ export function creationOf(action: CreateSubnet): CreateSubnetRequest {
   };
 }
 
-/** In the form that EC2 takes. */
+/** Converts tags to EC2's format. */
 export function toTags(tags: Tags): Tag[] {
   return Object.entries(tags).map(([Key, Value]) => ({ Key, Value }));
 }
@@ -69,7 +72,7 @@ function formatTags(tags: readonly Tag[]): string {
   return `Tags=${tags.map(({ Key = '', Value }) => (Value === undefined ? Key : `${Key}:${Value}`)).join(',')}`;
 }
 
-/** A provider changes nothing that it does not read. */
+/** Refuses an action in an account or region that the provider does not read. */
 function checkLocation({ account, region }: ProviderAction, { accounts, regions }: AwsSettings): void {
   const [, id] = /^aws:(\d{12})$/.exec(account) ?? [];
   const isRead = id !== undefined && (typeof accounts !== 'object' || accounts.includes(id));
@@ -104,7 +107,7 @@ function checkTags(field: string, tags: Tags, most: number): void {
   const entries = Object.entries(tags);
   requireThat(entries.length <= most, field, `limited to ${most} in AWS`);
   for (const [key, value] of entries) {
-    // A condition of IAM ignores the case of a key, so that IPPOOL would pass for the mark there.
+    // IAM conditions ignore the case of a tag key, so they would treat IPPOOL as the mark.
     const isOwn = key.toLowerCase() !== MARK_TAG && !/^aws:/i.test(key);
     requireThat(isOwn, field, `set without ${key}: ${MARK_TAG} and names that begin with aws: are reserved`);
     const fits = key !== '' && key.length <= MAX_KEY_LENGTH && value.length <= MAX_VALUE_LENGTH;

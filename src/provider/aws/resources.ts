@@ -7,7 +7,7 @@ import { parseMac } from '../../net/mac.ts';
 import { canonicalAddress, canonicalCidrs, named } from '../canonical.ts';
 import { fiveReservedIn, routerOf } from '../cloud-rules.ts';
 
-/** A block stays in the description for a while after it has been removed, or has failed. */
+/** Whether a CIDR block is in effect. EC2 keeps listing a block for a while after it has been removed or has failed. */
 export const isAssociated = (state: { State?: string | undefined } | undefined) =>
   !['disassociated', 'failing', 'failed'].includes(state?.State ?? '');
 
@@ -33,7 +33,7 @@ export function toPool(pool: IpamPool, cidrs: readonly IpamPoolCidr[]): Observed
   };
 }
 
-/** Undefined if its creation has failed, or it has no block yet. */
+/** Translates a subnet. Returns undefined if its creation has failed, or if it has no CIDR block yet. */
 export function toSubnet(subnet: Subnet): ObservedSubnet | undefined {
   const cidrs = canonicalCidrs([subnet.CidrBlock, ...ipv6CidrsOf(subnet)]);
   const blocks = cidrs.flatMap((cidr) => enclosingNetwork(cidr) ?? []).sort((a, b) => a.family - b.family);
@@ -51,9 +51,9 @@ export function toSubnet(subnet: Subnet): ObservedSubnet | undefined {
 }
 
 /**
- * Its private addresses of both families, and those of the IPv4 prefixes that are delegated to it, as for the pods of EKS.
+ * Returns an interface's private IPv4 and IPv6 addresses, and the addresses of its delegated IPv4 prefixes, which EKS uses for pods.
  *
- * @param networkAccount the owner of its VPC, if that is another account
+ * @param networkAccount the owner of the interface's VPC, if that is another account
  */
 export function addressesOfInterface(nic: NetworkInterface, networkAccount: string | undefined): ObservedAddress[] {
   const texts = [
@@ -78,7 +78,7 @@ export function addressesOfInterface(nic: NetworkInterface, networkAccount: stri
   }));
 }
 
-/** Undefined if it has no address yet. */
+/** Translates an elastic IP. Returns undefined if it has no address yet. */
 export function toElasticAddress(address: Address): ObservedAddress | undefined {
   const ip = canonicalAddress(address.PublicIp ?? address.CarrierIp ?? address.CustomerOwnedIp);
   if (ip === undefined) return undefined;
@@ -102,7 +102,7 @@ function addressesOfPrefix(text: string): string[] {
   return Array.from({ length: 16 }, (_, offset) => formatAddress(4, prefix.base + BigInt(offset)));
 }
 
-/** AWS has no names: its tools show the tag `Name` as one. */
+/** AWS resources have no names, so the tag `Name` is used as the name, as in AWS's own tools. */
 function tagged(id = '', tags: readonly Tag[] = []) {
   const { Name, ...others } = Object.fromEntries(tags.map(({ Key = '', Value = '' }) => [Key, Value]));
   return named(id, Name, others);

@@ -10,9 +10,9 @@ import { loadOptional } from '../optional-package.ts';
 import type { ProviderContext } from '../provider.ts';
 import { proxyAgent } from '../proxy.ts';
 
-/** One line for all of them, so that an operator installs once. Each is loaded only when it is used. */
+/** The error message names all packages, so that an operator installs them in one step. Each is loaded only when it is used. */
 const PACKAGES = '@aws-sdk/client-ec2 @aws-sdk/client-sts @aws-sdk/client-organizations @aws-sdk/client-sqs';
-/** After this time an idle connection is closed: a sync opens some to every region. */
+/** An idle connection is closed after this time, because a sync opens connections to every region. */
 const IDLE_MS = 30_000;
 
 export const loadEc2 = () => loadOptional('@aws-sdk/client-ec2', PACKAGES) as typeof Ec2;
@@ -20,9 +20,9 @@ export const loadSts = () => loadOptional('@aws-sdk/client-sts', PACKAGES) as ty
 export const loadOrganizations = () => loadOptional('@aws-sdk/client-organizations', PACKAGES) as typeof Organizations;
 export const loadSqs = () => loadOptional('@aws-sdk/client-sqs', PACKAGES) as typeof Sqs;
 
-/** What all clients of one provider have in common. The SDK reads `AWS_ENDPOINT_URL` and its like by itself. */
+/** The options that all clients of one provider share. The SDK itself reads `AWS_ENDPOINT_URL` and similar variables. */
 export interface Transport {
-  /** {@link ProviderContext.call} repeats. */
+  /** Disables the SDK's retries, because {@link ProviderContext.call} retries. */
   readonly maxAttempts: 1;
   /** The connections belong to the provider, so that a client costs nothing once its listing has ended. */
   readonly requestHandler: { readonly httpAgent: HttpAgent; readonly httpsAgent: HttpsAgent };

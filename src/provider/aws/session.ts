@@ -23,12 +23,15 @@ export interface ClientOptions extends Transport {
   readonly credentials: Credentials;
 }
 
-/** A role is assumed for an hour, the most that one role gets of another. What is left must outlast a listing with its back-offs. */
+/**
+ * How long the credentials of a role are reused. They are valid for an hour, the maximum for role chaining, and the remaining time must
+ * outlast a listing with its retries.
+ */
 const ROLE_REUSE_MS = 30 * 60_000;
 
 /** The credentials of one provider, for its own account and for others. It keeps one small entry for each account. */
 export class Session {
-  /** Where calls go that belong to no region. It also decides the partition, such as that of China. */
+  /** The region for calls that are not specific to one. It also determines the partition, such as AWS China. */
   readonly homeRegion: string;
   readonly #settings: AwsSettings;
   readonly #context: ProviderContext;
@@ -45,10 +48,10 @@ export class Session {
   }
 
   /**
-   * Sends one request of the SDK through {@link ProviderContext.call}.
+   * Sends one SDK request through {@link ProviderContext.call}.
    *
-   * @param action as a policy names it, such as `ec2:DescribeVpcs`
-   * @param subject for the message of an error
+   * @param action the IAM action, such as `ec2:DescribeVpcs`
+   * @param subject the target of the call, for error messages
    */
   call<T>(
     action: `${string}:${string}`,
@@ -61,7 +64,7 @@ export class Session {
     );
   }
 
-  /** For a client with the provider's own credentials. */
+  /** Returns the options for a client that uses the provider's own credentials. */
   async own(region = this.homeRegion): Promise<ClientOptions> {
     const transport = (this.#transport ??= await openTransport(this.#context.environment));
     const { credentials: secret } = this.#settings;
@@ -69,10 +72,10 @@ export class Session {
     return { ...transport, region, credentials };
   }
 
-  /** For a client in an account. @throws ProviderError `denied` if it is another one, and its role cannot be assumed */
+  /** Returns the options for a client in an account. @throws ProviderError `denied` if the role in another account cannot be assumed */
   async in(account: string, region: string, signal: AbortSignal): Promise<ClientOptions> {
     const own = await this.own(region);
-    // Another key may be of another account.
+    // If the access key has changed, it may belong to a different account.
     const isKnown = this.#identity?.accessKeyId === own.credentials.accessKeyId;
     const identity = (isKnown ? this.#identity : undefined) ?? (await this.identify(signal));
     if (account === identity.account) return own;
@@ -81,7 +84,7 @@ export class Session {
     return { ...own, credentials: isFresh ? role.credentials : await this.#assumeRole(account, identity, signal) };
   }
 
-  /** Asks AWS. It needs no permission. */
+  /** Asks AWS who the credentials belong to. This call needs no permission. */
   async identify(signal: AbortSignal): Promise<Identity> {
     const { STSClient, GetCallerIdentityCommand } = loadSts();
     const own = await this.own();
@@ -105,7 +108,7 @@ export class Session {
     const sts = new STSClient(await this.own());
     const [, partition = 'aws'] = arn.split(':');
     const RoleArn = `arn:${partition}:iam::${account}:role/${role}`;
-    // By our own clock: `Expiration` in the response is by that of AWS.
+    // Use the local clock, because `Expiration` in the response is based on the clock of AWS.
     const until = this.#context.now() + ROLE_REUSE_MS;
     const response = await this.call('sts:AssumeRole', RoleArn, signal, (options) =>
       sts.send(new AssumeRoleCommand({ RoleArn, RoleSessionName: 'ippool', ExternalId: externalId }), options),
@@ -118,7 +121,7 @@ export class Session {
 
   async #fromChain(transport: Transport): Promise<Credentials> {
     const { STSClient } = loadSts();
-    // Every client has the default chain, which keeps and renews what it has found. One of them serves all.
+    // Every client has the default credential chain, which caches and renews credentials. Reuse one client's chain for all clients.
     this.#chain ??= new STSClient({ ...transport, region: this.homeRegion }).config.credentials;
     return this.#chain().catch(() => {
       const remedy =
@@ -147,7 +150,7 @@ export function sendOnce<T>(
   });
 }
 
-/** From the form that STS and `aws configure export-credentials` have. */
+/** Parses credentials in the format of STS and of `aws configure export-credentials`. */
 function toCredentials(value: unknown): Credentials | undefined {
   const { AccessKeyId, SecretAccessKey, SessionToken } = (value ?? {}) as Readonly<Record<string, unknown>>;
   if (typeof AccessKeyId !== 'string' || typeof SecretAccessKey !== 'string') return undefined;

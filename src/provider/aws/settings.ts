@@ -14,7 +14,7 @@ export const SETTINGS = {
 
 export interface AwsSettings {
   readonly regions: readonly string[] | undefined;
-  /** Undefined: that of the credentials. */
+  /** If undefined, only the account that the credentials belong to is read. */
   readonly accounts: readonly string[] | 'organization' | undefined;
   readonly role: string | undefined;
   readonly externalId: string | undefined;

@@ -1,3 +1,10 @@
+/*
+ * The provider for AWS, built on the optional AWS SDK (sdk.ts). A `Session` holds the credentials and assumes roles in other accounts,
+ * which accounts.ts lists. A `Region` makes the EC2 calls for one account and region, and resources.ts translates the responses. writer.ts
+ * changes subnets with the requests from requests.ts, changes.ts receives change events from SQS, and failure.ts classifies the SDK's
+ * errors.
+ */
+
 import type { Resource } from '../../drift/resource.ts';
 import type { Listing, Provider, ProviderContext, ProviderType } from '../provider.ts';
 import { pagesOf, type Step } from '../steps.ts';
@@ -30,7 +37,7 @@ function awsProvider(settings: AwsSettings, context: ProviderContext): Provider 
     capabilities: ['networks', 'subnets', 'addresses', ...(queue ? (['events'] as const) : [])],
     async validate(signal) {
       const { arn } = await session.identify(signal);
-      // Who one is needs no permission, so one page of the first account is read as well.
+      // The identity call needs no permission, so also read one page of the first account to test the permissions.
       for await (const { key } of listAccounts(session, settings, signal)) {
         const region = await Region.open(session, { account: key, region: session.homeRegion, signal });
         await region.vpcs().read(undefined);

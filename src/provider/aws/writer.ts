@@ -10,7 +10,7 @@ import { isAssociated, toSubnet } from './resources.ts';
 import type { Session } from './session.ts';
 import type { AwsSettings } from './settings.ts';
 
-/** Changes subnets of AWS. None of these calls takes an idempotency token, so only the mark tells whether a creation has arrived. */
+/** Changes AWS subnets. None of these calls takes an idempotency token, so only the mark shows whether a creation has taken effect. */
 export function awsWriter(session: Session, settings: AwsSettings): Writer {
   return {
     actions: ['create_subnet', 'delete_subnet', 'tag_subnet', 'add_range', 'remove_range'],
@@ -25,7 +25,7 @@ export function awsWriter(session: Session, settings: AwsSettings): Writer {
       if (action.kind === 'create_subnet') return inspectCreation(region, action);
       const [found] = await region.findSubnets('subnet-id', action.subnet);
       if (!found) return {};
-      // A listing leaves out one that has failed, but it can be deleted all the same.
+      // Listings omit a subnet whose creation has failed, but such a subnet can still be deleted.
       const subnet = toSubnet({ ...found, State: undefined });
       if (found.State === 'pending') return { subnet, isPending: true };
       if (action.kind === 'delete_subnet') return { subnet, ...(await inspectDeletion(region, action.subnet)) };
@@ -58,10 +58,10 @@ async function inspectDeletion(region: Region, SubnetId: string): Promise<Inspec
   };
 }
 
-/** Removes first, which makes room under the limit of tags. */
+/** Removes tags before adding any, to stay within the limit on the number of tags. */
 function inspectTags(region: Region, { subnet, tags = {}, untags = [] }: TagSubnet, found: Subnet): Inspection {
   const Resources = [subnet];
-  // Never with an empty list: DeleteTags would remove every tag.
+  // Never send DeleteTags with an empty list, because that would remove every tag.
   if (untags.some((key) => tagOf(found, key) !== undefined)) {
     const Tags = untags.map((Key) => ({ Key }));
     return { next: region.change('DeleteTags', (ec2, options) => ec2.deleteTags({ Resources, Tags }, options)) };

@@ -7,9 +7,9 @@ import type { ProviderContext } from '../provider.ts';
 import { withShape } from '../shape.ts';
 import type { Credentials } from './credentials.ts';
 
-/** Of Microsoft.Network. */
+/** The API version of Microsoft.Network. */
 const VERSION = '2024-10-01';
-/** By this, the activity log finds a request and all that follows from it. */
+/** The header with the ID under which Azure's activity log records a request and its consequences. */
 export const REQUEST_ID = 'x-ms-correlation-request-id';
 
 interface ErrorBody {
@@ -26,14 +26,14 @@ export class Api {
     this.#context = context;
   }
 
-  /** @param target see {@link send} */
+  /** Reads one resource and checks it against a schema. @param target see {@link send} */
   get<Schema extends TSchema>(operation: string, target: string, schema: Schema, signal: AbortSignal) {
     return this.#context.call(operation, signal, async (attempt) =>
       withShape(schema, (await this.send(target, { signal: attempt })).body, 'Azure'),
     );
   }
 
-  /** One page. The target of the next one is in `next`. */
+  /** Reads one page of a list. `next` is the link to the next page, if there is one. */
   async list<Item extends TSchema>(operation: string, target: string, item: Item, signal: AbortSignal) {
     const nextLink = Type.Optional(Type.Union([Type.String(), Type.Null()]));
     const page = await this.get(operation, target, Type.Object({ value: Type.Array<TSchema>(item), nextLink }), signal);
@@ -41,9 +41,10 @@ export class Api {
   }
 
   /**
-   * One request, which is not repeated.
+   * Sends one request, without retries.
    *
-   * @param target a path, by default of Microsoft.Network's version, or a link from a response. One to another origin is refused, as it would get the token
+   * @param target a path or a link from a response. A path without a query gets the API version of Microsoft.Network. A link to another
+   *   origin is refused, because that origin would receive the token.
    */
   async send(target: string, request: Pick<JsonRequest, 'method' | 'body' | 'signal'>): Promise<JsonResponse> {
     const { origin, token, ca } = await this.#credentials.access(request.signal);
@@ -67,7 +68,7 @@ export class Api {
 
 function explain(status: number, body: unknown): Explanation {
   const { code, message = '' } = (body as ErrorBody | null | undefined)?.error ?? {};
-  // A 404 without the body of Azure is from something else, and says nothing about a resource.
+  // A 404 without Azure's error body comes from another server, so it does not mean that a resource is gone.
   if (typeof code !== 'string') return status === 404 ? { failure: 'denied' } : {};
   if (status === 401) return { message: `the token was rejected (${code})` };
   // A virtual network takes one change at a time.

@@ -9,7 +9,7 @@ import { withShape } from '../shape.ts';
 
 export const RESOURCE_MANAGER = 'https://management.azure.com';
 export const Origin = Type.String({ pattern: '^https://[A-Za-z0-9.-]+(?::\\d{1,5})?/?$' });
-/** The addresses are in the secret, and in no setting, with which an admin could have the secret sent anywhere. */
+/** The secret of a service principal. The URLs are in the secret because a setting would let an admin send the secret anywhere. */
 const Principal = Type.Object({
   tenantId: Type.String({ pattern: '^[A-Za-z0-9][A-Za-z0-9.-]*$' }),
   clientId: Type.String(),
@@ -24,9 +24,9 @@ const MARGIN_MS = 5 * 60_000;
 
 /** What a request to the Resource Manager needs. */
 export interface Access {
-  /** Who ippool is there, in words for an operator. */
+  /** A description, for operators, of the identity that ippool has in Azure. */
   readonly who: string;
-  /** Of the Resource Manager, without a slash at its end. The token is for nothing else. */
+  /** The origin of the Resource Manager, without a trailing slash. The token must not be sent anywhere else. */
   readonly origin: string;
   readonly token: string;
   readonly ca: string | undefined;
@@ -36,7 +36,7 @@ export interface Access {
 export interface Credentials {
   /** @throws ProviderError; the reason of the signal */
   access(signal: AbortSignal): Promise<Access>;
-  /** For a token that has been refused. */
+  /** Discards the cached token after Azure has rejected it. */
   forget(): void;
 }
 
@@ -47,14 +47,18 @@ export class ServicePrincipal implements Credentials {
   readonly #context: ProviderContext;
   #current: (Omit<Access, 'ca'> & { readonly secret: string; readonly until: number }) | undefined;
 
-  /** @param name and `caName` are those of secrets */
+  /** `name` and `caName` are the names of secrets. */
   constructor(name: string, caName: string | undefined, context: ProviderContext) {
     this.#name = name;
     this.#caName = caName;
     this.#context = context;
   }
 
-  /** Requests a token unless it has one for the secret as that is now. @throws ProviderError; the reason of the signal */
+  /**
+   * Returns the cached token, or requests a new one if it is about to expire or the secret has changed.
+   *
+   * @throws ProviderError, or the reason of the signal
+   */
   async access(signal: AbortSignal): Promise<Access> {
     const [name, caName] = [this.#name, this.#caName];
     const secret = await this.#context.readSecret(name);

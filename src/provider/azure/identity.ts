@@ -12,8 +12,8 @@ const REMEDIES: Readonly<Record<IdentityKind, string>> = {
 };
 
 /**
- * The identity that Azure gives the server itself. The library keeps and renews its token. The address of the Resource Manager
- * comes from the environment, and never from a setting, with which an admin could have that token sent anywhere.
+ * The managed or workload identity that Azure gives the server. The library caches and renews the token. The Resource Manager's URL comes
+ * from the environment, because a setting would let an admin send the token anywhere.
  */
 export class ServerIdentity implements Credentials {
   readonly #kind: IdentityKind;
@@ -49,7 +49,7 @@ export class ServerIdentity implements Credentials {
     this.#credential = undefined;
   }
 
-  /** Not `DefaultAzureCredential`, which would also run the command-line tools of Azure. */
+  /** Avoids `DefaultAzureCredential`, which would also run Azure's command-line tools. */
   #create(clientId: string | undefined, ca: string | undefined): Library.TokenCredential {
     const library = loadOptional('@azure/identity', '@azure/identity@4') as typeof Library;
     if (this.#kind === 'managed') return new library.ManagedIdentityCredential(clientId ? { clientId } : {});

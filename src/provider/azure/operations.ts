@@ -12,12 +12,12 @@ const Operation = Type.Object({
   error: Type.Optional(Type.Object({ code: Text, message: Text })),
 });
 
-/** Between two readings of an operation, unless Azure says otherwise. */
+/** The interval for polling an operation, unless Azure sends `Retry-After`. */
 const PAUSE_SECONDS = 2;
 const MAX_PAUSE_SECONDS = 30;
 const MAX_MESSAGE_LENGTH = 300;
 
-/** The call sends a change once, and then waits for its operation, as only that has the error. */
+/** Builds a call that sends a change once and then waits for its asynchronous operation, because only the operation reports errors. */
 export function callOf(api: Api, operation: string, path: string, request: { method: string; body?: object }): Call {
   return {
     operation,

@@ -5,8 +5,8 @@ import type { Api } from './api.ts';
 const Region = Type.Object({ name: Type.String() });
 
 /**
- * Listings are filtered by region here, not by Azure, so a misspelled one would look empty. A role that may not list regions is
- * no error: it can still read everything else.
+ * Checks that the regions exist. ippool filters listings by region itself, so a misspelled region would otherwise just look empty. The
+ * check is skipped if the role may not list regions, because such a role can still read everything else.
  *
  * @throws ProviderError `denied` for a region that the subscription does not have
  */

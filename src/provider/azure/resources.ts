@@ -1,5 +1,5 @@
-// Translates what Azure describes into resources. The id of a network is `GROUP/NAME`, and that of a subnet `GROUP/NETWORK/NAME`,
-// in small letters: Azure ignores case, and does not keep to one spelling. https://learn.microsoft.com/rest/api/virtualnetwork/
+// Translates Azure's responses into resources. A network's ID is `GROUP/NAME`, and a subnet's is `GROUP/NETWORK/NAME`. IDs are lowercase,
+// because Azure ignores case and does not spell them consistently. https://learn.microsoft.com/rest/api/virtualnetwork/
 import * as Type from 'typebox';
 import type { Static } from 'typebox';
 import { MARK_TAG } from '../../drift/action.ts';
@@ -61,12 +61,12 @@ const SEPARATOR = `_${MARK_TAG}_`;
 const MARKED = new RegExp(`^(.+)${SEPARATOR}([0-9a-f-]{36})$`);
 
 /**
- * A subnet has neither tags nor a description, so its name has the mark. A name never changes. As it is new, the PUT that creates
- * the subnet cannot replace another one.
+ * Appends the mark to a subnet's name, because an Azure subnet has neither tags nor a description. A name never changes. The mark also
+ * makes the name unique, so the PUT that creates the subnet cannot overwrite another subnet.
  */
 export const markedName = (name: string, mark: string): string => name + SEPARATOR + mark;
 
-/** From /subscriptions/ID/resourceGroups/GROUP/providers/NAMESPACE/TYPE/NAME, which may go on with /TYPE/NAME. */
+/** Derives an ID from the path /subscriptions/ID/resourceGroups/GROUP/providers/NAMESPACE/TYPE/NAME, optionally followed by /TYPE/NAME. */
 export function idOf(path: string): string {
   const segments = path.toLowerCase().split('/');
   return segments.filter((_, index) => index === 4 || (index >= 8 && index % 2 === 0)).join('/');
@@ -87,7 +87,7 @@ export function toNetwork({ id, name, tags, properties }: VirtualNetwork): Obser
   return { kind: 'network', ...named(idOf(id), name, tags ?? {}), cidrs };
 }
 
-/** Undefined if it has no prefix yet. */
+/** Translates a subnet. Returns undefined if it has no prefix yet. */
 export function toSubnet({ id: path, name: fullName, properties }: Subnet): ObservedSubnet | undefined {
   const cidrs = canonicalCidrs([properties.addressPrefix, ...(properties.addressPrefixes ?? [])]);
   if (cidrs.length === 0) return undefined;
@@ -105,7 +105,7 @@ export function toSubnet({ id: path, name: fullName, properties }: Subnet): Obse
   };
 }
 
-/** Its private addresses. An IP configuration may have a whole block. */
+/** Returns the private addresses of an interface. One IP configuration may contain a whole block. */
 export function addressesOfInterface({ id, name, tags, properties }: NetworkInterface): ObservedAddress[] {
   const { macAddress = '', virtualMachine, ipConfigurations } = properties;
   return ipConfigurations.flatMap(({ properties: { privateIPAddress, subnet } }) =>

@@ -14,13 +14,13 @@ export const SETTINGS = {
 export type IdentityKind = 'managed' | 'workload';
 
 export interface AzureSettings {
-  /** At least one of each. */
+  /** There is at least one subscription and at least one region. */
   readonly subscriptions: readonly string[];
   readonly regions: readonly string[];
   /** The name of a secret with a service principal, or the kind of the server's own identity. */
   readonly login: { readonly secret: string } | { readonly identity: IdentityKind };
   readonly hasOutboundAccess: boolean;
-  /** The name of a secret. */
+  /** The name of the secret with the CA certificates. */
   readonly ca: string | undefined;
 }
 

@@ -1,3 +1,9 @@
+/*
+ * The provider for Azure. `Api` calls the Resource Manager's REST API, with a token from a service principal (credentials.ts) or from the
+ * server's own identity (identity.ts). This file lists the resources, and resources.ts translates them. writer.ts creates and deletes
+ * subnets, and operations.ts waits for these asynchronous changes to finish.
+ */
+
 import type { Static } from 'typebox';
 import type { Resource } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
@@ -34,7 +40,7 @@ function azureProvider(settings: AzureSettings, context: ProviderContext): Provi
   const api = new Api(credentials, context);
   const pathOf = (id: string, name: string) => `/subscriptions/${id}/providers/Microsoft.Network/${name}`;
 
-  /** Azure lists a whole subscription, of which a listing keeps one region. */
+  /** Azure lists a whole subscription at once, so each listing filters the result by its region. */
   async function* list<Collection extends typeof NETWORKS | typeof INTERFACES, R extends Resource>(
     { account, region, checkpoint, signal }: Listing,
     { name, operation, item }: Collection,

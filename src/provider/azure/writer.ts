@@ -16,7 +16,7 @@ import { idOf, markedName, parentOf, pathOf, type Subnet, toSubnet, VirtualNetwo
 import type { AzureSettings } from './settings.ts';
 
 // https://learn.microsoft.com/azure/azure-resource-manager/management/resource-name-rules
-/** Of the 80 characters of a name, the mark takes 44. */
+/** A subnet name may have 80 characters, of which the mark takes 44. */
 const NAME = /^[A-Za-z0-9][\w.-]{0,35}$/;
 /** Azure's services find their subnets by exactly these names, which leave no room for the mark. */
 const FIXED_NAME = /^(?:Gateway|AzureFirewall|AzureFirewallManagement|AzureBastion|RouteServer)Subnet$/i;
@@ -50,7 +50,7 @@ export function azureWriter(api: Api, settings: AzureSettings): Writer {
 
 function callsOf(action: ProviderAction, { subscriptions, regions, hasOutboundAccess }: AzureSettings): PlannedCall[] {
   const { kind, account, region } = action;
-  // A provider changes nothing that it does not read.
+  // Refuse an action in an account or region that the provider does not read.
   const accounts = subscriptions.map((id) => `azure:${id}`);
   requireThat(
     accounts.includes(account),
@@ -87,7 +87,7 @@ function callsOf(action: ProviderAction, { subscriptions, regions, hasOutboundAc
   ];
 }
 
-/** Those of a virtual network. The path of that has no region, so the region is checked here. */
+/** Reads the subnets of a virtual network. The network's path does not include its region, so the region is checked here. */
 async function readSubnets(api: Api, action: ProviderAction, network: string, signal: AbortSignal): Promise<Subnet[]> {
   const { location, properties } = await api.get(
     'VirtualNetworks_Get',
@@ -107,7 +107,7 @@ function inspectCreation(
 ): Inspection {
   const ours = subnets.find(({ name }) => name.endsWith(markedName('', action.mark)));
   if (!ours) {
-    // Without the member, this version of the API gives VMs implicit internet access.
+    // Without `defaultOutboundAccess`, this version of the API gives VMs implicit internet access.
     const body = { properties: { addressPrefix: action.cidr, defaultOutboundAccess: settings.hasOutboundAccess } };
     return {
       subnet: subnets.map(toSubnet).find((each) => each?.cidrs.includes(action.cidr)),

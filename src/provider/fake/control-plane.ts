@@ -2,7 +2,7 @@ import type { Location, ObservedSubnet } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
 import type { Receipt } from '../writer.ts';
 
-/** The resources that it changes. */
+/** The parts of the fake site that the control plane reads and changes. */
 interface Site {
   time(): number;
   current(location: Location, kind: 'subnet'): ObservedSubnet[];
@@ -12,20 +12,20 @@ interface Site {
 
 /** What happens to one request that changes something. */
 export type Fate =
-  /** It has no effect, and the response says so. */
+  /** The request has no effect, and the response says so. */
   | 'throttled'
   | 'denied'
-  /** It never arrives. */
+  /** The request never arrives. */
   | 'lost_request'
-  /** It has its effect, but the response never arrives. */
+  /** The request takes effect, but the response never arrives. */
   | 'lost_response'
-  /** The caller gives up, and it arrives so many milliseconds later. */
+  /** The caller gives up, and the request arrives `lateMs` milliseconds later. */
   | { readonly lateMs: number };
 
 export interface WriteFaults {
-  /** Called for each request that changes something, which waits for it. Undefined: it is processed as usual. */
+  /** Decides the fate of each write request, which waits for the result. Undefined lets the request proceed normally. */
   fate?: (call: FakeCall) => Fate | undefined | Promise<Fate | undefined>;
-  /** Eventual consistency: called for each read, which shows the subnets of so many milliseconds ago; at most an hour. */
+  /** Simulates eventual consistency. Each read calls it, and sees the subnets as they were that many milliseconds ago, at most an hour. */
   staleMs?: () => number;
 }
 
@@ -33,30 +33,30 @@ export interface WriteFaults {
 export interface FakeCall extends Location {
   readonly operation: string;
   readonly cidr: string;
-  /** The fake logs it, and ignores it, as AWS has none for CreateSubnet. */
+  /** The idempotency token. The fake logs it but otherwise ignores it, because AWS has no such token for CreateSubnet. */
   readonly token: string;
   readonly requestId: string;
-  /** Absent: it has had no effect, or none yet. */
+  /** Absent if the call has not taken effect. */
   effect?: Effect;
 }
 
-/** A subnet before and after a call; undefined: it does not exist. */
+/** A subnet before and after a call. Undefined means that the subnet does not exist. */
 export interface Effect {
   readonly before: ObservedSubnet | undefined;
   readonly after: ObservedSubnet | undefined;
 }
 
-/** The log forgets the oldest beyond so many. */
+/** The maximum length of the call log. The oldest calls are dropped first. */
 const MAX_CALLS = 10_000;
 const MAX_STALE_MS = 3_600_000;
 
-/** Where a fake site receives changes. It logs them, and loses, delays, and hides them as its faults say. */
+/** Receives the write requests of a fake site. It logs them, and drops, delays, or hides them according to `faults`. */
 export class ControlPlane {
   faults: WriteFaults = {};
-  /** In the order in which they were sent. */
+  /** The log of write requests, in the order in which they were sent. */
   readonly calls: FakeCall[] = [];
   readonly #site: Site;
-  /** What stale reads undo, the oldest first. */
+  /** The recent changes, oldest first, which a stale read rolls back. */
   #recent: (Effect & Location & { readonly at: number })[] = [];
   #late: { readonly at: number; readonly arrive: () => void }[] = [];
   #requests = 0;
@@ -78,9 +78,9 @@ export class ControlPlane {
   }
 
   /**
-   * Receives a request.
+   * Receives a write request.
    *
-   * @param process what it does to the subnets that really exist; it throws to refuse
+   * @param process computes the request's effect on the actual subnets, or throws to refuse the request
    * @throws ProviderError
    */
   async send(
@@ -108,7 +108,7 @@ export class ControlPlane {
     throw new ProviderError('transient', `${call.operation} got no response`);
   }
 
-  /** Lets the late requests arrive whose time has come. Every read and every request does it. */
+  /** Delivers the delayed requests that are due. Every read and every request calls this method. */
   deliver(): void {
     const now = this.#site.time();
     const due = this.#late.filter(({ at }) => at <= now).sort((a, b) => a.at - b.at);

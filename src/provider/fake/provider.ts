@@ -13,7 +13,7 @@ export function fakeProvider(
   context: ProviderContext,
   capabilities: readonly Capability[] = ['networks', 'subnets', 'addresses', 'vms'],
 ): Provider {
-  /** By how much the site's clock is ahead, as the last response has shown; the SDK of AWS does the same. */
+  /** How far the site's clock is ahead of ours, according to the last response. The AWS SDK corrects clock skew in the same way. */
   let offsetMs = 0;
 
   const send = <T>(request: Omit<FakeRequest, 'time'>, signal: AbortSignal, respond: () => T): Promise<T> =>

@@ -3,40 +3,40 @@ import { type Failure, ProviderError } from '../error.ts';
 import type { Page, ProviderAccount } from '../provider.ts';
 import { ControlPlane } from './control-plane.ts';
 
-/** What is wrong with a fake site. Each may be changed at any time. */
+/** The faults to inject into a fake site. Each may be changed at any time. */
 export interface Faults {
   /** Every n-th request is throttled. */
   throttleEvery?: number;
-  /** Called for each request, which waits for it, and fails if it returns a failure. */
+  /** Called for each request, which waits for the result. Returning a failure makes the request fail. */
   intercept?: (request: FakeRequest) => Failure | undefined | Promise<Failure | undefined>;
-  /** Pages in turn are empty, full, and half full, and each repeats the last resource of the one before. */
+  /** Makes pages cycle through empty, full, and half full. Each page that is not empty also repeats the last resource before it. */
   hasRaggedPages?: boolean;
-  /** Ids of resources on a host that is down: listings that would have one lack it, and say that they are partial. */
+  /** The IDs of resources on a host that is down. Listings omit them, and report that they are partial. */
   unreadable?: readonly string[];
-  /** Listings say that they never have everything. */
+  /** Makes every listing report that it is only a sample. */
   isSample?: boolean;
-  /** Eventual consistency: so many listings of its kind and location do not show a change yet. */
+  /** Simulates eventual consistency: a change stays invisible for this many listings of its kind and location. */
   lag?: number;
-  /** By how much the site's clock is ahead; milliseconds. */
+  /** How far the site's clock is ahead, in milliseconds. */
   skewMs?: number;
 }
 
 export interface FakeRequest extends Partial<Location> {
   readonly operation: string;
-  /** When it was signed; milliseconds since 1970. */
+  /** When the request was signed, in milliseconds since 1970. */
   readonly time: number;
-  /** The id behind which a listing continues. */
+  /** The ID after which the listing continues. */
   readonly after?: string | undefined;
 }
 
 /** The resources of one kind in one location. */
 interface Shelf {
   readonly resources: Map<string, Resource>;
-  /** Changes that listings do not show yet; without a resource, it is removed. */
+  /** The changes that listings do not show yet. A change without a resource is a removal. */
   changes: { readonly id: string; readonly resource: Resource | undefined; lag: number }[];
 }
 
-/** A request that was signed longer ago, or ahead, is refused, as by AWS; milliseconds. */
+/** As in AWS, a request is refused if its signing time differs from the site's clock by more than this, in milliseconds. */
 const MAX_SKEW_MS = 5 * 60_000;
 
 /** A fake cloud in RAM, with the faults of real ones. It is for tests, and for trying discovery without a cloud. */
@@ -44,7 +44,7 @@ export class FakeSite {
   faults: Faults = {};
   pageSize = 100;
   accounts: ProviderAccount[] = [];
-  /** How many it has received. */
+  /** The number of requests received. */
   requests = 0;
   readonly control: ControlPlane = new ControlPlane(this);
   readonly #now: () => number;
@@ -53,7 +53,7 @@ export class FakeSite {
   readonly #changed = new Set<string>();
   #wake: (() => void) | undefined;
 
-  /** @param initial what a location has until it is changed; it is computed for each request, and so takes no RAM */
+  /** @param initial returns a location's resources until they are first changed; it is called for each request, which saves memory */
   constructor(now: () => number, initial: (location: Location) => readonly Resource[] = () => []) {
     this.#now = now;
     this.#initial = initial;
@@ -74,7 +74,7 @@ export class FakeSite {
     this.#change(location, kind, id, undefined);
   }
 
-  /** What really exists, whatever listings show. */
+  /** Returns the resources that actually exist, including changes that listings do not show yet. */
   current<K extends ResourceKind>(location: Location, kind: K): Extract<Resource, { kind: K }>[] {
     const { resources, changes } = this.#shelfOf(location, kind);
     const shelf = { resources: new Map(resources), changes: changes.map((change) => ({ ...change, lag: 0 })) };
@@ -87,7 +87,7 @@ export class FakeSite {
     return this.#now() + (this.faults.skewMs ?? 0);
   }
 
-  /** Admits a request. @throws ProviderError as the faults say */
+  /** Counts a request and applies the configured faults to it. @throws ProviderError if a fault makes it fail */
   async receive(request: FakeRequest): Promise<void> {
     const { throttleEvery, intercept } = this.faults;
     this.control.deliver();
@@ -98,10 +98,9 @@ export class FakeSite {
   }
 
   /**
-   * The page behind an id, or the first one.
+   * Returns the page that follows the ID `after`, or the first page. Its checkpoint is the ID after which the next page begins.
    *
-   * @param number of the page, from 0
-   * @returns as its checkpoint, the id behind which the next one begins
+   * @param number the number of the page, from 0
    * @throws ProviderError `gone` if there is no such account or region
    */
   page(location: Location, kind: ResourceKind, number: number, after = ''): Page {

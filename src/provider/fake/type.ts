@@ -4,7 +4,7 @@ import type { ProviderSettings, ProviderType } from '../provider.ts';
 import { fakeProvider } from './provider.ts';
 import { FakeSite } from './site.ts';
 
-/** A fake site that follows from its settings: in each region of each account, one network with subnets. */
+/** A fake site that is generated from its settings. Each region of each account has one network with subnets. */
 export const FAKE: ProviderType = {
   name: 'fake',
   settings: {
@@ -29,7 +29,7 @@ export const FAKE: ProviderType = {
   },
 };
 
-/** Account a has 10.a.0.0/16, its region r a /21 of that, and each subnet a /27, so that nothing overlaps. */
+/** Account number `a` gets 10.a.0.0/16, each of its regions a /21 of that, and each subnet a /27, so that nothing overlaps. */
 function resourcesIn({ account, region }: Location, subnets: number): Resource[] {
   const [a = 0, r = 0] = [account, region].map((name) => Number(/\d+$/.exec(name)?.[0]));
   const at = (offset: number) => `10.${a}.${(r - 1) * 8 + (offset >> 8)}.${offset & 255}`;

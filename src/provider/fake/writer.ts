@@ -12,10 +12,10 @@ type Tags = Readonly<Record<string, string>>;
 type Operation = 'CreateSubnet' | 'DeleteSubnet' | 'AddTags' | 'RemoveTags' | 'AddRange' | 'RemoveRange';
 
 /**
- * Changes a fake site. It takes a second call for the tags of a new subnet, so that a creation can fail half way. Like a real
- * cloud, it deletes whatever is empty, with or without a mark. Without a parent, it creates the same CIDR any number of times.
+ * Changes a fake site. Tagging a new subnet needs a second call, so that a creation can fail halfway. Like a real cloud, the site deletes
+ * any empty subnet, with or without a mark. Without a parent, it allows the same CIDR to be created any number of times.
  *
- * @param read sends a request that changes nothing
+ * @param read sends a request that reads the subnets
  */
 export function fakeWriter(
   site: FakeSite,

@@ -3,22 +3,22 @@ import { type Explanation, requestJson } from '../json-request.ts';
 import type { ProviderContext } from '../provider.ts';
 import type { Credentials } from './credentials.ts';
 
-/** Each of these calls needs the permission of its name, such as `compute.networks.list`. */
+/** Listing a collection needs the permission with the same name, such as `compute.networks.list`. */
 export type Collection =
   'regions' | 'networks' | 'subnetworks' | 'addresses' | 'globalAddresses' | 'instances' | 'regionOperations';
 
 export interface ListRequest {
   readonly collection: Collection;
-  /** Below `projects/`, such as `shop/global/networks`. */
+  /** The path relative to `projects/`, such as `shop/global/networks`. */
   readonly path: string;
-  /** The members of an item to send. Without this, an instance comes with its metadata, which often has secrets. */
+  /** The fields to request for each item. Without this list, an instance would include its metadata, which often contains secrets. */
   readonly fields: readonly string[];
-  /** Which items to send, such as `status != DONE`. */
+  /** A filter for the items, such as `status != DONE`. */
   readonly filter?: string;
   readonly signal: AbortSignal;
 }
 
-/** Pub/Sub has no parameter for the time for which a pull waits. What it sends to one that was given up comes again. */
+/** How long to wait for a pull, because Pub/Sub has no timeout parameter. Messages that it sends to an abandoned pull are redelivered. */
 const WAIT_MS = 20_000;
 /** Rate quotas refill once a minute, and the response has no `Retry-After`. */
 const QUOTA_MS = 60_000;
@@ -29,8 +29,8 @@ interface ErrorBody {
 }
 
 /**
- * The REST APIs of Compute Engine and Pub/Sub. Their addresses come from the variables that gcloud has for them, and never from a
- * setting, with which an admin could have the server's token sent anywhere.
+ * The REST APIs of Compute Engine and Pub/Sub. Their URLs can be overridden only by gcloud's environment variables, because a setting would
+ * let an admin send the server's token anywhere.
  */
 export class Api {
   readonly #credentials: Credentials;
@@ -56,7 +56,7 @@ export class Api {
         items = [],
         nextPageToken,
       } = (page ?? {}) as { kind?: string; items?: unknown[]; nextPageToken?: string };
-      // An empty list has no `items`, so only its kind tells it from any other JSON.
+      // An empty list has no `items`, so only `kind` distinguishes it from unrelated JSON.
       if (!kind) throw new ProviderError('transient', `The response for ${path} is not a Compute Engine list`);
       return { items, ...(nextPageToken && { next: nextPageToken }) };
     });
@@ -74,10 +74,10 @@ export class Api {
     return all;
   }
 
-  /** Undefined if there is none. @param path below `projects/` */
+  /** Reads one resource, or returns undefined if it does not exist. @param path relative to `projects/` */
   async find(collection: Collection, path: string, signal: AbortSignal): Promise<unknown> {
     try {
-      // An empty response must not pass for none.
+      // An empty response must not be mistaken for a missing resource.
       return (
         (await this.#context.call(`${collection}.get`, signal, (attempt) =>
           this.send('GET', path, undefined, attempt),
@@ -89,7 +89,7 @@ export class Api {
     }
   }
 
-  /** One request to Compute Engine, which is not repeated. @param path below `projects/`, with its query */
+  /** Sends one request to Compute Engine, without retries. @param path relative to `projects/`, including any query */
   send(method: string, path: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
     const base = this.#base('COMPUTE', 'https://compute.googleapis.com/compute/v1/');
     return this.#request(method, `${base}projects/${path}`, body, signal);
@@ -124,12 +124,12 @@ export class Api {
 
 function explain(status: number, body: unknown): Explanation {
   const { message, errors } = (body as ErrorBody | null | undefined)?.error ?? {};
-  // A 404 without Google's body is from something else, and says nothing about a project.
+  // A 404 without Google's error body comes from another server, so it does not mean that a resource is gone.
   if (typeof message !== 'string') return status === 404 ? { failure: 'denied' } : {};
   // Compute Engine throttles with 403. https://cloud.google.com/compute/api-quota
   if (status === 429 || /^(userR|r)ateLimitExceeded$/.test(errors?.[0]?.reason ?? ''))
     return { failure: 'throttled', message, retryAfterMs: QUOTA_MS };
-  // Another change has come first, or is under way. This one has had no effect, and may succeed after reading again.
+  // A concurrent change came first, or is still running. This request had no effect, and may succeed after the resource is read again.
   if (status === 412 || errors?.[0]?.reason === 'resourceNotReady') return { failure: 'throttled', message };
   // Only the message names the field.
   if (status === 400 && message.includes('pageToken'))

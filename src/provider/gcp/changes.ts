@@ -5,7 +5,7 @@ interface PullResponse {
   readonly receivedMessages?: readonly { readonly ackId: string; readonly message?: { readonly data?: string } }[];
 }
 
-/** What matters here of an entry of Cloud Audit Logs. */
+/** The fields of a Cloud Audit Logs entry that ippool reads. */
 interface LogEntry {
   readonly resource?: { readonly labels?: { readonly project_id?: unknown } };
 }

@@ -5,12 +5,12 @@ import { loadOptional } from '../optional-package.ts';
 import type { ProviderContext } from '../provider.ts';
 import type { GcpSettings } from './settings.ts';
 
-/** What a token allows at most, whatever the roles of its account are. One for writing is requested only to send a change. */
+/** The OAuth scopes, which limit a token regardless of its account's roles. A write token is requested only to send a change. */
 export const SCOPES = {
   read: ['https://www.googleapis.com/auth/compute.readonly', 'https://www.googleapis.com/auth/pubsub'],
   write: ['https://www.googleapis.com/auth/compute'],
 } as const;
-/** Version 11 requires Node 22. */
+/** Asks for version 10 of the library, because version 11 requires Node 22. */
 const load = () => loadOptional('google-auth-library', 'google-auth-library@10') as typeof Library;
 
 /** What the library throws when a request for a token fails. */
@@ -38,7 +38,7 @@ export class Credentials {
     return Object.fromEntries(await client.getRequestHeaders().catch(refuse));
   }
 
-  /** The address of the service account, if the credentials tell it. */
+  /** Returns the email address of the service account, if the credentials include it. */
   async describe(): Promise<string> {
     const { client_email } = await (await this.#auth()).getCredentials().catch(refuse);
     return client_email ?? 'Application Default Credentials';
@@ -46,7 +46,7 @@ export class Credentials {
 
   async #client(): Promise<Library.AuthClient> {
     return (await this.#auth()).getClient().catch(() => {
-      // The library would never look for the metadata server again.
+      // Discard this instance, because the library would otherwise never look for the metadata server again.
       this.#current = undefined;
       const remedy =
         'give the machine a service account, set GOOGLE_APPLICATION_CREDENTIALS, or name a secret in settings.credentials';
@@ -64,10 +64,10 @@ export class Credentials {
     if (secret === undefined) {
       this.#current = { secret, auth: new GoogleAuth(options) };
     } else {
-      // Only a key: the other kinds of credentials name URLs, files, and commands, which the library would use.
+      // Accept only a key. Other kinds of credentials name URLs, files, and commands, which the library would use.
       const { client_email: email, private_key: key, private_key_id: keyId } = keyIn(secret, name ?? '');
       const authClient = new JWT({ email, key, keyId, scopes: options.scopes });
-      // It signs its own tokens, so that no request for one is needed. https://google.aip.dev/auth/4111
+      // The client signs its own tokens, so it need not request one. https://google.aip.dev/auth/4111
       authClient.useJWTAccessWithScope = true;
       const credentials = { client_email: email };
       this.#current = { secret, auth: new GoogleAuth({ ...options, authClient, credentials }) };

@@ -18,19 +18,19 @@ export interface Change {
   readonly operation: 'subnetworks.insert' | 'subnetworks.delete' | 'subnetworks.patch';
   /** Such as `shop/regions/europe-west1`. */
   readonly region: string;
-  /** Absent for an insertion. */
+  /** The name of the subnetwork. Absent for an insertion. */
   readonly subnetwork?: string;
   readonly body?: object;
 }
 
 const METHODS = { 'subnetworks.insert': 'POST', 'subnetworks.delete': 'DELETE', 'subnetworks.patch': 'PATCH' } as const;
-/** A wait lasts up to two minutes, but Google may end it at once when it is overloaded. */
+/** The pause between two wait requests. A wait lasts up to two minutes, but Google may return at once when it is overloaded. */
 const PAUSE_MS = 1000;
 const MAX_MESSAGE_LENGTH = 300;
 
 /**
- * The call sends the change once, and then waits for its operation, as only that has the error. If the wait is cut short, Google
- * responds to the same token with the same operation.
+ * Builds a call that sends the change once and then waits for its operation, because only the operation reports errors. If the wait is
+ * interrupted, a retry with the same token gets the same operation.
  */
 export function callOf(api: Api, { operation, region, subnetwork, body }: Change): Call {
   const path = `${region}/subnetworks${subnetwork === undefined ? '' : `/${subnetwork}`}`;
@@ -48,7 +48,7 @@ export function callOf(api: Api, { operation, region, subnetwork, body }: Change
   };
 }
 
-/** Whether an operation on a subnetwork is under way, whoever has begun it. */
+/** Whether an operation on a subnetwork is running, no matter who started it. */
 export async function isChanging(api: Api, region: string, subnetwork: string, signal: AbortSignal): Promise<boolean> {
   const operations = await api.listAll<Operation>({
     collection: 'regionOperations',
@@ -70,7 +70,7 @@ async function waitFor(api: Api, region: string, begun: Operation, signal: Abort
     return operation;
   } catch (error) {
     if (!(error instanceof ProviderError)) throw error;
-    // Google has accepted the change, so no refusal of this request means that it has had no effect.
+    // Google has accepted the change, so it may take effect even if the wait request is refused.
     throw new ProviderError(
       'transient',
       `The outcome of ${begun.name} is unknown: ${error.message}`,

@@ -29,7 +29,7 @@ export class Project {
   readonly #api: Api;
   readonly #listing: Listing;
   readonly #id: string;
-  /** The links to the networks of subnetworks: by their project, and then by their name. */
+  /** Caches the link to each subnetwork's network, by project and then by subnetwork name. */
   readonly #networks = new Map<string, ReadonlyMap<string, string>>();
 
   constructor(api: Api, listing: Listing) {
@@ -58,7 +58,7 @@ export class Project {
     ];
   }
 
-  /** The static ones, and then those of the instances in each zone. */
+  /** Returns the steps that list the static addresses, and then the addresses of the instances in each zone. */
   async addresses(): Promise<Step<ObservedAddress>[]> {
     const reserved = this.#step('addresses', this.#addresses(), async (items) => {
       const addresses: ObservedAddress[] = [];
@@ -74,12 +74,12 @@ export class Project {
     return [reserved, ...ofInstances];
   }
 
-  /** All in the region. */
+  /** Returns all subnetworks in the region. */
   listSubnetworks(): Promise<Subnetwork[]> {
     return this.#api.listAll(this.#subnetworks(this.#id));
   }
 
-  /** What in this project and region may use a subnetwork: the interfaces of its instances, and its static addresses. */
+  /** Returns the possible users of a subnetwork in this project and region: the interfaces of instances, and the static addresses. */
   async listUsers(): Promise<{ interfaces: Interface[]; addresses: Address[] }> {
     const interfaces: Interface[] = [];
     for (const zone of await this.#zones()) {
@@ -99,7 +99,9 @@ export class Project {
     return (found.zones ?? []).map(nameIn).sort();
   }
 
-  /** An internal address names only its subnetwork. Its network stays unknown if the host project may not be read. */
+  /**
+   * Adds the network to an internal address, which names only its subnetwork. The network stays unknown if the host project is unreadable.
+   */
   async #placed(address: Address): Promise<Address> {
     if (address.network || !address.subnetwork) return address;
     const host = projectIn(address.subnetwork);
@@ -133,7 +135,7 @@ export class Project {
     return { collection, path: `${project}/${path}`, fields, signal: this.#listing.signal };
   }
 
-  /** @param translate gives undefined for an item that is left out */
+  /** @param translate converts the items of a page, and returns undefined for each item to skip */
   #step<R extends Resource>(
     name: string,
     request: ListRequest,

@@ -5,14 +5,14 @@ import type { PlannedCall } from '../writer.ts';
 import { describeMark } from './resources.ts';
 import { type GcpSettings, REGION } from './settings.ts';
 
-/** Of everything in Compute Engine, after RFC 1035. */
+/** The format of resource names in Compute Engine, which follows RFC 1035. */
 const NAME = /^[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 const NAME_RULE = 'up to 63 lowercase letters, digits, and hyphens that begin with a letter, such as web-1';
 
 /** See `Writer.callsOf`. */
 export function callsOf(action: ProviderAction, { projects, regions }: GcpSettings): PlannedCall[] {
   const { kind, account, region, cidr } = action;
-  // A provider changes nothing that it does not read.
+  // Refuse an action in a project or region that the provider does not read.
   const accounts = projects.map((project) => `gcp:${project}`);
   requireThat(accounts.includes(account), 'account', `a project that the provider reads, such as ${accounts[0] ?? ''}`);
   const rule = `a region that the provider reads, such as ${regions?.[0] ?? 'europe-west1'}`;
@@ -35,7 +35,7 @@ export function callsOf(action: ProviderAction, { projects, regions }: GcpSettin
 /** The project of an action that {@link callsOf} accepts. */
 export const projectOf = ({ account }: ProviderAction): string => account.slice('gcp:'.length);
 
-/** The new subnetwork. Of the tags, it has only the mark. */
+/** Builds the request body for a new subnetwork. The mark is the only tag that it stores. */
 export function insertionOf(action: CreateSubnet): Record<string, string> {
   return {
     name: action.name,

@@ -10,7 +10,7 @@ type Labels = Readonly<Record<string, string>>;
 
 export interface Network {
   readonly name: string;
-  /** Only of a legacy network, which has no subnetworks. */
+  /** Set only for a legacy network, which has no subnetworks. */
   readonly IPv4Range?: string;
   readonly internalIpv6Range?: string;
   readonly autoCreateSubnetworks?: boolean;
@@ -21,7 +21,7 @@ export interface Subnetwork {
   readonly network: string;
   readonly description?: string;
   readonly purpose?: string;
-  /** Changes with every change; a patch must have the current one. */
+  /** Changes with every update. A patch must include the current value. */
   readonly fingerprint?: string;
   readonly ipCidrRange?: string;
   readonly gatewayAddress?: string;
@@ -58,7 +58,7 @@ export interface Instance {
 
 export type Interface = NonNullable<Instance['networkInterfaces']>[number];
 
-/** What is requested of each. */
+/** The fields to request for each type of resource. */
 export const FIELDS = {
   network: ['name', 'IPv4Range', 'internalIpv6Range', 'autoCreateSubnetworks'] satisfies (keyof Network)[],
   subnetwork: [
@@ -98,7 +98,7 @@ export function reservedIn(primary: Cidr): string[] {
   return [first, first + 1n, last - 1n, last].map((value) => formatAddress(4, value)).sort();
 }
 
-/** A subnetwork has no labels, so its description has the mark. Nobody can change that after its creation. */
+/** Returns the description that stores the mark, because a subnetwork has no labels. A description cannot be changed after creation. */
 export const describeMark = (mark: string): string => `${MARK_TAG}=${mark}`;
 
 function tagsIn(description = ''): Labels {
@@ -109,7 +109,7 @@ function tagsIn(description = ''): Labels {
 /** Every other purpose, such as proxies, NAT, or Private Service Connect, leaves all addresses to Google. */
 const PURPOSES_FOR_VMS: readonly string[] = ['PRIVATE', 'PRIVATE_RFC_1918'];
 
-/** Undefined if it has no range yet. */
+/** Translates a subnetwork. Returns undefined if it has no range yet. */
 export function toSubnet(subnetwork: Subnetwork): ObservedSubnet | undefined {
   const { name, ipCidrRange, secondaryIpRanges = [], internalIpv6Prefix, externalIpv6Prefix } = subnetwork;
   const secondary = secondaryIpRanges.map((range) => range.ipCidrRange);
@@ -128,12 +128,16 @@ export function toSubnet(subnetwork: Subnetwork): ObservedSubnet | undefined {
   };
 }
 
-/** A range of a network outside its subnetworks, which a service gets, such as Cloud SQL or an encrypted Interconnect. */
+/** Whether an address is a range outside the subnetworks that is reserved for a service, such as Cloud SQL or an encrypted Interconnect. */
 function isServiceRange({ prefixLength, network, subnetwork }: Address): boolean {
   return Boolean(prefixLength && network && !subnetwork);
 }
 
-/** Undefined for any other address. @param id in a region, a subnetwork may have the same name */
+/**
+ * Translates a service range into a reserved subnet, and returns undefined for any other address.
+ *
+ * @param id the ID to use, because a subnetwork in the same region may have the same name as the range
+ */
 export function toServiceRange(range: Address, id: string): ObservedSubnet | undefined {
   const { name, labels, address = '', prefixLength = 0, network = '' } = range;
   const cidrs = canonicalCidrs([`${address}/${prefixLength}`]);
@@ -141,7 +145,10 @@ export function toServiceRange(range: Address, id: string): ObservedSubnet | und
   return { kind: 'subnet', ...named(id, name, labels), network: nameIn(network), cidrs, is_reserved: true };
 }
 
-/** Several for a block in a subnetwork, as Cloud Run reserves them. None if it has no address yet, or is the range of a service. */
+/**
+ * Translates a static address. A block in a subnetwork, such as Cloud Run reserves, gives several addresses. Returns an empty list for a
+ * service range, or if no address is assigned yet.
+ */
 export function toStaticAddresses(address: Address, project: string): ObservedAddress[] {
   if (isServiceRange(address)) return [];
   const { name, labels, address: first = '', prefixLength } = address;
@@ -156,8 +163,8 @@ export function toStaticAddresses(address: Address, project: string): ObservedAd
 }
 
 /**
- * Of each interface: its IPv4 address, the first of its IPv6 range, and its aliases. Alias ranges in a secondary range are left
- * out: every node of a Kubernetes cluster has 256 addresses there.
+ * Returns, for each interface, its IPv4 address, the first address of its IPv6 range, and its aliases. Alias ranges in a secondary range
+ * are omitted unless they are a single address, because every Kubernetes node has 256 addresses there.
  */
 export function addressesOfInstance(instance: Instance, project: string): ObservedAddress[] {
   const { id, name, labels, hostname, networkInterfaces = [] } = instance;

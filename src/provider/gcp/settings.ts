@@ -10,14 +10,14 @@ export const SETTINGS = {
 } as const;
 
 export interface GcpSettings {
-  /** At least one. */
+  /** The project IDs, at least one. */
   readonly projects: readonly string[];
   readonly regions: readonly string[] | undefined;
   readonly credentials: string | undefined;
   readonly subscription: string | undefined;
 }
 
-// These become parts of paths. An old project has a domain before its id, as in example.com:shop.
+// These values become parts of URL paths. The ID of an old project begins with a domain, as in example.com:shop.
 const PROJECT = /^(?:[a-z0-9][a-z0-9.-]*:)?[a-z][a-z0-9-]{2,28}[a-z0-9]$/;
 export const REGION = /^[a-z]+-[a-z]+\d+$/;
 const SUBSCRIPTION = /^projects\/[a-z0-9][a-z0-9.:-]*\/subscriptions\/[A-Za-z][\w.~+-]{2,254}$/;

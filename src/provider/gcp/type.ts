@@ -1,3 +1,9 @@
+/*
+ * The provider for Google Cloud. `Api` calls the REST APIs with a token from credentials.ts. A `Project` lists the resources of one project
+ * and region, and resources.ts translates them. writer.ts changes subnetworks with the requests from requests.ts, and operations.ts waits
+ * for each change to finish. changes.ts receives change events from Pub/Sub.
+ */
+
 import type { Resource } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
 import type { Listing, Provider, ProviderContext, ProviderType } from '../provider.ts';
@@ -49,7 +55,7 @@ function gcpProvider(settings: GcpSettings, context: ProviderContext): Provider 
   };
 }
 
-/** Those of the first project that may be read: one that refuses, or has been deleted, must not end the sync of the others. */
+/** Returns the regions of the first readable project. A project that denies access, or was deleted, must not end the sync of the others. */
 async function listRegions(api: Api, [project, ...others]: readonly string[], signal: AbortSignal): Promise<string[]> {
   try {
     const request = { collection: 'regions', path: `${project ?? ''}/regions`, fields: ['name'], signal } as const;

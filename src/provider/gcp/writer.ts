@@ -18,16 +18,12 @@ import { callsOf, insertionOf, projectOf } from './requests.ts';
 import { nameIn, projectIn, reservedIn, type Subnetwork, toSubnet } from './resources.ts';
 import type { GcpSettings } from './settings.ts';
 
-/** How far an action has got, with the change that is missing. */
+/** The progress of an action, and the change that is still needed. */
 interface Progress extends Pick<Inspection, 'subnet' | 'usedBy'> {
   readonly change?: Omit<Change, 'region'>;
 }
 
-/**
- * Changes subnetworks of Google Cloud.
- *
- * @param reading and `writing` differ in the scopes of their tokens
- */
+/** Changes subnetworks of Google Cloud. The clients `reading` and `writing` differ in the scopes of their tokens. */
 export function gcpWriter(reading: Api, writing: Api, settings: GcpSettings): Writer {
   return {
     actions: ['create_subnet', 'delete_subnet', 'add_range', 'remove_range'],
@@ -37,7 +33,7 @@ export function gcpWriter(reading: Api, writing: Api, settings: GcpSettings): Wr
       recheck(() => callsOf(action, settings));
       const region = regionOf(action);
       const name = action.kind === 'create_subnet' ? action.name : action.subnet;
-      // First: an operation that ends between the two readings would otherwise be in neither.
+      // Check for operations first. In the other order, an operation that ends between the two reads would be missed by both.
       const isPending = await isChanging(reading, region, name, signal);
       const { change, ...found } = await new Inspector(reading, settings, signal).inspect(action);
       if (isPending) return { ...found, isPending };
@@ -90,12 +86,15 @@ class Inspector {
     if (ours?.tags?.[MARK_TAG] === action.mark) return { subnet: ours };
     const all = (await this.#project(action.account, action.region).listSubnetworks()).map(toSubnet);
     const subnet = all.find((each) => each?.network === action.parent && each?.cidrs.includes(action.cidr));
-    // It may have appeared between the two readings.
+    // Our subnet may have appeared between the two reads.
     if (subnet?.tags?.[MARK_TAG] === action.mark) return { subnet };
     return { subnet, change: { operation: 'subnetworks.insert', body: insertionOf(action) } };
   }
 
-  /** In all projects of the provider, as the subnetwork may be shared. With the name of a range: only what uses that. */
+  /**
+   * Describes the users of a subnetwork in all of the provider's projects, because it may be shared. With `range`, counts only the users of
+   * that range.
+   */
   async #usersOf(action: DeleteSubnet | RemoveRange, range?: string): Promise<string | undefined> {
     const isInside = ({ subnetwork = '' }) =>
       nameIn(subnetwork) === action.subnet && projectIn(subnetwork) === projectOf(action);

@@ -11,16 +11,16 @@ export interface NetworkDefinition {
   readonly uuid: string;
   readonly name: string;
   readonly bridge: string | undefined;
-  /** In the order of the definition. `gateway` is the address of the host. */
+  /** The prefixes, in the order of the definition. `gateway` is the host's own address. */
   readonly prefixes: readonly { readonly cidr: string; readonly gateway: string }[];
   /** The static hosts of DHCP. */
   readonly hosts: readonly Host[];
   readonly hasDhcp: boolean;
-  /** Those of its first prefix; undefined unless ippool has defined it. */
+  /** The tags of the network's first prefix. Undefined unless ippool defined the network. */
   readonly tags: Tags | undefined;
 }
 
-/** Who gets an address from DHCP. */
+/** A DHCP client and its address, from a static entry or a lease. */
 export interface Host {
   readonly ip: string;
   readonly mac: string | undefined;
@@ -32,20 +32,20 @@ export interface DomainDefinition {
   readonly name: string;
   readonly interfaces: readonly {
     readonly mac: string | undefined;
-    /** The name of a network. */
+    /** The name of the libvirt network that the interface is attached to. */
     readonly network: string | undefined;
     readonly bridge: string | undefined;
     readonly portGroup?: string;
-    /** Its device on the host, such as `vnet2`. */
+    /** The interface's device on the host, such as `vnet2`. */
     readonly tap?: string;
-    /** It is in a VLAN. Only a NIC that is plugged in shows the VLAN of its network or port group. */
+    /** Set if the interface is in a VLAN. The VLAN of its network or port group shows only while the NIC is plugged in. */
     readonly isTagged?: true;
-    /** Those that libvirt configures itself, as in a container. */
+    /** The addresses that libvirt itself configures, as it does for containers. */
     readonly ips: readonly string[];
   }[];
 }
 
-/** What a new network has. */
+/** The settings of a network to define. */
 export interface NewNetwork {
   readonly uuid: string;
   readonly name: string;
@@ -55,7 +55,7 @@ export interface NewNetwork {
   readonly tags: Tags;
 }
 
-/** Of the element in `<metadata>` that has the tags. Networks keep it, so it never changes. */
+/** The XML namespace of the `<metadata>` element that holds the tags. Existing networks store it, so it must never change. */
 const NAMESPACE = 'urn:ippool:tags:1';
 
 /** Parses the output of `virsh net-dumpxml`. @throws ProviderError */
@@ -93,7 +93,7 @@ export function formatNetwork({ uuid, name, forward, cidr, gateway, tags }: NewN
 </network>`;
 }
 
-/** A definition with other tags, and otherwise the same to the byte. One without the element of the tags stays as it is. */
+/** Replaces the tags in a definition, and leaves every other byte unchanged. A definition without a tags element is returned as it is. */
 export function withTags(xml: string, tags: Tags): string {
   const element = findTags(rootOf(xml));
   return element ? xml.slice(0, element.start) + formatTags(tags) + xml.slice(element.end) : xml;
@@ -115,7 +115,7 @@ export function escape(text: string): string {
 /** Parses the output of `virsh dumpxml`. @throws ProviderError */
 export function parseDomain(xml: string): DomainDefinition {
   const root = rootOf(xml);
-  // The addresses of the type `user` exist only inside the process of the domain.
+  // Skip interfaces of type `user`, whose addresses exist only inside the domain's process.
   const attached = below(root, 'devices', 'interface').filter(({ attributes }) => attributes.type !== 'user');
   const interfaces = attached.map((element) => {
     const { network, bridge, portgroup } = below(element, 'source')[0]?.attributes ?? {};
@@ -148,7 +148,7 @@ export function parsePort(xml: string): DomainDefinition {
   };
 }
 
-/** Whether a network puts the NICs of a port group into a VLAN. @param portGroup undefined: its default group @throws ProviderError */
+/** Whether a network puts the NICs of a port group into a VLAN. @param portGroup undefined for the default group @throws ProviderError */
 export function isTagging(networkXml: string, portGroup: string | undefined): boolean {
   const root = rootOf(networkXml);
   const groups = below(root, 'portgroup').filter(({ attributes }) =>
@@ -158,8 +158,8 @@ export function isTagging(networkXml: string, portGroup: string | undefined): bo
 }
 
 /**
- * The first `<vlan>` counts. The untagged frames of a guest go to the native VLAN if there is one. By default, a bridge itself is in
- * VLAN 0 on Open vSwitch, and in VLAN 1 on Linux.
+ * Determines whether a guest's untagged frames end up in another VLAN than the bridge's own. Only the first `<vlan>` counts, and its native
+ * VLAN is used if it has one. By default, a bridge is in VLAN 0 on Open vSwitch, and in VLAN 1 on Linux.
  */
 function taggingOf([vlan]: readonly XmlElement[]): { readonly isTagged?: true } {
   const tags = vlan ? below(vlan, 'tag').map(({ attributes }) => attributes) : [];
@@ -200,7 +200,7 @@ function identityOf(root: XmlElement): { uuid: string; name: string } {
   return { uuid: below(root, 'uuid')[0]?.text ?? '', name: below(root, 'name')[0]?.text ?? '' };
 }
 
-/** The elements at a path of names. */
+/** Returns the descendants of an element at a path of element names. */
 export function below(parent: XmlElement, ...[name, ...rest]: readonly string[]): XmlElement[] {
   if (name === undefined) return [parent];
   return parent.children.flatMap((child) =>

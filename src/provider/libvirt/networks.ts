@@ -2,13 +2,13 @@ import { type NetworkDefinition, parseNetwork } from './definition.ts';
 import type { Virsh } from './virsh.ts';
 
 export interface TaggedNetwork extends NetworkDefinition {
-  /** The XML with which it will start next; undefined unless ippool has defined it. */
+  /** The persistent XML, which the network uses at its next start. Undefined unless ippool defined the network. */
   readonly stored: string | undefined;
 }
 
 /**
- * All networks as they run, but with the tags of their stored definitions: libvirt before 9.7 cannot change the metadata of an
- * active network. That takes one more process if ippool has defined any of them.
+ * Reads the running configuration of all networks, but takes the tags from their persistent definitions, because libvirt before 9.7 cannot
+ * change the metadata of an active network. This needs one more virsh process if ippool defined any of the networks.
  */
 export async function readTaggedNetworks(
   virsh: Virsh,

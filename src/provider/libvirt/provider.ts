@@ -1,3 +1,9 @@
+/*
+ * The provider for libvirt. `Virsh` runs the virsh program, definition.ts parses and writes its XML, and resources.ts translates the
+ * definitions into resources. This file combines them into listings, and writer.ts creates, tags, and deletes networks. ticket.ts is not
+ * part of the provider: it stores a migration ticket in a domain's XML.
+ */
+
 import { ownAccount } from '../own-account.ts';
 import type { Provider, ProviderContext } from '../provider.ts';
 import { parseDomain, parseLeases, parseNetwork } from './definition.ts';

@@ -8,7 +8,7 @@ export function toNetwork({ uuid, name }: NetworkDefinition): ObservedNetwork {
   return { kind: 'network', id: uuid, name, cidrs: [], ...(name === 'default' && { is_default: true }) };
 }
 
-/** A prefix has no id in libvirt. Its position among those of its family serves as one, because that outlasts a renumbering. */
+/** libvirt has no IDs for prefixes, so the ID uses the prefix's position within its address family, which survives a renumbering. */
 export function toSubnets({ uuid, name, prefixes, tags }: NetworkDefinition): ObservedSubnet[] {
   const counts = { ipv4: 0, ipv6: 0 };
   return prefixes.map(({ cidr, gateway }, at) => {
@@ -21,10 +21,10 @@ export function toSubnets({ uuid, name, prefixes, tags }: NetworkDefinition): Ob
 }
 
 /**
- * The static hosts and the leases of networks, each with the domain that has its MAC address, and the addresses in the
- * definitions of domains. A static host stands for its lease, so that a VM that starts or stops is no change.
+ * Returns the static DHCP hosts and the leases of the networks, each with the domain that has its MAC address, and the addresses in the
+ * domains' definitions. A static host replaces its lease, so that starting or stopping a VM does not count as a change.
  *
- * @param leases by the UUID of their network
+ * @param leases the leases by network UUID
  */
 export function toAddresses(
   networks: readonly NetworkDefinition[],

@@ -4,7 +4,7 @@ import { below, escape, rootOf } from './definition.ts';
 
 const NAMESPACE = 'urn:ippool:migration:1';
 
-/** A domain's XML with this ticket instead of any earlier one, and otherwise the same to the byte. @throws ProviderError */
+/** Sets the ticket in a domain's XML, replacing any earlier ticket, and leaves every other byte unchanged. @throws ProviderError */
 export function withTicket(xml: string, ticket: string): string {
   const element = `<ippool:migration xmlns:ippool="${NAMESPACE}" ticket="${escape(ticket)}"/>`;
   const splice = (start: number, end: number, text: string) => xml.slice(0, start) + text + xml.slice(end);
@@ -24,8 +24,8 @@ export function ticketIn(xml: string): string | undefined {
 }
 
 /**
- * The ticket in a domain's persistent definition, where an offline migration leaves it. This reads libvirt's file, because a hook may be
- * waiting.
+ * Returns the ticket in a domain's persistent definition, where an offline migration leaves it. This reads libvirt's file instead of asking
+ * libvirt, which may be waiting for a hook.
  */
 export function storedTicket(name: string): string | undefined {
   try {

@@ -7,9 +7,9 @@ const MODES = 'route, nat, open, or none';
 const DRIVER = '(?:qemu|lxc|xen|bhyve|ch)';
 const HOST = String.raw`(?:\w[\w.-]*|\[[0-9a-fA-F:]+\])(?::\d{1,5})?`;
 /**
- * All that is permitted, because a URI of libvirt can do much more (https://libvirt.org/uri.html): the transport `ext` and the
- * parameters `command` and `netcat` run programs, `socket`, `keyfile`, and `test:///PATH` open files, a session starts a daemon,
- * and `tcp` offers the credentials of auth.conf to any host.
+ * Allows only a few forms of URI, because a libvirt URI can do much more (https://libvirt.org/uri.html). The transport `ext` and the
+ * parameters `command` and `netcat` run programs; `socket`, `keyfile`, and `test:///PATH` open files; a session starts a daemon; and `tcp`
+ * offers the credentials in auth.conf to any host.
  */
 const URI = new RegExp(
   String.raw`^(?:test:///default|${DRIVER}(?:://|\+tls://${HOST}|\+ssh://(?:\w[\w.-]*@)?${HOST})/system)$`,

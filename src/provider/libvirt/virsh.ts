@@ -10,33 +10,33 @@ type VirshContext = Pick<ProviderContext, 'call' | 'environment'>;
 
 /** What a command has printed for each object. */
 export interface Printed {
-  /** By UUID. */
+  /** The output by the UUID of the object. */
   readonly outputs: ReadonlyMap<string, string>;
-  /** A command has failed, as when its object has just been deleted. */
+  /** Set if a command failed, for example because its object had just been deleted. */
   readonly isPartial: boolean;
 }
 
-/** Commands of one process. They are one argument, of which Linux permits 128 KiB; each takes about 100 bytes. */
+/** The maximum number of commands per virsh process. They form one argument, which Linux limits to 128 KiB; each takes about 100 bytes. */
 const BATCH = 500;
 export const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
-/** virsh exits with 1 whatever has failed, so that its text is all there is to go by. */
+/** virsh exits with 1 for every failure, so only its message shows whether access was refused. */
 const REFUSAL = /denied|authenticat|verification failed|certificate|no connection driver/i;
-/** How libvirtd itself refuses a change (virerror.c). Any other error may be a connection that broke after the change. */
+/** The messages with which libvirtd rejects a change (virerror.c). Any other error may be a connection that broke after the change. */
 const REJECTION =
   /operation (?:failed|forbidden|is not valid)|XML error|unsupported configuration|invalid argument|already in use|firewall rules|Check the host setup/;
 
-/** Runs virsh. It reads over a connection that libvirt itself keeps from changing anything. */
+/** Runs virsh. Reads use a read-only connection, which libvirt itself enforces. */
 export class Virsh {
   readonly #uri: string;
   readonly #context: VirshContext;
 
   constructor(uri: string, context: VirshContext) {
-    // SSH then asks nothing: it refuses a host that is not in known_hosts.
+    // With `no_tty`, SSH never prompts, and refuses a host that is not in known_hosts.
     this.#uri = uri.includes('+ssh:') ? `${uri}?no_tty=1` : uri;
     this.#context = context;
   }
 
-  /** The UUIDs of networks or of domains, by default of all, whether they are active or not; sorted. */
+  /** Returns the sorted UUIDs of networks or domains. By default, this includes inactive ones. */
   async uuids(command: 'net-list' | 'list', signal: AbortSignal, options = '--all'): Promise<string[]> {
     const { stdout } = await this.run(command, `${command} ${options} --uuid`, signal);
     return stdout
@@ -47,7 +47,7 @@ export class Virsh {
 
   /** Runs a command for each of these objects, in one process for up to 500 of them. */
   async each(command: string, uuids: readonly string[], signal: AbortSignal): Promise<Printed> {
-    // The owner of a domain can put any text into its metadata, but cannot guess this.
+    // The separator is random, because the owner of a domain can put any text into its metadata.
     const separator = randomUUID();
     const outputs = new Map<string, string>();
     let isPartial = false;
@@ -78,7 +78,7 @@ export class Virsh {
     requireSuccess(command, await this.#spawn([command, '--network', uuid], signal));
   }
 
-  /** Defines a network, once. virsh reads it from a file: it cannot open the socket that Node makes its standard input. */
+  /** Defines a network, without retries. The XML goes through a file, because virsh cannot open the socket that Node gives it as stdin. */
   async define(xml: string, signal: AbortSignal): Promise<void> {
     const [folder, file] = [this.#context.environment.TMPDIR ?? tmpdir(), `ippool-${randomUUID()}.xml`];
     await writeFile(join(folder, file), xml, { flag: 'wx', mode: 0o600 }).catch((error: unknown) => {
@@ -93,7 +93,7 @@ export class Virsh {
   }
 
   #spawn(words: readonly string[], signal: AbortSignal, folder?: string): Promise<ProgramResult> {
-    // Otherwise, the program would start, and might act before it is killed.
+    // Without this check, the program would start despite an aborted signal, and might act before it is killed.
     signal.throwIfAborted();
     const { environment } = this.#context;
     const args = ['--quiet', '--connect', this.#uri, ...words];

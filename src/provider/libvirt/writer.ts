@@ -9,12 +9,12 @@ import { readTaggedNetworks, type TaggedNetwork } from './networks.ts';
 import { toSubnets } from './resources.ts';
 import { UUID, type Virsh } from './virsh.ts';
 
-/** libvirt makes the names of files from it, and writes those into the configuration of dnsmasq. */
+/** Names are restricted because libvirt builds file names from them, and writes those into the configuration of dnsmasq. */
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
 
 /**
- * Gives each subnet a network of its own. Its UUID is the mark, so that a definition that is sent twice is one network, and
- * libvirt refuses one whose name belongs to another. Commands name a network only by its UUID.
+ * Creates a separate libvirt network for each subnet. The network's UUID is the mark, so sending a definition twice creates only one
+ * network, and libvirt refuses a definition whose name belongs to another network. Commands identify a network only by its UUID.
  *
  * @param forward the mode of `<forward>`, or `none`
  */
@@ -120,7 +120,7 @@ function callsOf(action: ProviderAction, forward: string): PlannedCall[] {
   return [{ operation: 'net-define', detail }, ...commands('net-start', 'net-autostart')];
 }
 
-/** The domains with an interface in a network or on its bridge, as they run or as they will start. */
+/** Describes how many domains have an interface in a network or on its bridge, in their running or persistent configuration. */
 async function readUsers(
   virsh: Virsh,
   { name, bridge }: TaggedNetwork,

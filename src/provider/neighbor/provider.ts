@@ -8,9 +8,9 @@ import { withShape } from '../shape.ts';
 import { addressesOf, type Link, Links, Neighbors, neighborsOn, piecesOf, subnetsOf } from './table.ts';
 
 /**
- * The interfaces of this machine, and who has responded on them. It sends no packet.
+ * Reports this machine's interfaces, and the neighbors that have responded on them. It sends no packets.
  *
- * @param names of the interfaces; undefined: all that have a prefix
+ * @param names the interfaces to report, or undefined for all that have a prefix
  */
 export function neighborProvider(names: readonly string[] | undefined, context: ProviderContext): Provider {
   const show = (object: string, signal: AbortSignal): Promise<string> =>
@@ -58,7 +58,7 @@ export function neighborProvider(names: readonly string[] | undefined, context: 
         resources.push(...neighborsOn(ifnames, withShape(Neighbors, parseJson(piece), 'ip neighbor')));
         await nextSlice();
       }
-      // The kernel knows only those with which this machine has talked lately: an address that it lacks may well be in use.
+      // The kernel knows only the neighbors that this machine has talked to recently, so a missing address may still be in use.
       yield { resources, isSample: true };
     },
   };

@@ -41,15 +41,15 @@ type Neighbor = Static<typeof Neighbors>[number];
 
 /** The states of an entry that was learned from the wire (RFC 4861 section 7.3.2). The others have failed, or were set by hand. */
 const LEARNED: ReadonlySet<string> = new Set(['REACHABLE', 'STALE', 'DELAY', 'PROBE']);
-/** The kernel never removes a stale entry while its table has fewer than 128 (gc_thresh1), so that it may be months old. */
+/** Older entries are ignored. The kernel keeps stale entries, even for months, while its table has fewer than 128 (gc_thresh1). */
 const MAX_AGE_SECONDS = 3600;
-/** Between two entries. It cannot be inside a string, where the quotes would be escaped. */
+/** The text between two entries. It cannot occur inside a JSON string, where the quotes would be escaped. */
 const NEXT_ENTRY = '},{"dst":';
-/** Characters: about a hundred entries. */
+/** The length of one piece of the JSON, in characters: about a hundred entries. */
 const PIECE = 16 * 1024;
 const LINK_LOCAL = /^(?:fe[89ab].:|169\.254\.)/;
 
-/** The prefixes of an interface, without those of a single address. Where it has a peer, the prefix is that of the peer. */
+/** Returns the prefixes of an interface, except for single addresses. For an address with a peer, the peer's prefix is used. */
 export function subnetsOf({ ifname, addr_info }: Link): ObservedSubnet[] {
   const cidrs = addr_info
     .filter(({ scope, local = '', prefixlen }) => scope === 'global' && prefixlen !== (local.includes(':') ? 128 : 32))
@@ -68,7 +68,7 @@ export function addressesOf({ ifname, address, addr_info }: Link): ObservedAddre
   return [...new Set(own.map(({ local }) => local))].flatMap((local) => toAddress('interface', ifname, local, address));
 }
 
-/** The addresses that have responded on some interfaces. */
+/** Returns the addresses of the neighbors that have responded on the given interfaces. */
 export function neighborsOn(ifnames: ReadonlySet<string>, neighbors: readonly Neighbor[]): ObservedAddress[] {
   return neighbors
     .filter((each) => ifnames.has(each.dev) && hasResponded(each))

@@ -6,7 +6,7 @@ import type { ProviderContext } from '../provider.ts';
 type Variables = ProviderContext['environment'];
 
 export interface Credentials {
-  /** Of version 3 of Keystone, without a slash at its end. */
+  /** The URL of Keystone's v3 API, without a trailing slash. */
   readonly url: string;
   /** The member `auth.identity` of a request for a token. */
   readonly identity: object;
@@ -15,7 +15,7 @@ export interface Credentials {
   /** Which endpoints of the catalog to use. */
   readonly interface: string;
   readonly region: string | undefined;
-  /** Certificates in PEM. */
+  /** The CA certificates, in PEM format. */
   readonly ca: string | undefined;
 }
 
@@ -34,7 +34,7 @@ export async function readCredentials(secret: string | undefined, context: Provi
     const place = secret === undefined ? 'The environment' : `The secret ${secret}`;
     throw new ProviderError('denied', `${place} has no value for OS_${name}: set it as in an openrc file`);
   };
-  /** A user or a project: by its id, or by its name and domain. */
+  /** Identifies a user or a project, either by ID or by name and domain. */
   const reference = (kind: 'USER' | 'PROJECT', name: string) => {
     const [id, domainId, domain] = ['ID', 'DOMAIN_ID', 'DOMAIN_NAME'].map((each) => find(`${kind}_${each}`));
     return id
@@ -58,7 +58,9 @@ export async function readCredentials(secret: string | undefined, context: Provi
   return { ...common, identity: { methods: ['application_credential'], application_credential }, scope: undefined };
 }
 
-/** The assignments of an openrc file. No shell runs it: one that needs a shell, such as `"$OS_PASSWORD_INPUT"`, is left out. */
+/**
+ * Parses the assignments of an openrc file without running a shell. Values that need a shell, such as `"$OS_PASSWORD_INPUT"`, are skipped.
+ */
 function parseOpenrc(text: string): Variables {
   const assignment =
     /^\s*(?:export\s+)?(OS_\w+)=(?:'([^']*)'|"((?:[^"$`\\]|\\.)*)"|([^\s'"$`\\]*))(?:[ \t]+#.*|[ \t]*)$/gm;

@@ -38,28 +38,28 @@ export type Project = Static<typeof Named>;
 export interface Session {
   readonly user: string;
   readonly project: Project;
-  /** It may read all projects. */
+  /** Whether the token may read all projects. */
   readonly isAdmin: boolean;
-  /** A password gets tokens for other projects, too. */
+  /** Whether the credentials can get tokens for other projects, which is true of a password. */
   readonly canRescope: boolean;
   readonly keystoneUrl: string;
-  /** By region; the key is empty for an endpoint without one. */
+  /** Neutron's URLs by region. The key is empty for an endpoint without a region. */
   readonly neutronUrls: ReadonlyMap<string, string>;
-  /** OS_REGION_NAME. */
+  /** The value of OS_REGION_NAME. */
   readonly region: string | undefined;
 }
 
 interface Token {
   readonly session: Session;
   readonly request: Pick<JsonRequest, 'headers' | 'ca' | 'environment'>;
-  /** By the clock of this machine; milliseconds since 1970. */
+  /** When to renew the token, in milliseconds since 1970 by the local clock. */
   readonly renewAt: number;
 }
 
 export interface Get {
   readonly operation: string;
   readonly url: string;
-  /** The id of the project whose token to send; undefined: that of the credentials. */
+  /** The ID of the project whose token to send. The default is the credentials' own project. */
   readonly scope?: string | undefined;
   readonly signal: AbortSignal;
 }
@@ -79,27 +79,27 @@ const RENEW_AFTER = 0.8;
 export class Keystone {
   readonly #secret: string | undefined;
   readonly #context: ProviderContext;
-  /** By scope. */
+  /** The cached tokens by project ID. The key undefined stands for the credentials' own project. */
   readonly #tokens = new Map<string | undefined, Token>();
 
-  /** @param secret the name of an openrc file; undefined: the environment has the variables */
+  /** @param secret the name of the secret with an openrc file, or undefined to read the variables from the environment */
   constructor(secret: string | undefined, context: ProviderContext) {
     this.#secret = secret;
     this.#context = context;
   }
 
-  /** That of the credentials. */
+  /** Returns the session for the credentials' own project. */
   async session(signal: AbortSignal): Promise<Session> {
     return (await this.#token(undefined, signal)).session;
   }
 
-  /** The projects that it may read completely. */
+  /** Returns the projects that the credentials may read completely. */
   async projects(signal: AbortSignal): Promise<readonly Project[]> {
     const { isAdmin, canRescope, project, keystoneUrl } = await this.session(signal);
     if (!isAdmin && !canRescope) return [project];
     const read = async (path: string) =>
       withShape(Projects, await this.get({ operation: 'projects', url: keystoneUrl + path, signal }), 'Keystone');
-    // A disabled project gives no token. An administrator needs none, and its ports keep their addresses.
+    // Keystone issues no token for a disabled project. An administrator needs none, and lists it because its ports keep their addresses.
     if (!isAdmin) return (await read('/auth/projects')).projects.filter(({ enabled }) => enabled !== false);
     const all: Project[] = [];
     // The link itself is not followed: behind a proxy, it often names another host or scheme.
@@ -113,7 +113,10 @@ export class Keystone {
     return all;
   }
 
-  /** The body of a response. A token that is refused, as after a rotation of Keystone's keys, is replaced once. */
+  /**
+   * Sends a GET request and returns the body. If the token is rejected, as after a rotation of Keystone's keys, retries once with a new
+   * one.
+   */
   async get({ operation, url, scope, signal }: Get): Promise<unknown> {
     for (let isReplaced = false; ; isReplaced = true) {
       const token = await this.#token(scope, signal);
@@ -131,8 +134,8 @@ export class Keystone {
   }
 
   /**
-   * Sends a change to Neutron, once. A token that is refused is dropped, and the error is `throttled`: the request has not
-   * passed the check of tokens, and the next attempt gets a new one.
+   * Sends a change to Neutron, without retries. If the token is rejected, it is discarded and the error is `throttled`: the request had no
+   * effect, and the next attempt gets a new token.
    */
   async send({ url, scope, ...change }: Change): Promise<Receipt> {
     const token = await this.#token(scope, change.signal);
@@ -201,7 +204,7 @@ function receiptOf(headers: IncomingHttpHeaders): Receipt {
   return { requestId: headers['x-openstack-request-id']?.toString() };
 }
 
-/** An unknown application credential is 404. */
+/** Keystone responds with 404 to an unknown application credential, so that status also means `denied`. */
 function explainRefusal(status: number): Explanation | undefined {
   if (status !== 401 && status !== 404) return undefined;
   return { failure: 'denied', message: 'check OS_AUTH_URL, the credentials, and that they have a role in the project' };

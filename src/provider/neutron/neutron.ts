@@ -5,10 +5,10 @@ import type { Receipt } from '../writer.ts';
 import type { Change, Keystone } from './keystone.ts';
 import { type Collection, COLLECTIONS, type Item } from './resources.ts';
 
-/** An item has one of the values of each member. */
+/** Maps field names to allowed values. An item matches if each of these fields has one of its values. */
 export type Filter = Readonly<Record<string, readonly string[]>>;
 
-/** A filter with as many ids has 4.8 KB, and Neutron takes URLs of up to 8 KB. */
+/** A filter with one page of IDs is 4.8 KB long, and Neutron accepts URLs of up to 8 KB. */
 const PAGE_SIZE = 100;
 const Body = Type.Record(Type.String(), Type.Unknown());
 const Links = Type.Array(Type.Object({ rel: Type.String(), href: Type.String() }));
@@ -28,7 +28,7 @@ export class Neutron {
   }
 
   /**
-   * @param scope the id of the project whose token to use; undefined: that of the credentials
+   * @param scope the ID of the project whose token to use, or undefined for the credentials' own project
    * @throws ProviderError `denied` if the catalog has no such region
    */
   static async in(
@@ -47,9 +47,9 @@ export class Neutron {
   }
 
   /**
-   * The items behind a marker, and the next marker unless they are the last.
+   * Returns the page of items after a marker, and the marker of the next page, if there is one.
    *
-   * @throws ProviderError `gone` if the item of the marker has been deleted
+   * @throws ProviderError `gone` if the item that the marker names has been deleted
    */
   async page<C extends Collection>(
     collection: C,
@@ -81,7 +81,7 @@ export class Neutron {
     return all;
   }
 
-  /** Whether it has routers, and so floating IPs. A site with provider networks only has none. */
+  /** Whether Neutron supports routers, and therefore floating IPs. A site with only provider networks does not. */
   async hasRouters(): Promise<boolean> {
     const Extensions = Type.Object({ extensions: Type.Array(Type.Object({ alias: Type.String() })) });
     const { extensions } = withShape(Extensions, await this.#get('extensions'), 'Neutron');

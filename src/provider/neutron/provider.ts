@@ -1,3 +1,9 @@
+/*
+ * The provider for OpenStack Neutron. `Keystone` gets tokens with the variables from credentials.ts and sends the requests, and `Neutron`
+ * pages through the collections of one region. This file chooses the projects and the token for each, steps.ts builds the listings, and
+ * resources.ts translates the items. writer.ts creates, tags, and deletes subnets.
+ */
+
 import type { Location, Resource } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
 import type { Listing, Page, Provider } from '../provider.ts';
@@ -8,9 +14,9 @@ import { ACCOUNT_PREFIX, addressSteps, networkSteps, subnetSteps } from './steps
 import { type Allocator, neutronWriter } from './writer.ts';
 
 export interface NeutronSelection {
-  /** Undefined: OS_REGION_NAME, or else all. */
+  /** The regions to read. The default is OS_REGION_NAME, or else all regions. */
   readonly regions: readonly string[] | undefined;
-  /** Names or ids. Undefined: all that the credentials may read, and the owners of the networks that they see. */
+  /** Project names or IDs. The default is all projects that the credentials may read, plus the owners of the networks that they can see. */
   readonly projects: readonly string[] | undefined;
 }
 
@@ -21,7 +27,7 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
     return selection.regions ?? (region === undefined ? [...neutronUrls.keys()].sort() : [region]);
   }
 
-  /** The owner of a shared network, and a deleted project that has left networks behind, have no name. */
+  /** Returns the selected projects. The name is unknown for the owner of a shared network, and for a deleted project that left networks. */
   async function readProjects(signal: AbortSignal): Promise<{ id: string; name?: string }[]> {
     const readable = await keystone.projects(signal);
     const projects = new Map<string, { id: string; name?: string }>(readable.map((each) => [each.id, each]));
@@ -48,7 +54,7 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
     return (await keystone.projects(signal)).flatMap(({ id, name }) => (isSelected(id) || isSelected(name) ? id : []));
   }
 
-  /** Neutron with the best token for a project. */
+  /** Connects to Neutron with the token that sees the most of a project. */
   async function connect({ account, region }: Location, signal: AbortSignal) {
     const project = account.slice(ACCOUNT_PREFIX.length);
     const session = await keystone.session(signal);
@@ -63,12 +69,15 @@ export function neutronProvider(keystone: Keystone, selection: NeutronSelection,
     listing: Listing,
   ): AsyncIterable<Page<R>> {
     const { neutron, project, hasRole } = await connect(listing, listing.signal);
-    // Neutron does not refuse to list another project: it lists what that one shares, as if that were all.
+    // Without a role in a project, Neutron silently lists only what that project shares, so the listing is only a sample.
     for await (const page of pagesOf(stepsOf(neutron, project), listing.checkpoint))
       yield { ...page, isSample: !hasRole };
   }
 
-  /** Without a role, a subnet would seem to be deleted, or empty. And the settings limit changes as they limit listings. */
+  /**
+   * Connects for a change. This needs a role in the project, because a subnet would otherwise appear deleted or empty. The settings
+   * restrict changes in the same way as listings.
+   */
   async function connectToChange(at: Location, signal: AbortSignal) {
     const { neutron, project, hasRole } = await connect(at, signal);
     const isSelected =

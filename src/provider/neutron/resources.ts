@@ -41,7 +41,7 @@ export const COLLECTIONS = {
 export type Collection = keyof typeof COLLECTIONS;
 export type Item<C extends Collection> = Static<(typeof COLLECTIONS)[C]>;
 
-/** What a subnet has while it waits for a delegated prefix. */
+/** The placeholder CIDR of a subnet that is waiting for a delegated prefix. */
 const PROVISIONAL = '::/64';
 const MARK = new RegExp(String.raw`(?:^|\s)${MARK_TAG}=([0-9a-f-]{36})(?:\s|$)`);
 
@@ -49,7 +49,10 @@ export function toNetwork(network: Item<'networks'>): ObservedNetwork {
   return { kind: 'network', ...namesOf(network), cidrs: [] };
 }
 
-/** None while it has no prefix. Its mark is a word of its description, because Neutron refuses tags in a creation. */
+/**
+ * Translates a subnet, or returns an empty list if it has no prefix yet. The mark is stored in the description, because Neutron does not
+ * accept tags when a subnet is created.
+ */
 export function toSubnets(subnet: Item<'subnets'>): ObservedSubnet[] {
   const cidrs = canonicalCidrs([subnet.cidr]).filter((cidr) => cidr !== PROVISIONAL);
   const gateway = present({ gateway: canonicalAddress(subnet.gateway_ip ?? '') });
@@ -63,7 +66,7 @@ export function toSubnets(subnet: Item<'subnets'>): ObservedSubnet[] {
   }));
 }
 
-/** One for each fixed IP. */
+/** Returns an address for each fixed IP of a port. */
 export function portAddresses(port: Item<'ports'>): ObservedAddress[] {
   const { id, network_id: network, device_owner: owner, device_id: device } = port;
   const source = !isFloating(port) && (owner || device) ? 'interface' : 'static';
@@ -85,7 +88,7 @@ export function floatingAddresses(floating: Item<'floatingips'>): ObservedAddres
     : [];
 }
 
-/** A tag of Neutron is one text. People write `key=value`; any other becomes a key without a value. */
+/** Splits a Neutron tag, which is a single string, by the convention `key=value`. Any other tag becomes a key with an empty value. */
 export function parseTag(tag: string): readonly [key: string, value: string] {
   const [, key = tag, value = ''] = /^([^=]+)=(.*)$/s.exec(tag) ?? [];
   return [key, value];

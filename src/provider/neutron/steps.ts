@@ -4,7 +4,7 @@ import type { Step } from '../steps.ts';
 import type { Neutron } from './neutron.ts';
 import { floatingAddresses, isFloating, type Item, portAddresses, toNetwork, toSubnets } from './resources.ts';
 
-/** What stands before the id of a project in the key of its account. */
+/** The prefix that turns a project ID into an account key. */
 export const ACCOUNT_PREFIX = 'openstack:';
 
 export function networkSteps(neutron: Neutron, project: string): Step<ObservedNetwork>[] {
@@ -26,8 +26,8 @@ export function subnetSteps(neutron: Neutron, project: string): Step<ObservedSub
 }
 
 /**
- * The ports and floating IPs of a project, and the other ports in its networks that no other listing has: those of projects that
- * are not read, and those of no project, such as the ports of routers.
+ * Lists the ports and floating IPs of a project. Also lists the ports in its networks that no other listing covers: those of projects that
+ * are not read, and those without a project, such as router ports.
  *
  * @param readListed resolves with the IDs of the projects whose own addresses are listed completely
  */

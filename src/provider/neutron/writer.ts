@@ -11,7 +11,7 @@ import type { Neutron } from './neutron.ts';
 import { type Item, parseTag, toSubnets } from './resources.ts';
 import { ACCOUNT_PREFIX } from './steps.ts';
 
-/** Who picks the addresses of ports in a new subnet. If both did, they would pick the same one sooner or later. */
+/** The system that picks the addresses of ports in a new subnet. If both did, they would eventually pick the same address. */
 export type Allocator = 'ippool' | 'neutron';
 
 /** Neutron, with a token that sees all of a project. */
@@ -21,7 +21,7 @@ interface Connection {
 }
 
 const ID = /^[0-9a-f-]{32,36}$/;
-/** Neutron takes these ports out of a subnet that it deletes (AUTO_DELETE_PORT_OWNERS): its DHCP agent, and the metadata of OVN. */
+/** The ports that Neutron removes itself when it deletes a subnet (AUTO_DELETE_PORT_OWNERS): its DHCP agent, and OVN's metadata port. */
 const OWN_PORTS: readonly string[] = ['network:dhcp', 'network:distributed'];
 
 /** Creates subnets in networks that exist. Neutron has no idempotency token, but refuses a second subnet with the same CIDR. */
@@ -103,20 +103,23 @@ async function inspectCreation(
   }
   const [subnet] = toSubnets(own);
   if (allocator === 'neutron' || !own.allocation_pools?.length) return { subnet, next: tagging(neutron, own, action) };
-  // In a creation, Neutron takes an empty list of pools to mean the whole subnet.
+  // The pools are cleared in a second call, because on creation Neutron takes an empty list to mean the whole subnet.
   return {
     subnet,
     next: call(neutron, 'update_subnet', 'PUT', `subnets/${own.id}`, { subnet: { allocation_pools: [] } }),
   };
 }
 
-/** A subnet is listed with the project of its network. In any other, ippool would change what the approvers have not seen. */
+/**
+ * Checks that the project owns the network. A subnet is listed under its network's project, so an action that names another project would
+ * change something that the approvers have not seen.
+ */
 async function requireNetwork({ neutron, project }: Connection, id: string): Promise<void> {
   if ((await neutron.all('networks', { id: [id], project_id: [project] })).length > 0) return;
   throw new ProviderError('denied', `The project ${project} has no network ${id}: name the project that owns it`);
 }
 
-/** Replaces all tags at once. Those that the action does not name keep their text. */
+/** Builds the call that replaces all tags at once. Tags that the action does not name keep their exact text. */
 function tagging(neutron: Neutron, { id, tags: texts = [] }: Item<'subnets'>, action: Tagging): Call | undefined {
   if (!retagged(Object.fromEntries(texts.toSorted().map(parseTag)), action)) return undefined;
   const { tags: added = {}, untags = [] } = action;

@@ -1,21 +1,21 @@
-// The alias of a vnet is the only free text in SDN. That of a vnet which ippool creates has the name, the CIDR, and the tags of its
-// subnet: `web (10.1.0.0/24 ippool=MARK team=shop)`. Vnets keep it, so its form never changes.
+// A vnet's alias is the only free text in SDN. For a vnet that ippool creates, it stores the name, CIDR, and tags of the subnet: `web
+// (10.1.0.0/24 ippool=MARK team=shop)`. Existing vnets store this format, so it must never change.
 import { MARK_TAG } from '../../drift/action.ts';
 import type { Tags } from '../tags.ts';
 
 export interface Alias {
   readonly name: string;
-  /** Of the subnet that has the tags. One that somebody adds to the vnet is not ours. */
+  /** The CIDR of the subnet that the tags belong to. Any other subnet that somebody adds to the vnet is not ours. */
   readonly cidr?: string;
   readonly tags?: Tags;
 }
 
-/** Characters. */
+/** The maximum length of an alias, in characters. */
 export const MAX_ALIAS = 256;
 
 const OWN = new RegExp(String.raw`^(.+) \((\S+) (${MARK_TAG}=[^()]+)\)$`);
 
-/** Any text is an alias: that of another vnet is only a name. */
+/** Parses an alias. An alias that is not in ippool's format is treated as a plain name. */
 export function parseAlias(text: string): Alias {
   const [, name, cidr, words] = OWN.exec(text) ?? [];
   if (!name || !cidr || !words) return { name: text };
@@ -23,7 +23,7 @@ export function parseAlias(text: string): Alias {
   return { name, cidr, tags: Object.fromEntries(pairs) };
 }
 
-/** The tags include the mark. Neither they nor the name may have parentheses, and the tags no spaces. */
+/** Formats an alias. The tags must include the mark. The name and the tags must not contain parentheses, and the tags no spaces. */
 export function formatAlias({ name, cidr, tags: { [MARK_TAG]: mark, ...tags } = {} }: Alias): string {
   const words = Object.entries(tags).map(([key, value]) => `${key}=${value}`);
   return `${name} (${[cidr, `${MARK_TAG}=${mark}`, ...words].join(' ')})`;

@@ -10,9 +10,9 @@ import { withShape } from '../shape.ts';
 import type { Receipt } from '../writer.ts';
 
 export interface ClusterSettings {
-  /** Of any node, without a path. */
+  /** The URL of any node, without a path. */
   readonly url: string;
-  /** The names of secrets. */
+  /** `token` and `ca` are the names of secrets. */
   readonly token: string;
   readonly ca: string | undefined;
 }
@@ -55,9 +55,11 @@ export type IpamEntry = Static<typeof IpamEntry>;
 export type Guest = Static<typeof Guest>;
 export type GuestConfig = Static<typeof GuestConfig>;
 
-/** USER@REALM!NAME=UUID. Nothing else is sent, so that a setting cannot send another kind of secret to its URL. */
+/**
+ * Matches USER@REALM!NAME=UUID. Only a secret in this form is sent, so that the settings cannot leak another kind of secret to their URL.
+ */
 const TOKEN = /^(?:PVEAPIToken=)?(([^\s:/]+@[\w.-]+![\w.-]+)=[0-9a-f-]{36})$/i;
-/** What it takes to see everything of a kind. */
+/** The privilege that is needed to see everything below each path. */
 const PRIVILEGES = { '/sdn': 'SDN.Audit', '/vms': 'VM.Audit' } as const;
 
 /** The calls of Proxmox VE that ippool uses. Each throws a `ProviderError`, or the reason of its signal. */
@@ -70,7 +72,7 @@ export class Cluster {
     this.#context = context;
   }
 
-  /** The token as it is sent, and its id, which is no secret. */
+  /** Returns the API token as it is sent, and its ID, which is not secret. */
   async readToken(): Promise<{ id: string; value: string }> {
     const name = this.#settings.token;
     const [, value, id] = TOKEN.exec((await this.#context.readSecret(name)).trim()) ?? [];
@@ -78,19 +80,19 @@ export class Cluster {
     throw new ProviderError('denied', `The secret ${name} is not an API token: write it as USER@REALM!NAME=UUID`);
   }
 
-  /** Whether the token sees all below a path. Proxmox does not refuse a list: it leaves out what the token may not see. */
+  /** Whether the token can see everything below a path. Proxmox does not refuse a list, but silently omits what the token may not see. */
   async canSeeAll(path: keyof typeof PRIVILEGES, signal: AbortSignal): Promise<boolean> {
     const permissions = await this.get('permissions', `/access/permissions?path=${path}`, Permissions, signal);
     // The value says whether the privilege is inherited by what is below the path.
     return Number(permissions[path]?.[PRIVILEGES[path]]) === 1;
   }
 
-  /** Those that are applied; none if SDN is not installed. */
+  /** Returns the applied vnets, or an empty list if SDN is not installed. */
   async vnets(signal: AbortSignal): Promise<Vnet[]> {
     return (await unlessGone(this.get('vnets', '/cluster/sdn/vnets?running=1', Type.Array(Vnet), signal))) ?? [];
   }
 
-  /** Those that are applied; undefined if the vnet is being deleted. */
+  /** Returns the applied subnets of a vnet, or undefined if the vnet is being deleted. */
   subnets({ vnet }: Vnet, signal: AbortSignal): Promise<Subnet[] | undefined> {
     return unlessGone(this.get('subnets', `${subnetsPath(vnet)}?running=1`, Type.Array(Subnet), signal));
   }
@@ -116,19 +118,19 @@ export class Cluster {
     };
   }
 
-  /** Without pending changes; undefined if the guest has just been deleted, or has migrated. */
+  /** Returns a guest's configuration without pending changes, or undefined if the guest has just been deleted or has migrated. */
   config(guest: Guest, signal: AbortSignal): Promise<GuestConfig | undefined> {
     return unlessGone(this.get('config', `${configPath(guest)}?current=1`, GuestConfig, signal));
   }
 
-  /** Like {@link config}, and then the same with its pending changes. */
+  /** Like {@link config}, but returns two configurations: without and with the pending changes. */
   async configs(guest: Guest, signal: AbortSignal): Promise<GuestConfig[] | undefined> {
     const current = await this.config(guest, signal);
     const next = await unlessGone(this.get('config', configPath(guest), GuestConfig, signal));
     return current && next && [current, next];
   }
 
-  /** The member `data` of a response. */
+  /** Sends a GET request, and returns the field `data` of the response. */
   async get<Schema extends TSchema>(
     operation: string,
     path: string,
@@ -142,7 +144,7 @@ export class Cluster {
     return withShape(schema, dataOf(body), 'Proxmox VE');
   }
 
-  /** Sends a change, once. Only one that starts a task has an id: the UPID of that. */
+  /** Sends a change, without retries. The receipt has an ID, the UPID, only if the change starts a task. */
   async send({ method, path, form }: Change, signal: AbortSignal): Promise<Receipt> {
     const { url, ...access } = await this.#accessTo(path);
     const request = { ...access, method, body: form && new URLSearchParams(form), explain: explainChange, signal };
@@ -161,7 +163,7 @@ export class Cluster {
   }
 }
 
-/** Of the subnets of a vnet. */
+/** Returns the API path of a vnet's subnets. */
 export function subnetsPath(vnet: string): string {
   return `/cluster/sdn/vnets/${encodeURIComponent(vnet)}/subnets`;
 }
@@ -175,8 +177,9 @@ function dataOf(body: unknown): unknown {
 }
 
 /**
- * A change that fails is 500, too, and only its text tells whether it had an effect. It has had none if it got no lock or no
- * quorum, or if it was given up under the lock, where the configuration is written last. A timeout there may come after that.
+ * Classifies a failed change. The status is usually 500, so only the message tells whether the change had an effect. It had none if it got
+ * no lock or no quorum, or if it failed while holding the lock, because the configuration is written last. However, a timeout under the
+ * lock may occur after that write.
  */
 function explainChange(status: number, body: unknown, response: IncomingMessage): Explanation | undefined {
   if (status === 401 || !Check(Refusal, body)) return explain(status, body, response);
@@ -188,20 +191,20 @@ function explainChange(status: number, body: unknown, response: IncomingMessage)
   return { message, ...(isGivenUp ? { failure: 'denied' } : explain(status, body, response)) };
 }
 
-/** Proxmox has no 404: a route that is not installed is 501, and an object that is missing is 500, like every other error. */
+/** Proxmox does not use 404. It responds with 501 for a route that is not installed, and with the generic 500 for a missing object. */
 function explain(status: number, body: unknown, response: IncomingMessage): Explanation | undefined {
   if (status === 401) return { message: 'check that the API token exists and has not expired' };
   const isMissing = status === 500 && reasonOf(body, response).includes('does not exist');
   return status === 501 || isMissing ? { failure: 'gone' } : undefined;
 }
 
-/** Before January 2025, only the status line has the reason. */
+/** Versions of Proxmox before January 2025 give the reason only in the status line. */
 function reasonOf(body: unknown, { statusMessage = '' }: IncomingMessage): string {
   const { message } = (body ?? {}) as { message?: unknown };
   return typeof message === 'string' ? message : statusMessage;
 }
 
-/** Undefined in place of the failure `gone`. */
+/** Resolves with undefined if the request fails with `gone`. */
 export async function unlessGone<T>(response: Promise<T>): Promise<T | undefined> {
   try {
     return await response;

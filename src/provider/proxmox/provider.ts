@@ -1,3 +1,9 @@
+/*
+ * The provider for Proxmox VE. `Cluster` calls the REST API, this file lists the vnets, subnets, and guests, and resources.ts translates
+ * them. A change to SDN is first staged and then applied: sdn.ts reads the pending changes, and writer.ts chooses the next request from
+ * requests.ts. alias.ts stores a subnet's name and tags in the alias of its vnet.
+ */
+
 import type { ObservedAddress, ObservedSubnet } from '../../drift/resource.ts';
 import { ProviderError } from '../error.ts';
 import { ownAccount } from '../own-account.ts';
@@ -6,10 +12,10 @@ import type { Cluster, GuestConfig, Guest } from './cluster.ts';
 import { toAddresses, toLeases, toNetwork, toSubnets, toVm } from './resources.ts';
 import { proxmoxWriter } from './writer.ts';
 
-/** Each takes a request of its own. */
+/** Pages are small because each guest needs a separate request. */
 const GUESTS_PER_PAGE = 50;
 
-/** A cluster of Proxmox VE, or a single node. @param ownIpam the ID of the IPAM in Proxmox that asks ippool, if one does */
+/** Reads a Proxmox VE cluster or single node. @param ownIpam the ID of the Proxmox IPAM that gets its addresses from ippool, if any */
 export function proxmoxProvider(cluster: Cluster, context: ProviderContext, ownIpam: string | undefined): Provider {
   return {
     name: 'proxmox',
@@ -52,7 +58,7 @@ async function* listAddresses(cluster: Cluster, { checkpoint, signal }: Listing)
   const vnets = new Set((await cluster.vnets(signal)).map(({ vnet }) => vnet));
   // A template never runs, so that nothing uses its addresses.
   const rest = guests.filter(({ vmid, template }) => vmid > Number(checkpoint ?? 0) && Number(template) !== 1);
-  // A node counts as online for a while after it has failed. Its other guests are not tried: each would wait for all retries.
+  // A failed node still counts as online for a while. Skip its other guests, because each would wait through all retries.
   const unreachable = new Set<string>();
   const readConfig = async (guest: Guest): Promise<GuestConfig | undefined> => {
     try {

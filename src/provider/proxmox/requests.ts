@@ -13,7 +13,7 @@ const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 export const APPLY = { operation: 'ApplySdn', method: 'PUT', path: '/cluster/sdn' } as const;
 
-/** The id of the vnet of a mark. It has 8 characters, of which 7 are the mark modulo 36^7: one of 78 billion. */
+/** Derives the ID of a vnet from a mark. The ID has 8 characters, of which 7 encode the mark modulo 36^7, about 78 billion values. */
 export function vnetOf(mark: string): string {
   return `p${(BigInt(`0x${mark.replaceAll('-', '')}`) % 36n ** 7n).toString(36).padStart(7, '0')}`;
 }
@@ -30,7 +30,7 @@ export function createVnet(action: CreateSubnet): Change {
   return { operation: 'CreateVnet', method: 'POST', path: '/cluster/sdn/vnets', form };
 }
 
-/** It has no DHCP range. That keeps Proxmox from allocating only in a zone that `refuseAllocatingZone` accepts. */
+/** Creates a subnet without a DHCP range. That stops Proxmox from allocating in it only if `refuseAllocatingZone` accepts the zone. */
 export function createSubnet(action: CreateSubnet): Change {
   const form = { type: 'subnet', subnet: action.cidr, gateway: gatewayOf(action) };
   return { operation: 'CreateSubnet', method: 'POST', path: subnetsPath(vnetOf(action.mark)), form };

@@ -10,7 +10,7 @@ export function toNetwork({ vnet, alias = '' }: Vnet): ObservedNetwork {
   return { kind: 'network', id: vnet, name: parseAlias(alias).name || vnet, cidrs: [] };
 }
 
-/** It has the name of its vnet. None if its prefix is malformed. */
+/** Translates a subnet, which takes the name of its vnet. Returns an empty list if the prefix is malformed. */
 export function toSubnets({ vnet, alias = '' }: Vnet, { subnet, cidr, gateway, zone }: Subnet): ObservedSubnet[] {
   const own = parseAlias(alias);
   const known = present({ gateway: canonicalAddress(gateway), zone });
@@ -20,17 +20,16 @@ export function toSubnets({ vnet, alias = '' }: Vnet, { subnet, cidr, gateway, z
   });
 }
 
-/** A tag of Proxmox is a word: it becomes a key without a value. */
+/** Translates a guest. A Proxmox tag is a single word, so it becomes a key with an empty value. */
 export function toVm({ vmid, name, tags = '' }: Guest): ObservedVm {
   const words = tags.match(/[^\s;,]+/g) ?? [];
   return { kind: 'vm', ...named(String(vmid), name, Object.fromEntries(words.map((word) => [word, '']))) };
 }
 
 /**
- * The static addresses of a guest. A container has them in `netN` (pct.conf(5)), and a VM in `ipconfigN`, for cloud-init
- * (qm.conf(5)).
+ * Returns the static addresses of a guest. A container has them in `netN` (pct.conf(5)), and a VM in cloud-init's `ipconfigN` (qm.conf(5)).
  *
- * @param vnets their ids; any other bridge belongs to no network
+ * @param vnets the IDs of the vnets; an interface on any other bridge belongs to no network
  */
 export function toAddresses({ vmid, type }: Guest, config: GuestConfig, vnets: ReadonlySet<string>): ObservedAddress[] {
   const text = (key: string) => (typeof config[key] === 'string' ? config[key] : '');
@@ -56,7 +55,7 @@ export function toAddresses({ vmid, type }: Guest, config: GuestConfig, vnets: R
   });
 }
 
-/** An address that Proxmox has chosen for a guest, whose configuration only says `dhcp`. None for a gateway. */
+/** Translates an address that Proxmox has chosen for a guest whose configuration only says `dhcp`. Gateways are skipped. */
 export function toLeases({ ip: text, vnet: network, mac, vmid, hostname, gateway }: IpamEntry): ObservedAddress[] {
   const ip = canonicalAddress(text);
   if (ip === undefined || Number(gateway) === 1) return [];

@@ -1,24 +1,24 @@
-// SDN has two configurations: the one that calls change, and the one that runs. Applying copies all of the first to the second.
+// SDN has two configurations: the pending one, which API calls change, and the running one. Applying copies all pending changes at once.
 import * as Type from 'typebox';
 import type { Static } from 'typebox';
 import { ProviderError } from '../error.ts';
 import { type Cluster, type Subnet, subnetsPath, unlessGone, type Vnet } from './cluster.ts';
 
-/** An object as it will run after the next apply, or as it runs if that will delete it. */
+/** An SDN object as it will be after the next apply. An object that the apply will delete has its running values. */
 export type Staged<T> = T & {
-  /** `new`, `changed`, or `deleted`; absent: it is applied. */
+  /** The pending change: `new`, `changed`, or `deleted`. Absent if there is none. */
   readonly state?: string;
 };
 
 export interface StagedVnet extends Staged<Vnet> {
-  /** The names of the members that differ from those that run. */
+  /** The names of the fields that differ from the running configuration. */
   readonly differences: readonly string[];
-  /** None if it is being deleted. */
+  /** Empty if the vnet is being deleted. */
   readonly subnets: readonly Staged<Subnet>[];
 }
 
 const Text = Type.Optional(Type.String());
-/** With `pending=1`, an object has the members that run, and in `pending` those that differ. */
+/** With `pending=1`, an object has its running values at the top level, and the values that differ in `pending`. */
 const VNET = { alias: Text, zone: Text } as const;
 const Vnets = Type.Array(
   Type.Object({ vnet: Type.String(), state: Text, ...VNET, pending: Type.Optional(Type.Object(VNET)) }),
@@ -35,7 +35,7 @@ const Fabrics = Type.Object({ fabrics: Objects, nodes: Objects });
 const Task = Type.Object({ upid: Type.String(), type: Text, starttime: Type.Optional(Type.Number()), status: Text });
 const Content = Type.Array(Type.Object({ vnet: Type.String(), status: Text }));
 
-/** All vnets with their subnets, at a request for each. @throws ProviderError `denied` if the token may miss some */
+/** Reads all vnets with their subnets, which takes one request per vnet. @throws ProviderError `denied` if the token cannot see them all */
 export async function readVnets(cluster: Cluster, signal: AbortSignal): Promise<StagedVnet[]> {
   if (!(await cluster.canSeeAll('/sdn', signal))) {
     throw new ProviderError(
@@ -49,7 +49,7 @@ export async function readVnets(cluster: Cluster, signal: AbortSignal): Promise<
       vnet.state === 'deleted'
         ? []
         : await cluster.get('subnets', `${subnetsPath(vnet.vnet)}?pending=1`, Subnets, signal);
-    // Proxmox also has a member there, as null, that is 0 in both configurations.
+    // Proxmox also lists a field in `pending`, as null, if it is 0 in both configurations.
     const differences = Object.entries<unknown>(pending ?? {}).flatMap(([name, value]) => (value === null ? [] : name));
     vnets.push({ ...vnet, ...pending, differences, subnets: subnets.map((each) => ({ ...each, ...each.pending })) });
   }
@@ -57,10 +57,11 @@ export async function readVnets(cluster: Cluster, signal: AbortSignal): Promise<
 }
 
 /**
- * In a zone with an IPAM and DHCP, Proxmox gives each guest an address: from the whole subnet if that has no range
- * (`add_next_free_ip` in Subnets.pm of pve-network). It reads the zone as it will be after the next apply.
+ * Refuses a zone in which Proxmox would allocate addresses itself. In a zone with an IPAM and DHCP, Proxmox gives each guest an address,
+ * from the whole subnet if it has no range (`add_next_free_ip` in Subnets.pm of pve-network). This reads the zone as it will be after the
+ * next apply.
  *
- * @throws ProviderError `denied` unless that IPAM is `ownIpam`
+ * @throws ProviderError `denied` for such a zone, unless its IPAM is `ownIpam`
  */
 export async function refuseAllocatingZone(
   cluster: Cluster,
@@ -78,7 +79,7 @@ export async function refuseAllocatingZone(
   );
 }
 
-/** What else the next apply would change, such as `zone z1`. Fabrics exist since Proxmox VE 9. */
+/** Lists the pending changes of zones, controllers, and fabrics, such as `zone z1`. Fabrics exist since Proxmox VE 9. */
 export async function readOtherChanges(cluster: Cluster, signal: AbortSignal): Promise<string[]> {
   const read = (name: string) => cluster.get(name, `/cluster/sdn/${name}?pending=1`, Objects, signal);
   const changed = (kind: string, key: 'zone' | 'controller' | 'id' | 'node_id', objects: Static<typeof Objects> = []) =>
@@ -92,7 +93,10 @@ export async function readOtherChanges(cluster: Cluster, signal: AbortSignal): P
   ];
 }
 
-/** The latest apply, unless it has succeeded. Its configuration counts as running anyway. A task that runs has no status. */
+/**
+ * Returns the latest apply task, unless it has succeeded. Proxmox reports the configuration as running even if the task has not succeeded.
+ * A task that is still running has no status.
+ */
 export async function findOpenApply(cluster: Cluster, signal: AbortSignal): Promise<Static<typeof Task> | undefined> {
   const tasks = await cluster.get('tasks', '/cluster/tasks', Type.Array(Task), signal);
   const applies = tasks.filter(({ type }) => type === 'reloadnetworkall');

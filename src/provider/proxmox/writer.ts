@@ -27,14 +27,14 @@ import {
   type StagedVnet,
 } from './sdn.ts';
 
-/** The vnet and the subnet that an action may have pending, and the state that they then have. */
+/** The pending change that belongs to an action: its vnet and subnet, and their expected state. */
 interface Own {
   readonly vnet: string | undefined;
   readonly subnet?: string;
   readonly state: 'new' | 'changed' | 'deleted';
 }
 
-/** Gives each subnet a vnet of its own, whose id follows from the mark, and applies SDN while nobody else has a change pending. */
+/** Creates a separate vnet for each subnet, with an ID derived from the mark. Applies SDN only while nobody else has pending changes. */
 export function proxmoxWriter(cluster: Cluster, ownIpam: string | undefined): Writer {
   return {
     actions: ['create_subnet', 'delete_subnet', 'tag_subnet'],
@@ -110,7 +110,7 @@ class StagedSdn {
     return { subnet, ...(await this.#unlessBlocked(tags ? updateVnet(vnet.vnet, alias) : APPLY, own)) };
   }
 
-  /** The vnet goes, too, only if it has the mark. */
+  /** Deletes the subnet, and also its vnet if the vnet has the mark. */
   async inspectDeletion({ subnet: id, cidr, mark }: DeleteSubnet): Promise<Inspection> {
     const marked = this.#vnets.find((each) => hasMark(each, mark));
     const vnet = marked ?? this.#vnets.find(({ subnets }) => subnets.some((each) => each.subnet === id));
@@ -122,7 +122,7 @@ class StagedSdn {
     let change: Change = APPLY;
     if (staged && staged.state !== 'deleted') change = deleteSubnet(vnet.vnet, id);
     else if (marked && marked.state !== 'deleted') change = deleteVnet(vnet.vnet);
-    // Taking back a creation that was never applied needs no apply, and so waits for nobody.
+    // Undoing a creation that was never applied needs no apply, so it need not wait for others' pending changes.
     if (marked?.state === 'new') return { subnet, usedBy, next: this.#call(change) };
     return {
       subnet,
@@ -131,7 +131,10 @@ class StagedSdn {
     };
   }
 
-  /** An apply would activate what others have pending. Nor does an action begin then: their apply would activate half of it. */
+  /**
+   * Returns the change as the next call, or waits if others have pending changes. Our apply would activate their changes, and their apply
+   * would activate half of our action.
+   */
   async #unlessBlocked(change: Change, own: Own): Promise<Inspection> {
     const others = await readOtherChanges(this.#cluster, this.#signal);
     for (const { vnet, state, subnets } of this.#vnets) {
@@ -146,14 +149,14 @@ class StagedSdn {
     return waitingFor(`others to apply or discard their changes of SDN: ${others.slice(0, 5).join(', ')}${more}`);
   }
 
-  /** After a failure, only a person can tell whether another apply is safe. */
+  /** Waits while the latest apply is running or has failed. After a failure, only a person can tell whether another apply is safe. */
   async #whileApplying(): Promise<Inspection | undefined> {
     const task = await findOpenApply(this.#cluster, this.#signal);
     if (task?.status === undefined) return task && waitingFor(`the task ${task.upid}`);
     return waitingFor(`an administrator to apply SDN again: ${task.upid} has failed (${task.status.slice(0, 200)})`);
   }
 
-  /** The guests and templates with an interface in a vnet, as they run or as they will start. */
+  /** Describes how many guests and templates have an interface in a vnet, in their current or pending configuration. */
   async #readUsers(vnet: string): Promise<string | undefined> {
     const { guests, isPartial } = await this.#cluster.guests(this.#signal);
     if (isPartial) return 'guests that cannot be read, possibly: a node is down, or the token lacks VM.Audit on /vms';
