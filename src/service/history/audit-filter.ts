@@ -12,7 +12,7 @@ export interface AuditQuery extends Placement {
   readonly until?: number | undefined;
   /** An event type, or `network_created` or `network_deleted`. */
   readonly action?: string | undefined;
-  /** An address; a network by its id, or its name or CIDR while it exists; or the subject of an event. */
+  /** An address; a network by its ID, or by its name or CIDR while it exists; or the subject of an event. */
   readonly resource?: string | undefined;
   readonly vrf?: string | undefined;
   /** Who made the change. */
@@ -20,12 +20,12 @@ export interface AuditQuery extends Placement {
   readonly request_id?: string | undefined;
   /** Only entries older than the entry with this id. */
   readonly after?: string | undefined;
-  /** By the metadata that the network of an entry has now. */
+  /** Selects entries by the current metadata of their network. */
   readonly networks?: NetworkFilter | undefined;
 }
 
 /**
- * Returns the test of what the history cannot search for.
+ * Returns a predicate for the conditions that a search of the history cannot apply itself.
  *
  * @param blocksOf the networks and containers that the caller sees; only called if the filter needs them
  */

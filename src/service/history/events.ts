@@ -12,23 +12,23 @@ import type { Scope } from '../core/scope.ts';
 import type { Transactions } from '../core/transactions.ts';
 import type { Visibility } from '../core/visibility.ts';
 
-/** Which events. An event must match all fields that are set. */
+/** Selects events. An event must match all fields that are set. */
 export interface EventFilter extends Placement {
   /** The id of a network; see {@link Events.resolve}. */
   readonly network?: string | undefined;
   readonly vrf?: string | undefined;
-  /** Of the networks that a tenant had at the time of the event. */
+  /** Only the events of networks that belonged to this tenant at the time of the event. */
   readonly tenant?: string | undefined;
   readonly types?: readonly string[] | undefined;
 }
 
-/** Where to begin; without any, with the oldest event that is kept. */
+/** Where a list of events begins. Without `after` and `since`, it begins with the oldest event that is kept. */
 export interface EventStart {
-  /** Behind the event with this id. */
+  /** Only events after the one with this ID. */
   readonly after?: string | undefined;
   /** Milliseconds since 1970. */
   readonly since?: number | undefined;
-  /** As {@link Events.where} says; undefined: anywhere. */
+  /** The part of the history to read, from {@link Events.where}. If undefined, all of it is read. */
   readonly where?: Where | undefined;
 }
 
@@ -37,21 +37,21 @@ export type Selects = (event: DomainEvent) => boolean;
 
 /** Receives the events that a caller wants and may see. */
 export interface EventListener {
-  /** For the log. */
+  /** The name of the listener in log messages. */
   readonly name: string;
-  /** Called for each delivery, also without any such event. A promise delays what follows, for this listener only. */
+  /** Called for each delivery, even if it has no selected event. A returned promise delays later deliveries, for this listener only. */
   receive(events: readonly Recorded[]): Promise<void> | undefined;
-  /** Called when everything that has happened so far was received. */
+  /** Called when the listener has received all events so far. */
   caughtUp?(): void;
   /** As in {@link ../core/feed.ts}. */
   ended(error?: unknown): void;
 }
 
-/** Where events begin. */
+/** The resolved point in the history at which a list or a subscription begins. */
 export interface EventPosition {
-  /** Undefined: nothing has happened yet. */
+  /** The position of the delivery after which to begin. Undefined if the history is empty. */
   readonly position?: string;
-  /** The last event after that position which does not count. */
+  /** The ID of the last event to skip after that position, since the start may lie inside a delivery. */
   readonly after?: string;
   /** As for {@link EventStart}. */
   readonly where?: Where | undefined;
@@ -64,12 +64,12 @@ export interface EventsOptions {
   readonly visibility: Visibility;
 }
 
-/** Ids of networks that may have been removed, so that their events can still be asked for. */
+/** Matches network IDs. An ID is accepted even if its network was removed, so that its events can still be requested. */
 const NETWORK_ID = /^(?:default|net[-_]\w+)$/;
-/** Steps that it takes to test an event. */
+/** The cost of testing an event, in steps of the time slicer. */
 const SELECT = 2;
 
-/** What happened, oldest first, and what happens. The audit log has the same events with the same ids. */
+/** Lists past events, oldest first, and streams new ones. The audit log has the same events with the same IDs. */
 export class Events {
   readonly #options: EventsOptions;
 
@@ -78,7 +78,7 @@ export class Events {
   }
 
   /**
-   * A filter that names its network by the id, so that it stays with that network whatever gets its name.
+   * Replaces the network in a filter with its ID, so that the filter stays with that network even if another one gets its name.
    *
    * @param filter with a network by its id, or by its name or CIDR while it exists
    * @throws PoolError `network_not_found`, `ambiguous_vrf`
@@ -88,7 +88,7 @@ export class Events {
     return text === undefined ? filter : { ...filter, network: await this.#networkOf(scope, text, vrf) };
   }
 
-  /** Makes a filter of what a caller wants and may see. */
+  /** Returns a predicate for the events that match a filter and that the caller may see. */
   selects(scope: Scope, { network, vrf, tenant, types, ...placement }: EventFilter): Selects {
     const { visibility } = this.#options;
     const wanted = types && new Set(types);
@@ -102,7 +102,7 @@ export class Events {
     };
   }
 
-  /** Where all events are that a caller wants and may see: nothing else is read of the history. */
+  /** Returns the part of the history that contains all events that a caller wants and may see, so that nothing else is read. */
   where(scope: Scope, { network, tenant, types }: EventFilter): Where {
     const { visibility } = this.#options;
     const within = visibility.within(scope) ?? visibility.within({ tenant });
@@ -123,7 +123,7 @@ export class Events {
     }
   }
 
-  /** Sends events to a listener until the subscription is closed. @param from undefined: only new events */
+  /** Sends events to a listener until the subscription is closed. @param from if undefined, only new events are sent */
   subscribe(selects: Selects, from: EventPosition | undefined, listener: EventListener): Subscription {
     const { feed } = this.#options;
     return feed.subscribe(
@@ -138,13 +138,13 @@ export class Events {
     );
   }
 
-  /** The id of the newest event; undefined: there is none. */
+  /** Returns the ID of the newest event, or undefined if there is none. */
   newest(): string | undefined {
     const { last } = this.#options.feed;
     return last && this.#options.history.idOf(last, last.events.length - 1);
   }
 
-  /** The events of a type, newest first, whoever may see them. */
+  /** Yields the events of a type, newest first, without any check of visibility. */
   ofType(type: string): AsyncIterable<Recorded> {
     return this.#options.history.search({ types: [type] });
   }
@@ -154,7 +154,7 @@ export class Events {
     return this.#options.history.isId(text);
   }
 
-  /** The event with an id; undefined: it is no longer kept. */
+  /** Returns the event with an ID, or undefined if the history does not have it. */
   async byId(id: string): Promise<Recorded | undefined> {
     const { history } = this.#options;
     if (!history.isId(id)) return undefined;
@@ -193,7 +193,7 @@ export class Events {
     return selected;
   }
 
-  /** An event of a delivery with its id; undefined: it is not selected. */
+  /** Returns an event of a delivery with its ID, or undefined if the event is not selected. */
   #recorded(delivered: Delivered, place: number, selects: Selects, after: string | undefined): Recorded | undefined {
     const event = delivered.events[place];
     if (!event || !selects(event)) return undefined;

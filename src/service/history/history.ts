@@ -1,3 +1,12 @@
+/*
+ * This folder reads the events that the store has recorded. `HistoryService`, in this file, searches them newest first: for the audit log,
+ * for allocations that have ended, and for tenures. A `Tenure` (tenure.ts) is the period during which an owner had an address, and
+ * tenure-walk.ts builds tenures from events.
+ *
+ * `Events` (events.ts) lists the same events oldest first, and streams new ones from the feed. webhooks.ts manages webhooks and records how
+ * far their deliveries have come.
+ */
+
 import { formatAddress, parseAddress } from '../../net/address.ts';
 import type { IpReleased, Owner } from '../../pool/events.ts';
 import type { History, HistoryQuery, Recorded } from '../../store/history.ts';
@@ -32,7 +41,7 @@ export interface PastAllocation {
   /** Id of the record of the release. */
   readonly id: string;
   readonly event: IpReleased;
-  /** Undefined when it is removed. */
+  /** The allocation's network, or undefined if that network no longer exists. */
   readonly network: Network | undefined;
 }
 
@@ -81,7 +90,7 @@ export class HistoryService {
   /**
    * Who had an address, or what addresses a VM had, and when; newest first.
    *
-   * @param vrf undefined: the only one with a network that contains the address, and the VRFs that its allocations were moved from
+   * @param vrf defaults to the only VRF with a network that contains the address, plus the VRFs that its allocations were moved from
    * @throws PoolError `ambiguous_vrf`
    */
   async *tenures(scope: Scope, { ip, vrf, vmId, at, ...placement }: HistoryFilter): AsyncGenerator<Tenure> {
@@ -137,7 +146,7 @@ export class HistoryService {
     }
   }
 
-  /** Searches for what a scope may see, without what the service records for its own work. */
+  /** Searches the events that a scope may see, leaving out those that the service records only for its own bookkeeping. */
   async *#search(scope: Scope, query: HistoryQuery): AsyncGenerator<Recorded> {
     const within = this.#visibility.within(scope);
     for await (const recorded of this.#history.search({ ...query, ...(within && { within }) }, scope.isAbandoned)) {

@@ -13,7 +13,7 @@ import type { ListFilter } from '../allocations/listing.ts';
 /** The addresses that an event or a tenure names. */
 type Named = Readonly<Partial<Record<'ip' | 'end_ip' | 'range' | 'cidr' | 'address', string | undefined>>>;
 
-/** Whether a list has an event or a tenure. One that names no address is only in lists that ask for none. */
+/** Whether an event or a tenure satisfies `within` and `containing`. A record without an address matches only if neither is set. */
 export function isPlacedRecord(record: Named, placement: Placement): boolean {
   if (!placement.within && !placement.containing) return true;
   const named = addressesOf(record);
@@ -35,7 +35,7 @@ function addressesOf({ ip, end_ip = '', range, cidr, address }: Named): Range | 
   return parseRange(end_ip === '' ? (ip ?? range ?? address ?? cidr ?? '') : `${ip ?? ''}-${end_ip}`);
 }
 
-/** Whether a list has an allocation that has ended. Its network, address, and VM are those that the history was searched for. */
+/** Whether an ended allocation matches a list filter. The search of the history has already filtered by network, address, and VM. */
 export function isListed(event: IpReleased, filter: ListFilter): boolean {
   const { cidr, within, containing, vmIdPrefix = '', hostname, mac, tag } = filter;
   if (cidr ?? within ?? containing) {

@@ -31,7 +31,7 @@ export function resourceQuery(
   }
   const network = visibility.findNetwork(scope, resource, vrf);
   const only = vrf ?? network?.vrf;
-  // Only the id is known of a network that is removed.
+  // A removed network can be found only by its ID.
   return { about: { network: network?.id ?? resource, texts }, ...(only === undefined ? {} : { vrf: only }) };
 }
 

@@ -6,16 +6,16 @@ import { type Current, currentTenure, type Tenure, tenureOf } from './tenure.ts'
 
 /** A tenure whose end is known, and whose start the walk has not reached yet. */
 interface Pending {
-  /** Its `from` is the time of the allocation, which is right unless an older event shows otherwise. */
+  /** The tenure's `from` is the time of the allocation, which is correct unless an older event shows otherwise. */
   readonly tenure: Tenure;
-  /** Absent: the allocation exists, or its network has moved. */
+  /** The release that ended the tenure. It is absent if the allocation still exists, or if a move of its network ended the tenure. */
   readonly release?: IpReleased;
   /** Whether the allocation was later moved to the VRF that the walk follows. */
   readonly isFollowed: boolean;
 }
 
 export interface TenureWalkOptions {
-  /** Undefined: all VRFs. */
+  /** The VRF whose tenures are wanted, or undefined for all VRFs. */
   readonly vrf: string | undefined;
   /** Whether to include the time that an allocation spent in other VRFs before its network moved to `vrf`. */
   readonly followsMoves: boolean;
@@ -50,7 +50,9 @@ export class TenureWalk {
     return this.#hasFollowed;
   }
 
-  /** Replaces an allocation that was current when the walk began, and was released a moment later. */
+  /**
+   * Notes the end of a tenure. It replaces the entry of an allocation that was current when the walk began, but was released just after.
+   */
   released(release: IpReleased): void {
     this.#add({ tenure: tenureOf(undefined, release), release, isFollowed: false });
   }
@@ -59,7 +61,7 @@ export class TenureWalk {
     const key = keyOf(began);
     const pending = this.#pending.get(key);
     if (!pending || !isStartOf(pending, began)) {
-      // The rest of it happened in a VRF that the caller cannot see, or it was allocated after the walk began.
+      // The walk has not seen this tenure's end: it continued in a VRF that the caller cannot see, or it began after the walk did.
       const tenure = tenureOf(began, undefined);
       const move = this.#moves.findLast((each) => (each.vrf ?? DEFAULT_VRF) === tenure.vrf && isMoved(tenure, each));
       return this.#wanted({ tenure: move ? endedBy(move, tenure) : tenure, isFollowed: false });
@@ -101,7 +103,7 @@ export class TenureWalk {
   }
 }
 
-/** Without the network, which may have been split since: an address is unique within its VRF. */
+/** Returns the key of an address. It omits the network, which may have been split since; an address is unique within its VRF. */
 function keyOf({ vrf = DEFAULT_VRF, ip }: { readonly vrf?: string; readonly ip: string }): string {
   return `${vrf}\0${ip}`;
 }

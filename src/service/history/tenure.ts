@@ -19,15 +19,15 @@ export interface Tenure {
   readonly mac: string | undefined;
   /** Milliseconds since 1970. */
   readonly from: number;
-  /** Undefined: the owner still has it. */
+  /** When the tenure ended, or undefined if the owner still has the address. */
   readonly until: number | undefined;
   readonly reason: string | undefined;
-  /** Undefined: the allocation is older than the history. */
+  /** The actor who allocated the address. Undefined if the allocation is older than the history. */
   readonly allocated_by: string | undefined;
   readonly released_by: string | undefined;
 }
 
-/** Which tenures: those of an address, or of a VM. */
+/** Selects the tenures of an address or of a VM. */
 export interface HistoryFilter extends Placement {
   readonly ip?: string | undefined;
   readonly vrf?: string | undefined;
@@ -36,7 +36,7 @@ export interface HistoryFilter extends Placement {
   readonly at?: { readonly first: number; readonly last: number } | undefined;
 }
 
-/** An allocation without a release in the history. `until`: when its lease ended, if the release is not committed yet. */
+/** An allocation without a release in the history. If its lease has ended but is not yet released, `until` is the time of the expiry. */
 export interface Current extends LocatedAllocation {
   readonly until: number | undefined;
 }
@@ -49,7 +49,7 @@ export function endOf({ at, reason, expires_at = at }: IpReleased): number {
 /** The events that begin or end a tenure. */
 export const BOUNDARY_EVENTS = ['ip_allocated', 'ip_adopted', 'ip_released', 'networks_reshaped'] as const;
 
-/** What begins, and what ends, with an event. */
+/** Returns the allocation that begins with an event, and the allocation that ends with it. An adoption has both. */
 export function boundsOf(event: DomainEvent): { readonly began?: IpAllocated; readonly end?: IpReleased } {
   if (!isPoolEvent(event)) return {};
   if (event.type === 'ip_allocated') return { began: event };

@@ -21,12 +21,12 @@ const SELF: Scope = { actor: 'ippool', requestId: 'webhook' };
 const GAP =
   'events may be missing: the last delivered event is not in the history, because it is too old or a backup was restored';
 
-/** The failure with which a receiver has asked for no more messages; undefined: the webhook is active. */
+/** Returns the failure with which a receiver has asked for no more messages, or undefined if the webhook is active. */
 export function goneOf({ failed }: Webhook): WebhookFailed | undefined {
   return [...failed.values()].find(({ gone }) => gone);
 }
 
-/** The use cases of webhooks, and what their deliveries have to remember. Sending is not done here. */
+/** The use cases of webhooks, and the stored progress of their deliveries. The sending itself is done in src/webhooks/. */
 export class Webhooks {
   readonly #options: WebhooksOptions;
 
@@ -45,7 +45,7 @@ export class Webhooks {
     return system.webhooks.get(webhook) as Webhook;
   }
 
-  /** It gets everything that happens from now on. @throws PoolError `webhook_exists`, `quota_exceeded` */
+  /** Adds a webhook, which receives the events from now on. @throws PoolError `webhook_exists`, `quota_exceeded` */
   async add(scope: Scope, spec: WebhookSpec): Promise<Webhook> {
     const { system, events, changes, random } = this.#options;
     await changes.run(scope, (origin) =>
@@ -71,8 +71,8 @@ export class Webhooks {
   }
 
   /**
-   * Where a webhook continues when the history does not have its position, and records the gap as a failure. It continues with the
-   * oldest event that it may not have got. A restore renumbers the events, so they are found by their time.
+   * Returns where a webhook continues when the history no longer has its position, and records the gap as a failure. The webhook continues
+   * with the oldest event that it may have missed. A restore renumbers the events, so that event is found by its time.
    */
   async resume({ added, after = '' }: Webhook): Promise<EventPosition> {
     const { events } = this.#options;

@@ -36,7 +36,7 @@ type Field = keyof typeof VALUES;
 
 interface AddressQuery extends SortedPage {
   readonly vrf?: string | undefined;
-  /** An address, its beginning, a range, a CIDR, or a part of a text of an allocation or a reservation. */
+  /** A search text: an address or its beginning, a range, a CIDR, or a substring of a text field of an allocation or a reservation. */
   readonly text?: string | undefined;
   readonly state?: AddressRun['state'] | undefined;
   readonly sort?: Field | `-${Field}` | undefined;
@@ -53,9 +53,9 @@ interface AddressListOptions {
   readonly strangersIn: (network: Network) => readonly bigint[];
 }
 
-/** Steps of a {@link TimeSlicer} that a run takes. */
+/** The cost of one run, in steps of a {@link TimeSlicer}. */
 const RUN = 16;
-/** Hexadecimal digits of an address in a key, so that keys compare as texts. */
+/** An address in a sort key is padded to this many hexadecimal digits, so that keys can be compared as strings. */
 const DIGITS = 32;
 
 /** Lists all addresses of a network, the free ones too. The cost depends on what is in use, not on the size of the network. */
@@ -104,7 +104,7 @@ export class AddressList {
     else yield* sortList(() => slicesFrom(first), sort.startsWith('-') ? 'descending' : 'ascending', query, slicer);
   }
 
-  /** The runs from an offset on that a search finds. */
+  /** Yields the runs that match a search text, starting at an offset. */
   *#find(scope: Scope, network: Network, from: bigint, typed: string | undefined): Runs {
     const { space } = network.assignable;
     const named = typed === undefined ? [space] : spansNamed(network, typed);
@@ -125,7 +125,7 @@ export class AddressList {
   }
 }
 
-/** Whether a key can be that of a run. */
+/** Whether a sort key, such as one from a cursor, has the format that runs use. */
 export function isKeyOfRun([, id]: SortKey): boolean {
   return id.length === DIGITS && /^[\da-f]+$/.test(id);
 }

@@ -5,25 +5,25 @@ import { statusOf } from '../../pool/network-status.ts';
 import type { Reservation } from '../../pool/reservation.ts';
 import { unsuspectedIn, type Strangers } from '../../pool/strangers.ts';
 
-/** What an address is now. */
+/** The current state of an address. */
 export interface AddressReport {
   readonly network: Network;
   readonly offset: bigint;
   readonly ip: string;
   readonly state: 'free' | 'allocated' | 'cooling' | 'reserved' | 'excluded';
-  /** Why nobody can get it; undefined: a VM can. */
+  /** Why the address cannot be allocated, or undefined if a VM can get it. */
   readonly reason: string | undefined;
-  /** Who has it. */
+  /** The allocation that has the address. */
   readonly allocation: Allocation | undefined;
-  /** Who will get it. */
+  /** The reservation that covers the address. */
   readonly reservation: Reservation | undefined;
-  /** Free addresses, if this one is not: those behind it first. */
+  /** Free addresses to suggest if this one is unavailable. Those after it come first. */
   readonly alternatives: readonly string[];
 }
 
 const ALTERNATIVES = 5;
 
-/** @param offset of an address of the network */
+/** @param offset the offset of the address in the network */
 export function reportAddress(network: Network, offset: bigint, strangers?: Strangers): AddressReport {
   const now = stateAt(network, offset);
   const isWithheld = strangers?.findWithheld(network, { first: offset, last: offset }, undefined) !== undefined;
@@ -89,7 +89,7 @@ function alternativesTo(network: Network, offset: bigint, strangers: Strangers |
   if (isFull(settings, amount)) return found;
   for (const start of [offset, assignable.space.first]) {
     for (let at = free.next(start); at !== undefined && found.length < ALTERNATIVES; at = free.next(at + 1n)) {
-      if (start !== offset && at > offset) break; // already found from there on
+      if (start !== offset && at > offset) break; // the first pass has covered the rest
       const pool = pools?.at(at);
       if (pool && isFull(pool.settings, pool.amount)) at = pool.last;
       else found.push(network.ipAt(at));

@@ -16,10 +16,10 @@ export interface AddressRun extends Span {
   readonly exclusion?: Exclude<Unassignable, Reservation>;
 }
 
-/** Runs in the order of their addresses. A number between them is the work done, as in a scan, so that the caller can pause. */
+/** Runs in address order. As in a scan, a number between them reports the work done, so that the caller can pause. */
 export type Runs = Generator<AddressRun | number, void, void>;
 
-/** All addresses of a span. An allocation is always whole, even if it reaches beyond the span. */
+/** Yields the runs that cover a span. An allocation is never cut, even if it reaches beyond the span. */
 export function runsIn(network: Network, span: Span): Runs {
   return withGaps(
     network.scan(() => true, span),
@@ -50,7 +50,7 @@ export function* runsMentioning(network: Network, span: Span, text: string, pred
   }
 }
 
-/** Divides the free runs, so that each of some offsets is a run of its own. @param offsets in order */
+/** Splits the free runs, so that each of the given offsets is a run of its own. @param offsets in ascending order */
 export function* singlingOut(offsets: readonly bigint[], runs: Runs): Runs {
   let next = 0;
   for (const run of runs) {
@@ -69,7 +69,7 @@ export function* singlingOut(offsets: readonly bigint[], runs: Runs): Runs {
   }
 }
 
-/** Narrows each run to the first and last address of a VM in it, and drops the runs that have none. */
+/** Where each VM gets a subnet, narrows each run to its first and last VM address, and drops the runs that contain none. */
 export function* ofVmsOnly({ subnets }: Network, runs: Runs): Runs {
   for (const run of runs) {
     if (typeof run === 'number' || !subnets) {
@@ -81,7 +81,7 @@ export function* ofVmsOnly({ subnets }: Network, runs: Runs): Runs {
   }
 }
 
-/** The allocations of a scan, and what lies between them. */
+/** Yields the allocations of a scan, and the runs that `fill` returns for the gaps between them. */
 function* withGaps(scan: Iterable<Allocation | number>, span: Span, fill: (gap: Span) => Iterable<AddressRun>): Runs {
   let first = span.first;
   for (const step of scan) {

@@ -32,11 +32,11 @@ export interface Found {
   readonly hasMore: boolean;
 }
 
-/** Steps that a part of the records takes: it has 64 KiB, and the first search makes its filter. */
+/** The cost, in steps, of searching one part of the records. A part has 64 KiB, and the first search builds its filter. */
 const PART = 1000;
-/** Steps that it takes to read an allocation. */
+/** The cost, in steps, of reading an allocation. */
 const READ = 4;
-/** To go through a network takes as long as to try this many, and one more for so many of its allocations. */
+/** Scanning a network costs as much as `TRIES` lookups of a record in a network, plus one for every `GLANCES` of its allocations. */
 const [TRIES, GLANCES] = [2, 64] as const;
 
 /**
@@ -47,9 +47,9 @@ const [TRIES, GLANCES] = [2, 64] as const;
  *     52:54:00:12:34:56        the allocations with this MAC                                             by index
  *     any text but the first   a part of an id, a name, a host name, a tag, a label …                    by filters
  *
- * The records of ten million allocations are half a gigabyte. The first search reads them all, in slices, and leaves a filter with
- * each part, by which later ones skip most. A limited caller has only the allocations of its own networks read, one by one: those
- * of others would cost time, which shows that they are there.
+ * The records of ten million allocations take half a gigabyte. The first search reads them all, in slices, and builds a filter for
+ * each part, which lets later searches skip most parts. For a limited caller, only the allocations of its own networks are read, one by
+ * one, because the time spent on the allocations of others would reveal that they exist.
  */
 export class SearchService {
   readonly #pool: AddressSpace;
@@ -71,7 +71,7 @@ export class SearchService {
     this.#visibility = visibility;
   }
 
-  /** @param limit of the networks, and of the allocations */
+  /** @param limit the maximum number of networks and containers, and separately of allocations */
   async search(scope: Scope, typed: string, limit: number): Promise<Found> {
     const text = typed.trim().length > 1 ? typed.trim() : typed;
     const slicer = new TimeSlicer(scope.isAbandoned);
@@ -92,7 +92,9 @@ export class SearchService {
     };
   }
 
-  /** What an address is, and why nobody can get it. @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_address` */
+  /**
+   * Reports the state of an address, and why it is unavailable. @throws PoolError `network_not_found`, `ambiguous_vrf`, `invalid_address`
+   */
   async address(scope: Scope, text: string, ip: string, vrf?: string): Promise<AddressReport> {
     await this.#transactions.latest();
     const known = this.#visibility.resolveNetwork(scope, text, vrf);
@@ -119,7 +121,9 @@ export class SearchService {
     return { network, ...mapOf(network, view, this.#transactions.now()) };
   }
 
-  /** Each allocation once, although several readings of the text may find it, and a change may move it to another record or network. */
+  /**
+   * Yields each match once. Duplicates arise when several readings of the text find an allocation, or a change moves it during the search.
+   */
   async *#allocations(scope: Scope, text: string, slicer: TimeSlicer): Results {
     const seen = new Set<string>();
     for await (const located of this.#candidates(scope, text, slicer)) {
@@ -175,10 +179,11 @@ export class SearchService {
 
   async *#all(networks: readonly Network[], pattern: BytePattern, isFound: Test, slicer: TimeSlicer): Results {
     const { records } = this.#pool;
-    // A record does not name its network. Networks are tried for as long as it would take to go through all of them once.
+    // A record does not name its network, so each match is looked up in one network after another. Once these tries have cost as much as
+    // scanning all networks, the search falls back to that scan.
     let tries = 0;
     await slicer.each(networks, ({ count }) => (tries += TRIES + count / GLANCES));
-    let at = 0; // neighbors are often of the same network
+    let at = 0; // neighboring records often belong to the same network
     for (const part of records.containing(pattern)) {
       const found = part.filter((record) => isFound(records.read(record)));
       if (slicer.isDue(PART + part.length * READ)) await slicer.pause();
@@ -251,10 +256,13 @@ async function* within(networks: readonly Network[], ranges: readonly Range[], s
   }
 }
 
-/** What a record may have in another form: what JSON escapes, the `=` of a label, and letters beyond ASCII in their other case. */
+/**
+ * Matches characters that a stored record may not contain literally: those that JSON escapes, the `=` of a label, and non-ASCII letters,
+ * which may be stored in the other case.
+ */
 const NOT_LITERAL = /["\\=\p{Cc}]|(?![a-zA-Z])\p{Changes_When_Casemapped}/u;
 
-/** Patterns of which each record that mentions a text has one; none: any record may mention it. */
+/** Returns patterns such that every record that mentions a text contains one of them. If there are none, any record may match. */
 function patternsOf(text: string): BytePattern[] {
   const [longest = ''] = text.split(NOT_LITERAL).sort((a, b) => b.length - a.length);
   if (longest === '') return [];

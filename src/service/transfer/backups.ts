@@ -8,12 +8,12 @@ import type { Transactions } from '../core/transactions.ts';
 export interface BackupsOptions {
   readonly reducers: Pick<Reducers, 'snapshot'>;
   readonly store: Pick<Store, 'history' | 'hasHistory'>;
-  /** That of the last delivery that was applied. */
+  /** Returns the position of the last delivery that was applied. */
   readonly position: () => string;
   readonly transactions: Transactions;
 }
 
-/** Backs up everything, also what an export leaves out: tokens, tenants, and the history. */
+/** Backs up everything, including the data that an export leaves out: tokens, tenants, and the history. */
 export class Backups {
   readonly #options: BackupsOptions;
 
@@ -27,8 +27,8 @@ export class Backups {
   }
 
   /**
-   * Everything as of this moment, in lines that are made as they are read; see store/backup/format.ts. Changes continue
-   * meanwhile, and are not in it.
+   * Returns a backup of the current state, as lines that are generated on demand; see store/backup/format.ts. Changes continue
+   * meanwhile, and are not included.
    *
    * @param application version of this ippool
    * @throws PoolError `forbidden` for a scope that sees less than everything; `store_unavailable`

@@ -1,7 +1,7 @@
-/** Of the format below; a program that knows only older ones refuses the file. */
+/** The version of the format below. A program that knows only older versions refuses the file. */
 export const EXPORT_VERSION = 1;
 
-/** Characters of a piece: some hundred records. */
+/** The approximate size of a piece in characters, which is a few hundred records. */
 const CHARACTERS = 32 * 1024;
 
 /*

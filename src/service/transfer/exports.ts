@@ -23,9 +23,9 @@ export class Exports {
   }
 
   /**
-   * The state of this moment in pieces of text, which are made as they are read; see {@link exportText}.
+   * Returns the current state as pieces of text that are generated on demand; see {@link exportText}.
    *
-   * @param network only this one, by its id, name, or CIDR; undefined: all that the scope may see
+   * @param network the ID, name, or CIDR of the only network to export; by default, all that the scope may see are exported
    * @throws PoolError `network_not_found`, `ambiguous_vrf`, `store_unavailable`
    */
   async export(scope: Scope, network?: string, vrf?: string): Promise<Iterable<string>> {
@@ -40,7 +40,9 @@ export class Exports {
     return exportText(this.#reducers.export({ now, includes, isPartial }));
   }
 
-  /** A test for what a scope may see at this moment. It lists whole VRFs by name, because one may have 100,000 networks. */
+  /**
+   * Returns a predicate for the networks that a scope may see now. It keeps whole VRFs by name, because a VRF may have 100,000 networks.
+   */
   #visibleNow(scope: Scope, now: number, vrf: string | undefined): ExportFilter['includes'] {
     const vrfs = this.#visibility.vrfs(scope, vrf);
     const whole = new Set<string | undefined>(vrfs.flatMap((each) => (each.only ? [] : each.vrf)));

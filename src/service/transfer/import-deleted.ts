@@ -10,9 +10,9 @@ import { AddressSpace } from '../../pool/address-space.ts';
 import type { ImportContainerOptions } from './import-container.ts';
 
 /**
- * The deletion of a network or container of an export, so that it can be restored here too.
+ * Recreates the deletion of a network or container from an export, so that it can be restored on this server too.
  *
- * @returns undefined: it is known here, deleted or not
+ * @returns undefined if this server already has the network or container, deleted or not
  * @throws PoolError `invalid_request`; `forbidden` for a caller that may not add networks to the VRF
  */
 export function importDeleted(

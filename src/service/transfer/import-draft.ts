@@ -29,13 +29,13 @@ export type NetworkRow = NetworkSpec & { readonly cidr: Cidr; readonly kind?: 'n
 /** An allocation to import; without a network it belongs to the one that contains its address. */
 export interface AllocationRow extends AllocationSpec {
   readonly network: string | undefined;
-  /** Undefined: the only VRF that has such a network. */
+  /** May be omitted if only one VRF has such a network. */
   readonly vrf?: string | undefined;
-  /** The UUID of its VM in another spelling is another owner, as it was in the release that exported it. */
+  /** If set, UUIDs that differ only in case are different owners, as they were in the release that exported the row. */
   readonly keepsSpelling?: true;
 }
 
-/** A row of an import, with its place there. */
+/** A row of an import, with its list and its index in that list. */
 export type ImportRow =
   | { readonly list: 'networks'; readonly index: number; readonly row: Row<NetworkRow> }
   | { readonly list: 'allocations'; readonly index: number; readonly row: Row<AllocationRow> };
@@ -43,7 +43,7 @@ export type ImportRow =
 export interface ImportDraftOptions {
   readonly scope: Scope;
   readonly origin: Origin;
-  /** Keeps addresses of existing networks from the later rows. */
+  /** Earmarks addresses in existing networks, so that later rows do not get them. */
   readonly earmark: Earmark;
   readonly pool: AddressSpace;
   readonly visibility: Visibility;
@@ -52,8 +52,8 @@ export interface ImportDraftOptions {
 }
 
 /**
- * The part of an import that is decided so far. New networks are decided on a separate pool, and addresses of existing
- * networks are kept from later rows, so that a dry run is the same without the commit.
+ * The part of an import that is decided so far. New networks are built in a separate pool, and addresses in existing networks are
+ * earmarked, so a dry run differs from a real import only in skipping the commit.
  */
 export class ImportDraft {
   readonly removed: readonly PoolEvent[] = [];
@@ -97,9 +97,9 @@ export class ImportDraft {
     if (visibility.named(scope, formatCidr(spec.cidr), spec.vrf ?? DEFAULT_VRF).length > 0) return 'unchanged';
     visibility.requireVrf(scope, spec.vrf);
     const id = newId('net', random);
-    decideAddNetwork(this.#fresh, id, spec, origin); // against the rows so far
+    decideAddNetwork(this.#fresh, id, spec, origin); // checks for conflicts with earlier rows
     const events = decideAddNetwork(pool, id, spec, origin);
-    // Its allocations are older than its status.
+    // The copy is made active, because the allocations in later rows were made before the network got its status.
     for (const event of events) this.#fresh.apply(event.type === 'network_added' ? activated(event) : event);
     this.events.push(...events);
     return 'new';
@@ -159,7 +159,7 @@ export class ImportDraft {
     try {
       return decide();
     } catch (error) {
-      // No other transaction runs at the same time, so an earlier row has the address, or the MAC.
+      // No other transaction runs at the same time, so a conflict means that an earlier row has the address or the MAC.
       if (!(error instanceof PoolError) || error.code !== 'conflict') throw error;
       const { details } = error;
       if (details.field === 'mac') {
@@ -190,7 +190,10 @@ export class ImportDraft {
   }
 }
 
-/** A row makes an address that an agent has added the user's, so that no host can release it. An exported row keeps the agent's mark. */
+/**
+ * Removes the agent's mark from an address that an agent has added, so that it belongs to the user and no host can release it. A row that
+ * has the mark itself, as an exported row does, keeps it.
+ */
 function asEntered(row: AllocationRow, current: Allocation | undefined): AllocationRow {
   if (!markOf(current?.attributes.meta, 'addedByAgent')) return row;
   const { meta } = row.attributes;
@@ -198,7 +201,7 @@ function asEntered(row: AllocationRow, current: Allocation | undefined): Allocat
   return { ...row, attributes: { ...row.attributes, meta: { ...meta, marks: { addedByAgent: null } } } };
 }
 
-/** The key of an owner in exactly its spelling. It differs from every lock key. */
+/** Returns a key for an owner that preserves the case of its UUID. It differs from every lock key. */
 function spelledKey(network: Network, owner: Owner): string {
   return JSON.stringify([network.id, ownerKey(owner)]);
 }
@@ -208,7 +211,7 @@ function activated(event: NetworkAdded): NetworkAdded {
   return rest;
 }
 
-/** The allocation without an owner at exactly the address and size of a row without an owner. */
+/** Returns the allocation without a VM that has exactly the address and size of a row, if there is one. */
 function anonymousAt(network: Network, { ip, count = 1, prefixLength }: AllocationRow): Allocation | undefined {
   const offset = ip === undefined ? undefined : network.offsetOf(ip);
   const found = offset === undefined ? undefined : network.byOffset(offset);
@@ -217,14 +220,14 @@ function anonymousAt(network: Network, { ip, count = 1, prefixLength }: Allocati
   return prefixLength !== undefined || found.size === BigInt(count) ? found : undefined;
 }
 
-/** For a row without an owner, the VM that has got the row's address by its MAC since an earlier import. */
+/** For a row without an owner, returns the VM that has claimed the row's address by its MAC since an earlier import. */
 function claimantOf(network: Network, { owner, ip, attributes: { mac } }: AllocationRow): Owner | undefined {
   if (ownerKey(owner) !== undefined || ip === undefined || !mac) return undefined;
   const found = network.byMac(mac).find(({ vm_id, offset }) => vm_id !== '' && offset === network.offsetOf(ip));
   return found && { vm_id: found.vm_id, nic: found.nic };
 }
 
-/** The MAC of a row; undefined leaves the MAC as it is, which is right for one to be generated. */
+/** Returns the MAC to set for a row. For `auto` it returns undefined, which leaves the existing MAC unchanged. */
 function macIn({ attributes: { mac } }: AllocationRow): string | null | undefined {
   return mac === 'auto' ? undefined : mac;
 }

@@ -17,28 +17,28 @@ export interface Refused {
 export interface LeftOut {
   readonly list: ImportList;
   readonly index: number;
-  /** Continues "left out: …". */
+  /** The reason, worded to follow "left out: ". */
   readonly reason: string;
 }
 
 export interface ImportSummary {
-  /** How many of each list are new or changed. */
+  /** The number of new or changed rows in each list. */
   readonly networks: number;
   readonly reservations: number;
   readonly allocations: number;
   readonly released: number;
-  /** How many of these existed already. */
+  /** How many of the rows counted above existed already. */
   readonly changed: number;
   /** How many existed already, and stay as they are. */
   readonly unchanged: number;
   readonly leftOut: readonly LeftOut[];
-  /** If there are any, nothing is changed. */
+  /** The rows that were refused. If there are any, the import changes nothing. */
   readonly refused: readonly Refused[];
 }
 
 export type Outcome = 'new' | 'changed' | 'unchanged' | { readonly leftOut: string };
 
-/** What becomes of each row of an import. */
+/** Records the outcome of each row of an import. */
 export class ImportReport {
   readonly #counts = { networks: 0, reservations: 0, allocations: 0, released: 0 };
   readonly #leftOut: LeftOut[] = [];

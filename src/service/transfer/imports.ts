@@ -1,3 +1,12 @@
+/*
+ * This folder moves state in and out of the service. `Imports`, in this file, takes two kinds of input: rows that are decided like ordinary
+ * requests (import-draft.ts), and the records of an export, which are restored as they were (restore-draft.ts and restore-networks.ts).
+ * Either way, a draft decides the rows while all networks are closed, and records each row's outcome in an `ImportReport`
+ * (import-report.ts), before anything is committed.
+ *
+ * exports.ts writes an export in the format of export-text.ts. backups.ts writes a backup, which also has tokens, tenants, and the history.
+ */
+
 import { PoolError } from '../../errors.ts';
 import type { Origin, PoolEvent } from '../../pool/events.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
@@ -21,12 +30,12 @@ export interface ImportsOptions {
   readonly pool: AddressSpace;
   readonly transactions: Transactions;
   readonly visibility: Visibility;
-  /** The ids of the networks that have subnets. */
+  /** The IDs of the networks that have subnets at a provider. */
   readonly realized: Pick<ReadonlySet<string>, 'has'>;
   readonly destructions: Pick<Destructions, 'needsApproval'>;
   /** Uniform in [0, 1). */
   readonly random: () => number;
-  /** Changes that one commit makes at most; undefined: the store sets no limit. */
+  /** The maximum number of changes in one commit. Undefined if the store has no limit. */
   readonly atOnce?: number | undefined;
 }
 
@@ -34,7 +43,7 @@ export interface ImportsOptions {
 interface Draft<R> {
   /** The number of events. */
   readonly size: number;
-  /** These are committed before the events. */
+  /** The removals of replaced networks, which are committed before `events`. */
   readonly removed: readonly PoolEvent[];
   readonly events: readonly PoolEvent[];
   readonly summary: ImportSummary;
@@ -56,16 +65,16 @@ interface Listed {
 interface Run<R> {
   readonly scope: Scope;
   readonly draftOf: (origin: Origin, earmark: Earmark) => Draft<R>;
-  /** Of all commits so far. */
+  /** The allocations with a MAC from all commits so far. */
   readonly withMac: LocatedAllocation[];
 }
 
 /**
- * Imports what other programs and other services export. Every row is decided before the first change, and nothing changes if
- * one of them is refused.
+ * Imports the exports of other programs and of other ippool servers. Every row is decided before the first change, and nothing changes if
+ * any row is refused.
  *
- * A single node commits all rows or none. A cluster commits few changes at once, so it continues part by part. After an error
- * in between, the same import continues: what is there already stays as it is.
+ * A single server commits all rows or none. A cluster limits the size of a commit, so it imports part by part. If an error interrupts that,
+ * repeating the import continues it, because rows that were already imported stay unchanged.
  */
 export class Imports {
   readonly #options: ImportsOptions;
@@ -77,7 +86,7 @@ export class Imports {
   /**
    * Adds networks, and allocates addresses, as requests do.
    *
-   * @param dryRun says what would happen, and changes nothing
+   * @param dryRun if true, reports what would happen, and changes nothing
    * @throws PoolError `storage_full`, `store_unavailable`, `import_refused` after a part of a cluster's import
    */
   import(scope: Scope, rows: Iterable<ImportRow>, dryRun: boolean): Promise<ImportResult> {
@@ -97,7 +106,7 @@ export class Imports {
     const rows: R[] = [];
     const slicer = new TimeSlicer(run.scope.isAbandoned);
     for (const row of all) {
-      rows.push(row); // each is checked when it is read
+      rows.push(row); // the iterator validates each row as it yields it
       if (slicer.isDue(costOf(row))) await slicer.pause();
     }
     const { atOnce } = this.#options;
@@ -155,7 +164,7 @@ export class Imports {
   }
 }
 
-/** The error of a part, with how far the import has come. */
+/** Adds to the error of one part how many rows were already imported. */
 function interrupted(error: unknown, imported: number, of: number): unknown {
   if (!(error instanceof PoolError) || imported === 0) return error;
   const text = `${imported} of ${of} rows were imported: repeat the import to continue. ${error.message}`;

@@ -18,7 +18,7 @@ import { RestoreNetworks, type RestoreNetworksOptions } from './restore-networks
 /** A record with the id of its network in the export. */
 export type InExport<T> = T & { readonly network: string };
 
-/** A record of an export, with its place there. */
+/** A record of an export, with its list and its index in that list. */
 export type RestoreRow =
   | { readonly list: 'networks'; readonly index: number; readonly row: Row<NetworkToRestore> }
   | { readonly list: 'reservations'; readonly index: number; readonly row: Row<InExport<ReservationToRestore>> }
@@ -26,7 +26,7 @@ export type RestoreRow =
   | { readonly list: 'released'; readonly index: number; readonly row: Row<InExport<ReleasedToRestore>> };
 
 export interface RestoreDraftOptions extends RestoreNetworksOptions {
-  /** Keeps addresses of existing networks from the later rows. */
+  /** Earmarks addresses in existing networks, so that later rows do not get them. */
   readonly earmark: Earmark;
 }
 
@@ -37,9 +37,9 @@ export class RestoreDraft {
   readonly #report = new ImportReport();
   readonly #removed: PoolEvent[] = [];
   readonly #events: PoolEvent[] = [];
-  /** Owners and reservations in existing networks, of the rows so far. */
+  /** The owners and reservations that earlier rows have used in existing networks. */
   readonly #subjects = new Set<string>();
-  /** The latest allocation of each new network: round robin continues behind it. */
+  /** The latest allocation of each new network, after which the round-robin strategy continues. */
   readonly #latest = new Map<Network, { readonly place: number; readonly at: number }>();
 
   constructor(options: RestoreDraftOptions) {
@@ -55,12 +55,12 @@ export class RestoreDraft {
     return this.#events.length;
   }
 
-  /** Removes the unused networks that others replace. */
+  /** The events that remove unused networks which imported networks replace. */
   get removed(): readonly PoolEvent[] {
     return this.#removed;
   }
 
-  /** Everything else, to be committed after that. */
+  /** All other events, which are committed after {@link removed}. */
   get events(): readonly PoolEvent[] {
     const events = [...this.#events];
     for (const { place } of this.#latest.values()) {
@@ -122,7 +122,7 @@ export class RestoreDraft {
     const { network, isNew } = this.#networks.find(spec.network);
     const isOver = Math.max(spec.cooling_until ?? 0, spec.sticky_until ?? 0) <= origin.at;
     const subject = subjectOf(network, spec);
-    // An earlier row says something newer of the owner, or of the address.
+    // An earlier row may have newer information about the owner or the address, which then takes precedence.
     const isKnown = !spec.superseded && subject !== undefined && this.#subjects.has(subject);
     const event = isOver || isKnown ? undefined : restoreReleased(network, spec, origin);
     const isTaken = event?.cooling_until !== undefined && !isNew && isEarmarked(network, event);
@@ -137,7 +137,7 @@ export class RestoreDraft {
     return 'new';
   }
 
-  /** Rows of an existing network are not applied to it before the commit. */
+  /** Refuses a row that repeats an earlier one in an existing network. Such a network does not show earlier rows until the commit. */
   #refuseTwice(network: Network, event: IpAllocated): void {
     if (isEarmarked(network, event)) {
       const text = `ip ${event.ip} is in an earlier row`;
@@ -156,7 +156,9 @@ export class RestoreDraft {
   }
 }
 
-/** An owner in exactly its spelling: an earlier version may have stored a UUID in each case as an owner of its own. */
+/**
+ * Returns a key for an owner that preserves the case of its UUID, because an earlier version may have stored each case as its own owner.
+ */
 function subjectOf(network: Network, owner: Owner): string | undefined {
   const key = ownerKey(owner);
   return key === undefined ? undefined : `${network.id}\0${key}`;

@@ -26,19 +26,19 @@ export interface RestoreNetworksOptions {
   readonly origin: Origin;
   readonly pool: AddressSpace;
   readonly visibility: Visibility;
-  /** The ids of the networks that have subnets, and so are in use. */
+  /** The IDs of the networks that have subnets at a provider, and so are in use. */
   readonly realized: Pick<ReadonlySet<string>, 'has'>;
   readonly destructions: Pick<Destructions, 'needsApproval'>;
   /** Uniform in [0, 1). */
   readonly random: () => number;
-  /** The networks here by their ids in the export; filled by {@link RestoreNetworks.add}. */
+  /** Maps each network ID in the export to the ID on this server. It is filled by {@link RestoreNetworks.add}. */
   readonly ids: Map<string, string>;
 }
 
-/** What becomes of a network of an export, with its events. */
+/** The outcome of restoring one network of an export, with its events. */
 export interface RestoredNetwork {
   readonly outcome: Outcome;
-  /** Networks that make room: nothing was ever allocated in them. */
+  /** The events that remove the unused networks which this network replaces. */
   readonly removed: readonly PoolEvent[];
   readonly added: NetworkAdded | ContainerEvent | Deletion | undefined;
 }
@@ -58,11 +58,11 @@ const UNCHANGED: RestoredNetwork = { outcome: 'unchanged', removed: [], added: u
 export class RestoreNetworks {
   readonly #options: RestoreNetworksOptions;
   readonly #added = new AddressSpace();
-  /** New ids by those in the export. */
+  /** Maps IDs in the export to the IDs that a tenant's networks get instead. */
   readonly #renamed = new Map<string, string>();
-  /** Networks here that stay as they are, for earlier rows. */
+  /** The existing networks that earlier rows use, and that therefore stay. */
   readonly #kept = new Set<Network>();
-  /** Networks here that earlier rows replace. */
+  /** The existing networks that earlier rows replace. */
   readonly #removed = new Set<Network>();
 
   constructor(options: RestoreNetworksOptions) {
@@ -112,7 +112,7 @@ export class RestoreNetworks {
       if (hasSameSettings(twin, spec)) return UNCHANGED;
       return { ...UNCHANGED, outcome: { leftOut: `network ${twin.id} is in use, so its settings stay as they are` } };
     }
-    visibility.requireVrf(scope, spec.vrf); // first: a refusal would say that a network of somebody else exists
+    visibility.requireVrf(scope, spec.vrf); // checked first, because the refusals below could reveal the networks of others
     const found = pool.find(spec.id);
     const namesake = found && this.#removed.has(found) ? undefined : found;
     if (namesake && !(this.#isUnused(namesake) && !this.#kept.has(namesake) && visibility.canSee(scope, namesake))) {
@@ -122,7 +122,8 @@ export class RestoreNetworks {
     const replaced = [...new Set([twin, namesake])].flatMap((each) => (each && !this.#kept.has(each) ? [each] : []));
     this.#refuseMisfit(spec, [...replaced, ...this.#removed]);
     this.#refusePurge(spec.id, replaced);
-    // The rules for new networks, among those of this import. Running services may hold exclusions that are outside.
+    // Apply the rules for new networks, against the other networks of this import. Exclusions are not checked, because a running service
+    // may have exclusions that lie outside their network.
     const [cidr, gateway] = [parseCidr(spec.cidr), spec.gateway === undefined ? undefined : parseAddress(spec.gateway)];
     const { id, vrf, name, subnet_length, meta } = spec;
     const ranges = meta?.point_to_point ? spec.ranges?.flatMap((text) => parseRange(text) ?? []) : undefined;
@@ -144,14 +145,15 @@ export class RestoreNetworks {
   }
 
   #isUnused({ id, count, reservations, cooldown }: Network): boolean {
-    // A host reserves its own addresses again in the network that takes the place of this one. No guest has an old netmask here.
+    // Two kinds of reservations do not count as use. A host reserves its own addresses again in the network that replaces this one, and
+    // without allocations, no guest has an old netmask.
     const isReserved = [...reservations.values()].some(({ kind }) => kind !== 'host' && kind !== 'former_end');
     return count === 0 && !isReserved && cooldown.isEmpty && !this.#options.realized.has(id);
   }
 
   /**
-   * The id of a network of the import. Those of a tenant get new ones: if one were refused, that would say that somebody else has
-   * it, or has a network with that name.
+   * Returns the ID that an imported network gets. A tenant's networks get new IDs, because refusing an ID would reveal that another tenant
+   * has a network with that ID or name.
    */
   #idOf(idInExport: string, twin?: Network): string {
     const { scope, random } = this.#options;
@@ -177,7 +179,10 @@ export class RestoreNetworks {
     return { outcome: 'new', removed: [], added };
   }
 
-  /** Nothing can restore a network that is replaced, nor a deleted one whose id is taken. */
+  /**
+   * Refuses an import that would purge a network without the required approval. Replacing a network purges it, and so does taking the ID of
+   * a deleted network.
+   */
   #refusePurge(id: string, replaced: readonly Network[]): void {
     const { pool, origin, destructions } = this.#options;
     const deleted = pool.deleted.find(id, origin.at);
@@ -215,7 +220,7 @@ export class RestoreNetworks {
   }
 }
 
-/** With addresses in their one spelling. @throws PoolError `invalid_request` */
+/** Returns the row with its CIDR and gateway in canonical form. @throws PoolError `invalid_request` */
 function canonical(row: NetworkToRestore): NetworkToRestore {
   const cidr = parseCidr(row.cidr);
   const gateway = row.gateway === undefined ? undefined : parseAddress(row.gateway);
@@ -229,8 +234,8 @@ function canonical(row: NetworkToRestore): NetworkToRestore {
 }
 
 /**
- * Only a reserved network keeps its end. An end that has passed is dropped too, unless the network is already deleted: otherwise the
- * sweep could delete the network before a later commit of the import adds its allocations.
+ * Drops `expires_at` unless the network is reserved. An expiry in the past is dropped too, unless the network is already deleted: otherwise
+ * the sweep could delete the network before a later commit of the import adds its allocations.
  */
 function withValidEnd(row: NetworkToRestore, now: number): NetworkToRestore {
   const { expires_at = Infinity, ...rest } = row;

@@ -7,7 +7,7 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 /** An allocation that the deletion of its network has released, or an address that was cooling or sticky then. */
 export type Released = IpReleased | IpCooling;
 
-/** Undefined: the network knows something newer, or it is over. */
+/** Returns the event that restores a cool-down or a sticky address. Undefined if that has ended, or the network has newer information. */
 export function coolingAgain(network: Network, event: IpCooling, origin: Origin): IpCooling | undefined {
   const { cooling_until = 0, sticky_until = 0 } = event;
   const isSuperseded = event.superseded ?? (network.byOwner(event) ?? network.cooldown.of(event)) !== undefined;
@@ -15,7 +15,7 @@ export function coolingAgain(network: Network, event: IpCooling, origin: Origin)
   return restoreReleased(network, { ...event, ...(isSuperseded && { superseded: true }) }, origin);
 }
 
-/** What a restored network gets again of what it has released, as far as it still fits; it is added to the network. */
+/** Returns the events that restore the released addresses which still fit into a restored network, and applies them to `state`. */
 export function fitting(
   state: AddressSpace,
   network: Network,
@@ -33,7 +33,7 @@ export function fitting(
       state.apply(again);
       return [again];
     } catch (error) {
-      if (error instanceof PoolError) return []; // its owner has got another address of the network since
+      if (error instanceof PoolError) return []; // for example, its owner has since got another address in the network
       throw error;
     }
   });
