@@ -97,7 +97,8 @@ export class VmChanges {
   /**
    * Allocates what a declaration lists and the VM lacks, and releases nothing. It ignores that a token is limited to a host.
    *
-   * @param prepare called once, on the latest state. It returns a function, called for each attempt, that enforces the limits of a host's token
+   * @param prepare called once, on the latest state. It returns a function, called for each attempt, that enforces the limits of a
+   *   host's token
    * @throws PoolError as {@link declare}
    */
   add(scope: Scope, prepare: () => Promise<() => Declaration>, assurances: Assurances): Promise<Declared> {
