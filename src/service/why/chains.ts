@@ -17,9 +17,18 @@ import { hostLink, macLink } from './placement.ts';
 import { latestRefusal, type Refusal, refusalNamed, refusedLink } from './refusals.ts';
 import { type Sources, type Subject, subjectsOf } from './subject.ts';
 
-/** As many as a declaration can have. */
+/*
+ * This folder implements `ippool why`. It follows a chain of links from a VM's allocation to its lease and DNS name (`LINKS` in
+ * finding.ts), and reports a `Finding` for each link, with a remedy if the link is broken.
+ *
+ * `Chains.follow` builds a `Subject` for each of the VM's addresses. delivery.ts checks the links from the MAC to the lease, name.ts
+ * checks DNS, and conflicts.ts and filter.ts check which devices were seen at the address. The other files check single links or
+ * explain special causes, such as a refused start.
+ */
+
+/** The maximum number of addresses that are checked, which is as many as a declaration can have. */
 const MAX_ADDRESSES = 64;
-/** The size of a header is limited. */
+/** Warnings are limited because they are sent in an HTTP header, whose size is limited. */
 const MAX_WARNINGS = 4;
 /** After this time, a refused start no longer explains a missing address: the VM may have run and been deleted since. */
 const REFUSAL_MS = 86_400_000;
@@ -70,13 +79,16 @@ export class Chains {
     if (subjects[0] && all[0]) all[0] = await withNamesake(this.#options.vmDirectory, subjects[0], all[0]);
     if (configuration) all.push({ allocation: configuration });
     const isRunning = all.some(({ start }) => start?.status === 'ok');
-    // An epoch is the time of the last start or move. A start from the agent's cache has none yet.
+    // An epoch is the time of the last start or move. A start from the agent's cache has no epoch yet.
     const isRefusalPast = !!refusal && (refusal.at < epochOf(allocations) || (isRunning && refusal.host === vm.host));
     const start = refusal && !isRefusalPast && !isRunning ? { start: refusedLink('The last start', refusal, now) } : {};
     return { vmId: vm.id, links: linksOf(all.map((findings) => ({ ...findings, ...start }))), refusal, isRefusalPast };
   }
 
-  /** Why no agent will serve a VM that has been declared. Its start supplies a missing host, and the MAC of a VM that is named by its UUID. */
+  /**
+   * Returns warnings if no agent will serve a declared VM. A missing host causes no warning, because the VM's start supplies it. The
+   * same goes for a missing MAC if the VM's ID is its UUID.
+   */
   warningsOf(scope: Scope, vm: Vm): string[] {
     const options = this.#options;
     const findings = subjectsOf(scope, vm, options.transactions.now())

@@ -1,4 +1,4 @@
-// What the configuration of a Proxmox guest explains.
+// Findings that follow from the configuration of a Proxmox guest.
 import { isSameHost, isSameVm } from '../../pool/normalize.ts';
 import { isLimited, type Scope } from '../core/scope.ts';
 import { describeGuest, isConfiguredFor } from '../holds/static-addresses.ts';
@@ -22,7 +22,7 @@ const LEFT_OUT = {
   ],
 } as const;
 
-/** Why a guest is not served as it is configured. One without an address is also found by its VMID or name. */
+/** Explains why a guest is not served as configured. A guest without an address is also looked up by its VMID or name. */
 export function configurationLink({ hosts, visibility }: Sources, scope: Scope, vm: Vm): Finding | undefined {
   if (isLimited(scope)) return undefined;
   const id = vm.linkedUuid ?? vm.id;
@@ -48,12 +48,12 @@ export function configurationLink({ hosts, visibility }: Sources, scope: Scope, 
   return undefined;
 }
 
-/** The links that a static address changes. */
+/** Returns the findings that replace the usual ones when a guest has configured the address statically. */
 export function staticLinks({ hosts }: Sources, subject: Subject, { lease }: Findings): Findings {
   const { scope, network, allocation, ip, host = '' } = subject;
   const conflict = conflictAt(hosts, network, allocation.offset);
   const isStatic = isConfiguredFor(hosts, network, allocation.offset, allocation.attributes.mac);
-  // An answer to a probe says more, because it may come from another device.
+  // If a probe was answered, keep that finding, because the answer may have come from another device.
   const isAnswered = typeof hosts.guests.get(host)?.at({ vrf: network.vrf, ip })?.answer === 'string';
   return {
     ...(conflict !== undefined && { allocation: brokenBy(scope, conflict, `Another guest claims ${ip}`) }),

@@ -27,7 +27,7 @@ export interface SeenDevices {
   straysOf(network: Network, mac: string): AgentSighting[];
 }
 
-/** Who has a MAC, as the subject of a sentence. A limited token learns nothing about other VMs. */
+/** Names the device with a MAC, as the subject of a sentence. A limited token learns nothing about other VMs. */
 export function describeDevice({ scope, network }: Subject, mac: string): string {
   return isLimited(scope) ? 'Another device' : `${vmWithMac(network, mac) ?? 'Another device'} (${mac})`;
 }
@@ -64,7 +64,7 @@ function rivalLink({ hosts, sightings }: SeenSources, subject: Subject): Finding
   return conflictLink(hosts, subject, sighting, text, remedy);
 }
 
-/** Finds the guest at the address of another owner. */
+/** Finds sightings of the guest at an address that belongs to another owner. */
 function trespassLink({ hosts, sightings }: SeenSources, subject: Subject): Finding | undefined {
   const { scope, network, allocation, ip } = subject;
   const { mac } = allocation.attributes;
@@ -84,7 +84,7 @@ function trespassLink({ hosts, sightings }: SeenSources, subject: Subject): Find
   return undefined;
 }
 
-/** A sighting is kept for long after a repair, because a device may only be quiet. So a past conflict is unknown, and not fine. */
+/** A sighting is kept long after a repair, because the device may merely be quiet. So a past conflict is reported as unknown, not ok. */
 function conflictLink(
   hosts: HostTable,
   { network, now }: Subject,

@@ -14,7 +14,7 @@ import { leaseLink, startLink } from './lease.ts';
 import { hostLink, macLink } from './placement.ts';
 import type { Sources, Subject } from './subject.ts';
 
-/** Who is supposed to serve an address. Undefined: nobody, so its guest needs a static configuration. */
+/** Returns who is supposed to serve an address by DHCP, or undefined if nobody is, so that the guest needs a static configuration. */
 export function serverOf({ hosts, localDhcp }: Sources, { network, host = '' }: Subject): 'agent' | 'self' | undefined {
   if (dhcpObstacleOf(guestNetworkOf(network)) !== undefined) return undefined;
   if (hosts.all.get(host)?.report.networks.includes(network.id)) return 'agent';
@@ -22,7 +22,11 @@ export function serverOf({ hosts, localDhcp }: Sources, { network, host = '' }: 
   return hosts.isServed(network.id) ? 'agent' : undefined;
 }
 
-/** Leaves out the links that do not apply, or that depend on a broken one. @param leased see {@link LocalDhcp.leasedAddresses} */
+/**
+ * Checks the links from MAC to lease, omitting links that do not apply or follow a broken link.
+ *
+ * @param leased see {@link LocalDhcp.leasedAddresses}
+ */
 export function followDelivery(sources: Sources, subject: Subject, leased: ReadonlySet<string> | undefined): Findings {
   const { hosts, localDhcp } = sources;
   const { ip } = subject;
@@ -41,7 +45,7 @@ export function followDelivery(sources: Sources, subject: Subject, leased: Reado
   return { mac, host, ...(host.status === 'ok' && registered && followAgent(sources, subject, registered)) };
 }
 
-/** An agent that cannot resolve one of its networks may have been meant to serve this one. */
+/** The finding for a network without DHCP. If the host's agent cannot resolve one of its networks, it may be meant to serve this one. */
 function withoutDhcp({ scope, network: { cidrText }, ip }: Subject, host: Host | undefined): Finding {
   const text = `ippool runs no DHCP in ${cidrText}`;
   if (host && !host.death && !isLimited(scope)) {
@@ -107,7 +111,7 @@ function faultOf({ scope, network, ip }: Subject, faults: LocalDhcp['faults'] = 
   return fault && brokenBy(scope, fault.text, `dnsmasq cannot serve ${ip}`);
 }
 
-/** An older agent does not say which addresses its problems affect. */
+/** Derives a finding from the host's problems, for an older agent that does not report which addresses a problem affects. */
 function fromProblems({ scope }: Subject, { report: { problems, networks } }: Host): Finding {
   const [first] = problems;
   if (first === undefined) return ok('The agent reports no problem');

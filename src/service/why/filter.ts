@@ -16,7 +16,7 @@ import { claimCommand } from './namesakes.ts';
 import { formerAddressRemedy } from './other-address.ts';
 import type { Sources } from './subject.ts';
 
-/** What the port filters have found about a VM: its guest uses what is not its own, or another guest uses its address or MAC. */
+/** Returns the port filters' findings about a VM: its guest uses a foreign address or MAC, or another guest uses its address or MAC. */
 export async function filterLinks(sources: Sources & DeletionSource, scope: Scope, vm: Vm): Promise<Finding[]> {
   const { hosts, statuses, visibility } = sources;
   const addresses = vm.nics.flatMap((nic) => nic.addresses);
@@ -58,7 +58,7 @@ export async function filterLinks(sources: Sources & DeletionSource, scope: Scop
   return links;
 }
 
-/** @param network that of the address in the finding */
+/** @param network the network that contains the finding's address */
 async function remedyOf(
   sources: DeletionSource,
   scope: Scope,

@@ -6,7 +6,7 @@ export type LinkName = (typeof LINKS)[number];
 
 /** The state of one link. */
 export interface Finding {
-  /** `skipped`: the VM does not need this link now. */
+  /** `skipped` means that the VM does not need this link now. */
   readonly status: 'ok' | 'broken' | 'unknown' | 'skipped';
   readonly text: string;
   readonly remedy?: string | undefined;
@@ -31,12 +31,12 @@ export function brokenBy(scope: Scope, message: string, summary: string): Findin
   return rest.length > 0 ? broken(cause, rest.join('. ')) : broken(summary, message);
 }
 
-/** The remedy of a fault that was last seen a while ago. */
+/** Words the remedy for a fault that was last seen a while ago, and may already be repaired. */
 export function ifUnrepaired(remedy: string): string {
   return `Unless you have already repaired this: ${remedy}`;
 }
 
-/** Such as `12 s ago`. Both times are in milliseconds. */
+/** Formats the time since `time`, such as `12 s ago`. Both times are in milliseconds. */
 export function ago(time: number, now: number): string {
   const seconds = Math.max(0, Math.round((now - time) / 1000));
   if (seconds < 120) return `${seconds} s ago`;

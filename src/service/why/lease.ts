@@ -55,7 +55,7 @@ export function leaseLink(subject: Subject, state: Omit<GuestAddress, 'vrf' | 'i
     : unknown(`${ip} is not leased, but the guest may still use it, as after a migration or a rename`, unprobed);
 }
 
-/** ippool gives no lease for such an address, so a missing one breaks nothing. */
+/** The lease finding for an address that is left to another DHCP server. ippool does not lease it, so a missing lease is no fault. */
 function externalLink(ip: string, answer: GuestAddress['answer']): Finding {
   if (typeof answer === 'string') return ok(`The guest answers at ${ip}`);
   if (answer === undefined) return skipped(`${ip} needs no lease from ippool`);

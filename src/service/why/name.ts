@@ -1,4 +1,4 @@
-// The link of a VM's host name and aliases.
+// Checks the `dns` link: whether a VM's host name and aliases resolve.
 import { parseAddress } from '../../net/address.ts';
 import { Domains, isInDomain } from '../../net/host-name.ts';
 import type { GuestAddress } from '../../system/hosts/guests.ts';
@@ -8,10 +8,10 @@ import { serverOf } from './delivery.ts';
 import { broken, brokenBy, type Finding, type Findings, ok, skipped, unknown } from './finding.ts';
 import { type SiteDnsStatus, type Sources, type Subject, subjectsOf } from './subject.ts';
 
-/** An update that takes longer is stuck; seconds. */
+/** An update of the DNS server that lags by more than this many seconds is considered stuck. */
 const MAX_LAG = 5;
 
-/** Undefined if ippool publishes no name for the address. @param delivery the links before this one */
+/** Returns undefined if ippool publishes no name for the address. @param delivery the findings for the earlier links */
 export function nameLink(sources: Sources, subject: Subject, delivery: Findings): Finding | undefined {
   const { network, allocation, ip } = subject;
   const { hostname, meta } = allocation.attributes;
@@ -41,7 +41,7 @@ export function nameLink(sources: Sources, subject: Subject, delivery: Findings)
   return first('broken') ?? first('unknown') ?? ok(findings.map(({ text }) => text).join(', '));
 }
 
-/** It does not say who has the name, which may be another tenant. */
+/** Checks a name in dnsmasq. The finding does not reveal who else has the name, because that may be another tenant. */
 function inDnsmasq(sources: Sources, subject: Subject, name: string, isAlias: boolean): Finding {
   const { host = '' } = subject;
   const isLocal = serverOf(sources, subject) === 'self';
@@ -59,7 +59,7 @@ function inDnsmasq(sources: Sources, subject: Subject, name: string, isAlias: bo
 function localFaultOf({ localDhcp }: Sources, { scope, vm, ip, now }: Subject): GuestAddress['name_fault'] {
   const own = subjectsOf(scope, vm, now).map((each) => each.ip);
   const fault = localDhcp?.nameFaultAt(ip, own);
-  // A limited token may not see all addresses of the VM, which would then look like those of another one.
+  // A limited token may not see all of the VM's addresses, and the hidden addresses would look like another VM's.
   return fault?.kind === 'shared' && isLimited(scope) ? undefined : fault;
 }
 
@@ -71,14 +71,14 @@ function renaming({ network, ip }: Subject, isAlias: boolean): string {
   return command('allocation edit', ip, ...vrfFlagOf(network.vrf), isAlias ? '--aliases' : '--hostname', 'NAME');
 }
 
-/** Undefined if no zone has the name. */
+/** Checks a name in the site's DNS server. Returns undefined if the name is in none of the zones. */
 function inSiteDns({ scope, ip }: Subject, name: string, { active, zones }: SiteDnsStatus): Finding | undefined {
   if (!active) return unknown(`Only the node that updates the DNS server knows whether it has ${name}`);
   const [zone] = zones.filter((each) => isInDomain(name, each.zone)).sort((a, b) => b.zone.length - a.zone.length);
   if (!zone) return undefined;
   const wordsOf = (text = '') => text.split(/[.,:]?(?: |$)/);
   const own = zone.problems.find((text) => wordsOf(text).includes(name));
-  // If tenants compete for a name, the problem has only the first address that was left out.
+  // If tenants compete for a name, the problem mentions only the first address that was left out.
   const isOfOther = wordsOf(own).some((word) => word !== ip && parseAddress(word));
   const problem = zone.error ?? (isOfOther ? undefined : own);
   if (problem !== undefined) return brokenBy(scope, problem, `ippool cannot update ${name} in the DNS server`);

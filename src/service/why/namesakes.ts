@@ -11,7 +11,7 @@ import type { Subject } from './subject.ts';
 const addressesOf = ({ nics }: Vm) => nics.flatMap(({ addresses }) => addresses);
 const lacksMac = ({ nics }: Vm) => nics.every(({ mac }) => mac === undefined);
 
-/** The command that takes an address from another VM, and adds it to those of a VM's NIC. */
+/** Returns the command that takes an address from another VM, and gives it to `vm` as an additional address. */
 export function claimCommand(vm: Vm, network: Network, ip: string): string {
   const name = additionalNicName(
     addressesOf(vm).flatMap((each) => (each.network === network ? each.allocation.nic : [])),
@@ -19,7 +19,7 @@ export function claimCommand(vm: Vm, network: Network, ip: string): string {
   return command('allocation claim', ip, '--vm', vm.id, '--nic', name, '--force', ...vrfFlagOf(network.vrf));
 }
 
-/** Improves a broken link that a namesake explains. It searches the network, so it does nothing for a healthy VM. */
+/** Adds detail to a broken link if another VM with the same name explains it. The search is costly, so it is skipped for a healthy VM. */
 export async function withNamesake(directory: VmDirectory, subject: Subject, findings: Findings): Promise<Findings> {
   const { scope, vm, network } = subject;
   const link = lacksMac(vm) ? 'mac' : 'dns';

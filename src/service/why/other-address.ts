@@ -10,7 +10,7 @@ import type { SeenDevices } from './conflicts.ts';
 import { ago, type Findings } from './finding.ts';
 import type { Subject } from './subject.ts';
 
-/** How a VM gets back an address. Undefined unless the address is free, and the VM has had it before. */
+/** Returns advice on how to give an address back to a VM. Undefined unless the address is free and the VM has had it before. */
 export async function formerAddressRemedy(
   { history, visibility }: DeletionSource,
   scope: Scope,

@@ -6,7 +6,7 @@ import { isSharedMac, ServedNetworks } from '../hosts/served.ts';
 import { broken, type Finding, ok, skipped } from './finding.ts';
 import type { Sources, Subject } from './subject.ts';
 
-/** For an address in a network that DHCP serves. */
+/** Checks the `mac` link of an address in a network that DHCP serves. */
 export function macLink({ renumberings, visibility }: Sources, { scope, network, allocation, ip }: Subject): Finding {
   const { mac, floating } = allocation.attributes;
   const isFurther = floating === true || allocation.size > 1n || allocation.nic.includes('#');
@@ -24,7 +24,7 @@ export function macLink({ renumberings, visibility }: Sources, { scope, network,
     : skipped(`DHCP offers ${ip} once the renumbering has moved this VM`);
 }
 
-/** For an address in a network that agents serve. A limited token does not learn which other hosts exist. */
+/** Checks the `host` link of an address in a network that agents serve. A limited token does not learn which other hosts exist. */
 export function hostLink({ hosts }: Sources, { scope, vm, network, host: name }: Subject): Finding {
   const { id, cidrText } = network;
   const move = (target = 'HOST', ...flags: string[]) => command('vm move', vm.id, '--to', target, ...flags);

@@ -15,7 +15,7 @@ export interface Refusal extends RefusedStart {
   readonly host: string | undefined;
 }
 
-/** A domain that could not be linked to its VM has another ID, and is recognized by its MAC. */
+/** Finds a VM's latest refused start. A domain that could not be linked to its VM has a different ID, and is recognized by its MAC. */
 export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): Refusal | undefined {
   const ids = [vm.id, vm.linkedUuid ?? vm.id].map(foldVm);
   const addresses = vm.nics.flatMap((nic) => nic.addresses);
@@ -33,7 +33,7 @@ export function latestRefusal(hosts: HostTable, scope: Scope, vm: Vm): Refusal |
   return latest(hosts, scope, matches, hasDomain || isLimited(scope) ? ids : undefined);
 }
 
-/** A VM that was refused its first address is not in the pool, so nothing else can find it by its name or MAC. */
+/** Finds a refusal by host name or MAC. A VM that was refused its first address is not in the pool, so it cannot be found there. */
 export function refusalNamed(hosts: HostTable, scope: Scope, text: string): Refusal | undefined {
   if (isLimited(scope)) return undefined;
   const mac = readMac(text) ?? '';
@@ -50,7 +50,7 @@ export function refusedLink(subject: string, { host, at, text }: Refusal, now: n
   return broken(`${subject} was refused${host === undefined ? '' : ` on ${host}`} ${ago(at, now)}`, text);
 }
 
-/** @param ids only the refusals of these VMs, which saves reading all others */
+/** @param ids limits the search to the refusals of these VMs, which avoids reading all other refusals */
 function latest(
   hosts: HostTable,
   scope: Scope,
