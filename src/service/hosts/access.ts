@@ -3,7 +3,7 @@ import type { Host, HostTable } from '../../system/hosts/table.ts';
 import { requireWholeSite, type Scope } from '../core/scope.ts';
 import { type Agent, refuseOtherMachine } from './identity.ts';
 
-/** Only the token of a host, and a token without limits, may act for that host. @throws PoolError `forbidden` */
+/** Only a host's own token or an unlimited token may act for that host. @throws PoolError `forbidden` */
 export function requireAccess(scope: Scope, name: string): void {
   if (scope.host === undefined) requireWholeSite(scope, 'hosts');
   else if (scope.host !== name) {
@@ -21,7 +21,7 @@ export function requireHost(hosts: HostTable, scope: Scope, name: string): Host 
   throw new PoolError('host_not_found', text, { host: name });
 }
 
-/** For the requests of an agent. @throws PoolError `forbidden`, `host_conflict`; `host_not_found` if it has to register first */
+/** Authorizes an agent's request. @throws PoolError `forbidden`, `host_conflict`; `host_not_found` if the agent must register first */
 export function requireRegistered(hosts: HostTable, scope: Scope, agent: Agent): Host {
   const { host: name } = agent;
   const host = requireHost(hosts, scope, name);

@@ -11,10 +11,11 @@ const TYPES = ['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released', 'reser
 type AddressEvent = Extract<PoolEvent, { readonly type: (typeof TYPES)[number] }>;
 
 /**
- * Whether a VM has started, and every address that it has had in a host's networks is still allocated or held for it on that host. Its
- * guest can then resume from any save file. It is not enough to look back to the last start, because that may have failed.
+ * Whether a VM has started, and every address that it has ever had in a host's networks is still allocated or held for it on that host.
+ * If so, its guest can resume from any save file. Looking back only to the last start is not enough, because that start may have
+ * failed.
  *
- * The answer is no if the history does not reach back to when the VM got its addresses.
+ * Returns false if the history does not reach back to when the VM got its addresses.
  */
 export async function hasKeptAllAddresses(
   history: Pick<History, 'search'>,
@@ -49,7 +50,7 @@ export async function hasKeptAllAddresses(
   return hasStarted && gained.size === kept.size;
 }
 
-/** Undefined unless the event is about a hold, or about a fixed address that DHCP can serve. */
+/** Returns the event's address if the event is about a hold, or about a non-floating address that DHCP can serve. */
 function servedAddressOf(event: AddressEvent): string | undefined {
   if (event.type === 'reservation_added') return event.held_for && event.range;
   return event.mac === undefined || event.floating ? undefined : event.ip;

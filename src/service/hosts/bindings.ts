@@ -15,20 +15,20 @@ import type { Realms } from '../vms/realms.ts';
 /** The networks that one dnsmasq of a host is to serve. */
 export interface BindingRequest {
   readonly vrf?: string | undefined;
-  /** Each by ID, name, or CIDR. Undefined: all networks of the VRF that enforce unique MACs. */
+  /** Each network by ID, name, or CIDR. Defaults to all networks of the VRF that enforce unique MACs. */
   readonly networks?: readonly string[] | undefined;
 }
 
 export interface ResolvedBinding {
-  /** With the networks that they are renumbered to. */
+  /** The requested networks, and the networks into which they are renumbered. */
   readonly networks: readonly Network[];
-  /** For each network, the index of the first one of the same tenant. A host may not learn the names of tenants. */
+  /** For each network, the index of the first network of the same tenant. Indexes are used because a host must not learn tenant names. */
   readonly realms: readonly number[];
-  /** For each network, a text that is equal for the same VRF, tenant, and DNS domain; undefined without a domain. */
+  /** For each network, a key that is equal for networks with the same VRF, tenant, and DNS domain; undefined if it has no domain. */
   readonly zones: readonly (string | undefined)[];
-  /** The IDs of those that the request names by CIDR. */
+  /** The IDs of the networks that the request names by CIDR. */
   readonly namedByCidr: readonly string[];
-  /** Why a requested network is missing. */
+  /** The reasons why requested networks are missing. */
   readonly problems: readonly string[];
 }
 
@@ -56,7 +56,7 @@ export function resolveBinding(
     if (network) wanted.add(network);
     else problems.push(`Network ${text} not found in the VRF ${vrf}: add it, or correct the settings of the agent`);
   }
-  // The loop also visits what it adds. An aborted renumbering counts, because some VMs may have moved.
+  // The loop also visits the networks that it adds. An aborted renumbering counts too, because some VMs may already have moved.
   for (const { id, cidrText } of wanted) {
     const renumbering = renumberings.all.get(id);
     const target = renumbering && visibility.find(scope, renumbering.target);
@@ -77,8 +77,8 @@ export function resolveBinding(
 }
 
 /**
- * The network that an agent means by a CIDR which no network has any more: one that the host has served and that overlaps the
- * CIDR, or else one that is known to have grown and contains it. Any other CIDR is more likely a mistake.
+ * Resolves a CIDR that an agent still uses for a network that has been resized. It matches the only previously served network that
+ * overlaps the CIDR, or else a network that is known to have grown and contains it. Any other CIDR is probably a mistake.
  */
 export function findResized(
   visibility: Visibility,
@@ -112,7 +112,7 @@ export function notForDhcpError({ id, cidrText, subnets }: Network): PoolError {
   return new PoolError('invalid_request', text, { field: 'networks', network: id });
 }
 
-/** For each DNS domain that several bindings of a host share, by its entry in `zones`: the ID of its first network. */
+/** Maps each DNS domain that several bindings of a host share, by its key in `zones`, to the ID of its first network. */
 export function dnsGroupsOf(bindings: readonly ResolvedBinding[]): Map<string | undefined, string> {
   const groups = new Map<string | undefined, string>();
   const earlier = new Map<string | undefined, string>();

@@ -1,4 +1,5 @@
-// Finds the VM that a domain stands for: the one with its ID, or the one to which it is or will be linked.
+// Finds the VM that a domain (a guest, as its hypervisor knows it) stands for: the VM with the domain's ID, or the VM to which the
+// domain is or will be linked.
 import { PoolError } from '../../errors.ts';
 import { isOfGuest } from '../../pool/link.ts';
 import type { LocatedAllocation } from '../../pool/located-allocation.ts';
@@ -14,13 +15,13 @@ import { addressesToClaim, vmIdFor } from './unowned.ts';
 export interface DomainVm {
   /** How a declaration names the VM. */
   readonly subject: Pick<Declaration, 'vmId' | 'link'>;
-  /** What the domain has after this request, apart from new addresses. It includes allocations on other hosts. */
+  /** The domain's allocations after this request, apart from new addresses. Allocations on other hosts are included. */
   readonly allocations: readonly LocatedAllocation[];
   /** The allocations that this request links to the domain. */
   readonly joining: readonly LocatedAllocation[];
   /** The addresses without an owner that this request gives to the VM. */
   readonly claims: readonly Match[];
-  /** For a linked VM, everything under the user's ID, including the NICs that the domain has lost. */
+  /** For a linked VM, all allocations under the ID that the user entered, including those of NICs that the domain has lost. */
   readonly entered: readonly LocatedAllocation[];
 }
 
@@ -65,9 +66,11 @@ function ownAllocationsOf(options: LinkingOptions, scope: Scope, domain: Domain)
 }
 
 /**
- * Hosts know a linked VM only by its UUID. An agent that served the VM before it was linked would register it again under its other ID.
+ * Refuses a report of a linked VM under the ID that the user entered, because hosts must know it only by its UUID. Otherwise, an agent
+ * that served the VM before it was linked would register it again under that ID.
  *
- * @param all the allocations that an ID finds
+ * @param all the allocations that were found under the reported ID
+ *
  * @throws PoolError `host_mismatch`
  */
 function refuseUserId({ id, local }: Domain, all: readonly LocatedAllocation[]): void {

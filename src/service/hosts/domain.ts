@@ -11,7 +11,7 @@ interface LocalNic {
   readonly mac: string;
   readonly networks: readonly string[];
   readonly vrf?: string | undefined;
-  /** For a NIC that is new, if the VM does not use this name yet. */
+  /** The name for a new NIC. It is used only if the VM has no NIC with this name yet. */
   readonly name?: string | undefined;
   readonly ips?: readonly string[] | undefined;
 }
@@ -25,8 +25,9 @@ export interface LocalRequest {
   readonly hostname?: string | undefined;
   readonly nics: readonly LocalNic[];
   /**
-   * `start` and `migrate` list all NICs of the host's networks, and `attach` some. `recover` lists addresses that the host serves
-   * and the pool has lost. `link` lists the NICs of a stopped domain, and only links it.
+   * Why the agent reports the VM. For `start` and `migrate`, `nics` lists all NICs in the host's networks, and for `attach` only some.
+   * `recover` lists addresses that the host serves and the pool has lost. `link` lists the NICs of a stopped domain, and only links
+   * that domain.
    */
   readonly reason: 'start' | 'migrate' | 'attach' | 'recover' | 'link';
   readonly force: boolean;
@@ -34,7 +35,7 @@ export interface LocalRequest {
   readonly epoch: number | undefined;
   /** Set by the service: the hosts of a fenced group that no longer run the VM. */
   readonly vacated?: readonly string[];
-  /** Set by the service. */
+  /** Set by the service from the history; see last-start.ts. */
   readonly lastStart?: LastStart | undefined;
 }
 
@@ -44,19 +45,19 @@ export interface Domain {
   readonly local: LocalVms;
   readonly nics: readonly ResolvedNic[];
   readonly force: boolean;
-  /** Whether the agent registers it again after a restore. The backup may then name any host. */
+  /** Whether the agent is registering the domain again after a restore. The backup may then place it on any host. */
   readonly isRestored: boolean;
   /** Undefined until link-history.ts has read it. */
   readonly past?: DomainPast;
 }
 
-/** What only the history knows about a domain, and about the VM that has its MACs. */
+/** Facts from the history about a domain, and about the VM that has the domain's MACs. */
 export interface DomainPast {
-  /** If that VM has another domain, the hosts that had the other domain last. */
+  /** If that VM already has another domain, the hosts on which the other domain was last placed. */
   readonly hostsOfPredecessor: readonly { readonly name: string; readonly isDeleted: boolean }[];
-  /** Whether the addresses with its MACs were linked to this domain until it lost their NICs. */
+  /** Whether the addresses with the domain's MACs were linked to it before, until it lost those NICs. */
   readonly wasLinked: boolean;
-  /** If its ID is a name, those addresses without an epoch that a host's token has allocated under it. */
+  /** If the domain's ID is a name instead of a UUID, the addresses without an epoch that a host's token has allocated under that name. */
   readonly madeByHosts: readonly LocatedAllocation[];
 }
 

@@ -5,8 +5,8 @@ import { PoolError } from '../../errors.ts';
 // request that was delayed past a later start or move.
 
 /**
- * The epoch of a start or a move. The clock makes it higher than the epochs that the VM had before all its addresses were released,
- * or that a restored backup lacks. A wrong clock cannot make it fall.
+ * Returns the epoch for a start or a move. Using the clock makes it higher than epochs that are no longer stored, because all of the
+ * VM's addresses were released or a backup was restored. A wrong clock cannot make the epoch decrease.
  *
  * @param now milliseconds since 1970
  */

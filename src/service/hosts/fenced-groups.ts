@@ -24,7 +24,7 @@ export class FencedGroups {
     this.#options = options;
   }
 
-  /** By name. */
+  /** Returns the groups, sorted by name. */
   list(scope: Scope): FencedGroup[] {
     requireWholeSite(scope, 'fenced groups');
     return [...this.#options.hosts.groups.all.values()].map(groupOf).sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -62,7 +62,7 @@ export class FencedGroups {
     });
   }
 
-  /** The VMs of a host's groups, by the IDs that hosts know. @throws PoolError as {@link requireHost} */
+  /** Returns the VMs of a host's groups, under the IDs by which hosts know them. @throws the errors of {@link requireHost} */
   vmsOf(scope: Scope, host: string): string[] {
     const { hosts, finder } = this.#options;
     requireHost(hosts, scope, host);

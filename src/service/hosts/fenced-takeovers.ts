@@ -1,9 +1,9 @@
 /*
- * Within a fenced group, a start takes a VM from its former host unless that host answers that the VM still runs.
+ * Within a fenced group, a start takes a VM from its former host unless that host answers that the VM is still running.
  *
- * The last report cannot decide that, because a host that was fenced a moment ago has last reported the VM as running. So the service
- * gives the host a hold on one of the VM's addresses, as the takeover itself would. Any agent that is alive confirms the hold or says what
- * keeps it, through whichever node of a cluster it uses. The reports about its guests are then known to be current.
+ * The host's last report cannot decide that, because a host that was fenced a moment ago last reported the VM as running. So the
+ * service gives the host a hold on one of the VM's addresses, as the takeover itself would. A live agent confirms the hold or reports
+ * why it keeps it, through whichever node of a cluster it uses. That answer shows that its reports about guests are current.
  */
 import { PoolError } from '../../errors.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
@@ -35,9 +35,9 @@ export class FencedTakeovers {
   }
 
   /**
-   * The request, with the hosts from which it may take its VM.
+   * Returns the request with `vacated` set to the hosts from which it may take the VM.
    *
-   * @throws PoolError `host_mismatch` if the VM runs on one of them, and as {@link declarationFor}
+   * @throws PoolError `host_mismatch` if the VM is running on one of the group's other hosts; the errors of {@link declarationFor}
    */
   async clear(scope: Scope, domain: Domain, request: LocalRequest): Promise<LocalRequest> {
     const options = this.#options;
@@ -52,7 +52,7 @@ export class FencedTakeovers {
     return { ...request, vacated: obstacles.filter((_, index) => answers[index]) };
   }
 
-  /** The members that stand in the way of a request. If it would be refused anyway, this throws, so that it does not wait first. */
+  /** Returns the group's members that block a request. Throws if the request would be refused anyway, so that it does not wait first. */
   #obstacles(scope: Scope, domain: Domain, { request, existing }: Situation, members: readonly string[]): string[] {
     for (const vacated: string[] = []; ;) {
       try {
@@ -67,7 +67,11 @@ export class FencedTakeovers {
     }
   }
 
-  /** False if the agent is alive but does not report its guests. @throws PoolError `host_mismatch` if the VM runs there */
+  /**
+   * Whether a host has stopped running the VM, or is silent. Returns false if its agent is alive but does not report its guests.
+   *
+   * @throws PoolError `host_mismatch` if the VM is running there
+   */
   async #isVacated(scope: Scope, host: string, situation: Situation): Promise<boolean> {
     const { hosts, transactions } = this.#options;
     const address = this.#addressOn(host, situation);
@@ -87,7 +91,7 @@ export class FencedTakeovers {
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host, is_running: true });
   }
 
-  /** An address that a host serves to the VM, or keeps for it. */
+  /** Finds an address that a host serves to the VM, or that is held for the VM on that host. */
   #addressOn(host: string, { existing, nics, request }: Situation): Address | undefined {
     const { hosts } = this.#options;
     const isServed = ({ network, allocation }: LocatedAllocation) =>
@@ -98,7 +102,7 @@ export class FencedTakeovers {
     return holds.find((held) => possiblyRunningOn(hosts, held).includes(host));
   }
 
-  /** An existing hold gets a new ID, so that an earlier report does not count as the answer. */
+  /** Gives the host a hold to answer. An existing hold gets a new ID, so that an earlier report does not count as the answer. */
   async #ask(scope: Scope, host: string, address: Address): Promise<void> {
     const decide = (origin: Origin) => {
       const [served, held] = [allocatedOn(host, address), holdFor(host, address)];

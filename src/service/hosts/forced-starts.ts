@@ -26,7 +26,10 @@ interface ForcedStartsOptions extends IdentityOptions {
   readonly visibility: Visibility;
 }
 
-/** Takes the reports of forced starts. A report may be days late, so it never moves an address. All throw as {@link requireRegistered}. */
+/**
+ * Handles reports of forced starts. A report may be days late, so it never moves an address. All methods throw the errors of {@link
+ * requireRegistered}.
+ */
 export class ForcedStarts {
   readonly #options: ForcedStartsOptions;
 

@@ -16,7 +16,7 @@ export function guestProblemsOf(hosts: HostTable, name: string, networks: readon
   return [...new Set(own.flatMap((guest) => problemOf(hosts, guest, networks) ?? []))].slice(0, MAX_PROBLEMS);
 }
 
-/** A conflict comes first, because it is also why the agent could not allocate. */
+/** Returns a guest's problem. An address conflict takes precedence, because it is also the reason why the agent could not allocate. */
 export function problemOf(hosts: HostTable, guest: ConfiguredGuest, networks: readonly Network[]): string | undefined {
   for (const { vrf, ip, dormant } of guest.addresses ?? []) {
     for (const network of dormant ? [] : networks) {
@@ -45,7 +45,7 @@ export function conflictAt(hosts: HostTable, network: Network, offset: bigint): 
   return `${network.ipAt(offset)} is claimed by ${names.join(' and ')}. Give each guest its own address${link}`;
 }
 
-/** All nodes of a cluster report its static addresses, so only the one with the newest report counts. */
+/** All nodes of a Proxmox cluster report the same static addresses, so only the node with the newest report counts. */
 function latestReporters(hosts: HostTable, { id }: Network): string[] {
   const timeOf = (name: string) => hosts.all.get(name)?.report.at ?? 0;
   const all = hosts.namesServing(id).filter((name) => hosts.all.get(name)?.report.inventory);

@@ -10,7 +10,7 @@ import { requireRegistered } from './access.ts';
 import type { LocalRequest } from './domain.ts';
 import type { Agent, IdentityOptions } from './identity.ts';
 
-/** How many stored addresses a report checks for removal: twice as many as it can add. */
+/** The number of stored addresses that each report checks for removal, which is twice as many as a report can add. */
 const SWEEP = 400;
 /** After these errors, an agent tries again or starts the VM from its cache. If that fails too, it reports the refusal itself. */
 const NOT_FINAL: ReadonlySet<ErrorCode> = new Set([
@@ -46,7 +46,10 @@ export class GuestReports {
     this.#options = options;
   }
 
-  /** Stores only what is new, and ignores addresses that the host has no reason to serve. @throws PoolError as {@link requireRegistered} */
+  /**
+   * Stores only the changes, and ignores addresses that the host has no reason to serve. @throws the errors of {@link
+   * requireRegistered}
+   */
   async record(scope: Scope, agent: Agent, report: Report): Promise<void> {
     await this.#options.changes.runUnordered(scope, (origin) => this.#decide(scope, agent, report, origin));
   }
@@ -105,7 +108,7 @@ export class GuestReports {
   }
 }
 
-/** A part of a list that differs from time to time, so that all entries are checked in the long run. */
+/** Returns a slice of a list that varies with the time, so that all entries are checked eventually. */
 function windowOf<T>(all: readonly T[], time: number): T[] {
   const first = (time % Math.max(1, Math.ceil(all.length / SWEEP))) * SWEEP;
   return all.slice(first, first + SWEEP);

@@ -18,9 +18,9 @@ export interface HoldTransfersOptions {
 }
 
 /**
- * Takes one host off its holds, within one decision. A hold follows its VM: a guest that migrates takes an old address along in its
+ * Removes one host from its holds, within one decision. A hold follows its VM: a guest that migrates takes an old address along in its
  * memory, and a guest can lease an old address from the outdated dnsmasq of its former host. So the hold passes to the hosts on which
- * the guest may be now. It ends on the host that has the guest, which is why it cannot circulate.
+ * the guest may be now. It ends on the host that has the guest, and therefore cannot be passed around forever.
  *
  * DHCP knows only MACs, so a domain with another ID and the same MAC may have leased the address too. That domain inherits a hold that
  * would otherwise end. The inherited hold has no MACs, so it cannot pass back.
@@ -38,14 +38,14 @@ export class HoldTransfers {
     this.#macUsers = new MacUsers(options.hosts);
   }
 
-  /** For a hold that the host's agent has confirmed. */
+  /** Ends or passes on a hold that the host's agent has confirmed. */
   decideConfirmed(held: HeldAddress, origin: Origin): PoolEvent[] {
     // Until a migration has ended, its source passes holds to its target, so the target must not pass them back.
     const isTarget = this.#placesOf(held).some(({ migrating_to }) => migrating_to === this.#host);
     return isTarget && this.#successorsOf(held).length > 0 ? [] : this.#decide(held, origin);
   }
 
-  /** For a hold of a host that is declared dead. */
+  /** Ends or passes on a hold of a host that is being declared dead. */
   decideAbandoned(held: HeldAddress, origin: Origin): PoolEvent[] {
     return this.#decide(held, origin, this.#host);
   }
@@ -59,10 +59,10 @@ export class HoldTransfers {
     return inherited ? decideHold(inherited, inherited.hosts, origin) : decideHold(held, hosts, origin);
   }
 
-  /** The hold as it passes to another domain that has one of its MACs. */
+  /** Returns the hold as inherited by another domain that has one of its MACs, or undefined if no domain inherits it. */
   #inherited(held: HeldAddress, dying: string | undefined): HeldAddress | undefined {
     const { network, offset, owner, macs } = held;
-    // An address has only one hold, which the VM that has the address now will need.
+    // An address can have only one hold. If it is allocated, its current VM will need that hold.
     if (network.byOffset(offset)) return undefined;
     for (const { vm_id, reporter } of macs.flatMap((mac) => this.#macUsers.of(mac, network))) {
       if (isSameVm(vm_id, owner.vm_id)) continue;
@@ -71,7 +71,7 @@ export class HoldTransfers {
         ...this.#placesOf(inherited).flatMap(placedOn),
         ...this.#holdsBeside(inherited).flatMap(({ hosts }) => hosts),
       ];
-      // A hold keeps its VM from starting elsewhere, so a report alone must not give a host one for the VM of another host.
+      // A hold keeps its VM from starting elsewhere, so a host's report alone must not get it a hold for another host's VM.
       const all = new Set(known.length > 0 || reporter === undefined ? known : [reporter]);
       const hosts = [...all].filter((host) => host !== dying && this.#canTake(host, network));
       if (hosts.length > 0) return { ...inherited, hosts };
@@ -86,13 +86,16 @@ export class HoldTransfers {
     return this.#guestHostsOf(held).filter((host) => host !== this.#host && this.#canTake(host, network));
   }
 
-  /** An agent that sends no version does not know what a guest has brought along, and would confirm at once. */
+  /**
+   * Whether a host can take over a hold. An old agent, which sends no version, ignores addresses that guests bring along, and would
+   * confirm the hold at once.
+   */
   #canTake(host: string, network: Network): boolean {
     const { hosts } = this.#options;
     return hosts.guards(host, network.id) && hosts.all.get(host)?.report.version !== undefined;
   }
 
-  /** Where the guest may be, other than on this host. */
+  /** Returns the hosts on which the guest may be. The caller filters out this host. */
   #guestHostsOf(held: HeldAddress): string[] {
     const places = this.#placesOf(held);
     const targets = places.flatMap(({ migrating_to }) => migrating_to ?? []);
@@ -100,7 +103,7 @@ export class HoldTransfers {
     return [...(isHome ? [] : places.flatMap(({ host }) => host ?? [])), ...targets, ...this.#otherHoldersOf(held)];
   }
 
-  /** The allocations of the VM that name a host. If the VM has lost all NICs in the realm of the hold, those in its tenant's other VRFs. */
+  /** Returns the VM's allocations that name a host. If none is in the hold's realm, it returns those in the tenant's other VRFs. */
   #placesOf({ network, owner }: HeldAddress): Attributes[] {
     const { pool, realms } = this.#options;
     const placed = pool.ofGuest(owner.vm_id).filter(({ allocation }) => allocation.attributes.host !== undefined);
@@ -109,7 +112,7 @@ export class HoldTransfers {
     return (inRealm.length > 0 ? inRealm : ofTenant).map(({ allocation }) => allocation.attributes);
   }
 
-  /** Where a VM may be running, to judge by its holds. A user may have declared it anew on another host. */
+  /** Returns the hosts on which the VM may be running according to its holds, because a user may have redeclared it on another host. */
   #otherHoldersOf(held: HeldAddress): string[] {
     const { hosts } = this.#options;
     const holds = this.#holdsBeside(held);

@@ -15,19 +15,22 @@ export interface LastStart {
   readonly holdIds: readonly string[];
 }
 
-/** What keeps a hold, according to the last report of a host. A hold that has changed since then has another ID, and no reason. */
+/** Returns why a host keeps a hold, according to its last report. A hold that has changed since has a new ID, and so no known reason. */
 export function keptBy(hosts: HostTable, host: string, { id }: HeldAddress): KeptHold['by'] | undefined {
   return hosts.all.get(host)?.report.kept?.find((each) => each.id === id)?.by;
 }
 
-/** Whether a host has yet to say what keeps one of a VM's holds. */
+/** Whether a host has not yet reported why it keeps one of a VM's holds. */
 export function hasUnansweredHold(hosts: HostTable, host: string, vmId: string, networks: readonly Network[]): boolean {
   return networks
     .flatMap((network) => heldOfVm(vmId, network))
     .some((held) => held.hosts.includes(host) && (keptBy(hosts, host, held) ?? 'unchecked') === 'unchecked');
 }
 
-/** The hosts of a hold on which its guest may be running: all except those that keep it only for an image or a missing domain. */
+/**
+ * Returns the hosts of a hold on which its guest may be running: all except those that keep the hold only for a save file, a snapshot,
+ * or a missing domain.
+ */
 export function possiblyRunningOn(hosts: HostTable, held: HeldAddress): string[] {
   return held.hosts.filter((host) => {
     const by = keptBy(hosts, host, held);

@@ -34,7 +34,7 @@ interface Subject {
 }
 
 interface LocalChange extends Subject {
-  /** Undefined: unchanged. */
+  /** If undefined, the host name stays unchanged. */
   readonly hostname?: string | undefined;
   /** How a migration to this host has ended. It is ignored if none is pending. */
   readonly migration?: 'completed' | 'aborted' | undefined;
@@ -45,7 +45,7 @@ interface LocalChange extends Subject {
 }
 
 interface LocalRelease extends Subject {
-  /** Only the addresses of the NIC with this MAC. */
+  /** If set, only the addresses of the NIC with this MAC are released. */
   readonly mac: string | undefined;
 }
 
@@ -53,7 +53,7 @@ export interface HostVmsOptions extends LocalDeclarationOptions, IdentityOptions
   readonly vmChanges: VmChanges;
 }
 
-/** The use cases with which an agent reports the VMs of its host. All throw as {@link requireRegistered}. */
+/** The use cases with which an agent reports the VMs of its host. All methods throw the errors of {@link requireRegistered}. */
 export class HostVms {
   readonly #options: HostVmsOptions;
   readonly #reports: GuestReports;
@@ -104,7 +104,8 @@ export class HostVms {
   /** @throws PoolError `stale_request`, `invalid_request`, and as {@link decideLostHolds} */
   update(scope: Scope, agent: Agent, change: LocalChange): Promise<LocalVm> {
     const { vmId, migration, hold = [] } = change;
-    // The guard accepts new holds only with this assurance, but it would then not hold what the end of a migration takes from the host.
+    // The guard accepts new holds only with `withdrawnOn`. But with it, the guard would skip the holds that the end of a migration
+    // needs, so the two cannot be combined.
     const assurances = hold.length > 0 ? { withdrawnOn: agent.host } : {};
     return this.#respond(scope, agent, vmId, () => {
       if (hold.length > 0 && migration)
@@ -134,7 +135,7 @@ export class HostVms {
     );
   }
 
-  /** The addresses that are linked to the same domain as these, but that no host serves. Their link ends with that domain too. */
+  /** Returns the addresses that are linked to the same domain as `local`, but that no host serves. Their link ends with the domain too. */
   #hostlessBeside(scope: Scope, local: readonly LocatedAllocation[]): LocatedAllocation[] {
     const uuid = local.find(isLinked)?.allocation.attributes.linked_uuid;
     if (uuid === undefined) return [];
@@ -235,7 +236,7 @@ function decideRemoval(
   });
 }
 
-/** A lease that is not due stays, or an agent whose clock is ahead would renew it again after each renewal. */
+/** Renews a lease only if it is due. Otherwise, an agent whose clock is ahead would renew it again after each renewal. */
 function renewed({ network, allocation }: LocatedAllocation, now: number): AttributesSpec {
   if (now < (renewalOf({ network, allocation }) ?? Infinity)) return {};
   return leaseWithin(network, allocation.offset, leaseOf({ ttl: allocation.attributes.ttl }, allocation, now), now);

@@ -36,6 +36,16 @@ import { type AgentReport, decideReport, recoveryAfter, refuseLateReport } from 
 import { defaultResolversOf, otherResolversOf } from './resolvers.ts';
 import { type HostStatus, statusOf, type StatusOptions } from './status.ts';
 
+/*
+ * This folder is the service's side of the agents' API. A host is a hypervisor with an agent, a domain is a guest as the hypervisor
+ * knows it, and a realm is a set of networks that share their VM IDs.
+ *
+ * `Hosts`, in this file, takes each agent's periodic report, which also confirms holds. `HostVms` takes the reports about single VMs:
+ * domain-vm.ts finds the VM that a domain stands for, start-terms.ts and recovery-terms.ts decide whether it may run on the host, and
+ * local-declaration.ts turns the report into a declaration. `LocalVms` is the pool as one host sees it. feed/ streams changes to the
+ * agents, and filter/ supports their port filters.
+ */
+
 export type HostsOptions = BindingOptions &
   HoldTransfersOptions &
   IdentityOptions &
@@ -53,7 +63,7 @@ export class Hosts {
     this.#options = options;
   }
 
-  /** By name. */
+  /** Returns the hosts, sorted by name. */
   list(scope: Scope): HostStatus[] {
     requireWholeSite(scope, 'hosts');
     const all = [...this.#options.hosts.all.values()].map((host) => this.statusOf(scope, host));
@@ -67,7 +77,7 @@ export class Hosts {
   }
 
   /**
-   * Registers a host or notes that it is alive, reserves its own addresses, and takes it off the holds that its agent confirms.
+   * Registers a host or records that it is alive, reserves its own addresses, and removes it from the holds that its agent confirms.
    *
    * @throws PoolError `host_conflict`, `stale_request`
    */
@@ -137,9 +147,10 @@ export class Hosts {
   }
 
   /**
-   * Makes the machine that is being refused under the name of a host that host, with its VMs and holds.
+   * Accepts the machine that is currently being refused under a host's name as that host. It takes over the host's VMs and holds.
    *
-   * @param force even if the registered machine has reported recently
+   * @param force replaces the registered machine even if it has reported recently
+   *
    * @throws PoolError `host_not_found`, `host_alive`, `invalid_request`
    */
   async replace(scope: Scope, name: string, { force }: { readonly force: boolean }): Promise<HostStatus> {
@@ -155,10 +166,10 @@ export class Hosts {
   }
 
   /**
-   * Takes a host off its holds, cancels the migrations to it, and lets other hosts start its VMs. The VMs keep
-   * their addresses.
+   * Removes a host from its holds, cancels the migrations to it, and lets other hosts start its VMs. The VMs keep their addresses.
    *
-   * @param force even if its agent has reported recently
+   * @param force declares the host dead even if its agent has reported recently
+   *
    * @throws PoolError `host_not_found`, `host_alive`
    */
   async declareDead(scope: Scope, name: string, { force }: { readonly force: boolean }): Promise<HostStatus> {
@@ -190,7 +201,7 @@ export class Hosts {
   }
 
   /**
-   * Takes a dead host off the list, and frees its own addresses. Its VMs lose their host, because nothing would show any more that it is dead.
+   * Deletes a dead host, and frees its own addresses. Its VMs lose their host, because nothing would record any more that it is dead.
    *
    * @throws PoolError `host_not_found`, `host_alive`
    */
@@ -208,7 +219,7 @@ export class Hosts {
     };
     await changes.exclusively(() => transactions.commitExclusive(scope, () => ALL, decide));
     this.#seen.delete(name);
-    // It may have reservations in networks that it has left, or that were split off.
+    // The host may have reservations in networks that it has left, or that were split off.
     const ids = visibility.networks(scope).flatMap(({ id, reservations }) => (reservations.size > 0 ? id : []));
     await this.#followAddresses(scope, { name }, ids);
   }
@@ -221,7 +232,7 @@ export class Hosts {
     await this.#openAddedRanges(scope, host.name, ids);
   }
 
-  /** Call it before the report is stored, so that each address has a dispute or a hold at every moment. */
+  /** Holds the addresses whose disputes a report ends. Call it before storing the report, so that each always has a dispute or a hold. */
   async #holdAfterDisputes(scope: Scope, agent: Agent, report: AgentReport): Promise<void> {
     const { hosts, visibility } = this.#options;
     const host = hosts.all.get(agent.host);
@@ -236,7 +247,10 @@ export class Hosts {
     );
   }
 
-  /** Ends the wait of the grown networks for which a host was the last. @param others IDs besides those in its report */
+  /**
+   * Opens the added ranges of grown networks that no longer wait for any host. @param others network IDs besides those in the host's
+   * report
+   */
   #openAddedRanges(scope: Scope, name: string, others: readonly string[] = []): Promise<void> {
     const { hosts, growth } = this.#options;
     const ids = new Set([...others, ...(hosts.all.get(name)?.report.networks ?? [])]);
@@ -244,10 +258,11 @@ export class Hosts {
   }
 
   /**
-   * Makes the reservations of a host match its last report.
+   * Makes the reservations of a host's own addresses match its last report.
    *
-   * @param host with the addresses that stay reserved in a network that it has left, where other hosts may still start VMs
-   * @param former the IDs of the networks that it may have left
+   * @param host the host, with the addresses that stay reserved in a network that it has left, where other hosts may still start VMs
+   *
+   * @param former the IDs of the networks that the host may have left
    */
   async #followAddresses(scope: Scope, host: HostAddresses, former: readonly string[]): Promise<void> {
     const { hosts } = this.#options;
@@ -262,7 +277,7 @@ export class Hosts {
     });
   }
 
-  /** Closes only the networks in which there is something to do. */
+  /** Commits a decision for each network. It locks only the networks in which the decision changes something. */
   async #changeReservations(
     scope: Scope,
     name: string,
@@ -310,7 +325,7 @@ export class Hosts {
     throw new PoolError('host_alive', text, { field: 'force', host: name });
   }
 
-  /** It does not check whether the scope may see the host. */
+  /** Returns a host's status, without checking whether the scope may see the host. */
   statusOf(scope: Scope, host: Host, listHolds?: boolean): HostStatus {
     return statusOf(this.#options, scope, host, this.#seen.get(host.report.name), listHolds);
   }

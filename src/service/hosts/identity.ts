@@ -7,7 +7,7 @@ import { shellWord } from '../../shell-quote.ts';
 import type { Scope } from '../core/scope.ts';
 import type { SerialChanges } from '../core/serial-changes.ts';
 
-/** How often the requests of a refused machine are stored; milliseconds. */
+/** The minimum interval between two stored records of a refused machine's requests; milliseconds. */
 const STORE_MS = 60_000;
 /** A refused machine counts as a problem for this long after its last stored request. Agents report every 30 s. Milliseconds. */
 const FORGET_MS = STORE_MS + 90_000;
@@ -18,7 +18,7 @@ const REPLACE_MS = 3_600_000;
 export interface Agent {
   readonly host: string;
   readonly version?: string | undefined;
-  /** The marks of its hardware; see {@link isSameMachine}. */
+  /** The fingerprints that identify the agent's machine; see {@link isSameMachine}. */
   readonly machine?: readonly string[] | undefined;
 }
 
@@ -27,7 +27,11 @@ export interface IdentityOptions {
   readonly changes: SerialChanges;
 }
 
-/** Call it while deciding, inside {@link recordingConflicts}. @throws PoolError `host_conflict` */
+/**
+ * Refuses a request from another machine than the registered one. Call it while deciding, inside {@link recordingConflicts}.
+ *
+ * @throws PoolError `host_conflict`
+ */
 export function refuseOtherMachine(host: Host | undefined, agent: Agent): void {
   if (!isOtherMachine(host, agent)) return;
   const text =
@@ -66,7 +70,7 @@ export function conflictProblem(name: string): string {
   );
 }
 
-/** Makes the refused machine the host. @throws PoolError `invalid_request` if there is none */
+/** Registers the refused machine as the host. @throws PoolError `invalid_request` if no machine was refused recently */
 export function decideReplacement(host: Host, origin: Origin): HostReported {
   const { name, refused } = host.report;
   if (!refused || host.death || origin.at - refused.at > REPLACE_MS) {

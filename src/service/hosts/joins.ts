@@ -31,7 +31,7 @@ export interface JoinsOptions extends IdentityOptions {
 }
 
 interface JoinTokenRequest {
-  /** By ID, name, or CIDR; undefined: the current networks of a known host. */
+  /** Each network by ID, name, or CIDR. Defaults to the current networks of a known host. */
   readonly networks: readonly string[] | undefined;
   readonly digest: string;
   readonly id_key: string;
@@ -44,7 +44,7 @@ interface Candidate extends Agent, Claim {
 
 interface OtherHost extends HostSettings {
   readonly host: string;
-  /** Its ID. */
+  /** The ID of the network. */
   readonly network: string;
 }
 
@@ -83,7 +83,11 @@ export class Joins {
       .filter(({ network }) => visibility.find(scope, network) !== undefined);
   }
 
-  /** A refused machine is recorded, so that `host replace` can accept it. @throws PoolError `host_conflict`, and as {@link decideClaim} */
+  /**
+   * Claims a host's name for a machine. A refused machine is recorded, so that `host replace` can accept it.
+   *
+   * @throws PoolError `host_conflict`, and the errors of {@link decideClaim}
+   */
   async claim(scope: Scope, candidate: Candidate): Promise<void> {
     await recordingConflicts(this.#options, scope, candidate, () =>
       this.#options.changes.run(scope, (origin) => this.#decideClaim(scope, candidate, origin)),
@@ -125,7 +129,10 @@ export class Joins {
   }
 }
 
-/** Unlike an agent's request, a claim without marks is refused if the host has marks. A host without marks is known by its settings. */
+/**
+ * Unlike an agent's request, a claim without machine fingerprints is refused if the host has some. If the host has none, the machine
+ * must already have the host's settings.
+ */
 function requireOwnMachine(known: Host | undefined, { host, machine, isSetUp }: Candidate): void {
   if (!known || known.death) return;
   const marks = known.report.machine;

@@ -1,5 +1,5 @@
-// A hold shows that its host may be running the VM, unless the VM has started elsewhere since. The addresses record that start in their
-// epoch. Once they are released, only the history knows of it.
+// A hold shows that its host may be running the VM, unless the VM has started elsewhere since. The VM's addresses record that start in
+// their epoch. Once they are released, only the history records it.
 import { hasStarted } from '../../pool/epoch.ts';
 import type { IpAllocated, IpReleased, IpUpdated } from '../../pool/events.ts';
 import { foldVm } from '../../pool/uuid.ts';
@@ -15,7 +15,7 @@ type Trace = IpAllocated | IpUpdated | IpReleased | StartForced;
 
 const TYPES: readonly Trace['type'][] = ['ip_allocated', 'ip_updated', 'ip_released', 'start_forced'];
 
-/** Searches the history only if no address of the VM has an epoch, and another host has a hold. */
+/** Finds a VM's last start in the history. It searches only if none of the VM's addresses has an epoch, and another host has a hold. */
 export async function findLastStart(
   options: LinkingOptions,
   scope: Scope,
@@ -46,7 +46,7 @@ async function searchLastStart(
       traces.push(trace);
       // In another network, the same ID may be another VM.
       if (trace.type === 'start_forced' || !trace.epoch || !networkIds.includes(trace.network)) continue;
-      // The newest events come first, so this ends at the one that has set the highest epoch.
+      // The newest events come first, so `start` ends up at the oldest event with the highest epoch, which is the event that set it.
       if (trace.epoch >= (start?.epoch ?? 0)) start = { epoch: trace.epoch, at: trace.at };
     }
   }

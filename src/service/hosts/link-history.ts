@@ -1,4 +1,4 @@
-// What only the history knows about a link. A decision cannot wait for a search, so the history is read first.
+// Reads the facts about a link that only the history has. A decision cannot wait for a search, so the history is read beforehand.
 import { PoolError } from '../../errors.ts';
 import { mayBeDerived } from '../../net/mac.ts';
 import { fixedMacAt } from '../../pool/decide/fixed-macs.ts';
@@ -50,8 +50,8 @@ function candidatesOf(scope: Scope, domain: Domain): Match[] {
 }
 
 /**
- * A derived or fixed MAC comes with its address, so the next VM with that address gets the MAC of a domain that may still exist. Any
- * other MAC was entered by a user, who means this domain.
+ * Refuses a link if the MAC matches only because it was reused. A derived or fixed MAC comes with its address, so the next VM with that
+ * address gets the MAC of a domain that may still exist. Any other MAC was entered by a user, who means this domain.
  */
 async function refuseReusedMac({ history }: LinkingOptions, domain: Domain, match: Match): Promise<void> {
   const { network, allocation, mac } = match;
@@ -85,7 +85,10 @@ async function wasLinked({ history }: LinkingOptions, { id }: Domain, match: Mat
   return false;
 }
 
-/** A hook and an earlier release store no epoch, so their VMs look like those of a user. A host's token has the name of its host. */
+/**
+ * Finds the allocations that a host made. Hooks and earlier releases store no epoch, so their VMs look like VMs that a user entered.
+ * They are recognized by their actor, because a host's token has the name of its host.
+ */
 async function madeByHosts(
   { finder, history }: LinkingOptions,
   scope: Scope,
@@ -114,7 +117,7 @@ async function hostsOfPredecessor(
   return Promise.all(names.map(async (name) => ({ name, isDeleted: await isDeletedHost(options, name) })));
 }
 
-/** A host that never had an agent is not on the list either, but its domains may still exist. */
+/** Whether a host was deleted. Being unknown is not enough: a host that never had an agent is unknown too, but its domains may exist. */
 async function isDeletedHost({ history, hosts }: LinkingOptions, name: string): Promise<boolean> {
   if (hosts.all.has(name)) return false;
   for await (const { event } of history.search({ types: ['host_removed'] }))
@@ -122,7 +125,7 @@ async function isDeletedHost({ history, hosts }: LinkingOptions, name: string): 
   return false;
 }
 
-/** The host that a VM had after its last start, link, or migration. A user's move since then has not moved the domain. */
+/** Returns the host that a VM had after its last start, link, or migration. A later move by a user does not move the domain. */
 async function lastHostOfDomain(
   { history }: LinkingOptions,
   { network, allocation, mac }: Match,

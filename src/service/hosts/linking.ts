@@ -21,14 +21,14 @@ export interface LinkingOptions extends LocalVmsOptions {
   readonly lastHostOf?: ((network: Network, mac: string) => string | undefined) | undefined;
 }
 
-/** An address that has a MAC of a domain, and does not belong to that domain yet. */
+/** An allocation that has one of a domain's MACs, but does not belong to that domain yet. */
 export interface Match extends LocatedAllocation {
   readonly mac: string;
   /** Whether a refusal must omit the ID of its VM. The ID and a MAC together let the token of a host take over a running VM. */
   readonly isIdSecret: boolean;
 }
 
-/** Floating addresses never match, because their MAC belongs to a service. */
+/** Finds the matches of a domain. Floating addresses never match, because their MAC belongs to a service. */
 export function matchesOf(scope: Scope, { id, local, nics }: Domain): Match[] {
   if (!isUuid(id)) return [];
   return nics
@@ -48,9 +48,10 @@ export function matchesOf(scope: Scope, { id, local, nics }: Domain): Match[] {
 }
 
 /**
- * The allocations that a domain gets by a link. There are none if none of its MACs matches.
+ * Returns the allocations that a link adds to a domain. The list is empty if none of the domain's MACs matches.
  *
- * @param own the allocations that the domain has already
+ * @param own the allocations that the domain already has
+ *
  * @throws PoolError `mac_taken` if a MAC matches, but the VM must not be linked
  */
 export function allocationsToLink(
@@ -144,7 +145,8 @@ export function refuseOtherHost(
   const host = livingRivalOf(hosts, all, name);
   for (const match of matches) {
     const hasVm = match.allocation.vm_id !== '';
-    // A host without an agent may be misspelled. One with an agent must first stop serving the VM under the user's ID.
+    // The name of a host without an agent may be a typo, so force overrides it. A host with an agent must first stop serving the VM
+    // under the user's ID.
     if (host !== undefined && (!force || (hasVm && hosts.all.has(host)))) {
       const id = match.isIdSecret ? 'VM' : match.allocation.vm_id;
       const move = command('vm move', id, '--to', name, '--force', ...vrfFlagOf(match.network.vrf));
@@ -159,7 +161,7 @@ export function refuseOtherHost(
   }
 }
 
-/** A hold that names another guest means that some host may still be running that guest. An agent retries if it gets `awaited`. */
+/** Refuses a link while a hold names another guest, because a host may still be running that guest. `awaited` makes the agent retry. */
 function refuseHeld(match: Match, { id }: Domain, all: readonly LocatedAllocation[]): void {
   const holds = all.flatMap(({ network, allocation }) => [
     heldAt(network, allocation.offset),

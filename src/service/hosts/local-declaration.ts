@@ -40,7 +40,7 @@ export function declarationFor(
   return { ...situation.vm.subject, hostname, nics: nameNics(domain, situation.vm, reason), replace, ...terms };
 }
 
-/** A static address replaces the address that its NIC has, unless a user has entered that one: a host must not free it. */
+/** Whether a NIC's static address replaces its current address. It does unless a user entered that address, which a host must not free. */
 function followsConfiguration({ hosts }: LocalDeclarationOptions, { request, nics, existing, vm }: Situation): boolean {
   const isEntered = vm.joining.length > 0 || existing.some(({ allocation }) => outlivesDomain(allocation.attributes));
   if (request.reason !== 'start' || isEntered) return false;

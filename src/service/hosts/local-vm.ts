@@ -30,10 +30,10 @@ interface LocalAddress extends LocatedAllocation, ServedAddress {
 /** Which agents of a host's networks have yet to register their VMs after a restore. */
 type Awaited = 'this_host' | 'other_hosts';
 
-/** A VM as one host sees it. It has no NICs if the pool does not place it on that host. */
+/** A VM as one host sees it. The VM has no NICs if the pool does not place it on that host. */
 export interface LocalVm {
   readonly vm: Vm;
-  /** In the order in which DHCP prefers them. */
+  /** The addresses that DHCP serves, in order of preference. */
   readonly dhcp: readonly LocalAddress[];
   /** Addresses of the VM that the pool has taken from this host. */
   readonly held: readonly HeldAddress[];
@@ -42,7 +42,7 @@ export interface LocalVm {
   readonly awaited: Awaited | undefined;
   /** Undefined unless the host has a port filter, and an address or a hold of the VM. */
   readonly filter: Permissions | undefined;
-  /** A host that keeps another DHCP server needs it even without a filter. */
+  /** Whether the VM is exempt from the port filter. A host beside another DHCP server needs this even if it has no filter. */
   readonly isExempt: boolean;
 }
 
@@ -84,14 +84,14 @@ export class LocalVms {
     return hosts.awaitsAnyIn(this.served.all) ? 'other_hosts' : undefined;
   }
 
-  /** As {@link awaited}, for one VM. A VM that takes part in a dispute goes on waiting after all hosts have reported. */
+  /** Like {@link awaited}, for one VM. A VM that is involved in a dispute keeps waiting even after all hosts have reported. */
   awaitedFor(vmId: string): Awaited | undefined {
     const { hosts } = this.#options;
     if (hosts.all.get(this.name)?.report.disputed?.some(({ vm_id }) => isSameVm(vm_id, vmId))) return 'this_host';
     return this.awaited ?? (findDisputeOf(hosts, this.served.all, vmId) && 'other_hosts');
   }
 
-  /** The allocations of a VM on this host, and those that name no host, such as a floating address, in a served network beside them. */
+  /** Returns a VM's allocations on this host, plus its allocations in served networks that name no host, such as a floating address. */
   allocationsOf(vmId: string): LocatedAllocation[] {
     return this.#localAmong(vmId, this.#options.finder.ofGuest(this.#scope, vmId));
   }
@@ -160,7 +160,10 @@ export class LocalVms {
     return epochOf(all.filter(({ network }) => own.includes(realms.keyOf(network))));
   }
 
-  /** Another host that may be running a VM which a user has assigned to this one. It counts as its host, so that no cache starts it. */
+  /**
+   * Finds another host that may still run a VM that a user has assigned to this host. That host is reported as the VM's host, so that
+   * the agent does not start the VM from its cache.
+   */
   #rivalOf(vmId: string, allocations: readonly LocatedAllocation[]): string | undefined {
     if (allocations.length === 0 || hasStarted(allocations) || !this.#options.agents.hasEpochs) return undefined;
     return formerHostsOf(this.#options.hosts, vmId, this.served.all).find((host) => host !== this.name);
@@ -171,8 +174,8 @@ export class LocalVms {
   }
 
   /**
-   * Any tenant can declare a VM with any ID and name this host. Once the agent has started a VM with that ID, which its epoch or its
-   * holds show, the VMs of the other tenants are left out.
+   * Leaves out other tenants' VMs with the same ID, because any tenant can declare a VM with any ID on this host. It applies once the
+   * agent has started a VM with that ID, as shown by the VM's epoch or holds.
    */
   #withoutNamesakes(vmId: string, local: readonly LocatedAllocation[]): LocatedAllocation[] {
     const tenantOf = ({ network }: Pick<LocatedAllocation, 'network'>) => this.#options.realms.tenantOf(network);
@@ -216,8 +219,8 @@ export function belongsTo(host: string, all: readonly LocatedAllocation[]): bool
 }
 
 /**
- * When half of a lease has passed, in milliseconds since 1970. Undefined unless its pool gives every address a lease: nobody but the
- * agent would renew that one, whereas any other lease belongs to whoever has asked for it.
+ * Returns the time at which half of a lease has passed, in milliseconds since 1970. It is undefined unless the address's pool gives
+ * every address a lease. Only the agent would renew such a lease, whereas any other lease is up to the client that requested it.
  */
 export function renewalOf({ network, allocation }: LocatedAllocation): number | undefined {
   const { expires_at, ttl, floating } = allocation.attributes;

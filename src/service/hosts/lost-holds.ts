@@ -24,7 +24,7 @@ interface Place {
   readonly mac?: string | undefined;
 }
 
-/** Finds the addresses in the host's current and former networks, each once. @throws PoolError `network_not_found` */
+/** Resolves the addresses in the host's current and former networks, without duplicates. @throws PoolError `network_not_found` */
 function resolvePlaces({ name, guarded }: LocalVms, requested: readonly RequestedAddress[]): Place[] {
   const places = requested.map(({ vrf = DEFAULT_VRF, ip, mac }, index): [string, Place] => {
     for (const network of guarded) {
@@ -38,7 +38,7 @@ function resolvePlaces({ name, guarded }: LocalVms, requested: readonly Requeste
 }
 
 /**
- * Holds addresses for a VM and a host that is awaited after a restore.
+ * Holds addresses for a VM on a host that is still registering its VMs after a restore.
  *
  * @throws PoolError `stale_request` if the host is not awaited; `network_not_found`, `address_taken`, `address_reserved`
  */
@@ -77,7 +77,10 @@ function isRegistered({ network, offset, host }: Dispute): boolean {
   return holders.includes(host) || (allocation !== undefined && placedOn(allocation.attributes).includes(host));
 }
 
-/** Why a guest may not keep an address. A range always conflicts, because no hold protects a part of one. */
+/**
+ * Returns the error that keeps a guest from keeping an address, if any. A range always conflicts, because a hold cannot cover part of
+ * it.
+ */
 export function conflictAt({ network, offset }: Place, vm_id: string): PoolError | undefined {
   const ip = network.ipAt(offset);
   const details = { field: 'hold', ip, network: network.id };

@@ -15,14 +15,14 @@ interface MacUser {
 /** Finds the domains that have a MAC, within one decision. */
 export class MacUsers {
   readonly #hosts: HostTable;
-  /** By MAC, collected at first use. */
+  /** The NICs that hosts have reported as unserved, by MAC. Collected on first use. */
   #unserved: SetMap<string, UnservedNic & MacUser> | undefined;
 
   constructor(hosts: HostTable) {
     this.#hosts = hosts;
   }
 
-  /** First those whose NIC has no address, then those that have one, and then those that have lost theirs. */
+  /** Returns the domains with a MAC: first those whose NIC has no address, then those with an address, then those with a held address. */
   of(mac: string, network: Network): MacUser[] {
     this.#unserved ??= this.#collectUnserved();
     const allocations = network.byMac(mac).filter(({ attributes }) => !attributes.floating);

@@ -20,7 +20,7 @@ export class MissedRenewals {
   readonly #serving: ServingHosts;
   /** How long the service has been running; milliseconds. */
   readonly #uptime: () => number;
-  /** It is set at the first expiry, because loading the data may take longer than the grace period. */
+  /** The end of the grace period. It is set at the first expiry, because loading the data may take longer than the grace period. */
   #graceEnd: number | undefined;
 
   constructor(options: ServingHostsOptions, clock: Clock) {
@@ -30,7 +30,7 @@ export class MissedRenewals {
     this.#uptime = () => clock.elapsed() - start;
   }
 
-  /** Replaces the releases of such leases with extensions. */
+  /** Replaces the releases of expired leases with extensions, where the agent may only have missed the renewal. */
   extend(releases: readonly PoolEvent[], origin: Origin): readonly PoolEvent[] {
     const { pool, hosts } = this.#options;
     if (hosts.all.size === 0) return releases;

@@ -13,12 +13,12 @@ import type { DomainVm } from './domain-vm.ts';
 const USUAL_NAMES = Array.from({ length: 16 }, (_, number) => `eth${number}`);
 
 /**
- * Names the NICs that an agent reports. Each gets the first of these:
+ * Names the NICs that an agent reports. Each NIC gets the first of these names that applies:
  *
- * 1. The name that the pool has for its MAC. In a linked VM even an empty one, so that a repeated import finds the NIC.
- * 2. The name of a NIC in the same network that has no MAC, or whose MAC the VM has lost, unless an address was entered for its own MAC.
- * 3. The name that it asks for, or under which an address is held for its MAC. A held address returns to the NIC with its name.
- * 4. The name under which the VM has had an address in its networks, while that address is sticky.
+ * 1. The name that the pool has for its MAC. In a linked VM, this may even be empty, so that a repeated import finds the NIC.
+ * 2. The name of a NIC in the same network that has no MAC, or whose MAC the VM has lost, unless an address was entered for this MAC.
+ * 3. The requested name, or the name under which an address is held for its MAC. A held address returns to the NIC with that name.
+ * 4. The name under which the VM had an address in the NIC's networks, while that address is sticky.
  * 5. A new name.
  */
 export function nameNics(
@@ -82,13 +82,13 @@ function heldNameOf({ mac, resolved }: ResolvedNic, vmId: string): string | unde
     .find(({ macs, owner }) => macs.includes(mac) && owner.nic !== '' && !owner.nic.includes('#'))?.owner.nic;
 }
 
-/** The NICs that the pool has released, and that a running guest may still have. A new NIC must not get their addresses. */
+/** Returns the names of released NICs that a running guest may still have. A new NIC must not get their addresses. */
 function heldNamesOf({ id, local }: Domain): string[] {
   const holds = local.served.all.flatMap((network) => heldOfVm(id, network));
   return holds.filter(({ macs }) => macs.length > 0).map(({ owner }) => owner.nic);
 }
 
-/** The address that has the MAC of a NIC, unless another NIC has the same name in one of its networks. */
+/** Returns the entered allocation with a NIC's MAC, unless a NIC with another MAC has the same name in one of the NIC's networks. */
 function enteredAs({ mac, resolved }: ResolvedNic, entered: readonly LocatedAllocation[]): Allocation | undefined {
   const near = entered.filter(({ network }) => resolved.includes(network)).map(({ allocation }) => allocation);
   const own = near.find(({ size, attributes }) => attributes.mac === mac && size === 1n && !attributes.floating);

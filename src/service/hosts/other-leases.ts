@@ -7,7 +7,7 @@ import { command, vrfFlagOf } from '../core/remedy.ts';
 import { describeVm } from '../core/vm-words.ts';
 import { exemptIdsOf } from './filter/exemptions.ts';
 
-/** How many of them a host lists. */
+/** The maximum number of wrong leases listed for a host. */
 const MAX_LISTED = 20;
 
 export interface WrongLease extends OtherLease {
@@ -17,7 +17,7 @@ export interface WrongLease extends OtherLease {
   readonly text: string;
 }
 
-/** Undefined if the guest has its own address, whichever server has given it that. */
+/** Returns the lease that another DHCP server gave a guest, or undefined if the guest has its own address, from whichever server. */
 export function wrongLeaseOf({ ip, mac, answer, other_lease }: Partial<GuestAddress> = {}): OtherLease | undefined {
   return other_lease?.ip === ip || answer === mac ? undefined : other_lease;
 }
@@ -27,7 +27,7 @@ export function describeWrongLease(subject: string, own: string, { server, ip }:
   return `${subject} should have ${own}, but the DHCP server ${server} gave it ${ip}`;
 }
 
-/** @param networks those of the host */
+/** @param networks the host's networks */
 export function wrongLeasesOn(hosts: HostTable, host: string, networks: readonly Network[]): WrongLease[] {
   const found: WrongLease[] = [];
   for (const address of hosts.guests.get(host)?.addresses ?? []) {
@@ -40,7 +40,7 @@ export function wrongLeasesOn(hosts: HostTable, host: string, networks: readonly
   return found;
 }
 
-/** The report of an address may outlast its allocation, or the VM's stay on the host. */
+/** Finds the allocation of a reported address, if the report is still current. The address may have been released or moved since. */
 function locate(network: Network, { vrf, ip, mac }: GuestAddress, host: string): LocatedAllocation | undefined {
   const offset = network.vrf === vrf ? network.offsetOf(ip) : undefined;
   const allocation = offset === undefined ? undefined : network.byOffset(offset);

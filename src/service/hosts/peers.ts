@@ -14,7 +14,7 @@ type PeerStates = Record<string, 'active' | 'inactive' | 'dead'>;
 export function peerStatesOf(hosts: HostTable, name: string): PeerStates | undefined {
   const peers = hosts.all.get(name)?.report.peers;
   if (!peers) return undefined;
-  // A misnamed peer may be alive, so its claims stay. It would inherit no holds, so this host must offer nothing.
+  // A misnamed peer may be alive, so its claims are kept. It would inherit no holds, so this host must not offer VMs for failover.
   const misnamed = peers.filter((peer) => otherNameOf(hosts, name, peer) !== undefined);
   const inactive = misnamed.length > 0 ? [name, ...misnamed] : [];
   return Object.fromEntries(peers.map((peer) => [peer, inactive.includes(peer) ? 'inactive' : stateOf(hosts, peer)]));
@@ -31,7 +31,10 @@ export function peerProblems(hosts: HostTable, { name, peers = [] }: HostReporte
   });
 }
 
-/** The name of a peer that has registered with another domain. Such a peer also misses this host, unlike a namesake in another cluster. */
+/**
+ * Finds the name of a peer that has registered with a different DNS domain. Such a peer lists this host under an unknown name too,
+ * which tells it apart from a host with the same name in another cluster.
+ */
 function otherNameOf(hosts: HostTable, name: string, peer: string): string | undefined {
   if (hosts.all.has(peer)) return undefined;
   const isThisHost = (each: string) => nodeOf(each) === nodeOf(name) && !hosts.all.has(each);
@@ -57,8 +60,8 @@ export function heirsOf(hosts: HostTable, name: string, { id }: Network): string
 }
 
 /**
- * A host that dies before it has reported after a restore may have offers that the backup lacks, and that no hold can protect. So its
- * heirs are awaited again, until they have removed those offers and registered the VMs that have started from them.
+ * A host that dies before it has reported after a restore may have offered VMs for failover that the backup lacks, and that no hold can
+ * protect. So its heirs are awaited again, until they have removed those offers and registered the VMs that were started from them.
  */
 export function decideAwaitedHeirs(
   hosts: HostTable,
@@ -69,7 +72,8 @@ export function decideAwaitedHeirs(
   const restoredAt = hosts.all.get(name)?.report.restored_at;
   if (restoredAt === undefined || !hosts.isAwaited(name)) return [];
   const heirs = new Set(networks.flatMap((network) => heirsOf(hosts, name, network)));
-  // An agent recovers once for each time, so the time must be new. It stays close, because it also dates the backup's allocations.
+  // An agent recovers once per value of `restored_at`, so the value must be new. It changes only slightly, because it is also used to
+  // tell which allocations come from the backup.
   const restored_at = restoredAt + 1 + [...hosts.all.values()].filter(({ death }) => death).length;
   return [...heirs]
     .flatMap((heir) => hosts.all.get(heir)?.report ?? [])

@@ -13,7 +13,7 @@ import type { ResolvedNic } from './domain.ts';
 import { staleRequestError } from './epoch.ts';
 import type { LocalDeclarationOptions, Situation, Terms } from './situation.ts';
 
-/** A recovery is not a start, so it keeps the epoch that the agent remembers. After a restore, the higher epoch gets the VM. */
+/** A recovery is not a start, so it keeps the epoch that the agent remembers. After a restore, the host with the higher epoch wins. */
 export function termsOfRecovery({ hosts }: LocalDeclarationOptions, _scope: Scope, situation: Situation): Terms {
   const { local, request, nics, holders, isOrphan, stored } = situation;
   const { vmId, epoch: sent } = request;
@@ -33,15 +33,15 @@ export function termsOfRecovery({ hosts }: LocalDeclarationOptions, _scope: Scop
   return { report: { host: local.name }, force, epoch, outsideRanges: true };
 }
 
-/** The host on which a VM has started after its run on this one, if a deletion has erased the epoch of that start. */
+/** Returns the host on which a VM started after it ran on this host, if deleting the VM has erased the epoch of that start. */
 function laterHostOfDeleted({ local, request: { epoch, lastStart } }: Situation): string | undefined {
   if (!epoch || !lastStart || lastStart.epoch <= epoch || lastStart.hosts.includes(local.name)) return undefined;
   return lastStart.hosts[0];
 }
 
 /**
- * If epochs cannot decide after a restore, a host overrules what the backup says about a VM, but not another host that has
- * registered the VM since. Either of the two may have an outdated cache.
+ * If epochs cannot decide after a restore, a host overrules what the backup says about a VM. It does not overrule another host that has
+ * registered the VM since the restore, because either host may have an outdated cache.
  *
  * @param restoredAt milliseconds since 1970
  */
@@ -59,7 +59,8 @@ function refuseRegistered(hosts: HostTable, restoredAt: number, { local: { name 
 }
 
 /**
- * An earlier release leaves no hold when it releases a reserved address. That looks like a loss to the agent, which must not undo it.
+ * Refuses to recover an address in a user's reservation. An earlier release leaves no hold when it releases such an address, so the
+ * agent mistakes the release for lost data, and must not undo it.
  */
 function refuseReserved(vmId: string, { resolved, ips = [] }: ResolvedNic): void {
   for (const network of resolved) {

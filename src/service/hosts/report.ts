@@ -29,9 +29,9 @@ interface ReportOptions {
 export interface AgentReport {
   readonly bindings: readonly BindingRequest[];
   readonly problems: readonly string[];
-  /** The host's own addresses, in the form of `formatAddress`. Undefined: unchanged. */
+  /** The host's own addresses, in the format of `formatAddress`. If undefined, the stored addresses stay unchanged. */
   readonly addresses?: readonly string[] | undefined;
-  /** How far each dnsmasq serves its subnets. Older agents do not report that. */
+  /** For each subnet, what its dnsmasq still needs to serve all of it. Older agents do not report this. */
   readonly subnets?:
     readonly { readonly vrf: string; readonly cidr: string; readonly needs: readonly SubnetNeed[] }[] | undefined;
   /** The IDs of the holds that the host does not need. */
@@ -40,29 +40,29 @@ export interface AgentReport {
   readonly listHolds?: boolean;
   readonly kept: readonly KeptHold[];
   readonly missing: readonly MissingVm[];
-  /** Each NIC with the index of its binding. Undefined: unchanged. */
+  /** The NICs that the host does not serve, each with the index of its binding. If undefined, the stored list stays unchanged. */
   readonly unserved?: readonly { readonly vm_id: string; readonly mac: string; readonly binding: number }[] | undefined;
-  /** The restore after which the agent has registered all its VMs again; milliseconds since 1970. */
+  /** The time of the restore after which the agent has registered all its VMs again; milliseconds since 1970. */
   readonly recoveredFrom: number | undefined;
-  /** The only addresses that the agent could not register after a restore. Undefined: unchanged. */
+  /** All addresses that the agent could not register after a restore. If undefined, the stored disputes stay unchanged. */
   readonly disputed?: { readonly restoredAt: number; readonly addresses: readonly DisputedAddress[] } | undefined;
   /** See {@link HostReported.reports_guests}. */
   readonly reportsGuests?: boolean | undefined;
-  /** See {@link HostReported.peers}. Empty: unchanged. */
+  /** See {@link HostReported.peers}. If empty, the stored peers stay unchanged. */
   readonly peers?: readonly string[] | undefined;
-  /** Undefined: unchanged. */
+  /** The guests that are configured on a Proxmox cluster. If undefined, the stored inventory stays unchanged. */
   readonly inventory?: HostReported['inventory'] | undefined;
-  /** Undefined: the port filter is off. */
+  /** The port filter's findings. Undefined if the port filter is off. */
   readonly filter?: HostReported['filter'] | undefined;
-  /** Each with the index of its binding. Older agents do not report them. */
+  /** The host's settings for each binding, with the binding's index. Older agents do not report them. */
   readonly settings?: readonly (HostSettings & { readonly binding: number })[] | undefined;
   /** See {@link refuseLateReport}. */
   readonly epoch?: number | undefined;
 }
 
 /**
- * A report that was delayed past the end of its host must not bring that host back. So the agent has to repeat it with an epoch that
- * only this refusal names. Older agents would not do that.
+ * A report that was delayed until after its host was declared dead must not revive the host. So the agent has to repeat the report with
+ * an epoch that only this refusal reveals. Older agents are exempt, because they would not repeat it.
  *
  * @throws PoolError `stale_request`
  */
@@ -72,7 +72,7 @@ export function refuseLateReport(host: Host | undefined, agent: Agent, { epoch }
   throw new PoolError('stale_request', text, { host: agent.host, epoch: host.death.at });
 }
 
-/** What remains of a restore for a host after a report; undefined if the host has recovered. */
+/** Returns a host's state of recovery from a restore after a report, or undefined if the host has recovered. */
 export function recoveryAfter(
   before: HostReported | undefined,
   report: AgentReport,
@@ -83,7 +83,7 @@ export function recoveryAfter(
   return { restored_at, ...(disputed && { disputed }) };
 }
 
-/** Stores a report if it has news, or if the last stored one is too old to be a sign of life. */
+/** Stores a report if anything has changed, or if the last stored report is too old to show that the host is alive. */
 export function decideReport(
   options: ReportOptions,
   { host: name, version, machine: marks }: Agent,
@@ -164,9 +164,11 @@ export function decideReport(
 }
 
 /**
- * A guest keeps its address when its bridge is bound to another network.
+ * Returns the networks that a host no longer serves but that must stay guarded, because a guest keeps its address when its bridge is
+ * bound to another network.
  *
  * @param current the IDs of the networks that are served now
+ *
  * @param isRecovering whether guests of the host may have addresses that a restored backup lacks
  */
 function formerNetworksOf(
@@ -182,7 +184,7 @@ function formerNetworksOf(
   });
 }
 
-/** Several bindings may serve one network, and all of them must follow it. */
+/** Combines what the host's bindings still need for a grown network. Several bindings may serve one network, and all must be ready. */
 function grownSubnetOf(
   network: Network | undefined,
   coverage: AgentReport['subnets'] = [],

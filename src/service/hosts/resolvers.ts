@@ -5,9 +5,9 @@ import type { HostTable } from '../../system/hosts/table.ts';
 const MAX_OTHERS = 2;
 
 /**
- * The addresses of other hosts whose dnsmasq resolves the names of a network. A guest that migrates keeps its resolvers until it renews
- * its lease, so its former host must not be the only one. Each host gets those that follow it by name, which spreads the load. Whether
- * they are online is ignored, because that would change long before a lease is renewed.
+ * Returns the addresses of other hosts whose dnsmasq resolves the names of a network. A guest that migrates keeps its resolvers until
+ * it renews its lease, so its former host must not be its only resolver. Each host gets the hosts that follow it in name order, which
+ * spreads the load. Whether they are online is ignored, because that would change long before a lease is renewed.
  */
 export function otherResolversOf(hosts: HostTable, name: string, network: Network): string[] {
   const addressesOf = (host: string) => hosts.all.get(host)?.report.addresses ?? [];
@@ -24,7 +24,10 @@ export function otherResolversOf(hosts: HostTable, name: string, network: Networ
   return resolvers;
 }
 
-/** What DHCP announces in a network without DNS servers: the guest's own host, if it has one there, and then other hosts. */
+/**
+ * Returns the resolvers that DHCP announces in a network without DNS servers: the guest's host, if it has an address there, then
+ * others.
+ */
 export function defaultResolversOf(hosts: HostTable, host: string | undefined, network: Network): string[] {
   const name = host !== undefined && hosts.serves(host, network.id) ? host : '';
   const own = hosts.all.get(name)?.report.addresses?.find((ip) => network.offsetOf(ip) !== undefined);

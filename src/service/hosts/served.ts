@@ -6,18 +6,18 @@ import { hasStarted } from '../../pool/epoch.ts';
 import type { Network } from '../../pool/network.ts';
 import { storedOwner } from '../../pool/normalize.ts';
 
-/** What DHCP and DNS serve of an allocation. */
+/** The data that DHCP and DNS serve for an allocation. */
 export interface ServedAddress extends GivenNames {
   readonly ip: string;
-  /** Undefined: DHCP does not serve the address. */
+  /** Undefined if DHCP does not serve the address. */
   readonly mac: string | undefined;
-  /** It floats or expires. */
+  /** Whether the address is floating or expires. */
   readonly isTemporary: boolean;
   /** See {@link rankOf}. */
   readonly rank: number;
 }
 
-/** Decides what DHCP and DNS serve of some networks, for an agent and for `serve --dnsmasq`. */
+/** Decides what DHCP and DNS serve in a set of networks, both for agents and for `serve --dnsmasq`. */
 export class ServedNetworks {
   readonly all: readonly Network[];
   readonly #renumberings: RenumberingTable;
@@ -42,10 +42,10 @@ export class ServedNetworks {
     return partner && this.#renumberings.all.get(partner.id)?.target === network.id ? partner : undefined;
   }
 
-  /** These networks, followed by the served ones into which they are or were renumbered. */
+  /** Returns the given networks, followed by the served networks into which they are or were renumbered. */
   withSuccessors(networks: readonly Network[]): Network[] {
     const all = new Set(networks);
-    // The loop also visits what it adds.
+    // The loop also visits the networks that it adds.
     for (const { id, vrf } of all) {
       const target = this.find(this.#renumberings.all.get(id)?.target);
       if (target?.vrf === vrf) all.add(target);
@@ -53,7 +53,7 @@ export class ServedNetworks {
     return [...all];
   }
 
-  /** Undefined for a range, a prefix, and the new address of a VM whose move has not been confirmed. */
+  /** Returns undefined for a range, a prefix, and the new address of a renumbered VM whose move has not been confirmed. */
   addressOf(network: Network, allocation: Allocation): ServedAddress | undefined {
     if (!isServed(allocation, this.sourceOf(network))) return undefined;
     const { hostname, mac, floating, expires_at } = allocation.attributes;
@@ -74,12 +74,12 @@ export function servedNamesOf(allocation: Allocation, source: Network | undefine
   return isServed(allocation, source) ? { name: hostname, aliases: meta?.aliases } : {};
 }
 
-/** The new address of a renumbered VM is not served while the VM still has its old one, which is also what its hook gets. */
+/** The new address of a renumbered VM is not served while the VM still has its old address. Its hook also gets the old address. */
 function isServed(allocation: Allocation, source: Network | undefined): boolean {
   return allocation.size === 1n && !source?.byOwner(storedOwner(source, ownerOf(allocation)));
 }
 
-/** Whether different VMs have a MAC, from before their network enforced unique MACs. */
+/** Whether several VMs share a MAC, which is possible if they had it before their network enforced unique MACs. */
 export function isSharedMac(network: Network, mac: string): boolean {
   const owned = network.byMac(mac).find(({ vm_id }) => vm_id !== '');
   return owned !== undefined && findSameMac(network, { vm_id: owned.vm_id, mac }) !== undefined;
@@ -96,7 +96,7 @@ function isOfferedTo(mac: string, network: Network, { offset }: Allocation): boo
   return offered.sort((a, b) => rankOf(a) - rankOf(b) || Number(a.offset - b.offset))[0]?.offset === offset;
 }
 
-/** Of the addresses of a MAC, DHCP prefers the lowest rank: a fixed one before a floating one, and then the oldest, which its guest may be using. */
+/** Ranks the addresses of a MAC. DHCP prefers the lowest rank: fixed before floating, and then the oldest, which the guest may be using. */
 function rankOf({ attributes, allocated_at }: Allocation): number {
   const AFTER_ALL_TIMES = 2 ** 50;
   return allocated_at + (attributes.floating ? AFTER_ALL_TIMES : 0);

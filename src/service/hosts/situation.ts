@@ -26,7 +26,7 @@ export interface Situation {
   readonly vm: DomainVm;
   /** The allocations of the VM in the realms of these NICs, on any host. */
   readonly existing: readonly LocatedAllocation[];
-  /** The other hosts that have some of them. */
+  /** The other hosts on which some of those allocations are placed. */
   readonly holders: readonly string[];
   /** Whether all of these hosts were declared dead, or have vacated the VM. */
   readonly isOrphan: boolean;
@@ -34,7 +34,7 @@ export interface Situation {
   readonly stored: number | undefined;
 }
 
-/** What the reason of a request adds to its declaration. */
+/** The fields of a declaration that depend on the request's reason. */
 export type Terms = Pick<Declaration, 'report' | 'source' | 'force' | 'epoch' | 'outsideRanges'>;
 
 /** @throws PoolError as {@link vmOf} */

@@ -114,7 +114,7 @@ function sourceOfMigration(hosts: HostTable, situation: Situation): string | und
   throw new PoolError('host_mismatch', text, { field: 'host', vm_id: request.vmId, awaited });
 }
 
-/** The other hosts that may be running the VM, according to its holds. Once the VM has started again, that newer start counts. */
+/** Returns the other hosts that may be running the VM according to its holds. There are none once the VM has started again. */
 function rivalsOf(hosts: HostTable, { local, request, nics, existing }: Situation): string[] {
   if (hasStarted(existing)) return [];
   const networks = networksOfNics(nics);

@@ -14,9 +14,9 @@ import { conflictProblem, refusedMachineOf } from './identity.ts';
 import { type WrongLease, wrongLeasesOn } from './other-leases.ts';
 import { peerProblems } from './peers.ts';
 
-/** An agent reports every 30 s. Milliseconds. */
+/** A host is offline after this many milliseconds without a report. An agent reports every 30 s. */
 const SILENCE_MS = 90_000;
-/** How often a report without news is stored; milliseconds. Other nodes of a cluster know only these reports. */
+/** How often an unchanged report is stored; milliseconds. Other nodes of a cluster know only the stored reports. */
 export const STORE_MS = 300_000;
 
 export interface HostStatus {
@@ -30,7 +30,7 @@ export interface HostStatus {
   /** By the ID of a network. */
   readonly settings: ReadonlyMap<string, HostSettings>;
   readonly problems: readonly string[];
-  /** Those of them that concern single guests. They name other VMs, so the token of a host gets none. */
+  /** The problems that concern single guests. They name other VMs, so the list is empty for a host's token. */
   readonly guestProblems: readonly string[];
   /** Whether its DHCP and DNS are known to match the allocations. */
   readonly isInStep: boolean;
@@ -41,9 +41,9 @@ export interface HostStatus {
   /** Those holds, each with the reason if the agent has reported one. Undefined if the caller has asked for no list. */
   readonly holds: readonly (HeldAddress & { readonly kept: KeptHold | undefined })[] | undefined;
   readonly missing: readonly MissingVm[];
-  /** The token of a host gets none. */
+  /** The guests to which another DHCP server has given a wrong address. Empty for a host's token. */
   readonly wrongLeases: readonly WrongLease[];
-  /** Undefined if the port filter is off. They name other VMs, so the token of a host gets none. */
+  /** The port filter's findings. Undefined if the filter is off, and for a host's token, because they name other VMs. */
   readonly filterFindings: readonly ExplainedFinding[] | undefined;
 }
 
@@ -86,7 +86,7 @@ export function statusOf(
     heldFor(name, network)
       .sort((a, b) => Number(a.offset - b.offset))
       .map((each) => ({ ...each, kept: reasons.get(each.id) }));
-  // Only a later report would end a finding.
+  // Hide the findings of an offline host, because only a later report could clear them.
   const findings = report.filter && (isOnline ? report.filter : []);
   return {
     name,

@@ -7,7 +7,7 @@ import type { Scope } from '../core/scope.ts';
 import type { Domain, ResolvedNic } from './domain.ts';
 import type { LinkingOptions, Match } from './linking.ts';
 
-/** At most one address for each NIC and network. */
+/** Returns the addresses without a VM that a domain claims by its MACs: at most one for each NIC and network. */
 export function addressesToClaim({ id, local, nics }: Domain): Match[] {
   if (!isUuid(id)) return [];
   return nics.flatMap((nic) =>
@@ -18,9 +18,9 @@ export function addressesToClaim({ id, local, nics }: Domain): Match[] {
   );
 }
 
-/** The ID for a VM that has none but its UUID. Under the UUID, the user's address would be released with the domain. */
+/** Chooses an ID for a VM that is known only by its UUID. Under the UUID, the user's address would be released with the domain. */
 export function vmIdFor({ finder }: LinkingOptions, { actor, requestId }: Scope, { allocation, mac }: Match): string {
-  // A VM that the caller cannot see would share the ID, and thus the link and a later deletion.
+  // Search the whole site: a VM that the caller cannot see would otherwise share the ID, and thus the link and a later deletion.
   const site = { actor, requestId };
   const isUsable = (vmId: string) => isVmId(vmId) && !isUuid(vmId) && finder.onAnyHost(site, { vmId }).length === 0;
   const fromMac = `vm-${mac.replaceAll(':', '')}`;
@@ -29,7 +29,7 @@ export function vmIdFor({ finder }: LinkingOptions, { actor, requestId }: Scope,
   return vmId;
 }
 
-/** The oldest one, which DHCP prefers too. A NIC that has an address of a VM in the network keeps that address instead. */
+/** Returns the oldest unowned address with a NIC's MAC, which DHCP prefers too. Undefined if a VM already has an address with that MAC. */
 function unownedOf({ mac, ips }: ResolvedNic, network: Network): Allocation | undefined {
   const fixed = network.byMac(mac).filter(({ size, attributes }) => size === 1n && !attributes.floating);
   if (fixed.some(({ vm_id }) => vm_id !== '')) return undefined;

@@ -8,8 +8,8 @@ import { Directory } from './directory.ts';
 import type { FeedMessage } from './message.ts';
 
 /**
- * Changes of names are gathered for this long for each agent that gets them, so that the rate of messages does not grow with the
- * site until the maximum is reached. Milliseconds.
+ * How long changes of names are batched, in milliseconds. The delay grows with the number of agents that receive them, so that the
+ * message rate does not grow with the site until the maximum delay is reached.
  */
 const GATHER_MS = { perAgent: 3, min: 20, max: 1500 } as const;
 /** A directory outlives its last feed by this long, because agents come back after a change of their network; milliseconds. */
@@ -52,12 +52,12 @@ export class Directories {
   leave(directory: Directory, listener: NameListener): void {
     const entry = this.#entries.get(directory);
     if (!entry?.listeners.delete(listener) || entry.listeners.size > 0) return;
-    // Nobody reports the changes of a source while there are no feeds.
+    // Events are not routed while there are no feeds, so a directory with a source would miss its changes, and must not linger.
     if (directory.source) this.#remove(entry);
     else entry.lingering = setTimeout(() => this.#remove(entry), LINGER_MS).unref();
   }
 
-  /** Call it for every event while there are feeds. A directory follows its own network by itself, but not its source. */
+  /** Call this for every event while there are feeds. A directory watches its own network, but relies on this for its source network. */
   note(event: PoolEvent): void {
     if (event.type !== 'ip_allocated' && event.type !== 'ip_released' && event.type !== 'ip_adopted') return;
     for (const { directory } of this.#bySource.get(event.network)) {
@@ -108,7 +108,7 @@ export class Directories {
   *#publish(entry: Entry): Steps {
     const { directory, listeners } = entry;
     entry.gathering = undefined;
-    // No agent has any of its names yet, and the first refresh would hold up the changes of other networks.
+    // Skip a directory that is not loaded: no agent has its names yet, and its first refresh would delay the changes of other networks.
     if (!directory.isLoaded) return;
     yield* directory.refresh();
     for (const message of directory.takeChanges()) {

@@ -14,16 +14,19 @@ const NAMES_PER_MESSAGE = 1000;
 /** The cost of reading an allocation, and of hashing or encoding a name; see {@link Steps}. */
 const [READ, ENCODE] = [20, 4] as const;
 
-/** One address of a VM is on a host, or is migrating to it. */
+/** Records that one address of a VM is on a host, or is migrating to it. */
 interface Placement {
   readonly vmId: string;
   readonly host: string;
 }
 
-/** What all feeds need of one network: its DNS names, and the VMs of each host. Call {@link refresh} before reading it. */
+/** The data that all feeds share for one network: its DNS names, and the VMs of each host. Call {@link refresh} before reading it. */
 export class Directory {
   readonly network: Network;
-  /** See {@link servedNamesOf}. Hosts that differ in it see different names, and need separate directories. */
+  /**
+   * The network that is being renumbered into this one; see {@link servedNamesOf}. It affects the names, so each source has its own
+   * directory.
+   */
   readonly source: Network | undefined;
   /** Stops following the network. */
   readonly close: () => void;
@@ -60,7 +63,7 @@ export class Directory {
     if (twin) this.#noteChange(twin.offset);
   }
 
-  /** Reads everything that has changed before the call. Concurrent calls share the work. */
+  /** Processes all changes made before the call. Concurrent calls share the work. */
   *refresh(): Steps {
     for (let next = this.#unread.next(); !next.done; next = this.#unread.next()) {
       this.#read(next.value.offset, next.value);
@@ -81,9 +84,9 @@ export class Directory {
   }
 
   /**
-   * Yields a message for each block of names that an agent lacks, and the cost of the work in between.
+   * Yields a message for each block of names that an agent lacks, and between messages the cost of the work done.
    *
-   * @param unmatched the digests of the agent's blocks. Those that match are removed
+   * @param unmatched the digests of the agent's blocks; digests that match a block are removed from this set
    */
   *missingNames(unmatched: Set<string>): Generator<FeedMessage | number, void, void> {
     for (const block of this.#names.all) {
@@ -99,7 +102,7 @@ export class Directory {
     }
   }
 
-  /** The messages for agents that have had all names before. */
+  /** Returns and clears the changed names, as messages for agents that already have all earlier names. */
   takeChanges(): FeedMessage[] {
     const names = [...this.#changes.values()];
     this.#changes = new Map();
@@ -113,7 +116,7 @@ export class Directory {
     this.#onChange();
   }
 
-  /** @returns the names, if they have changed */
+  /** Updates the directory for one address. @returns the address's names if they have changed */
   #read(offset: bigint, allocation: Allocation | undefined): NamedAddress | undefined {
     const ip = this.network.ipAt(offset);
     // A range that has replaced this address is listed under its own first address.

@@ -25,13 +25,13 @@ import { Premises } from './premises.ts';
 import { Reader, type ReaderOptions } from './reader.ts';
 import { VmWatches } from './vm-watches.ts';
 
-/** The limit of feeds on one node. Each agent also needs connections for its other requests. */
+/** The maximum number of feeds on one node. Each agent also needs connections for its other requests. */
 export const MAX_FEEDS = 4096;
-/** An agent has one feed, but a broken connection may go unnoticed for a while. A further feed ends the oldest. */
+/** An agent has one feed, but a broken connection may go unnoticed for a while. Beyond this limit, a new feed ends the oldest feed. */
 export const MAX_FEEDS_PER_HOST = 8;
-/** Shorter than the time after which this server or a proxy closes a silent connection; milliseconds. */
+/** The heartbeat interval in milliseconds. It is shorter than the time after which this server or a proxy closes a silent connection. */
 const HEARTBEAT_MS = 15_000;
-/** Feeds that one change has outdated end this far apart, so that their agents do not all return at once; milliseconds. */
+/** When one change outdates many feeds, they are ended this many milliseconds apart, so that the agents do not all reconnect at once. */
 const END_APART_MS = 4;
 /** The cost of routing an event; see {@link Steps}. */
 const ROUTE = 8;
@@ -44,7 +44,7 @@ export interface HostFeedOptions extends LocalVmsOptions {
 
 export interface FeedRequest {
   readonly host: string;
-  /** The digests of the blocks of names that the agent has. Without them, it gets all names. */
+  /** The digests of the blocks of names that the agent has. If absent, the agent gets all names. */
   readonly known?: readonly string[] | undefined;
   /** Aborts when the connection has closed. */
   readonly signal: AbortSignal;
@@ -71,9 +71,9 @@ export class HostFeeds {
   readonly #guarded: GuardedRanges;
   /** The ranges that the port filters of agents know, by the ID of their network. */
   readonly #knownRanges = new Map<string, readonly string[]>();
-  /** The same for their idle addresses, as text, in networks that have another DHCP server. */
+  /** The idle addresses that those port filters know, joined into a string, for networks that have another DHCP server. */
   readonly #knownIdle = new Map<string, string>();
-  /** Both exist while there are feeds. */
+  /** The subscription and the heartbeat timer are active only while there are feeds. */
   #subscription: Subscription | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
 
@@ -90,10 +90,10 @@ export class HostFeeds {
   }
 
   /**
-   * Sends what the agent lacks, and then what changes. The feed ends when the service stops, when the agent lags too far, and when its
-   * {@link Premises} change.
+   * Opens a feed, which sends the state that the agent lacks, and then the changes. The feed ends when the service stops, when the
+   * agent lags too far behind, or when its {@link Premises} change.
    *
-   * @throws PoolError `overloaded`, and as {@link requireRegistered}
+   * @throws PoolError `overloaded`, and the errors of {@link requireRegistered}
    */
   async open(scope: Scope, { host: name, known, signal }: FeedRequest, sink: FeedSink): Promise<void> {
     const { hosts, renumberings, transactions } = this.#options;
@@ -167,7 +167,7 @@ export class HostFeeds {
     let count = 0;
     for (const [reader, premises] of this.#readers) {
       if (!isOutdated(premises)) continue;
-      // A feed goes on until it ends, unless it would report that the names of a replaced network are gone.
+      // An outdated feed keeps sending until it ends, except if a network was replaced: it would report that network's names as gone.
       if (premises.hasLostNetwork) reader.stop();
       if (this.#ending.has(reader)) continue;
       this.#ending.add(reader);
@@ -211,7 +211,7 @@ export class HostFeeds {
     const uuid = 'linked_uuid' in event ? event.linked_uuid : undefined;
     for (const id of [uuid, vm_id, from?.vm_id, ...this.#formerLinksOf(event)]) {
       if (!id) continue;
-      // The other ID of a linked VM concerns only the agents that knew the VM before it was linked.
+      // The user's ID of a linked VM concerns only the agents that knew the VM before it was linked.
       const readers = uuid === undefined || id === uuid ? [...local, ...watches.feedsOf(id)] : watches.feedsOf(id);
       for (const reader of readers) if (reader.local.guarded.some((each) => each.id === network)) reader.noteVm(id);
     }

@@ -7,13 +7,13 @@ export interface FeedMessage {
   readonly vms: readonly LocalVm[];
   /** The digests that the agent has sent and that match no block of names. */
   readonly stale?: readonly string[];
-  /** Whether the messages so far have covered everything. */
+  /** Whether the messages so far have covered the whole initial state. */
   readonly isComplete: boolean;
 }
 
 /** The connection to one agent. */
 export interface FeedSink {
-  /** Returns a promise if the agent lags, which resolves when it can take more. */
+  /** Returns a promise if the agent is lagging. The promise resolves when the agent can take more. */
   send(message: FeedMessage): Promise<void> | undefined;
   end(): void;
   fail(error: unknown): void;

@@ -24,7 +24,7 @@ export class NetworkEdits {
     this.#followed.set(id, { essentials, renumbering });
   }
 
-  /** The IDs of the networks that an event changes in a way that may matter to agents. They are no longer followed. */
+  /** Returns the IDs of the networks that an event changes in a way that may matter to agents, and stops following those networks. */
   affectedBy(event: DomainEvent): string[] {
     if (this.#isMinor(event)) return [];
     const ids = networkIdsOf(event);
@@ -46,7 +46,7 @@ export class NetworkEdits {
   }
 }
 
-/** It names the settings to ignore, so that a new setting reaches the agents by default. */
+/** Serializes the settings that matter to agents. It lists the settings to ignore, so that a new setting reaches agents by default. */
 function essentialsOf({
   cidr,
   gateway,

@@ -6,7 +6,7 @@ import { disputesIn } from '../../holds/disputed-addresses.ts';
 import { keepsDhcp } from '../../holds/idle-addresses.ts';
 import type { LocalVms, LocalVmsOptions } from '../local-vm.ts';
 
-/** What was true when a feed began, and concerns all of its VMs. When that changes, the agent must report and connect again. */
+/** The conditions under which a feed was opened, which affect all of its VMs. When they change, the agent must report and reconnect. */
 export class Premises {
   readonly #options: LocalVmsOptions;
   readonly #scope: Scope;
@@ -36,7 +36,7 @@ export class Premises {
     return this.#local.hasFilter && this.#networks.includes(network);
   }
 
-  /** Whether it does so beside another DHCP server, and therefore must know which addresses are idle. */
+  /** Whether the port filter guards a network that also has another DHCP server, and so must know which addresses are idle. */
   filtersBesideRouter(id: string): boolean {
     return this.filters(id) && keepsDhcp(this.#options.hosts, this.#local.name, { id });
   }
@@ -48,7 +48,7 @@ export class Premises {
     return event.type !== 'host_reported' || String(event.networks) !== String(this.#networks);
   }
 
-  /** A network that the host does not serve counts too if one of its bindings may match it now. */
+  /** Whether changes of these networks outdate the feed. An unserved network counts too, if one of the host's bindings may now match it. */
   areInvalidatedByNetworks(ids: readonly string[]): boolean {
     return ids.some((id) => {
       const network = this.#options.visibility.find(this.#scope, id);

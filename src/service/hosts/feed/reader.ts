@@ -7,12 +7,12 @@ import type { Directory } from './directory.ts';
 import type { FeedMessage, FeedSink } from './message.ts';
 import type { VmWatches } from './vm-watches.ts';
 
-/** How many names, and how many VMs, may wait for one agent: more than the largest import has. Beyond that, its feed ends. */
+/** A feed ends if more than this many names or VMs are queued for its agent. The limit exceeds the size of the largest import. */
 export const MAX_BACKLOG = 65_536;
 const VMS_PER_MESSAGE = 50;
 /** The cost of sending a message, and of looking up and encoding a VM; see {@link Steps}. */
 const [SEND, VIEW] = [100, 80] as const;
-/** It is sent at once, so that an agent which waits for its turn does not take the node for dead. */
+/** Sent at once when a feed opens, so that an agent that is waiting for its turn does not assume that the node is dead. */
 const OPENING: FeedMessage = { names: [], vms: [], isComplete: false };
 const HEARTBEAT: FeedMessage = { names: [], vms: [], isComplete: true };
 
@@ -25,20 +25,20 @@ export interface ReaderOptions {
   readonly changes: Lane;
 }
 
-/** Sends one agent what it lacks, and then what changes, as fast as it reads. */
+/** Sends one agent the state that it lacks, and then the changes, as fast as the agent reads them. */
 export class Reader implements NameListener {
   readonly local: LocalVms;
   readonly #options: ReaderOptions;
   readonly #sink: FeedSink;
   readonly #directories: readonly Directory[];
-  /** Yields the first messages, and the cost of the work in between. It is undefined once they have been sent. */
+  /** Yields the initial messages, and between them the cost of the work done. Undefined once all of them have been sent. */
   #load: Iterator<FeedMessage | number, void> | undefined;
   /** The shared messages that are waiting, and how many names they have. */
   #queue: FeedMessage[] = [];
   #queuedNames = 0;
   /** The IDs of the VMs that have changed, by {@link foldVm}. */
   readonly #changed = new Map<string, string>();
-  /** Whether it is in a lane, or is waiting for the agent to read. */
+  /** Whether this reader is queued in a lane, or is waiting for the agent to read. */
   #isBusy = false;
   #isQuiet = false;
   #isStopped = false;
@@ -140,7 +140,7 @@ export class Reader implements NameListener {
       yield* directory.missingNames(unmatched);
     }
     if (known) yield { names: [], vms: [], stale: [...unmatched], isComplete: false };
-    // The holds come last, so that a VM which is released meanwhile is found in one place or the other.
+    // Read the holds last, so that a VM that is released in the meantime is found either in a directory or among the holds.
     for (const { owner } of this.local.held()) ids.set(foldVm(owner.vm_id), owner.vm_id);
     for (const [key, id] of this.#changed) ids.set(key, id);
     this.#changed.clear();

@@ -4,7 +4,7 @@ import type { LocalVm, LocalVms } from '../local-vm.ts';
 
 /** Remembers which VMs each feed has sent, so that an event finds the feeds that it concerns without asking all of them. */
 export class VmWatches<Feed extends { readonly local: LocalVms }> {
-  /** In both maps, a VM is its ID after {@link foldVm}. */
+  /** Both maps identify a VM by its ID as normalized by {@link foldVm}. */
   readonly #feedsByVm = new SetMap<string, Feed>();
   readonly #vmsByFeed = new SetMap<Feed, string>();
   readonly #contested = new SetMap<Feed, string>();
@@ -14,7 +14,7 @@ export class VmWatches<Feed extends { readonly local: LocalVms }> {
     return this.#feedsByVm.get(foldVm(vmId));
   }
 
-  /** The VMs that another host may be running. The reports and confirmations of that host settle this. */
+  /** Yields each feed's VMs that another host may be running. That host's reports and confirmations will settle the question. */
   *contested(): Generator<[Feed, string], void, void> {
     for (const feed of this.#contested.keys()) for (const id of this.#contested.get(feed)) yield [feed, id];
   }

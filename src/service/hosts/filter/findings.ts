@@ -13,7 +13,7 @@ import { describeGuest } from '../../holds/static-addresses.ts';
 export interface ExplainedFinding extends FilterFinding {
   /** The ID of the VM that has the address or MAC. */
   readonly owner?: string;
-  /** It names other VMs and hosts, so it is not for limited tokens. */
+  /** The explanation. It names other VMs and hosts, so limited tokens must not see it. */
   readonly text: string;
 }
 
@@ -24,7 +24,7 @@ export function senderOf({ vm_id }: FilterFinding, { name, inventory }: Reporter
   return inventory?.find((guest) => guest.host === name && (guest.vm_id === vm_id || guest.vmid === vm_id));
 }
 
-/** Says which guest has used what, whose it is, and whether it was blocked. @param networks those of the host */
+/** Explains which guest used which address or MAC, who owns it, and whether it was blocked. @param networks the host's networks */
 export function explain(finding: FilterFinding, host: Reporter, networks: readonly Network[]): ExplainedFinding {
   const { vm_id, kind, vrf } = finding;
   const [own] = networks.flatMap((network) => [...network.linkedTo(vm_id), ...network.ofVm(vm_id)]);
@@ -52,7 +52,11 @@ export function outcomeOf({ blocked, past }: FilterFinding): string {
   return past ? `${outcome}. That has not happened again for more than a minute` : outcome;
 }
 
-/** A host cannot know about a VM that is elsewhere, and has no address in its networks. @param networks their IDs */
+/**
+ * Rejects a finding about a VM that the host cannot know: a VM that is on another host and has no address in this host's networks.
+ *
+ * @param networks the IDs of the host's networks
+ */
 export function isCredible(
   { vm_id }: FilterFinding,
   pool: AddressSpace,

@@ -10,13 +10,13 @@ import { isIdle } from '../../holds/idle-addresses.ts';
 
 /** Only the first /96 of an IPv6 network is guarded, because guests choose addresses in the rest with SLAAC. */
 const MAX_SIZE = 2n ** 32n;
-/** Further ranges of a network are not guarded. */
+/** The maximum number of guarded ranges in a network. Further ranges are not guarded. */
 const MAX_RANGES = 4096;
-/** A network is no longer followed when so many addresses have changed since anybody asked for it. */
+/** A network is no longer tracked once more than this many addresses have changed since its ranges were last requested. */
 const MAX_CHANGED = 65_536;
 
 interface Followed {
-  /** The last offset of each floating address, range, and prefix, by its first one. */
+  /** The last offset of each floating address, range, and prefix, keyed by its first offset. */
   readonly gaps: Map<bigint, bigint>;
   readonly changed: Set<bigint>;
   result?: Result;
@@ -25,7 +25,7 @@ interface Followed {
 interface Result {
   readonly shape: string;
   readonly ranges: readonly string[];
-  /** The offsets of those ranges that are a single address outside the ranges of the network. */
+  /** The offsets of the single allocated addresses that are guarded although they lie outside the network's ranges. */
   readonly recorded: readonly bigint[];
 }
 
@@ -38,12 +38,12 @@ export class GuardedRanges {
     this.#hosts = hosts;
   }
 
-  /** It returns the same array for as long as nothing relevant changes. */
+  /** Returns the guarded ranges. The same array is returned for as long as nothing relevant changes. */
   of(network: Network): readonly string[] {
     return this.#resultOf(network).ranges;
   }
 
-  /** The guarded addresses outside the ranges of a network whose guests do not run. */
+  /** Returns the guarded addresses that lie outside the network's ranges and whose guests are not running. */
   idleIn(network: Network): string[] {
     return this.#resultOf(network).recorded.flatMap((offset) => {
       const allocation = network.byOffset(offset);
@@ -93,7 +93,7 @@ function isGap({ size, attributes }: Allocation): boolean {
   return size > 1n || attributes.floating === true;
 }
 
-/** The rest of the subnet belongs to another DHCP server or to hosts, so only what ippool has recorded is guarded there. */
+/** Returns the allocated addresses outside the ranges. Only these are guarded there: the rest belongs to another DHCP server or hosts. */
 function recordedIn(network: Network, limit: number): bigint[] {
   const { assignable } = network;
   const offsets: bigint[] = [];

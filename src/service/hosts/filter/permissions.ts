@@ -14,7 +14,7 @@ export interface Permissions {
 }
 
 /**
- * It includes the holds of other hosts, because a guest that migrates brings those addresses along.
+ * Returns what a VM's guest may use. It includes addresses held on other hosts, because a migrating guest brings those along.
  *
  * @param all the allocations of the VM, on any host
  */
