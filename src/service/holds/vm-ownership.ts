@@ -58,7 +58,7 @@ export function isHeldElsewhere(pool: AddressSpace, { network: id, vm_id }: VmEv
   return network !== undefined && heldOfVm(vm_id, network).some(({ hosts }) => !hosts.includes(host));
 }
 
-/** The allocations that the VM of an event already has. Networks that the scope cannot see are left out, so that it learns nothing of them. */
+/** Returns the existing allocations of an event's VM. Networks that the scope cannot see are left out, so that they stay secret. */
 export function allocationsOf({ pool, visibility, tenants }: VmOwnershipOptions, scope: Scope, event: VmEvent) {
   const { network: id, vrf = DEFAULT_VRF, vm_id, at } = event;
   const tenant = tenants.nameOf({ id, vrf });

@@ -19,7 +19,7 @@ import { ownerLockKey } from '../../core/inflight.ts';
 import { type Change, exclusionsOf, toRange } from './decide-link.ts';
 import type { DriftOptions } from './options.ts';
 
-/** The same patterns as in the API's schemas. Values that a provider reports may not match them. */
+/** The pattern of api/vm-id.ts. IDs and host names that a provider reports may be invalid in our API, so they are checked. */
 const VM_ID =
   /^(?!(?:allocate|allocations|release|release-by-ip|stats)$)[A-Za-z0-9_+~{}](?:[A-Za-z0-9._:@+~{}-]{0,126}[A-Za-z0-9_+~{}])?$/;
 const HOSTNAME = /^[^\p{C}\u2028\u2029\ufffd]{1,255}$/u;

@@ -99,7 +99,7 @@ export class Realizations {
   /**
    * Changes a network, and realizes it. A repeated call proposes nothing.
    *
-   * @param domains of a diff that the caller has just computed; undefined: a new one is computed
+   * @param domains the observed networks from a diff that the caller has just computed; by default, the latest diff is used
    * @throws PoolError as {@link RealizationChange.realize}
    */
   async realize(
