@@ -118,8 +118,13 @@ prepare() {
   [ -w $locks ] || fail "cannot write to $locks: run vm-run.sh as root"
 }
 
-# An interface's name has at most 15 characters, so the name of the tap is a hash of the ID.
+# An interface's name has at most 15 characters, so the name of the tap is a hash of the ID. ippool ignores the case of a UUID, and
+# may list it in another spelling, so every spelling must have the same tap.
 tap_of() {
+  case $1 in
+    *[!0-9A-Fa-f-]* | *-*-*-*-*-*) ;;
+    ????????-????-????-????-????????????) set -- "$(printf %s "$1" | tr A-F a-f)" ;;
+  esac
   printf 'vm-%.12s' "$(printf %s "$1" | sha256sum)"
 }
 
@@ -190,6 +195,16 @@ allocate() {
   [ -n "$VM_MAC" ] || fail "ippool has stored no MAC for $id: check IPPOOL_MAC, and that the service is ippool 0.4.0 or later"
 }
 
+# A pool can turn a new allocation into a lease. Nothing would renew it, so another VM could get the address of a running guest.
+refuse_lease() {
+  request allocations --get --data-urlencode "host=$host" --data-urlencode "vm_id=$id" --data-urlencode "ip=$VM_IP"
+  [ "$status" = 200 ] || refused
+  # The last member of that name, because a label comes first.
+  case ${body##*'"expires_at":'} in
+    \"*) fail "$VM_IP is a lease, and would expire while $id runs: use a network whose pool has neither ttl nor max_ttl" ;;
+  esac
+}
+
 # The service adds the host name and the DNS servers, but it has no such parameter for a VM with several NICs or addresses.
 kernel_ip() {
   case $VM_IP in *:*) return ;; esac
@@ -201,10 +216,27 @@ kernel_ip() {
     $((mask >> 24 & 255)) $((mask >> 16 & 255)) $((mask >> 8 & 255)) $((mask & 255))
 }
 
+# The tap of a dead VM stays until the next reap. If its address was released by hand, it would get the traffic of the new guest.
+vacate_subnet() {
+  other=$(member dev "$(ip -json route show exact "$subnet")")
+  case $other in
+    '') return ;;
+    vm-*) if (delete_other_tap "$other"); then return; fi ;;
+  esac
+  fail "$subnet is already in use on $other: stop the VM that has it, or exclude it from the network $network"
+}
+
+# Call it in a subshell, because it replaces $tap and the lock.
+delete_other_tap() {
+  tap=$1
+  lock wait && delete_tap
+}
+
 make_tap() {
   # A shared network's gateway is on a bridge or a router, so a tap must not take that address.
   [ -n "$subnet$bridge" ] || fail "the VMs of the network $network share one subnet: add --bridge, or use a network with --subnet-length"
   [ -z "$subnet" ] || [ -z "$bridge" ] || fail "the network $network has a subnet for each VM: omit --bridge"
+  [ -z "$subnet" ] || vacate_subnet
   # A bridge without a MAC of its own takes the lowest of its ports, so the tap's is high. It stays the same for a VM that resumes.
   tap_mac=$(printf %.10s "${tap#vm-}" | sed 's/../:&/g; s/^/fe/')
   ip tuntap add dev "$tap" mode tap || fail "cannot create the tap $tap"
@@ -293,6 +325,7 @@ run() {
   trap 'forward USR2 140' USR2
   trap 'forward TERM 143' TERM
   allocate
+  [ -z "$ip$lifetime" ] || refuse_lease
   VM_KERNEL_IP=$(kernel_ip)
   make_tap
   [ "$wanted" = run ] || ip=''

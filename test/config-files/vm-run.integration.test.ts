@@ -269,6 +269,43 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.deepEqual([await allocated('host'), await allocated('ip'), await taps()], [['h2'], ips, []]);
   });
 
+  it('takes all spellings of a UUID for one VM, as the service does', async () => {
+    const uuid = '550e8400-E29B-41d4-a716-446655440000';
+    await start(uuid);
+    await run('vm-run.sh reap');
+    assert.deepEqual(await allocated(), [uuid.toLowerCase()]);
+    await assertRefused(`vm-run.sh run ${uuid.toUpperCase()} -- true`, 125, /is already running on this host/);
+    await kill('qemu');
+    await exitCode();
+    await assertNothingLeft();
+  });
+
+  it('refuses a lease, which would expire while the VM runs, unless another caller has made it', async () => {
+    await api('POST', 'networks', {
+      name: 'leased',
+      cidr: '10.2.0.0/24',
+      subnet_length: 30,
+      pools: [{ name: 'short', range: '10.2.0.0/24', ttl: 3600 }],
+    });
+    const line = `IPPOOL_NETWORK=leased vm-run.sh run a -- ${BRIEF}`;
+    await assertRefused(line, 125, /would expire while a runs/);
+    await assertNothingLeft();
+    await api('POST', 'allocations', { network: 'leased', vm_id: 'a' });
+    await run(line);
+  });
+
+  it('takes a released subnet from the tap of a dead VM, but not from a running VM', async () => {
+    await api('POST', 'networks', { name: 'single', cidr: '10.3.0.0/30', subnet_length: 30 });
+    await run(`IPPOOL_NETWORK=single vm-run.sh run a --keep -- ${DETACHED}`);
+    await api('DELETE', 'vms/a');
+    const line = `IPPOOL_NETWORK=single vm-run.sh run b -- vmm -daemonize`;
+    await assertRefused(line, 125, /10\.3\.0\.0\/30 is already in use on vm-\w+/);
+    assert.deepEqual([await allocated(), await taps()], [[], ['a']]);
+    await kill('qemu');
+    await run(line);
+    await assertRunning('b');
+  });
+
   it("joins a bridge with the bridge's MTU, and passes on the DNS servers", async () => {
     const show = `sh -c 'echo $VM_KERNEL_IP; ip -brief address show $VM_TAP; ip link show $VM_TAP; exec "$@"' sh ${BRIEF}`;
     const line = `IPPOOL_NETWORK=shared vm-run.sh run a --bridge br0 -- ${show}`;
