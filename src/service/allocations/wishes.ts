@@ -97,6 +97,8 @@ function whyNotChosen(
   if ((strangers?.findWithheld(network, span, mac) ?? strangers?.configured?.find(network, span)) !== undefined)
     return 'is used by another device';
   if (isReservedFor(network, offset, request)) return undefined;
+  if (strangers?.findSuspected(network, span) !== undefined && strangers.hasSeenOther(network, offset, mac))
+    return 'may be used by another device';
   const closed = network.requestable.unassignableAt(offset);
   if (closed !== undefined)
     return `${isOnRequest(closed) ? 'is or was a router or server of the network' : 'is reserved'}; only POST /api/v1/allocations allocates it`;
