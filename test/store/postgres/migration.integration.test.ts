@@ -3,12 +3,16 @@ import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { AddressSpace } from '../../../src/pool/address-space.ts';
 import { Servers } from '../../../src/store/postgres/connection.ts';
-import { migrate } from '../../../src/store/postgres/migration.ts';
+import { migrate, NEWEST } from '../../../src/store/postgres/migration.ts';
 import { reducersOf } from '../../support/reducers.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Site } from './site.ts';
 
-describe('a database with step 1 of the schema', { skip: missingPostgres() }, () => {
+// Every step of the schema needs a fixture.
+for (let step = 1; step <= NEWEST; step++)
+  describe(`a database with step ${step} of the schema`, { skip: missingPostgres() }, () => testUpgrade(step));
+
+function testUpgrade(step: number): void {
   let site: Site;
   /** The attempt of a role that may only serve. */
   let unprivileged: Promise<unknown>;
@@ -17,7 +21,7 @@ describe('a database with step 1 of the schema', { skip: missingPostgres() }, ()
   before(async () => {
     site = await Site.start();
     await site.postgres.sql('CREATE ROLE owner; CREATE ROLE app LOGIN; GRANT CREATE ON DATABASE postgres TO owner');
-    const dump = readFileSync(new URL('fixture-1.sql', import.meta.url), 'utf8');
+    const dump = readFileSync(new URL(`fixture-${step}.sql`, import.meta.url), 'utf8');
     // PostgreSQL 13 has no multiranges, and later versions choose the same names by themselves.
     await site.postgres.sql(`SET ROLE owner; ${dump.replaceAll(/,\s+multirange_type_name = [\w.]+/g, '')}`);
     await site.postgres.sql('GRANT USAGE ON SCHEMA ippool TO app; GRANT SELECT ON ippool.schema_info TO app');
@@ -48,13 +52,18 @@ describe('a database with step 1 of the schema', { skip: missingPostgres() }, ()
     await store.commit([{ ...event, ip: '10.1.0.8' }]);
     assert.deepEqual(
       await rows(
-        'SELECT ip, vm_id, status FROM ippool.v_address AS a JOIN ippool.network AS n ON n.id = a.network ORDER BY ip',
+        `SELECT ip, vm_id, status FROM ippool.v_address AS a JOIN ippool.network AS n ON n.id = a.network
+          WHERE subnet IS NULL ORDER BY ip`,
       ),
       ['10.1.0.7 vm1 active', '10.1.0.8 vm3 active', 'fd00:1::7 vm2 deprecated'],
     );
+    assert.deepEqual(
+      await rows('SELECT ip, vm_id, subnet FROM ippool.v_address WHERE subnet IS NOT NULL'),
+      step < 3 ? [] : ['10.200.0.206 job 10.200.0.204/30'],
+    );
   });
 
-  it('accepts a network without a status, as a node of that release writes it', async () => {
+  it('accepts a network without a status, as a node that knows only step 1 writes it', async () => {
     const times = { created_at: 'now', updated_at: 'now' };
     const event = {
       type: 'network_added',
@@ -70,19 +79,21 @@ describe('a database with step 1 of the schema', { skip: missingPostgres() }, ()
   });
 
   it('ends up with the columns, indexes, constraints, and functions of a new database', async () => {
+    // A restored dump groups the terms of a constraint differently, so parentheses are ignored.
     const shapeOf = (schema: string) =>
       rows(String.raw`SELECT table_name || '.' || column_name AS name, data_type || is_nullable FROM information_schema.columns
           WHERE table_schema = '${schema}' AND table_name NOT LIKE 'history\_%'
         UNION SELECT indexname, replace(indexdef, '${schema}.', '') FROM pg_indexes
           WHERE schemaname = '${schema}' AND tablename NOT LIKE 'history\_%'
-        UNION SELECT conname, replace(pg_get_constraintdef(oid), '${schema}.', '') FROM pg_constraint
+        UNION SELECT conname, translate(replace(pg_get_constraintdef(oid), '${schema}.', ''), '()', '') FROM pg_constraint
           WHERE connamespace = '${schema}'::regnamespace AND contype <> 'n'
         UNION SELECT proname, md5(prosrc) FROM pg_proc WHERE pronamespace = '${schema}'::regnamespace ORDER BY 1, 2`);
     assert.deepEqual(await shapeOf('ippool'), await shapeOf('fresh'));
   });
 
-  it('tells a node that may not upgrade it what to run', async () => {
-    await assert.rejects(unprivileged, { code: 'data_mismatch', message: /ippool db migrate/ });
+  it('tells a node that may not upgrade it what to run, unless it is up to date', async () => {
+    if (step === NEWEST) await assert.doesNotReject(unprivileged);
+    else await assert.rejects(unprivileged, { code: 'data_mismatch', message: /ippool db migrate/ });
   });
 
   it('keeps one owner for all tables when a superuser upgrades it', async () => {
@@ -96,4 +107,4 @@ describe('a database with step 1 of the schema', { skip: missingPostgres() }, ()
       'e14194a5b554ed3c',
     ]);
   });
-});
+}
