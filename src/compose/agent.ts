@@ -10,9 +10,9 @@ import { type AgentSettings, usesHook } from '../agent/settings.ts';
 import { createLog } from '../host/log.ts';
 import { notify } from '../host/systemd.ts';
 
-/** What the agent takes from its environment. */
+/** The environment variables that the agent uses. */
 interface AgentEnvironment {
-  /** Instead of the one in the settings. */
+  /** Overrides the token in the settings. */
   readonly token: string | undefined;
   readonly notifySocket: string | undefined;
   readonly journalStream: string | undefined;

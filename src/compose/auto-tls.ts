@@ -39,7 +39,7 @@ export async function withCertificates(
   };
 }
 
-/** Keeps the last list while the addresses cannot be read. */
+/** Returns a function that lists this machine's addresses. If they cannot be read, it returns the last list that it read. */
 function addressReader(log: Logger): () => readonly string[] {
   let addresses: readonly string[] | undefined;
   return () => {

@@ -15,7 +15,7 @@ interface BackgroundWorkersOptions {
   readonly cases: UseCases & BackgroundTasks;
   readonly system: SystemState;
   readonly store: Pick<Store, 'health'>;
-  /** Undefined: a single node. */
+  /** Undefined on a single node. */
   readonly cluster: Cluster | undefined;
   readonly config: Config;
   readonly log: Logger;
@@ -23,20 +23,20 @@ interface BackgroundWorkersOptions {
   readonly now: () => number;
 }
 
-/** How often a node looks at its cluster; milliseconds. */
+/** How often a node polls the status of its cluster, in milliseconds. */
 const POLL_INTERVAL_MS = 5000;
-/** How often a node looks whether a background job is due, or a proposal has expired; milliseconds. */
+/** How often a node checks whether a background job is due or a proposal has expired, in milliseconds. */
 const JOB_MS = 10_000;
-/** How often a node checks whether a renumbering can advance, or a network can follow its subnet; milliseconds. */
+/** How often a node checks whether a renumbering can advance, or a network needs an update from its cloud subnet, in milliseconds. */
 const RENUMBER_MS = 1000;
 /** How often a node checks whether a sync is due, or was begun or cancelled on another node, or a proposal can advance; milliseconds. */
 const SYNC_MS = 1000;
-/** How often a node checks whether a sync has ended, whose drift is to be announced; milliseconds. */
+/** How often a node checks for a finished sync whose drift must be announced, in milliseconds. */
 const DRIFT_MS = 2000;
-/** How long a stop waits for running jobs, which must not use up the time that a service manager grants it; milliseconds. */
+/** How long shutdown waits for running jobs, in milliseconds. They must not use up the service manager's stop timeout. */
 const FINISH_MS = 3000;
 
-/** The parts that tell programs outside what happens, that record what happens to the cluster, and that run the background jobs. */
+/** Creates the workers that deliver webhooks, record changes of the cluster's members, and run background jobs and syncs. */
 export function backgroundWorkers({ cases, system, store, cluster, config, log, now }: BackgroundWorkersOptions) {
   const { webhooks, events, changes, jobs, renumberingJob, follower, syncs, executor } = cases;
   const clusterLog = cluster && new ClusterLog({ system, cluster, changes, node: config.nodeId });
@@ -66,12 +66,12 @@ export function backgroundWorkers({ cases, system, store, cluster, config, log, 
     watch(cases.sightingReports.expire(isLeader()), 'debug', 'could not remove old sightings; will retry');
   };
   const renumber = () => {
-    // Any node could, but they would only conflict with each other.
+    // Any node could do this, but several nodes would only conflict with each other.
     if (!isLeader()) return;
     watch(renumberingJob.run(), 'warn', 'could not advance a renumbering; will retry');
     watch(follower.run(), 'warn', 'could not update a network from the state of its subnet; will retry');
   };
-  // A command that works on a data folder starts no timer, but may request a sync.
+  // This is outside `start`, because a command that works on a data folder starts no timers but may still request a sync.
   syncs.start({ isLeader, log });
   const reachProviders = () => {
     void syncs.poll();
@@ -99,7 +99,7 @@ export function backgroundWorkers({ cases, system, store, cluster, config, log, 
       poll();
       timer = setInterval(poll, POLL_INTERVAL_MS).unref();
     },
-    /** Call it while the store is open: it waits for running jobs, and remembers how far each webhook has got. */
+    /** Call this while the store is still open: it waits for running jobs, and saves each webhook's delivery position. */
     close: async () => {
       clearInterval(timer);
       clearInterval(jobTimer);

@@ -6,16 +6,16 @@ import type { Listener } from '../service/core/feed.ts';
 import type { Delivered } from '../store/delivered.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 
-/** What a line contains of an event, if the event has it. A token has further facts, which are nobody's business. */
+/** The event fields that are logged, if present. Other fields are left out, because token events contain confidential data. */
 const FACTS = ['actor', 'network', 'vrf', 'ip', 'end_ip', 'cidr', 'vm_id', 'nic', 'name', 'request_id'] as const;
 
-/** Logs one line for each change that this node makes; those of other nodes are in their logs. */
+/** Logs one line for each change that this node makes. Other nodes log their own changes. */
 export class ChangeLog implements Listener {
   readonly name = 'change log';
   readonly #log: Logger;
   readonly #now: () => number;
 
-  /** @param now the time that events have; milliseconds since 1970 */
+  /** @param now the clock that timestamps events, in milliseconds since 1970 */
   constructor(log: Logger, now: () => number) {
     this.#log = log;
     this.#now = now;
@@ -29,7 +29,7 @@ export class ChangeLog implements Listener {
     }
   }
 
-  /** With the milliseconds from the decision until the change was durable. */
+  /** Returns the fields of a log line. `ms` is the time from the decision until the change was durable. */
   #factsOf(event: DomainEvent): object {
     const all: Readonly<Record<string, unknown>> = { ...(event.network && { vrf: DEFAULT_VRF }), ...event };
     const facts = FACTS.filter((name) => (all[name] ?? '') !== '').map((name) => [name, all[name]]);

@@ -3,23 +3,23 @@ import { within } from '../retry.ts';
 import type { Cluster, ClusterState } from '../service/cluster/cluster.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 
-/** How long a scrape waits for the database of the cluster, so that it ends while that does not respond. Milliseconds. */
+/** How long a scrape waits for the cluster's database, in milliseconds, so that the scrape finishes even if the database hangs. */
 const WAIT_MS = 2000;
 const SCOPE = { actor: 'ippool', requestId: 'metrics' } as const;
 
 interface ClusterParts {
   readonly store: ReplicatedStore;
   readonly cluster: Cluster;
-  /** Changes that had no effect because another node was first. */
+  /** Returns the number of changes that had no effect because another node committed first. */
   readonly conflicts: () => number;
-  /** Monotonic; milliseconds. */
+  /** A monotonic clock, in milliseconds. */
   readonly clock: () => number;
 }
 
-/** What a node knows about its cluster. Without a response of the database, the samples that need one are absent. */
+/** Returns the metrics of a cluster node. If the database does not respond, the samples that depend on it are omitted. */
 export function clusterMetrics({ store, cluster, conflicts, clock }: ClusterParts): Metric[] {
   let pending: Promise<ClusterState | undefined> | undefined;
-  /** One request for all metrics of a scrape. */
+  /** Reads the cluster's status. All metrics of a scrape share one request. */
   const state = () => {
     pending ??= inTime(cluster.status(SCOPE)).finally(() => (pending = undefined));
     return pending;
@@ -91,7 +91,7 @@ export function clusterMetrics({ store, cluster, conflicts, clock }: ClusterPart
   ];
 }
 
-/** Undefined: it failed, or takes too long. */
+/** Resolves with the response, or with undefined if the request fails or times out. */
 function inTime<T>(response: Promise<T>): Promise<T | undefined> {
   const nothing = () => undefined;
   return within(WAIT_MS, () => response.catch(nothing), nothing);

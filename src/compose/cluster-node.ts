@@ -18,7 +18,7 @@ import { packageVersion } from '../host/version.ts';
 import { clusterProbe } from './cluster-probe.ts';
 import { sharedLog, type SharedLogOptions } from './shared-log.ts';
 
-// What only a node of a cluster needs.
+// The wiring that only the nodes of an etcd cluster need.
 
 export interface ClusterOptions extends SharedLogOptions {
   /** URLs of etcd. */
@@ -26,16 +26,16 @@ export interface ClusterOptions extends SharedLogOptions {
 }
 
 const TEND_MS = 1000;
-/** Every fifth turn reads the state of the own member, as often as the node reports it. */
+/** The state of this node's own member is read on every fifth tick, which is as often as the node reports it. */
 const STATE_TURNS = 5;
-/** One in this many looks how full the databases of all members are. */
+/** The database sizes of all members are checked once in this many ticks. */
 const SPACE_TURNS = 60;
-/** etcd changes its members once all of them have been connected for 5 s. */
+/** etcd accepts a membership change only after all members have been connected for 5 s. */
 const SETTLE_MS = 10_000;
 /** Timeout for one page of a migration. */
 const MIGRATION_MS = 10_000;
 
-/** Works on the whole state in etcd while no node runs. The settings name the endpoints and the prefix. */
+/** Runs `work` on the whole state in etcd, while no node is running. The settings name the endpoints and the prefix. */
 export async function withClusterState<T>(
   { etcd: endpoints = [], etcdTls: tls, etcdPrefix }: Config,
   now: () => number,
@@ -50,7 +50,7 @@ export async function withClusterState<T>(
   }
 }
 
-/** Reads the whole state in etcd, in either layout. */
+/** Lets `work` read the whole state in etcd, in the current key layout or the legacy one. */
 export async function withClusterSource<T>(
   { etcd: endpoints = [], etcdTls: tls, etcdPrefix }: Config,
   now: () => number,
@@ -67,7 +67,7 @@ export async function withClusterSource<T>(
   }
 }
 
-/** Looks at the members and the nodes of a cluster on etcd, from outside. @param now milliseconds since 1970 */
+/** Lets `work` inspect the members and nodes of an etcd cluster without joining it. @param now milliseconds since 1970 */
 export async function withMembership<T>(
   { etcd: endpoints = [], etcdTls: tls, etcdPrefix }: Config,
   now: () => number,
@@ -83,14 +83,14 @@ export async function withMembership<T>(
   }
 }
 
-/** The shared store, and the node with its own etcd member. */
+/** Creates the shared store and the {@link ClusterNode}. */
 export function clusterParts(options: ClusterOptions): { cluster: ReplicatedStore; node: ClusterNode } {
   const { endpoints, config, now } = options;
   const engine = new EtcdEngine(new EtcdClient({ endpoints, tls: config.etcdTls, now }), config.etcdPrefix);
   return { cluster: sharedLog(engine, options), node: new ClusterNode(options) };
 }
 
-/** What a node of a cluster has in addition to its store: the list of all etcd members, and its own member if it runs one. */
+/** The parts of a cluster node besides its store: the list of all etcd members, and its own member if it runs one. */
 export class ClusterNode {
   readonly #options: ClusterOptions;
   readonly #client: EtcdClient;
@@ -122,7 +122,7 @@ export class ClusterNode {
     });
   }
 
-  /** Resolves when the own member, if there is one, can vote, and the data of an older ippool is converted. */
+  /** Resolves when the node's own member, if any, can vote, and any data from an older ippool has been converted. */
   async open(): Promise<void> {
     await this.#startMember();
     if (!this.#options.config.readsOnly) await this.#convert();
@@ -158,19 +158,19 @@ export class ClusterNode {
       if (turn++ % SPACE_TURNS === 0) await this.#space.poll();
       await this.cluster.tend();
     };
-    const tick = () => void tend().catch(() => undefined); // the next turn retries
+    const tick = () => void tend().catch(() => undefined); // the next tick retries
     this.#timer = setInterval(tick, TEND_MS).unref();
     await tend().catch(() => undefined);
     const { member } = this.#options.config;
     if (member) await noteApiUrl(member.file.data_dir, url);
   }
 
-  /** What this node publishes to the other nodes. */
+  /** Returns the information that this node publishes to the other nodes. */
   facts(url: string): object {
     return { url, version: packageVersion(), member: this.#own };
   }
 
-  /** Call it after the store is closed, which still needs the member. */
+  /** Call this after the store is closed, because closing the store still needs the member. */
   async close(): Promise<void> {
     clearInterval(this.#timer);
     this.#membership.close();

@@ -4,12 +4,12 @@ import { memberResponds } from '../etcd-member/bootstrap.ts';
 import type { ThisProcess } from '../host/process-identity.ts';
 import type { Probe } from '../service/cluster/cluster.ts';
 
-/** Milliseconds in which a live process responds. */
+/** The time within which a live process is expected to respond, in milliseconds. */
 const TIMEOUT_MS = 1000;
-/** Addresses at which every machine reaches itself, or nobody. */
+/** Loopback and wildcard addresses. They cannot be used to probe another node, because they lead to this machine or nowhere. */
 const LOCAL = /^(127\.|localhost$|0\.0\.0\.0$|\[::1?\]$)/;
 
-/** Probes the other nodes over the network, and those of this machine by their process. */
+/** Probes other nodes over the network. For a node on this machine, it first checks whether the process has ended. */
 export function clusterProbe({ member: settings }: Config, { hasEnded }: ThisProcess): Probe {
   // A node may have a private CA. The probe sends no secret, and any response shows that the node is alive.
   const fetch = nodeFetch(undefined, { rejectUnauthorized: false });

@@ -1,3 +1,13 @@
+/*
+ * This folder creates the parts of the service and connects them. There are three entry points in this file: `start` for `ippool
+ * serve`, `embed` for the library, and `openFolder` for a command that works directly on a data folder. All three call `build`, which
+ * turns a `Config` into the state (reducers.ts), the store (stores.ts), the use cases, the background workers, and the options of the
+ * HTTP app. `build` returns the steps of the life cycle: `open`, `run`, `drain`, and `close`.
+ *
+ * Optional features, such as etcd (cluster-node.ts), PostgreSQL, OIDC, and tracing, have their own files and are imported only if the
+ * settings need them. agent.ts wires the agent, and offline.ts the commands that run without a server.
+ */
+
 import type { DnsStatus } from '../api/schemas/dns.ts';
 import { randomInt } from 'node:crypto';
 import type { Logger } from 'pino';
@@ -45,14 +55,12 @@ import { openableStore } from './stores.ts';
 import { sweepExpired } from './sweep.ts';
 import { backgroundWorkers } from './background-workers.ts';
 
-// Wiring and nothing else: the only file that names all concrete parts, except those of cluster-node.ts.
-
 /** Interval for releasing expired leases and reservations; milliseconds. A request that needs one of them does not wait for it. */
 const SWEEP_MS = 1000;
 
 export interface Running {
   readonly url: string;
-  /** Finishes the current requests and the last group commit. Resolves within 8 s, or 10 s with an own etcd member. */
+  /** Finishes the current requests and the last group commit. Resolves within 8 s, or 10 s if the node runs an etcd member. */
   stop(): Promise<void>;
 }
 
@@ -119,7 +127,7 @@ export async function start(
 }
 
 /**
- * Starts the service inside another program, without a port and without a log. That program has the data, so it needs no token.
+ * Starts the service inside another program, without a port or a log. That program can access the data directly, so it needs no token.
  *
  * @param fatal called when the service must no longer be used, for example after a failed sync
  * @throws PoolError as {@link start}
@@ -146,7 +154,7 @@ export async function embed(config: Config, fatal: (error: PoolError) => void) {
 /**
  * Opens a data folder for one command, without a port. The folder is locked until `close`.
  *
- * @param dir undefined: an empty service that writes nothing
+ * @param dir if undefined, the service is empty and stores nothing
  * @throws PoolError as {@link start}
  */
 export async function openFolder(dir: string | undefined, fatal: (error: PoolError) => void) {
@@ -164,8 +172,9 @@ export async function openFolder(dir: string | undefined, fatal: (error: PoolErr
 }
 
 /**
- * @param origin of the events that add the network of the settings; undefined: no network is added or changed
- * @param heap limits new networks; undefined for a command, and inside another program, whose own data would count
+ * @param origin the origin of the events that add the network from the settings; if undefined, no network is added or changed
+ * @param heap measures heap usage, which limits new networks; undefined for a command, and inside another program, whose own data would
+ *   be counted too
  */
 async function build(
   config: Config,
@@ -200,7 +209,7 @@ async function build(
   });
   const feed = new Feed({ history: store.history, barrier: () => store.barrier(), log });
   const health = new Health(store, now, cluster !== undefined);
-  // Every node judges leases by the clock of most nodes.
+  // In a cluster, every node checks the expiry of leases against the time that most nodes agree on.
   const clock = new Clock(
     () => cluster?.time ?? now(),
     () => performance.now(),
@@ -336,7 +345,7 @@ async function build(
   };
   const sweep = () => sweepExpired({ config, cases, clock, log, isShared: cluster !== undefined });
   let sweeper: NodeJS.Timeout | undefined;
-  /** Accepts requests, and starts the background work. @param url where other nodes reach this one */
+  /** Starts accepting requests, and starts the background work. @param url the URL at which other nodes reach this node */
   const run = async (url: string) => {
     sweeper = setInterval(() => {
       sweep().catch((error: unknown) => log.debug({ err: error }, 'could not release expired leases; will retry'));

@@ -15,11 +15,11 @@ import { retryConflicts } from '../service/core/attempts.ts';
 import type { Gate } from '../service/core/gate.ts';
 import { StartSettings } from './start-settings.ts';
 
-/** The network of the settings of `serve`: added to an empty store, and never replaced afterwards. */
+/** Manages the network that the settings of `serve` define. It is added to an empty store, and never replaced afterwards. */
 export class DefaultNetwork {
   readonly #config: Config;
   readonly #pool: AddressSpace;
-  /** Sentences for the log: where the settings of this start differ from the network. */
+  /** Warnings for the log about current settings that differ from the stored network. */
   differences: readonly string[] = [];
 
   constructor(config: Config, pool: AddressSpace) {
@@ -36,13 +36,13 @@ export class DefaultNetwork {
   check(origin: Origin): void {
     const { network, memory, data, etcd } = this.#config;
     const isNew = !etcd && (memory || !existsSync(data));
-    // Data that exists may have such a network already.
+    // Existing data may already contain a special-use network, so it is refused only for a new store.
     if (network !== undefined || etcd || isNew) this.#create(origin, { special: !isNew });
   }
 
   /**
-   * Checks that the settings belong to the data. Running VMs have addresses of the network in the data folder, so another
-   * network is refused.
+   * Checks that the settings match the stored data. Running VMs use addresses from the stored network, so a different network is
+   * refused.
    *
    * @throws PoolError `data_mismatch`
    */
@@ -70,7 +70,7 @@ export class DefaultNetwork {
     }
   }
 
-  /** @param command changes the stored network to match the flag, if that is possible */
+  /** @param command the command that changes the stored network to match the flag, if there is one */
   #mismatch(known: Network, flag: string, command: string | undefined): PoolError {
     const { place, setting } = clusterBackend(this.#config) ?? {
       place: resolve(this.#config.data),
@@ -88,11 +88,11 @@ export class DefaultNetwork {
   }
 
   /**
-   * Makes the network match the settings, durably. If another node of the cluster is first, this one tries again and checks
-   * its settings against the network of the other node.
+   * Commits the changes that make the network match the settings. If another node of the cluster commits first, this node retries and
+   * checks its settings against the network that the other node stored.
    *
    * @param isEmpty whether the store has no events
-   * @throws PoolError `data_mismatch`, and what a commit throws
+   * @throws PoolError `data_mismatch`, or any error of a commit
    */
   bringUp(gate: Gate, origin: () => Origin, isEmpty: () => boolean): Promise<void> {
     return retryConflicts(async () => {
@@ -104,7 +104,7 @@ export class DefaultNetwork {
   }
 
   /**
-   * Returns the events that make the network match the settings; none if it does.
+   * Returns the events that make the network match the settings, or an empty list if it already matches.
    *
    * @param isEmpty whether the store has no events. A removed network is added again only if a setting names it
    */
@@ -125,7 +125,7 @@ export class DefaultNetwork {
     return asFlags(() => decideUpdateNetwork(this.#pool, known, settings, origin));
   }
 
-  /** No events if the settings name no network. */
+  /** Returns the events that add the network, or none if the settings name no network. */
   #create(origin: Origin, { special = false } = {}): PoolEvent[] {
     const {
       network: cidr = this.#config.initialNetwork,
@@ -150,7 +150,7 @@ export class DefaultNetwork {
     return asFlags(() => decideAddNetwork(this.#pool, DEFAULT_NETWORK_ID, spec, origin));
   }
 
-  /** dnsmasq serves only networks with unique MACs. @returns undefined: leave the network as it is */
+  /** dnsmasq serves only networks with unique MACs. @returns true, or undefined to leave the network's setting unchanged */
   #needsUniqueMacs(vrf: string): true | undefined {
     return this.#config.dnsmasq?.vrf === vrf || undefined;
   }
@@ -168,7 +168,7 @@ function isSameNetwork(flag: Cidr, known: Network, start: StartSettings): boolea
   return !start.knowsLastNetwork && contains(known.cidr, flag);
 }
 
-/** The setting behind each field of a network. */
+/** The flag that sets each field of a network. */
 const FLAGS: ReadonlyMap<unknown, string> = new Map([
   ['cidr', '--network'],
   ['gateway', '--gateway'],
@@ -176,7 +176,7 @@ const FLAGS: ReadonlyMap<unknown, string> = new Map([
   ['excluded', '--exclude'],
 ]);
 
-/** Turns an error about a field of the network into one about its setting, as the command line reports it. */
+/** Runs `decide`, and rewrites an error about a field of the network so that it names the command-line flag instead. */
 function asFlags(decide: () => PoolEvent[]): PoolEvent[] {
   try {
     return decide();

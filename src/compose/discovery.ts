@@ -10,18 +10,18 @@ import type { Spans } from './spans.ts';
 import type { CallOutcome } from '../provider/calls.ts';
 import type { ProviderAccess } from '../service/cloud/discovery/use-cases.ts';
 
-/** The attempts of one operation of one provider. */
+/** The statistics of the calls to one operation of one provider. */
 interface Measured {
   readonly labels: { readonly provider: string; readonly operation: string };
   readonly outcomes: Map<CallOutcome, number>;
-  /** Milliseconds. */
+  /** The durations of the calls, in milliseconds. */
   readonly times: Histogram;
 }
 
 const BOUNDS_MS: readonly number[] = [10, 50, 100, 250, 500, 1000, 2500, 10_000, 30_000];
 const DURATION = 'ippool_provider_call_duration_seconds';
 
-/** How this process reaches providers, and what it measures of them. @param now milliseconds since 1970 */
+/** Returns the options for calling providers, and the metrics of calls and syncs. @param now milliseconds since 1970 */
 export function providerAccess(
   config: Pick<Config, 'secrets'>,
   observed: Observed,

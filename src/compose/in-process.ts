@@ -14,7 +14,7 @@ export function fetchOf(handle: DispatchFunc): Fetch {
       payloadAsStream: true,
     });
     const stream = response.stream();
-    stream.once('close', () => response.raw.res.destroy()); // read to its end, or abandoned
+    stream.once('close', () => response.raw.res.destroy()); // the body was read to its end, or abandoned
     return toResponse(response, stream);
   };
 }

@@ -5,13 +5,14 @@ import { withFallback, localCounter, sharedCounter } from '../http/limits/counte
 import { PROFILES } from '../http/limits/profiles.ts';
 import { RateLimits } from '../http/limits/rate-limits.ts';
 
-/** A Redis that takes longer counts as failed: the limit is not worth the delay of an allocation. Milliseconds. */
+/** A slower Redis call counts as failed, because a rate limit is not worth delaying an allocation. In milliseconds. */
 const REDIS_TIMEOUT_MS = 50;
 
 type Limiting = Omit<LimitSettings, 'profile'> & { readonly profile: keyof typeof PROFILES };
 
 /**
- * The limits of a profile, and what ends their connection. Waits a second for Redis, and not longer: the limits work without it.
+ * Creates the rate limits of a profile, with a function that closes their Redis connection. Waits at most a second for Redis, because
+ * the limits also work without it.
  */
 export async function rateLimits(
   { profile, redis, proxies }: Limiting,

@@ -7,14 +7,14 @@ import type { PushedListing } from '../service/cloud/discovery/discovery.ts';
 
 export interface LocalReading {
   readonly listings: readonly PushedListing[];
-  /** Why listings have failed. Each of those has what was read before, and is not complete. */
+  /** The errors of failed listings. Such a listing is marked incomplete, and contains the resources read before the error. */
   readonly problems: readonly string[];
 }
 
 /**
- * Reads all of a provider in this process, for a server that cannot reach it.
+ * Reads all resources of a provider in this process, on behalf of a server that cannot reach the provider.
  *
- * @throws PoolError `invalid_request` for its type or its settings; ProviderError if its accounts cannot be read
+ * @throws PoolError `invalid_request` for an invalid type or settings; ProviderError if the accounts cannot be read
  */
 export async function readProvider(
   name: string,

@@ -16,12 +16,13 @@ import { EtcdClient } from '../store/etcd/client.ts';
 import { EtcdEngine } from '../store/etcd/engine.ts';
 
 /**
- * What is left of a cluster: starts the etcd member of one node alone, on a copy of its data folder, which does not change.
+ * Gives access to the data of a lost cluster by running one node's etcd member alone. The member runs on a temporary copy, so the
+ * node's data folder does not change.
  *
  * @param dir the data folder of the node
  * @param binary path or name of the etcd executable
  * @param work receives the URL of the member
- * @throws PoolError `usage` for another folder; `data_locked` while the member runs; `member_ended`
+ * @throws PoolError `usage` if the folder has no etcd data; `data_locked` while the member runs; `member_ended`
  */
 export async function withLoneMember<T>(dir: string, binary: string, work: (url: string) => Promise<T>): Promise<T> {
   const source = join(dir, 'etcd');
@@ -47,8 +48,8 @@ export async function withLoneMember<T>(dir: string, binary: string, work: (url:
 }
 
 /**
- * Starts the etcd member of a node without data alone, as the only member of a new cluster, to which other nodes are added later.
- * After an error, the node has no data again.
+ * Starts the etcd member of an empty node as the only member of a new cluster; other nodes are added later. After an error, the
+ * member's data is removed again.
  *
  * @throws PoolError `data_mismatch` when the node has data; `member_ended`
  */
@@ -78,7 +79,7 @@ async function serve<T>(data_dir: string, binary: string, work: (url: string) =>
   return run({ file, binary, tls: undefined, isAlone: true }, undefined, work);
 }
 
-/** Runs a member until the work is done. @param tls for connections to it @param work receives its URL */
+/** Runs a member until `work` is done. @param tls for connections to the member @param work receives the member's URL */
 async function run<T>(settings: MemberSettings, tls: Tls | undefined, work: (url: string) => Promise<T>): Promise<T> {
   let fatal: (error: PoolError) => void = () => undefined;
   const ended = new Promise<never>((_, reject) => (fatal = reject));

@@ -33,13 +33,13 @@ interface Parts extends Pick<OpenableStore, 'store'> {
   readonly cases: UseCases & BackgroundTasks;
   readonly changes: ChangeCounts;
   readonly batches: Batches;
-  /** Of the calls and the syncs of providers. */
+  /** The metrics of provider calls and syncs. */
   readonly reach: { readonly metrics: readonly Metric[] };
   readonly searchOrigin: SearchOrigin | undefined;
   readonly dns: AppOptions['dns'];
 }
 
-/** What GET /metrics reads; undefined: nothing is counted. */
+/** Returns the metrics for GET /metrics, or undefined if metrics are off. */
 export function metricsOf(parts: Parts): Metrics | undefined {
   const { config, requests, cases, pool, changes, batches, store, cluster, node, searchOrigin } = parts;
   if (config.metrics === 'off' || !requests) return undefined;
@@ -73,7 +73,7 @@ export function metricsOf(parts: Parts): Metrics | undefined {
   });
 }
 
-/** Where the data are. A node that only reads never accepts changes, which is no reason for an alert. */
+/** Returns the kind of store. A read-only node has its own kind, so that being unwritable does not raise an alert. */
 function kindOf(config: Config): string {
   if (config.memory) return 'memory';
   if (!clusterBackend(config)) return 'journal';
@@ -81,7 +81,7 @@ function kindOf(config: Config): string {
   return config.postgres === undefined ? 'etcd' : 'postgres';
 }
 
-/** As of the last sync, or of the last request for drift: a scrape starts no diff. */
+/** Reports the drift as of the last sync or the last request for drift. A scrape never starts a new diff. */
 function driftMetric({ drifts }: UseCases): Metric {
   const read = async () =>
     Object.entries((await drifts.countLast())?.by_kind ?? {}).map(([kind, value]) => ({
@@ -156,7 +156,7 @@ function certificateMetric({ tls, etcdTls }: Config): Metric {
   };
 }
 
-/** Serves GET /metrics on a port of its own, if the settings name one: without a token if only this machine can connect. */
+/** Serves GET /metrics on a separate port, if the settings name one. No token is needed if only this machine can connect. */
 export async function listenForScrapes(
   { metrics: port }: Config,
   options: AppOptions,

@@ -13,20 +13,20 @@ import { allReducers } from './reducers.ts';
 
 export { FIRST_SET } from '../service/core/clock.ts';
 
-/** Works on the whole state in a shared database while no node runs. The settings say where it is. */
+/** Runs `work` on the whole state in the configured shared database, while no node is running. */
 export async function withClusterState<T>(config: Config, work: (cluster: ClusterState) => Promise<T>): Promise<T> {
   if (config.postgres !== undefined) return (await import('./postgres-node.ts')).withClusterState(config, word(), work);
   const { withClusterState: open } = await import('./cluster-node.ts');
   return open(config, () => Date.now(), word(), work);
 }
 
-/** Reads the whole state in a shared database. The settings say where it is. */
+/** Lets `work` read the whole state in the configured shared database. */
 export async function withClusterSource<T>(config: Config, work: (cluster: ClusterSource) => Promise<T>): Promise<T> {
   if (config.postgres !== undefined) return withClusterState(config, work);
   return (await import('./cluster-node.ts')).withClusterSource(config, () => Date.now(), word(), work);
 }
 
-/** Looks at the members and the nodes of a cluster, from outside. The settings say where it is. */
+/** Lets `work` inspect the members and nodes of the configured cluster without joining it. */
 export async function withMembership<T>(
   config: Config,
   work: (membership: Pick<Membership, 'cluster' | 'nodes'>) => Promise<T>,
@@ -45,12 +45,12 @@ export async function withLoneMember<T>(dir: string, binary: string, work: (url:
   return (await import('./lone-member.ts')).withLoneMember(dir, binary, work);
 }
 
-/** A new unique text. */
+/** Returns a new random string, for use as a unique ID. */
 export function word(): string {
   return randomBytes(8).toString('hex');
 }
 
-/** All event families of a data folder, without a state. */
+/** Returns the reducers of all event families, each with an empty state. */
 export function emptyReducers(): Reducers {
   return allReducers();
 }
@@ -61,8 +61,8 @@ export const offline = {
   /** The format version of a folder, and the newest one that this ippool knows. */
   format: async (dir: string) => ({ version: await formatOf(dir), newest: FORMAT_VERSION }),
   /**
-   * Reads a folder without a lock, as a start would: how many allocations it has, its newest time, and its tokens that expire.
-   * Call it while no server uses the folder; one may start meanwhile.
+   * Replays a folder without locking it, and returns the number of allocations, the newest timestamp, and the tokens that expire. Call
+   * this while no server uses the folder; a server may start in the meantime.
    */
   look: async (dir: string) => {
     const reducers = emptyReducers();
@@ -84,7 +84,7 @@ export const offline = {
   later: (dir: string, time: number) => later(dir, emptyReducers(), time),
   /** @param time milliseconds since 1970 */
   setTime: (dir: string, time: number) => setTime(dir, emptyReducers(), time),
-  /** The state of a folder as the server exports it, in pieces of text. @param now milliseconds since 1970 */
+  /** Returns the state of a folder in the server's export format, in chunks of text. @param now milliseconds since 1970 */
   export: async (dir: string, now: number) =>
     exportText((await load(dir, emptyReducers())).export({ now, includes: () => true })),
 } as const;

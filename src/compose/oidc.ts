@@ -16,7 +16,7 @@ interface SigningInOptions {
   readonly log: Logger;
 }
 
-/** The people of a site, and the pages that sign them in. */
+/** Creates the authenticator for OpenID Connect users and, if a public URL is set, the sign-in for browsers. */
 export function signingIn(
   { issuer, audience, roleClaim, roles, tenantClaim, identityClaims, browser }: OidcSettings,
   { tokens, useCase, now, log }: SigningInOptions,
@@ -26,7 +26,7 @@ export function signingIn(
     { issuer, clientId: clientId ?? audience, clientSecret },
     { log, elapsed: () => performance.now() },
   );
-  provider.start(); // a wrong issuer shows now, and not when the first person signs in
+  provider.start(); // reports a wrong issuer now, instead of at the first sign-in
   const names = { role: roleClaim, roles, tenant: tenantClaim, identity: identityClaims };
   const authenticator = new Authenticator(
     provider,

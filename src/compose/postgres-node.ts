@@ -9,16 +9,16 @@ import { PostgresMembership } from '../store/postgres/membership.ts';
 import { clusterProbe } from './cluster-probe.ts';
 import { sharedLog, type SharedLogOptions } from './shared-log.ts';
 
-// What only a node on PostgreSQL needs.
+// The wiring that only the nodes of a PostgreSQL cluster need.
 
 export { migrate, NEWEST, permit, refuseOther, stamp, stateOf } from '../store/postgres/migration.ts';
 
-/** Timeout for half a megabyte of a migration, with its rows. */
+/** The timeout for writing half a megabyte of a migration, including its table rows. */
 const MIGRATION_MS = 30_000;
 const CONNECT_MS = 10_000;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-/** The store in PostgreSQL, and the node, which runs nothing else. */
+/** Creates the store in PostgreSQL, and the node. Unlike an etcd node, it has no member to start or stop. */
 export function postgresParts(url: string, options: SharedLogOptions) {
   const { config } = options;
   const engine = postgresEngine(url, config);
@@ -41,7 +41,7 @@ export function postgresParts(url: string, options: SharedLogOptions) {
   };
 }
 
-/** Works on the whole state in PostgreSQL while no node runs. The settings name the database and the schema. */
+/** Runs `work` on the whole state in PostgreSQL, while no node is running. The settings name the database and the schema. */
 export async function withClusterState<T>(
   config: Config,
   word: string,
@@ -55,7 +55,11 @@ export async function withClusterState<T>(
   }
 }
 
-/** Looks at the server and the nodes of a cluster on PostgreSQL, from outside. @throws PoolError also when the tables do not fit */
+/**
+ * Lets `work` inspect the server and the nodes of a PostgreSQL cluster without joining it.
+ *
+ * @throws PoolError also if the tables are incompatible with this version
+ */
 export async function withMembership<T>(
   config: Config,
   work: (membership: Pick<PostgresMembership, 'cluster' | 'nodes'>) => Promise<T>,
@@ -69,7 +73,7 @@ export async function withMembership<T>(
   }
 }
 
-/** Works on the schema of a database. The settings name both. */
+/** Runs `work` with a session to the configured database, and the name of the configured schema. */
 export async function withSchema<T>(
   { postgres = '', postgresSchema: schema }: Config,
   work: (session: Session, schema: string, application: string) => Promise<T>,
@@ -82,7 +86,7 @@ export async function withSchema<T>(
   }
 }
 
-/** The settings name the schema. */
+/** Creates the engine for the configured schema. @param changeMs a longer timeout for writes, in milliseconds */
 export function postgresEngine(
   url: string,
   { postgresSchema: schema, readsOnly, auditRetention }: Config,

@@ -11,7 +11,7 @@ export async function connectRedis(url: string, timeoutMs: number): Promise<Redi
     maxRetriesPerRequest: 0,
     retryStrategy: () => RECONNECT_MS,
   });
-  client.on('error', () => undefined); // each request notices it
+  client.on('error', () => undefined); // each request gets its own error
   await new Promise<void>((resolve) => {
     const timeout = setTimeout(resolve, CONNECT_MS);
     client.once('ready', () => {

@@ -16,7 +16,7 @@ import { SystemReducer } from '../system/reducer.ts';
 import { SystemState } from '../system/state.ts';
 import { Reducers } from '../store/reducers.ts';
 
-/** All event families, with the states that they lead to. */
+/** Returns the reducers of all event families, which apply events to the given states. */
 export function allReducers(
   pool = new AddressSpace(),
   tokens = new TokenTable(),
@@ -39,7 +39,7 @@ export function allReducers(
   ]);
 }
 
-/** All event families of a service, with new states next to that of its pool. */
+/** Creates the reducers of a service, together with new states for everything except the given pool. */
 export function reducersWithStates(pool: AddressSpace) {
   const [tokens, system, plans] = [new TokenTable(), new SystemState(), new PlanTable()];
   const [observed, records, proposalTable] = [new Observed(), new DriftRecords(), new ProposalTable()];

@@ -5,12 +5,12 @@ import { DEFAULT_SCHEDULES } from '../service/reports/jobs.ts';
 import { RuleSwitches, type UseCasesOptions } from '../service/use-cases.ts';
 import type { ReplicatedStore } from '../store/replicated-store.ts';
 
-/** Leases that one commit of a cluster ends: their events, with long texts too, stay below the size of a request to etcd. */
+/** The maximum number of leases that one commit ends in a cluster. Even with long texts, their events fit into one etcd request. */
 const CLUSTER_COMMIT = 250;
 /** A cluster responds to a change within 3 s. */
 const CLUSTER_TIMEOUT_MS = 2800;
 
-/** What the use cases need to know of the settings. @param cluster undefined: a single node */
+/** Returns the options of the use cases that come from the settings. @param cluster undefined on a single node */
 export function serviceOptions(
   { defaultGateway, deletedRetention, checks, networkNames, schedules, oidc, thresholds }: Config,
   cluster: ReplicatedStore | undefined,

@@ -28,7 +28,7 @@ export interface SharedLogOptions {
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-/** The store that all nodes share, in whichever database. */
+/** Creates the store that all nodes share, on the given database engine. */
 export function sharedLog(engine: Engine, options: SharedLogOptions): LogStore {
   const { config, reducers, searchOrigin, fatal, onBatch, log, now, clock, word } = options;
   return new LogStore({

@@ -18,7 +18,7 @@ interface SpansOptions {
 }
 
 const EXPORT_INTERVAL_MS = 1000;
-/** Spans that wait for the collector. While it does not respond, further spans are dropped. */
+/** The maximum number of spans queued for the collector. While it does not respond, further spans are dropped. */
 const MAX_QUEUED_SPANS = 4096;
 
 /** Sends OpenTelemetry spans to a collector: one for each request unless its caller samples it out, and for each provider call. */
@@ -58,7 +58,7 @@ export class Spans implements RequestTracer {
     span.end(performance.now());
   }
 
-  /** Adds a request to a provider, as a trace of its own. @param outcome `ok`, or why it failed */
+  /** Records a request to a provider as a separate trace. @param outcome `ok`, or the kind of failure */
   addCall(provider: string, operation: string, outcome: string, began: number): void {
     const attributes = { 'ippool.provider': provider, 'rpc.method': operation };
     const span = this.#tracer.startSpan(

@@ -54,13 +54,13 @@ export class StartSettings {
     return Object.keys(flags).length === 0 ? undefined : flags;
   }
 
-  /** Whether the data tells with which `--network` this server started last. */
+  /** Whether the stored data shows which `--network` this server was last started with. */
   get knowsLastNetwork(): boolean {
     const { network } = this.#before;
     return this.#isClusterRestart ? network === this.#stored.network : network !== undefined;
   }
 
-  /** Whether a setting is the same as at the last start that had it. */
+  /** Whether a setting has the same value as at the last start that specified it. */
   isUnchanged(name: Name): boolean {
     return this.#current[name] === this.#before[name];
   }

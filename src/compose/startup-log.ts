@@ -14,12 +14,12 @@ import { type Clock, FIRST_SET } from '../service/core/clock.ts';
 import { type DefaultNetwork, describeNetwork } from './default-network.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
-/** Not the group: Kubernetes shares a volume with its pod that way. */
+/** Group write access is allowed, because Kubernetes uses it to share a volume with a pod. */
 const WORLD_WRITABLE = 0o002;
 
 /**
- * Warns when the clock of this machine was never set, or is more than an hour behind the newest record: lease times would run
- * ahead of it.
+ * Warns if this machine's clock was never set, or is more than an hour earlier than the newest record. Lease times would then run ahead
+ * of the system clock.
  */
 export function logClock(log: Logger, clock: Clock, latest: number): void {
   const ahead = clock.ahead();
@@ -36,14 +36,14 @@ export function logClock(log: Logger, clock: Clock, latest: number): void {
   );
 }
 
-/** Logs that the clock was set while ippool ran. @param begun how many leases, reservations, and cool-downs begin at it */
+/** Logs that the clock was set while ippool was running. @param set.begun how many leases, reservations, and cool-downs start now */
 export function logClockSet(log: Logger, set: { readonly now: number; readonly begun: number } | undefined): void {
   if (!set) return;
   const time = new Date(set.now).toISOString();
   log.info({ time, begun: set.begun }, `the system clock was set; ${set.begun} leases and reservations start now`);
 }
 
-/** A sentence for each network that could give a VM an address of this machine. */
+/** Returns a warning for each network that could give a VM one of this machine's own addresses. */
 function ownAddressWarnings(pool: AddressSpace): string[] {
   const exposed = new Map<Network, string[]>();
   for (const { ip, family, value } of readOwnAddresses()) {
@@ -52,7 +52,7 @@ function ownAddressWarnings(pool: AddressSpace): string[] {
     for (const network of pool.networksAt(ip, DEFAULT_VRF)) {
       const offset = network.offsetOf(ip);
       if (offset === undefined || network.assignable.unassignableAt(offset) !== undefined) continue;
-      // The service may itself run in a VM that has got its address here.
+      // An allocated address is fine: the service may itself run in a VM that got its address from this network.
       if (!network.within({ first: offset, last: offset })) exposed.set(network, [...(exposed.get(network) ?? []), ip]);
     }
   }

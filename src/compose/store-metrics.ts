@@ -9,7 +9,7 @@ import type { Store } from '../store/store.ts';
 const SYNC = 'ippool_store_sync_duration_seconds';
 const SIZE = 'ippool_store_batch_commits';
 
-/** @param kind journal, memory, etcd, or postgres */
+/** @param kind journal, memory, etcd, postgres, or postgres-read */
 export function storeMetrics(kind: string, store: Pick<Store, 'health'>, batches: Batches, gate: Gate): Metric[] {
   return [
     {
@@ -45,7 +45,7 @@ export function storeMetrics(kind: string, store: Pick<Store, 'health'>, batches
   ];
 }
 
-/** The data folder and its disk. */
+/** Returns the metrics of the data folder and its disk. */
 export function folderMetrics(dir: string): Metric[] {
   return [
     {
@@ -73,7 +73,7 @@ export function folderMetrics(dir: string): Metric[] {
   ];
 }
 
-/** 0 if a compaction has just removed the file. */
+/** Returns the size of a file, or 0 if a compaction has just removed it. */
 function sizeOf(file: string): Promise<number> {
   return stat(file).then(
     ({ size }) => size,

@@ -20,7 +20,7 @@ import type { GuestsReported } from '../system/hosts/guests.ts';
 
 type Table<Event extends DomainEvent> = { readonly [Each in Event as Each['type']]: Entry<Each> };
 
-/** A format for a plain value, and an entry for each field of an object. A list has the entry of its items. */
+/** The table entry for a value: a format for a scalar, or an entry for each field of an object. A list uses its items' entry. */
 type Entry<Value> = [ObjectsIn<Value>] extends [never] ? Format : Fields<ObjectsIn<Value>>;
 type Fields<Holder> = string extends keyof Holder
   ? MapEntry<Holder[keyof Holder]>
@@ -37,7 +37,7 @@ type AnyEntry = Format | { readonly [name: string]: AnyEntry };
 
 const SHARED = 'type at actor request_id';
 
-/** @param names separated by spaces @param others nested objects, and fields of other formats */
+/** @param names the field names, separated by spaces @param others the entries of nested objects, and of fields with other formats */
 function fields<Names extends string, const Others = unknown>(
   format: Format,
   names: Names,
@@ -298,7 +298,7 @@ const EVENTS: Readonly<Record<string, AnyEntry>> = {
   ...PROPOSALS,
 };
 
-/** The first format of a cluster's log that can hold an event. */
+/** Returns the oldest format of a cluster's log that can hold an event. */
 export function formatOfEvent(stored: DomainEvent): number {
   return formatOf(stored, EVENTS[stored.type]);
 }

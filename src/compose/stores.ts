@@ -12,7 +12,7 @@ import type { Store } from '../store/store.ts';
 import type { Cluster } from '../service/cluster/cluster.ts';
 import { word } from './offline.ts';
 
-/** The journal may be twice as long as its snapshot: this halves the number of snapshots and prolongs the start. */
+/** The journal may grow to twice the size of its snapshot. This halves the number of snapshots, but makes startup slower. */
 const COMPACT_RATIO = 2;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
@@ -30,14 +30,14 @@ interface StoreOptions {
   readonly now: () => number;
 }
 
-/** What a node of a cluster has in addition to its store. */
+/** The parts of a cluster node besides its store. */
 export interface ClusterNode {
   readonly cluster: Cluster;
   /** Resolves when the store can be opened. */
   open(): Promise<void>;
   /** Called when the node accepts requests. */
   serve(url: string): Promise<void>;
-  /** What this node publishes to the other nodes. */
+  /** Returns the information that this node publishes to the other nodes. */
   facts(url: string): object;
   /** Call it after the store is closed. */
   close(): Promise<void>;

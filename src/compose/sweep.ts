@@ -13,9 +13,9 @@ interface SweepOptions {
   readonly isShared: boolean;
 }
 
-/** Follows a wall clock that has been set, and releases the leases and reservations that have expired. */
+/** Adjusts to a system clock that has been set, and releases expired leases and reservations. */
 export async function sweepExpired({ config, cases, clock, log, isShared }: SweepOptions): Promise<void> {
-  if (isShared) clock.follow(); // the clocks of most nodes decide, not this one
+  if (isShared) clock.follow(); // the time comes from the majority of nodes, not from this node
   if (config.readsOnly) return;
   if (!isShared) logClockSet(log, await cases.clockCorrection.run({ actor: 'ippool', requestId: 'clock' }));
   await cases.networks.sweep({ actor: 'ippool', requestId: 'expiry' });

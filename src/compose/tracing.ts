@@ -5,14 +5,14 @@ import { packageVersion } from '../host/version.ts';
 import type { Log } from '../http/error-handler.ts';
 import type { Spans } from './spans.ts';
 
-/** Not a part of ippool: few sites need it, and it is larger than everything else. */
+/** This package is not bundled, because few sites need it and it is larger than all of ippool. */
 const PACKAGE: string = '@opentelemetry/exporter-trace-otlp-http';
 
 interface Package {
   readonly OTLPTraceExporter: new (options: { readonly url: string }) => SpanExporter;
 }
 
-/** What sends spans to the collector of the settings; undefined: there is none. @throws PoolError `usage` if the package is missing */
+/** Creates the span exporter for `--otlp`, or returns undefined without it. @throws PoolError `usage` if the package is missing */
 export async function spansTo({ otlp, nodeId }: Config, log: Log): Promise<Spans | undefined> {
   if (otlp === undefined) return undefined;
   const loaded = (await import(PACKAGE).catch((cause: unknown) => {
