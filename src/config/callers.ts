@@ -3,7 +3,7 @@ import { readSettingsText } from './input-file.ts';
 import { isLoopback } from './setting-parsers.ts';
 import type { SettingValues } from './setting-values.ts';
 
-/** Who may call the service while it has no token. */
+/** The settings that decide who may call the service while no token exists. */
 export interface CallerSettings {
   /** The secret of the first token. */
   readonly adminToken: string | undefined;

@@ -11,17 +11,17 @@ export interface SharedSettings {
   /** This node follows the log and never writes. */
   readonly readsOnly: boolean;
   readonly postgresSchema: string;
-  /** The variable that the URL comes from, unless it is that of a setting. */
+  /** The environment variable that the URL comes from, such as DATABASE_URL; undefined if it comes from an ippool setting. */
   readonly postgresFrom: string | undefined;
 }
 
-/** The place of the data in a shared database, for messages, and the setting that names another one there. */
+/** For messages: where the data is in a shared database, and the flag that selects another location in that database. */
 export interface ClusterBackend {
   readonly place: string;
   readonly setting: string;
 }
 
-/** Undefined: this node has its data for itself. */
+/** Describes the shared database, or returns undefined if this node does not use one. */
 export function clusterBackend({
   etcd,
   etcdPrefix,
@@ -35,14 +35,14 @@ export function clusterBackend({
   return { place: `the PostgreSQL database${from} in schema ${postgresSchema}`, setting: '--postgres-schema' };
 }
 
-/** Says where the data are, instead of `--data`. */
+/** A setting that selects where the data is stored, instead of `--data`. */
 export type BackendSetting = 'memory' | 'etcd' | 'postgres' | 'postgres-read';
 
 /**
- * Which setting says where the data are: a flag takes precedence over a variable, and that over a file.
+ * Returns the setting that selects the store. A flag takes precedence over a variable, and a variable over a file.
  *
  * @param places the settings that are set, each with the rank of its source
- * @throws PoolError `usage` when one source has several
+ * @throws PoolError `usage` if the source with the highest precedence sets more than one of them
  */
 export function backendSetting(
   places: readonly (readonly [BackendSetting, rank: number])[],
@@ -60,7 +60,7 @@ export function parseSchema(text: string): string | undefined {
   return /^[a-z]\w{0,39}$/i.test(text) && !/^pg_/i.test(text) ? text : undefined;
 }
 
-/** A node that was set up as the only one searches from the lowest address, like a node without a cluster. */
+/** Whether the node was set up as a single-node cluster. Such a node searches from the lowest address, as without a cluster. */
 export function isAlone({ member }: { readonly member: MemberSettings | undefined }): boolean {
   return (
     member !== undefined && member.file.enable_single_node && Object.keys(member.file.initial_members).length === 1

@@ -15,14 +15,14 @@ export interface ClusterFile {
   readonly node_id: number;
   /** Members with different cluster ids do not connect to each other. */
   readonly cluster_id: number;
-  /** host:port at which the other members reach this one. */
+  /** The host:port at which the other members reach this member. */
   readonly raft_addr: string;
-  /** host:port of the API; "": from the settings. */
+  /** The host:port of the API. If it is empty, the settings apply. */
   readonly api_addr: string;
   /** host:port at which ippool reaches its own member; default: 127.0.0.1 and the port of raft_addr plus 1000. */
   readonly client_addr?: string;
   readonly data_dir: string;
-  /** The cluster may already be running. */
+  /** Whether this node joins a cluster that may already be running. */
   readonly join: boolean;
   /** raft_addr of every member, by node_id. */
   readonly initial_members: Readonly<Record<string, string>>;
@@ -74,13 +74,13 @@ export function writeClusterFile(file: ClusterFile): string {
     writeWhole(path, `${JSON.stringify(file, undefined, 2)}\n`);
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
-    if (code === 'EEXIST' && existsSync(path)) return sameFile(path, file); // written meanwhile
+    if (code === 'EEXIST' && existsSync(path)) return sameFile(path, file); // another process wrote it in the meantime
     throw new PoolError('usage', `--data-dir: cannot write ${path}: ${message}`, { field: '--data-dir' }, cause);
   }
   return path;
 }
 
-/** Returns the path of a cluster file with these values. @throws PoolError `usage` when it has others */
+/** Returns `path` if the existing cluster file has these values. @throws PoolError `usage` if its values differ */
 function sameFile(path: string, file: ClusterFile): string {
   if (isDeepStrictEqual(readClusterFile(path), file)) return path;
   const taken = `${path} already exists with different values: use another --data-dir, or delete the file`;

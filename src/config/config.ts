@@ -1,3 +1,10 @@
+/*
+ * This folder turns flags, environment variables, and files into a validated `Config`, which the rest of the program receives as a
+ * parameter. settings.ts lists every setting. `loadConfig` in load.ts collects the raw values in `SettingValues`, which picks each
+ * value by precedence: flag, variable, settings file, cluster file. It then parses them with setting-parsers.ts and with the
+ * `…-settings.ts` file of each feature. An invalid value throws a `usage` error that names its source.
+ */
+
 import type { Address } from '../net/address.ts';
 import type { Cidr } from '../net/cidr.ts';
 import type { Range } from '../net/range.ts';
@@ -18,14 +25,14 @@ import type { Tls } from './tls.ts';
 
 /** The checked settings of a service. */
 export interface Config extends SharedSettings, CallerSettings, MonitoringSettings {
-  /** Undefined: the network in the data folder, or `initialNetwork` for an empty one. */
+  /** If undefined, the service uses the stored network, or `initialNetwork` if the store is empty. */
   readonly network: Cidr | undefined;
-  /** Undefined: an empty data folder stays without a network, as with go-ipam. */
+  /** The network for an empty data folder. If undefined, the folder starts without a network, as in go-ipam. */
   readonly initialNetwork: Cidr | undefined;
   readonly gateway: Address | undefined;
   /** See `subnet_length` of a network. */
   readonly subnetLength: number | undefined;
-  /** Of networks that are added without a gateway. */
+  /** The gateway of networks that are added without one. */
   readonly defaultGateway: DefaultGateway;
   readonly exclude: readonly Range[] | undefined;
   readonly strategy: StrategyName | undefined;
@@ -37,11 +44,11 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly host: string;
   /** Path of the Unix socket to listen on instead of host and port. */
   readonly socket: string | undefined;
-  /** Undefined: plain HTTP. */
+  /** If undefined, the service uses plain HTTP. */
   readonly tls: ServedTls | undefined;
-  /** If it is set, `tls` gets its certificate when the service starts. */
+  /** If set, the service issues the certificate for `tls` at startup. */
   readonly autoTls: AutoTlsSettings | undefined;
-  /** Undefined: people sign in with tokens of this service only. */
+  /** If undefined, users can sign in only with ippool's own tokens. */
   readonly oidc: OidcSettings | undefined;
   readonly data: string;
   readonly memory: boolean;
@@ -52,53 +59,53 @@ export interface Config extends SharedSettings, CallerSettings, MonitoringSettin
   readonly thresholds?: { readonly largeCommit: number; readonly batch: number };
   /** Whether browsers get a page at `/`. */
   readonly hasConsole: boolean;
-  /** The console says that the site is invented. */
+  /** If set, the console says that its data is a made-up demo. */
   readonly isDemo?: true;
   /** Whether it serves the NetBox-compatible API. */
   readonly hasNetbox: boolean;
   /** Whether it serves the API that OVN-Kubernetes proposes for an external IPAM. */
   readonly hasOvn: boolean;
-  /** Undefined: no dnsmasq is kept in step with the pool. */
+  /** The local dnsmasq to keep in sync with the pool, if any. */
   readonly dnsmasq: DnsmasqSettings | undefined;
-  /** Undefined: no DNS server gets updates. */
+  /** The DNS server to send updates to, if any. */
   readonly siteDns: SiteDnsSettings | undefined;
   readonly allowedHosts: readonly string[];
   readonly allowedOrigins: readonly string[];
   /** Host names, addresses, and CIDRs outside the public internet that webhooks may reach. */
   readonly webhookAllow: readonly string[];
-  /** The folder with the credentials of providers; undefined: none. */
+  /** The folder with the credentials of providers, if any. */
   readonly secrets: string | undefined;
-  /** Of new networks, by name; checked by http/requests/templates.ts. */
+  /** The templates for new networks, by name. http/requests/templates.ts validates them. */
   readonly templates: Readonly<Record<string, unknown>>;
-  /** Rules that are off or on, such as `naming=off`; checked by plan/check/switches.ts. */
+  /** The health check rules that are turned off or on, such as `naming=off`. plan/check/switches.ts validates them. */
   readonly checks: readonly string[];
-  /** What the names of networks should match; undefined: anything. */
+  /** The pattern that network names should match. If undefined, any name is fine. */
   readonly networkNames: RegExp | undefined;
-  /** Of background jobs. Those that are missing run as service/reports/jobs.ts says, which checks the names. */
+  /** The schedules of background jobs. Jobs that are not listed use the defaults in service/reports/jobs.ts. */
   readonly schedules: Schedules | 'off';
   readonly limits: LimitSettings;
   readonly compactBytes: number;
-  /** Days. */
+  /** How long the history is kept, in days. */
   readonly auditRetention: number;
   /** For how long deleted networks can be restored; seconds. */
   readonly deletedRetention: number;
   readonly etcdTls: Tls | undefined;
-  /** The etcd member that this node runs; undefined: none. */
+  /** The etcd member that this node runs, if any. */
   readonly member: MemberSettings | undefined;
   readonly nodeId: string;
-  /** Undefined: the address that the node listens on. */
+  /** The URL at which other nodes reach this node. The default is the address that it listens on. */
   readonly advertiseUrl: string | undefined;
   /** Set when systemd waits for a notification that the service is ready (sd_notify(3)). */
   readonly notifySocket: string | undefined;
   /** Set when systemd sends the output to its journal. */
   readonly journalStream: string | undefined;
-  /** Sentences about variables that look like settings and have no effect. */
+  /** Warnings about environment variables that look like settings but have no effect. */
   readonly withoutEffect: readonly string[];
 }
 
 export const DEFAULT_NETWORK: Cidr = { family: 4, base: 0xac100000n, prefixLength: 24 };
 
-/** For a command on a data folder that no process serves. */
+/** The settings for a command that works on a data folder without a running server. */
 export const OFFLINE: Config = {
   network: undefined,
   initialNetwork: DEFAULT_NETWORK,
@@ -154,5 +161,5 @@ export const OFFLINE: Config = {
 };
 
 export const DEFAULT_STRATEGY: StrategyName = 'round-robin';
-/** Seconds. A VM that is stopped over night, or moved to another host, returns to its address. */
+/** In seconds: a day, so that a VM that is stopped overnight or moved to another host gets its address back. */
 export const DEFAULT_STICKY = 86_400;

@@ -6,12 +6,12 @@ import type { SettingValues } from './setting-values.ts';
 export interface DnsmasqSettings {
   /** The folder that ippool shares with dnsmasq. */
   readonly dir: string;
-  /** One dnsmasq serves one VRF, because the subnets of two may overlap. */
+  /** A dnsmasq serves only one VRF, because the subnets of different VRFs may overlap. */
   readonly vrf: string;
 }
 
 /**
- * @param backend undefined: a data folder
+ * @param backend undefined if the data is in a data folder
  * @returns undefined without `--dnsmasq`
  * @throws PoolError `usage`, also for a backend with which two guests could get the same address
  */

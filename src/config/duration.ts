@@ -2,7 +2,7 @@ const UNITS = { s: 1, m: 60, h: 3600, d: 86_400 } as const;
 
 export const DURATION_RULE = 'must be a number of seconds, or a duration such as 90m, 12h, or 7d';
 
-/** Seconds, written as a number or with a unit: 90m, 12h, 7d. Undefined for any other text. */
+/** Parses a duration into seconds: a plain number, or one with a unit, such as 90m, 12h, or 7d. Returns undefined if it is invalid. */
 export function parseDuration(text: string): number | undefined {
   const [, digits, unit = 's'] = /^(\d{1,10})([smhd])?$/.exec(text) ?? [];
   return digits === undefined ? undefined : Number(digits) * UNITS[unit as keyof typeof UNITS];

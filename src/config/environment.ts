@@ -25,8 +25,9 @@ export const NEEDLESS: Readonly<Record<string, string>> = {
 };
 
 /**
- * A sentence for each variable that looks like a setting and has no effect. A misspelled exclusion would be ignored, and its
- * addresses allocated. The hook uses IPPOOL_URL and IPPOOL_SECONDS, and Kubernetes sets IPPOOL_SERVICE_… and IPPOOL_PORT_….
+ * Returns a warning for each variable that looks like a setting but has no effect. Otherwise a misspelled exclusion would be ignored
+ * silently, and its addresses allocated. IPPOOL_URL and IPPOOL_SECONDS belong to the hook, and Kubernetes sets IPPOOL_SERVICE_… and
+ * IPPOOL_PORT_….
  */
 export function withoutEffect(env: NodeJS.ProcessEnv, settings: readonly { readonly name: string }[]): string[] {
   const known = new Set([

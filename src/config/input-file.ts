@@ -6,7 +6,7 @@ import { fileError } from '../input/file-error.ts';
 import { isObject, readJson } from '../input/json.ts';
 import { MIB, SETTINGS_BYTES } from '../input/limits.ts';
 
-/** Read by its descriptor: standard input may be a socket, which has no path that can be opened. */
+/** Standard input is read by its descriptor, because it may be a socket, which cannot be opened by path. */
 export const STANDARD_INPUT = 0;
 
 /**
@@ -21,7 +21,7 @@ export function readUpTo(source: string | typeof STANDARD_INPUT, limit: number):
     const { size } = fstatSync(descriptor);
     const chunks: Buffer[] = [];
     let total = 0;
-    // A pipe has no size, and gives a little at a time.
+    // A pipe has no size, and returns its data in small chunks.
     const buffer = Buffer.allocUnsafe(MIB);
     while (Math.max(size, total) <= limit) {
       const length = readSync(descriptor, buffer);
@@ -63,7 +63,7 @@ function withoutRemarks(value: unknown): unknown {
   return Object.fromEntries(entries.map(([key, each]) => [key, withoutRemarks(each)]));
 }
 
-/** The error for a file that the system cannot read, in the system's words. */
+/** Returns the error for an unreadable file, with the operating system's description of the cause. */
 export function readError(path: string, field: string, cause: unknown): PoolError {
   const { code, errno = 0 } = cause as NodeJS.ErrnoException;
   const reason = code === 'EISDIR' ? 'it is a folder' : (getSystemErrorMap().get(errno)?.[1] ?? 'the path is invalid');

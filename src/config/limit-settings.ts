@@ -8,9 +8,9 @@ export type LimitProfile = (typeof LIMIT_PROFILES)[number];
 
 export interface LimitSettings {
   readonly profile: LimitProfile;
-  /** URL of the Redis in which all nodes count; undefined: each node counts in its memory. */
+  /** The URL of the Redis that holds the counters of all nodes. If undefined, each node counts in memory. */
   readonly redis: string | undefined;
-  /** Addresses of proxies whose X-Forwarded-For is true. */
+  /** The addresses of proxies whose X-Forwarded-For is trusted. */
   readonly proxies: readonly Range[];
 }
 
@@ -48,12 +48,12 @@ function parseRedis(text: string): string | undefined {
   return /^rediss?:\/\//.test(text) && URL.canParse(text) ? text : undefined;
 }
 
-/** The variable that platforms set for every program: it counts only if somebody has asked for limits. */
+/** Reads REDIS_URL. Hosting platforms set it for every program, so it is used only if a limit profile was chosen explicitly. */
 function platformRedis(env: NodeJS.ProcessEnv): string | undefined {
   return parseRedis(setIn(env, 'REDIS_URL') ?? '');
 }
 
-/** The switch of DotMac. */
+/** Reads DotMac's variable that turns rate limiting on or off. */
 function dotmacProfile(env: NodeJS.ProcessEnv): LimitProfile | undefined {
   const name = 'IPAM_RATE_LIMITING_ENABLED';
   const value = setIn(env, name);

@@ -62,7 +62,7 @@ export { type Raw, SETTINGS };
  *
  * @param flags      from the command line; `cluster` names the cluster file of a node that runs its own etcd member
  * @param configFile file named by --config, or by IPPOOL_CONFIG when undefined
- * @param program    path of the command; under the name `ipam`, the data folder is that of go-ipam
+ * @param program    path of the command; if it is named `ipam`, the default data folder is go-ipam's
  * @throws PoolError `usage`; the message names the setting, its source, and the remedy
  */
 export function loadConfig(
@@ -196,7 +196,7 @@ function autoTlsSettings(values: SettingValues, data: string, implied: readonly 
   return { dir: dir ?? join(data, CA_FOLDER), names, machineNames: machineNames() };
 }
 
-/** Names of a Service in Kubernetes. Only clients of the cluster's DNS resolve them, so that no web page can rebind one. */
+/** The DNS suffixes of a Kubernetes Service. Only the cluster's DNS resolves them, so a web page cannot use them for DNS rebinding. */
 const KUBERNETES_NAMES = ['.svc', '.cluster.local'] as const;
 
 function defaultFolder(program = ''): string {

@@ -13,7 +13,11 @@ export function machineNames(name = hostname(), hosts = readHosts()): string[] {
   return [...new Set([...qualified, name.toLowerCase(), short])].filter(isCertifiable);
 }
 
-/** Omits loopback and link-local addresses; each running VM adds one of the latter. @throws in a sandbox without AF_NETLINK */
+/**
+ * Lists this machine's addresses, except loopback and link-local ones; each running VM adds a link-local address.
+ *
+ * @throws in a sandbox without AF_NETLINK
+ */
 export function machineAddresses(): string[] {
   return Object.values(networkInterfaces())
     .flatMap((entries = []) => entries.map(({ address }) => address))

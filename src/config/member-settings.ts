@@ -5,9 +5,9 @@ export interface MemberSettings {
   readonly file: ClusterFile;
   /** Path or name of the etcd executable. */
   readonly binary: string;
-  /** PEM files, which etcd itself reads; undefined: no TLS. */
+  /** The paths of the PEM files, which etcd reads itself; undefined without TLS. */
   readonly tls: TlsFiles | undefined;
-  /** Whether it leaves its cluster, and continues with its data as the only member. */
+  /** Whether the member leaves its cluster and continues with its data as the only member (`--force-new-cluster`). */
   readonly isAlone?: true;
 }
 

@@ -7,23 +7,23 @@ export const LOG_LEVELS = ['error', 'warn', 'info', 'debug', 'trace'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 export type LogFormat = 'json' | 'text';
 
-/** Where metrics have a port of their own. */
+/** A separate port for metrics. */
 export interface MetricsPort {
   readonly host: string;
   readonly port: number;
   /** Whether only programs on this machine can connect: they need no token. */
   readonly isLocal: boolean;
-  /** Of its own, because each server takes a new certificate over by itself. */
+  /** A separate instance from the API's, because each server reloads a changed certificate independently. */
   readonly tls: ServedTls | undefined;
 }
 
 export interface MonitoringSettings {
-  /** `off`: nothing is counted. Undefined: GET /metrics is on the port of the API only. */
+  /** `off` disables metrics. If undefined, GET /metrics is served only on the API's port. */
   readonly metrics: MetricsPort | 'off' | undefined;
-  /** URL of a collector; undefined: requests are not traced. */
+  /** The URL of an OpenTelemetry collector. If undefined, requests are not traced. */
   readonly otlp: string | undefined;
   readonly logLevel: LogLevel;
-  /** Undefined: text on a terminal, otherwise JSON. */
+  /** The default is text on a terminal, and JSON otherwise. */
   readonly logFormat: LogFormat | undefined;
 }
 

@@ -3,10 +3,10 @@ import { dirname, isAbsolute, join, resolve, sep } from 'node:path';
 import type { ClusterFile } from './cluster-file.ts';
 
 /**
- * The data folder of a node, as an absolute path. `cluster init` writes cluster.json into its `data_dir`, which is usually
- * relative: from another working directory, the folder is found through the file.
+ * Returns the absolute path of a node's data folder. `cluster init` writes cluster.json into `data_dir`, which is usually a relative
+ * path. So the folder is derived from the file's location, which also works from another working directory.
  *
- * Data that a node already has below the working directory stay in use: a member that loses its data cannot continue.
+ * If the node already has data below the working directory, that data stays in use, because a member cannot continue after losing it.
  *
  * @param path of the cluster.json
  */

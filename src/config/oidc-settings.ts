@@ -5,27 +5,27 @@ import { parseUrl } from './setting-parsers.ts';
 /** How people sign in: with the OpenID Connect provider of the site. */
 export interface OidcSettings {
   readonly issuer: string;
-  /** What access tokens for this service are made out to. */
+  /** The audience (`aud`) that access tokens for this service must have. */
   readonly audience: string;
   readonly roleClaim: string;
-  /** The role of each group in that claim; undefined: it has names of roles. */
+  /** Maps the groups in the role claim to roles. If undefined, the claim contains role names. */
   readonly roles: ReadonlyMap<string, Role> | undefined;
-  /** Undefined: people see the networks of all tenants. */
+  /** The claim that names a user's tenant. If undefined, users see the networks of all tenants. */
   readonly tenantClaim: string | undefined;
   /** The claims that identify a person, in order of preference. */
   readonly identityClaims: readonly string[];
-  /** Undefined: nobody signs in with a browser. */
+  /** If undefined, signing in with a browser is disabled. */
   readonly browser: BrowserSettings | undefined;
 }
 
 export interface BrowserSettings {
   readonly clientId: string;
   readonly clientSecret: string | undefined;
-  /** Where browsers find this service. */
+  /** The URL at which browsers reach this service. */
   readonly publicUrl: string;
 }
 
-/** Reads a setting; undefined: not set. @throws PoolError `usage` when `parse` returns undefined */
+/** Reads a setting, or returns undefined if it is not set. @throws PoolError `usage` when `parse` returns undefined */
 type Read = <T>(name: string, parse: (text: string) => T | undefined, rule: string) => T | undefined;
 
 const SECURE_RULE = 'must be an https URL, or an http URL on this machine';

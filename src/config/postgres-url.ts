@@ -10,11 +10,11 @@ export function parsePostgres(text: string): string | undefined {
   return hosts?.split(',').every((host) => HOST.test(host)) === true ? text : undefined;
 }
 
-/** Nothing, a name, an address, or the escaped path of a folder with a Unix socket; and a port. */
+/** Matches a host with an optional port. The host is empty, a name, an address, or the escaped path of a Unix socket's folder. */
 const HOST =
   /^(?:\[[\da-f:.]+\]|(?:[\w.-]|%[\da-f]{2})*)(?::\d{1,4}|:[1-5]\d{4}|:6[0-4]\d{3}|:65[0-4]\d\d|:655[0-2]\d|:6553[0-5])?$/i;
 
-/** Parameters that the client takes from the URL only, and the variables in which libpq looks for them, too. */
+/** The TLS parameters that our client reads only from the URL, and the environment variables that libpq also reads them from. */
 const VARIABLES = {
   sslmode: 'PGSSLMODE',
   sslrootcert: 'PGSSLROOTCERT',
@@ -24,7 +24,7 @@ const VARIABLES = {
 const MODES: readonly string[] = ['disable', 'require', 'verify-ca', 'verify-full'];
 
 /**
- * A URL with what the environment adds about TLS, in the meaning that libpq gives it.
+ * Adds the TLS parameters from the environment to a URL, and makes them mean the same as in libpq.
  *
  * @param url as {@link parsePostgres} accepts it
  * @throws PoolError `usage` for a mode or a file with which no connection is possible
@@ -50,14 +50,15 @@ export function completedUrl(url: string, env: NodeJS.ProcessEnv): string {
     const rule = "requires sslrootcert, a file with the CA that signed the server's certificate";
     throw new PoolError('usage', `--postgres: sslmode verify-ca ${rule}`, { field: 'postgres' });
   }
-  // Otherwise, the client takes the weaker modes for verify-full.
+  // Without this parameter, the client treats these weaker modes as verify-full.
   if (mode === 'require' || mode === 'verify-ca') added.set('uselibpqcompat', 'true');
   return added.size === 0 ? url : `${url}${url.includes('?') ? '&' : '?'}${added.toString()}`;
 }
 
 /**
- * The URL in DATABASE_URL, where platforms put it. Alone, it names the database of any program: a node that took it would create
- * its tables there, and begin without the addresses in its folder. It counts where --postgres-schema says that it is ours.
+ * Returns the URL in DATABASE_URL, which hosting platforms set. It is used only together with --postgres-schema, because it may name
+ * another program's database. A node that used it unasked would create its tables there, and start without the allocations in its data
+ * folder.
  */
 export function platformUrl(env: NodeJS.ProcessEnv): string | undefined {
   return parsePostgres(setIn(env, 'DATABASE_URL') ?? '');

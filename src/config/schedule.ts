@@ -4,17 +4,17 @@ import { Cron } from 'croner';
 export interface Schedule {
   /** The cron expression. */
   readonly text: string;
-  /** The first time after a time; milliseconds since 1970. Undefined: never. */
+  /** Returns the next run after a given time, in milliseconds since 1970, or undefined if there is none. */
   readonly next: (after: number) => number | undefined;
 }
 
-/** By the names of jobs; undefined: it is off. */
+/** The schedules by job name. A value of undefined means that the job is off. */
 export type Schedules = ReadonlyMap<string, Schedule | undefined>;
 
 export const SCHEDULES_RULE =
   "must be off, or jobs with cron schedules, such as 'utilization_report=0 6 * * 1; ip_conflicts=off'";
 
-/** The schedules of jobs, as cron expressions in UTC, separated by semicolons; or off, for all. Undefined: the text is invalid. */
+/** Parses `job=cron` pairs in UTC, separated by semicolons, or `off` for all jobs. Returns undefined if the text is invalid. */
 export function parseSchedules(text: string): Schedules | 'off' | undefined {
   if (text.trim() === 'off') return 'off';
   const schedules = new Map<string, Schedule | undefined>();

@@ -7,7 +7,7 @@ export interface CertificateFiles {
   /** The certificate and the key are undefined with `--tls-auto`. */
   readonly cert: string | undefined;
   readonly key: string | undefined;
-  /** The authorities of the clients; undefined: clients need no certificate. */
+  /** The CAs that sign client certificates. If undefined, clients need no certificate. */
   readonly clientCa: string | undefined;
 }
 
@@ -22,10 +22,10 @@ const SETTINGS = { cert: 'tls-cert', key: 'tls-key', ca: 'tls-client-ca' } as co
 const ON_SOCKET = 'has no effect on a Unix socket: omit either this flag or --socket';
 
 /**
- * The files that the settings name; undefined: no TLS.
+ * Returns the certificate files that the settings name, or undefined without TLS.
  *
  * @param pathOf the value of a setting
- * @throws PoolError `usage` when the settings do not fit each other
+ * @throws PoolError `usage` if the settings conflict or are incomplete
  */
 export function certificateFiles(
   pathOf: (setting: string) => string | undefined,
@@ -51,7 +51,7 @@ export function certificateFiles(
 /** The certificate of the server. Its files may be replaced at any time, also one after the other. */
 export class ServerTls implements ServedTls {
   readonly #paths: readonly (readonly [keyof Tls, string])[];
-  /** What the files contained when they were last looked at, and when they were last checked. */
+  /** The contents of the files when they were last read, and when they were last validated. */
   #seen: Tls;
   #checked: Tls;
   #current: Tls;
@@ -64,16 +64,16 @@ export class ServerTls implements ServedTls {
     this.#seen = this.#checked = this.#current;
   }
 
-  /** The last content that can be used. */
+  /** The last valid contents of the files. */
   get current(): Tls {
     return this.#current;
   }
 
   /**
-   * Looks at the files. Returns their content if it has changed, and is still the same as at the previous call: then nobody is
-   * writing them.
+   * Reads the files again. Returns their contents if they have changed and are the same as at the previous call, which shows that the
+   * files are no longer being written.
    *
-   * @throws PoolError `usage`, once, if the new content cannot be used; {@link current} stays
+   * @throws PoolError `usage`, once, if the new contents are invalid; {@link current} then keeps its value
    */
   async changed(): Promise<Tls | undefined> {
     const entries = this.#paths.map(

@@ -18,7 +18,7 @@ export function parseNetwork(text: string): Cidr | undefined {
   return cidr.prefixLength >= largest && cidr.prefixLength <= smallest - 2 ? cidr : undefined;
 }
 
-/** What is wrong with a network that {@link parseNetwork} refuses. */
+/** Explains why {@link parseNetwork} refuses a value. */
 export function networkRule(value: unknown): string {
   const network = typeof value === 'string' ? enclosingNetwork(value) : undefined;
   if (network && formatCidr(network) !== value) return `has host bits set: the network is ${formatCidr(network)}`;
@@ -47,7 +47,7 @@ export function parseStrategy(text: string): StrategyName | undefined {
   return STRATEGY_NAMES.find((name) => name === text);
 }
 
-/** Seconds that a network accepts for its cool-down. */
+/** The maximum cool-down of a network, in seconds. */
 const YEAR = 365 * 86_400;
 
 export const SPAN_RULE = `${DURATION_RULE}; at most 365d`;
@@ -91,7 +91,7 @@ export function parseTargets(text: string): string[] | undefined {
 
 export const ORIGINS_RULE = 'must be origins such as https://console.example.com, separated by commas, or none';
 
-/** `*` is none: every page that a person visits could use the service. */
+/** `*` is refused, because it would let every web page that a user visits call the service. */
 export function parseOrigins(text: string): string[] | undefined {
   if (text === 'none') return [];
   const origins = text.split(',').map((origin) => origin.trim());
@@ -111,7 +111,7 @@ export function parsePath(text: string): string | undefined {
   return text === '' || text.includes('\0') ? undefined : text;
 }
 
-/** Bytes of a path in the kernel's sockaddr_un, without the byte that ends it. */
+/** The maximum length of a path in the kernel's sockaddr_un, in bytes, without the terminating NUL. */
 const SOCKET_PATH_BYTES = 107;
 
 export const SOCKET_RULE = `must be a path of at most ${SOCKET_PATH_BYTES} bytes`;
@@ -126,8 +126,8 @@ export function parseNodeId(text: string): string | undefined {
 }
 
 /**
- * Names of our keys below a prefix; see store/replicated/names.ts. A prefix with such a part lies inside another cluster,
- * which would take its keys for its own.
+ * The names of our keys below an etcd prefix; see store/replicated/names.ts. A prefix with such a segment could lie inside another
+ * cluster's prefix, and that cluster would mistake the keys for its own.
  */
 const KEYS = ['archive', 'filter', 'index', 'join', 'log', 'node', 'snapshot', 'state'] as const;
 const INSIDE_A_CLUSTER = new RegExp(`/(${KEYS.join('|')})(/|$)`);

@@ -2,10 +2,10 @@ import { PoolError } from '../errors.ts';
 import { setIn } from './environment.ts';
 import { type Setting, SETTINGS } from './settings.ts';
 
-/** Settings as text or true/false, by name; undefined: not set. */
+/** Unparsed settings by name, as text or booleans. A value of undefined means not set. */
 export type Raw = Readonly<Record<string, string | boolean | undefined>>;
 
-/** Where settings come from, the one that takes precedence first. */
+/** The sources of settings, in order of precedence. */
 export interface SettingSources {
   readonly flags: Raw;
   readonly env: NodeJS.ProcessEnv;
@@ -21,7 +21,7 @@ interface FileValues {
 
 /** A value, and the name that an error message gives its source. */
 interface Found {
-  /** Of the source: 0 takes precedence. */
+  /** The rank of the source; 0 has the highest precedence. */
   readonly rank: number;
   readonly value: unknown;
   readonly source: string;
@@ -61,7 +61,7 @@ export class SettingValues {
     return this.#values.get(name)?.value;
   }
 
-  /** The settings among some that are set, and not false, each with the rank of its source: 0 takes precedence. */
+  /** Returns those of `names` that are set and not false, each with the rank of its source; 0 has the highest precedence. */
   ranked<Name extends string>(names: readonly Name[]): (readonly [Name, number])[] {
     return names.flatMap((name) => {
       const found = this.#values.get(name);
@@ -94,7 +94,7 @@ export class SettingValues {
   }
 }
 
-/** A setting as one text; undefined when it cannot be one. Only a list may be an array, or appear more than once. */
+/** Converts a value to one string, or returns undefined if it cannot. Only a list setting may be an array or be repeated. */
 function textOf({ value, kind }: Pick<Found, 'value' | 'kind'>): string | undefined {
   if (typeof value === 'string' || typeof value === 'number') return String(value);
   if (kind !== 'list' || !Array.isArray(value)) return undefined;
@@ -103,7 +103,7 @@ function textOf({ value, kind }: Pick<Found, 'value' | 'kind'>): string | undefi
   return texts.length === 0 ? 'none' : texts.join(',');
 }
 
-/** In a URL, behind the name of the user. */
+/** Matches the password in a URL, after the user name. */
 const PASSWORD = /(:\/\/[^:/@]*:)[^@]*(?=@)/;
 
 function usage({ value, source, kind }: Found, rule: string): PoolError {

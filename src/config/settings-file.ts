@@ -7,7 +7,7 @@ import { SETTINGS } from './settings.ts';
  * Reads a file of settings: a JSON object with the names of the flags as keys. `null` means not set; keys that begin
  * with `//` are comments.
  *
- * @throws PoolError `usage` when the file cannot be read, is no JSON object, or has an unknown key
+ * @throws PoolError `usage` if the file cannot be read, is not a JSON object, or has an unknown key
  */
 export function readSettingsFile(path: string): Readonly<Record<string, unknown>> {
   const parsed = readJson(readSettingsText(path, 'config'), path);

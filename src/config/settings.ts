@@ -5,7 +5,7 @@ export interface Setting {
   readonly name: string;
   readonly short?: string;
   readonly kind: 'text' | 'switch' | 'list';
-  /** The variable of go-ipam with the same meaning; IPPOOL_NAME takes precedence. */
+  /** Another program's variable with the same meaning, such as one of go-ipam. IPPOOL_NAME takes precedence. */
   readonly variable?: string;
   /** The default for the help text; undefined when it depends on other things. */
   readonly fallback?: string;

@@ -8,11 +8,11 @@ export interface SiteDnsSettings {
   readonly host: string;
   readonly port: number;
   readonly keyFile: string;
-  /** In lower case, without a final dot. */
+  /** The zone names, in lower case and without a final dot. */
   readonly zones: readonly string[];
   /** Marks the records of this installation. */
   readonly owner: string;
-  /** One VRF, because two may have the same addresses. */
+  /** Only one VRF is published, because different VRFs may use the same addresses. */
   readonly vrf: string;
 }
 
@@ -47,7 +47,7 @@ function parseServer(text: string): Pick<SiteDnsSettings, 'host' | 'port'> | und
 }
 
 function parseZones(text: string): string[] | undefined {
-  if (text === 'none') return undefined; // an empty array
+  if (text === 'none') return undefined; // `none` stands for an empty array, and a zone is required
   const zones = text.split(',').map((part) => dnsName(part.trim()));
   return zones.every((zone) => zone !== undefined) ? [...new Set(zones)] : undefined;
 }

@@ -4,7 +4,7 @@ import { PoolError } from '../errors.ts';
 
 // Checks the files of --etcd-ca, --etcd-cert, and --etcd-key before the first connection to etcd, and those of the server.
 
-/** A certificate, its key, and the authorities that the other side's certificate needs, in PEM format. */
+/** A certificate, its key, and the CAs that verify the peer's certificate, in PEM format. */
 export interface Tls {
   readonly ca?: Buffer;
   readonly cert?: Buffer;
@@ -14,7 +14,7 @@ export interface Tls {
 /**
  * Checks that each file has the expected content, and that the files match each other and the endpoints.
  *
- * @param hosts at which the node's own etcd member is reached, with the same certificate; [] without one
+ * @param hosts the hosts at which the node's own etcd member is reached, which the certificate must cover; empty without a member
  * @throws PoolError `usage` that names the setting and the remedy
  */
 export function checkedTls(
@@ -42,7 +42,7 @@ export function checkedTls(
   return files;
 }
 
-/** @param setting that names the file @throws PoolError `usage` */
+/** @param setting the setting that names the file @throws PoolError `usage` */
 export function checkAuthorities(ca: Buffer, setting: string): void {
   read(setting, 'must contain CA certificates in PEM format', () => new X509Certificate(ca));
 }
