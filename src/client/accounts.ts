@@ -17,12 +17,12 @@ export class AccountsClient {
     return this.#transport.json('GET /api/v1/accounts/{account}', { params: { account: key } });
   }
 
-  /** Adds an account, or replaces what is known about it. */
+  /** Creates an account, or replaces all of its fields. */
   set(request: AccountRequest): Promise<Account> {
     return this.#transport.json('POST /api/v1/accounts', { body: request });
   }
 
-  /** Networks keep its key. */
+  /** Removes an account. Networks that refer to it keep its key. */
   async remove(key: string): Promise<void> {
     await this.#transport.json('DELETE /api/v1/accounts/{account}', { params: { account: key } });
   }

@@ -6,13 +6,13 @@ export interface InNetwork {
   readonly network?: string | undefined;
 }
 
-/** A release takes place only if all of these hold. */
+/** The address is released only if all of the given conditions are true. */
 interface ReleaseConditions {
-  /** This is still the address of the VM. */
+  /** The VM must still have this address. */
   readonly ip?: string | undefined;
-  /** The VM runs on no other host. */
+  /** The VM must not run on a host other than this one. */
   readonly host?: string | undefined;
-  /** The allocation has this lifetime. */
+  /** The allocation must have this lifetime. */
   readonly if_lifetime?: Allocation['lifetime'] | undefined;
 }
 

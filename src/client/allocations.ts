@@ -13,7 +13,7 @@ import type { Page, Query, Transport } from './transport.ts';
 const PAGE = 1000;
 const DRY_RUN = { dry_run: true } as const;
 
-/** Selects allocations that match all members. */
+/** Selects the allocations that match every field that is set. */
 export interface AllocationFilter {
   /** Id, name, or CIDR. */
   readonly network?: string | undefined;
@@ -23,7 +23,7 @@ export interface AllocationFilter {
   readonly ip?: string | undefined;
   /** Only addresses in this CIDR. */
   readonly cidr?: string | undefined;
-  /** Only what lies in this CIDR or range with all of its addresses. */
+  /** Only allocations that lie entirely within this CIDR or range. */
   readonly within?: string | undefined;
   readonly hostname?: string | undefined;
   /** Only VMs that run on this host, or are migrating to it. */
@@ -36,16 +36,16 @@ export interface AllocationFilter {
   readonly role?: string | undefined;
   readonly purpose?: string | undefined;
   readonly environment?: string | undefined;
-  /** These four are those of the network. */
+  /** `account`, `platform`, `tier`, and `region` filter by the metadata of the allocation's network. */
   readonly account?: string | undefined;
   readonly platform?: string | undefined;
   readonly tier?: string | undefined;
   readonly region?: string | undefined;
-  /** A part of any of its texts. */
+  /** A substring of any text field of the allocation. */
   readonly q?: string | undefined;
-  /** Only leases that end within so many seconds. */
+  /** Only leases that expire within this many seconds. */
   readonly expires_within?: number | undefined;
-  /** Only those of VMs that the last list of live VMs did not have. */
+  /** Only allocations of VMs that were missing from the last list of live VMs. */
   readonly missing?: boolean | undefined;
   readonly status?: 'allocated' | 'released' | 'expired' | 'all' | undefined;
   /** Also released and expired allocations. */
@@ -57,7 +57,7 @@ export interface Repeatable {
   readonly idempotencyKey?: string | undefined;
 }
 
-/** The headers of a request that may be repeated. */
+/** Returns the `Idempotency-Key` header, or no headers without a key. */
 export function repeatable(key: string | undefined): Readonly<Record<string, string>> {
   return key === undefined ? {} : { 'Idempotency-Key': key };
 }
@@ -90,7 +90,7 @@ export class AllocationsClient {
     for await (const page of this.#transport.pages('GET /api/v1/allocations', { query })) yield* page;
   }
 
-  /** One page of the list. @param where.cursor the `next` of the page before */
+  /** Returns one page of the list. @param where.cursor the `next` value of the previous page */
   page(
     filter: AllocationFilter,
     where: { readonly cursor?: string | undefined; readonly limit: number },
@@ -121,7 +121,7 @@ export class AllocationsClient {
     await this.#transport.json('POST /api/v1/allocations/{id}/release', { params: { id } });
   }
 
-  /** Renews a lease from now on, for the previous duration unless the request has another. */
+  /** Renews a lease, counting from now. The duration is the previous one, unless the request sets another. */
   renew(id: string, request?: RenewRequest): Promise<NetworkAllocation> {
     return this.#transport.json('POST /api/v1/allocations/{id}/renew', { params: { id }, body: request });
   }
@@ -131,7 +131,7 @@ export class AllocationsClient {
     return this.#transport.json('PATCH /api/v1/allocations/{id}', { params: { id }, query: DRY_RUN, body: change });
   }
 
-  /** What {@link release} would do. */
+  /** Returns what {@link release} would do, without changing anything. */
   previewRelease(id: string): Promise<ReleasePreview> {
     const call = { params: { id }, query: DRY_RUN };
     return this.#transport.json('POST /api/v1/allocations/{id}/release', call) as Promise<ReleasePreview>;

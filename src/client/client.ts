@@ -1,3 +1,10 @@
+/*
+ * This folder is the typed client of the HTTP API. `Client` has one member for each group of routes, such as `networks` or `vms`, and
+ * each group is a small class in its own file. All of them send their requests through one `Transport` (transport.ts), which builds the
+ * URL, reads pages and streams, and throws the errors in errors.ts. The transport uses any `Fetch` (fetch.ts): the global one,
+ * node-fetch.ts for Unix sockets and custom TLS, or one that calls the service in the same process.
+ */
+
 import type { AuditEntry, ReconcileResponse, ReconcileRequest, Tenure } from '../api/schemas/history.ts';
 import type { Activity } from '../api/schemas/activity.ts';
 import type { Event } from '../api/schemas/events.ts';
@@ -54,7 +61,7 @@ export type { EventFilter, WatchOptions } from './events.ts';
 export type { Activity, Change } from '../api/schemas/activity.ts';
 export type { Event } from '../api/schemas/events.ts';
 export type { AuditFilter, HistoryQuery, ImportResult, ImportRefusal, ImportRequest, SummaryQuery } from './records.ts';
-// The names of the first release.
+// These aliases keep the type names of the first release.
 export type { BulkResponse as BulkAnswer } from '../api/schemas/allocations.ts';
 export type { ReconcileResponse as ReconcileAnswer } from '../api/schemas/history.ts';
 export type { ImportResult as ImportAnswer } from './records.ts';
@@ -178,12 +185,12 @@ export class Client {
     return this.#transport.json('GET /api/v1/openapi.json');
   }
 
-  /** The ten networks that are expected to fill up first. @param query selects networks */
+  /** Returns the ten networks that are expected to fill up first. @param query selects networks */
   forecast(query: SummaryQuery = {}): Promise<SummaryForecast> {
     return this.#transport.json('GET /api/v1/summary/forecast', { query: { ...query } });
   }
 
-  /** How all networks are used, which are the fullest, and what needs attention. @param query selects networks */
+  /** Returns the overall usage, the fullest networks, and the problems that need attention. @param query selects networks */
   summary(query: SummaryQuery & { readonly include?: 'cluster'; readonly vms?: boolean } = {}): Promise<Summary> {
     return this.#transport.json('GET /api/v1/summary', { query: { ...query } });
   }
@@ -193,12 +200,16 @@ export class Client {
     return this.#transport.json('GET /api/v1/usage', { query: { ...query } });
   }
 
-  /** Finds networks and allocations by an address, a MAC, or a part of any text. @param options.limit of each; at most 100 */
+  /**
+   * Finds networks and allocations by an address, a MAC, or a substring of any text field.
+   *
+   * @param options.limit the maximum number of networks, and of allocations; at most 100
+   */
   search(text: string, { limit }: { readonly limit?: number | undefined } = {}): Promise<SearchResult> {
     return this.#transport.json('GET /api/v1/search', { query: { q: text, limit } });
   }
 
-  /** Finds what is wrong with networks and allocations. @param query.severity the least; default: info */
+  /** Runs the health checks on networks and allocations. @param query.severity the lowest severity to report; default: info */
   check(
     query: {
       readonly severity?: Finding['severity'] | undefined;
@@ -209,7 +220,7 @@ export class Client {
     return this.#transport.json('GET /api/v1/check', { query });
   }
 
-  /** Compares what the running service knows in several ways. */
+  /** Verifies that the indexes, free addresses, leases, history, and other nodes are consistent. */
   verify(): Promise<Verified> {
     return this.#transport.json('GET /api/v1/verify');
   }
@@ -226,7 +237,7 @@ export class Client {
     }
   }
 
-  /** One page of the changes, newest first. @param filter.cursor the `next` of the page before */
+  /** Returns one page of changes, newest first. @param filter.cursor the `next` value of the previous page */
   auditPage(filter: AuditFilter & { readonly cursor?: string | undefined }): Promise<Page<AuditEntry>> {
     const query = { ...filter, details: 'object' };
     return this.#transport.page('GET /api/v1/audit', { query }) as Promise<Page<AuditEntry>>;
@@ -237,12 +248,12 @@ export class Client {
     for await (const page of this.#transport.lines('GET /api/v1/audit', { query: { ...filter } })) yield* page;
   }
 
-  /** Yields events as they happen. The only call that tries again: it continues behind the last event. */
+  /** Yields events as they happen. Unlike other calls, it reconnects after an interruption, and resumes after the last event. */
   watch(options: WatchOptions = {}): AsyncGenerator<Event, never> {
     return watchEvents(this.#transport, options);
   }
 
-  /** Yields what changes, summed up twice a second at most. It ends with its connection: read the state again then. */
+  /** Yields summaries of changes, at most twice a second. It ends when the connection closes; then reload the state. */
   activity(): AsyncGenerator<Activity, void> {
     return watchActivity(this.#transport);
   }
@@ -257,7 +268,7 @@ export class Client {
     return this.#transport.json('POST /api/v1/reconcile', { body: request });
   }
 
-  /** Yields the complete state as text, from which {@link import} restores it. @param network only this one */
+  /** Yields the complete state as text, from which {@link import} restores it. @param network exports only this network */
   export({ network, vrf }: { readonly network?: string | undefined; readonly vrf?: string | undefined } = {}) {
     return this.#transport.text('GET /api/v1/export', { query: { network, vrf } });
   }

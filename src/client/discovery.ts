@@ -2,11 +2,11 @@ import type { DiscoveredResource, ObservationRequest, Resource } from '../api/sc
 import type { Sync } from '../api/schemas/providers.ts';
 import type { Page, Transport } from './transport.ts';
 
-/** A resource must match all members that are set. */
+/** A resource must match every field that is set. */
 export interface ResourceFilter {
   readonly provider?: string | undefined;
   readonly account?: string | undefined;
-  /** Any of these, separated by commas. */
+  /** One or more regions, separated by commas. */
   readonly region?: string | undefined;
   /** The key of a tag, or its key and value, such as `team=web`. */
   readonly label?: string | undefined;
@@ -14,16 +14,16 @@ export interface ResourceFilter {
   readonly containing?: string | undefined;
   readonly kind?: Resource['kind'] | undefined;
   readonly status?: DiscoveredResource['status'] | undefined;
-  /** The provider's id of a network: that network, and what is in it. */
+  /** The provider's ID of a network. Selects that network and the resources in it. */
   readonly network?: string | undefined;
   /** A part of the id, name, CIDR, address, MAC address, hostname, or of a tag. */
   readonly q?: string | undefined;
 }
 
-/** A value that is only read, so that its lists may be read-only. */
+/** Makes a type deeply read-only, so that callers may pass read-only lists. */
 type ReadOnly<T> = T extends object ? { readonly [Name in keyof T]: ReadOnly<T[Name]> } : T;
 
-/** What providers have reported. */
+/** The resources that providers have reported. */
 export class DiscoveryClient {
   readonly #transport: Transport;
 
@@ -31,13 +31,13 @@ export class DiscoveryClient {
     this.#transport = transport;
   }
 
-  /** All that match, as they arrive. */
+  /** Yields all matching resources as they arrive. */
   async *list(filter: ResourceFilter = {}): AsyncGenerator<DiscoveredResource, void> {
     for await (const some of this.#transport.lines('GET /api/v1/discovery/resources', { query: { ...filter } }))
       yield* some;
   }
 
-  /** @param query.cursor the `next` of the page before */
+  /** @param query.cursor the `next` value of the previous page */
   page(
     query: ResourceFilter & { readonly limit?: number | undefined; readonly cursor?: string | undefined } = {},
   ): Promise<Page<DiscoveredResource>> {

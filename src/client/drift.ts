@@ -14,7 +14,7 @@ import type {
 } from '../api/schemas/drift.ts';
 import type { Page, Transport } from './transport.ts';
 
-/** What the list of networks is filtered by, too. */
+/** The filters that the list of networks also supports. */
 export type OfNetworks =
   'within' | 'containing' | 'account' | 'platform' | 'environment' | 'tier' | 'region' | 'role' | 'purpose' | 'label';
 
@@ -23,7 +23,7 @@ export type DriftFilter = Partial<
   Readonly<Record<'kind' | 'severity' | 'provider' | 'vrf' | 'network' | OfNetworks, string | undefined>>
 >;
 
-/** How the real network differs from the plan, and what is done about it. */
+/** Drift, the differences between the real network and ippool, and the actions that resolve it. */
 export class DriftClient {
   readonly #transport: Transport;
 
@@ -31,13 +31,13 @@ export class DriftClient {
     this.#transport = transport;
   }
 
-  /** The most severe first. @param status undefined: open */
+  /** Lists drift, most severe first. @param status the default is `open` */
   async *list(filter: DriftFilter = {}, status?: 'open' | 'ignored' | 'all'): AsyncGenerator<Drift, void> {
     for await (const drifts of this.#transport.lines('GET /api/v1/drift', { query: { ...filter, status } }))
       yield* drifts;
   }
 
-  /** @param query.cursor the `next` of the page before */
+  /** @param query.cursor the `next` value of the previous page */
   page(
     query: DriftFilter & {
       readonly status?: 'open' | 'ignored' | 'all' | undefined;
@@ -64,12 +64,12 @@ export class DriftClient {
     await this.#transport.json('DELETE /api/v1/drift/items/{drift}/ignore', { params: { drift: id } });
   }
 
-  /** A dry run, unless the request says otherwise. It sends as many requests as it takes, and is safe to repeat. */
+  /** Applies remedies, in as many requests as needed. This is a dry run unless the request says otherwise. Safe to repeat. */
   async remedy(request: RemedyRequest, filter: DriftFilter = {}): Promise<RemedyReport> {
     const applied: RemedyReport['results'] = [];
     for (;;) {
       const report = await this.#transport.json('POST /api/v1/drift/remedies', { query: filter, body: request });
-      // Each request tries again what has failed, so the last one has all failures.
+      // Each request retries the remedies that have failed, so the last response lists all failures.
       const done = new Set(applied.map(({ id }) => id));
       if (report.remaining === 0) {
         const results = report.results.filter(({ id }) => !done.has(id));
@@ -80,7 +80,7 @@ export class DriftClient {
     }
   }
 
-  /** Proposes to change providers so that drift ends. A dry run, unless the request says otherwise; safe to repeat. */
+  /** Proposes changes to providers that resolve drift. This is a dry run unless the request says otherwise. Safe to repeat. */
   propose(request: DriftProposalRequest, filter: DriftFilter = {}): Promise<DriftProposalReport> {
     return this.#transport.json('POST /api/v1/drift/proposals', { query: filter, body: request });
   }
@@ -108,7 +108,7 @@ export class DriftClient {
     return this.#transport.json('POST /api/v1/drift/vrfs', { body: request });
   }
 
-  /** In the order in which they apply. */
+  /** Lists the drift rules in the order in which they apply. */
   rules(): Promise<DriftRule[]> {
     return this.#transport.json('GET /api/v1/drift/rules');
   }

@@ -5,7 +5,7 @@ import type { PlacementQuery } from './records.ts';
 import type { Transport } from './transport.ts';
 import { sleep } from '../retry.ts';
 
-/** Which events. All fields that are set must match. */
+/** Selects events. All fields that are set must match. */
 export interface EventFilter extends PlacementQuery {
   /** Types, separated by commas. */
   readonly type?: string | undefined;
@@ -17,17 +17,17 @@ export interface EventFilter extends PlacementQuery {
 export interface WatchOptions extends EventFilter {
   /** The id of the last event that is known already. */
   readonly after?: string | undefined;
-  /** RFC 3339; without this and `after`, only new events. */
+  /** The RFC 3339 time to start from. Without `since` and `after`, only new events are returned. */
   readonly since?: string | undefined;
-  /** Called each time when the stream is cut off; it continues where it was. */
+  /** Called each time the stream is interrupted. The stream then resumes where it stopped. */
   readonly onInterrupted?: (error: unknown) => void;
 }
 
 const STREAM_TYPE = 'text/event-stream';
-/** Unless the service says otherwise; milliseconds. */
+/** The delay before reconnecting, in milliseconds, unless the service sends another. */
 const RETRY_MS = 2000;
 
-/** A message of a stream. One without data only says where to resume. */
+/** A server-sent event. A message without data only carries the position to resume from. */
 interface Message {
   readonly id: string | undefined;
   readonly data: string | undefined;
@@ -35,7 +35,7 @@ interface Message {
 }
 
 /**
- * Yields events as they happen, and continues behind the last one when the connection is cut off.
+ * Yields events as they happen. If the connection is lost, it reconnects and resumes after the last event.
  *
  * @throws Unreachable if the first connection fails; ApiError when the service refuses to continue
  */
@@ -63,7 +63,7 @@ export async function* watchEvents(
   }
 }
 
-/** Yields what changes, summed up, until the service ends the stream. @throws ApiError, Unreachable */
+/** Yields summaries of changes until the service ends the stream. @throws ApiError, Unreachable */
 export async function* watchActivity(transport: Transport): AsyncGenerator<Activity, void> {
   for await (const { data } of messagesIn(transport.text('GET /api/v1/activity', { mediaType: STREAM_TYPE }))) {
     if (data !== undefined) yield JSON.parse(data) as Activity;

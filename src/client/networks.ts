@@ -16,7 +16,7 @@ interface InVrf {
   readonly vrf?: string | undefined;
 }
 
-/** A change that is refused (412) unless the object still has this ETag. */
+/** The options of a conditional change, which is refused (412) unless the object still has the ETag in `ifMatch`. */
 interface Guarded extends InVrf {
   readonly ifMatch?: string | undefined;
 }
@@ -27,17 +27,17 @@ interface BlockFilter extends InVrf {
 }
 
 interface AddressQuery extends InVrf {
-  /** An address or its beginning, a range, a CIDR, or a part of a text of an allocation or a reservation. */
+  /** An address or its beginning, a range, a CIDR, or a substring of a text field of an allocation or reservation. */
   readonly q?: string | undefined;
   readonly state?: string | undefined;
   /** A field such as `hostname`, with a `-` before it for descending order. */
   readonly sort?: string | undefined;
-  /** The `next` of the page before. */
+  /** The `next` value of the previous page. */
   readonly cursor?: string | undefined;
   readonly limit: number;
 }
 
-/** Which part of a network, in how many cells, and what their letters stand for. */
+/** The options of a map: the part of the network to show, the number of cells, and what the cells' letters stand for. */
 type MapView = InVrf & Partial<Readonly<Record<'prefix' | 'by', string>>> & { readonly cells?: number };
 
 /** Networks, their reservations, and their statistics. The parameter `network` is an id, a name, or a CIDR. */
@@ -48,27 +48,31 @@ export class NetworksClient {
     this.#transport = transport;
   }
 
-  /** @param filter only those of a VRF, and with a status */
+  /** @param filter selects networks by VRF and status */
   list({ vrf, status }: InVrf & { readonly status?: Network['status'] | undefined } = {}): Promise<Network[]> {
     return this.#transport.json('GET /api/v1/networks', { query: { vrf, status } });
   }
 
   /**
-   * Networks and containers by address, each container before what is in it.
+   * Lists networks and containers by address, with each container before its children.
    *
-   * @param where.vrf only those of this VRF
-   * @param where.stats also how full each network is
+   * @param where.vrf lists only this VRF
+   * @param where.stats includes the utilization of each network
    */
   tree({ vrf, stats }: InVrf & { readonly stats?: boolean | undefined } = {}): Promise<ListedNetwork[]> {
     return this.#transport.json('GET /api/v1/networks', { query: { vrf, tree: true, stats } });
   }
 
-  /** One page of the tree. @param query filters, `sort`, `limit`, and the `next` of the page before as `cursor`; see docs/reference/networks.md */
+  /**
+   * Returns one page of the tree; see docs/reference/networks.md.
+   *
+   * @param query filters, `sort`, `limit`, and `cursor`, which is the `next` value of the previous page
+   */
   page(query: Readonly<Record<string, string | number | boolean | undefined>>): Promise<Page<ListedNetwork>> {
     return this.#transport.page('GET /api/v1/networks', { query: { ...query, tree: true } });
   }
 
-  /** What lies in a container and in no smaller one. */
+  /** Lists the direct children of a container. */
   children(container: string, { vrf }: InVrf = {}): Promise<ListedNetwork[]> {
     return this.#transport.json('GET /api/v1/networks/{network}/children', {
       params: { network: container },
@@ -91,7 +95,11 @@ export class NetworksClient {
     });
   }
 
-  /** The blocks of a container, page by page. @param filter.prefix_length undefined: the free space as the fewest CIDRs, and what else there is */
+  /**
+   * Yields the blocks of a container.
+   *
+   * @param filter.prefix_length the length of the blocks; by default, it yields the used blocks, and the free space as the fewest CIDRs
+   */
   async *blocks(container: string, filter: BlockFilter = {}): AsyncGenerator<ContainerBlock, void> {
     const pages = this.#transport.pages('GET /api/v1/networks/{network}/blocks', {
       params: { network: container },
@@ -100,12 +108,16 @@ export class NetworksClient {
     for await (const page of pages) yield* page;
   }
 
-  /** Splits a network into smaller ones. @param request.dry_run changes nothing, and returns the same; as for the next ones */
+  /**
+   * Splits a network into smaller ones.
+   *
+   * @param request.dry_run returns the same result without changing anything; `merge`, `resize`, and `move` have it too
+   */
   split(network: string, request: SplitRequest, where: Guarded = {}): Promise<Reshaped> {
     return this.#reshape('split', network, request, where);
   }
 
-  /** Merges a network with its neighbors, which together are a larger block. */
+  /** Merges a network with its neighbors into one larger network. */
   merge(network: string, request: MergeRequest, where: Guarded = {}): Promise<Reshaped> {
     return this.#reshape('merge', network, request, where);
   }
@@ -115,7 +127,7 @@ export class NetworksClient {
     return this.#reshape('resize', network, request, where);
   }
 
-  /** Moves a network to another VRF. @param where.vrf the one that it is in */
+  /** Moves a network to another VRF. @param where.vrf the network's current VRF */
   move(network: string, request: MoveRequest, where: Guarded = {}): Promise<Reshaped> {
     return this.#reshape('move', network, request, where);
   }
@@ -156,7 +168,10 @@ export class NetworksClient {
     });
   }
 
-  /** @param options.force also release the allocations; the network must not be active @param options.purge nothing can restore it */
+  /**
+   * @param options.force also releases the allocations; the network must not be active
+   * @param options.purge deletes the network permanently, so that it cannot be restored
+   */
   remove(
     network: string,
     { force, purge, vrf, ifMatch }: Guarded & Partial<Readonly<Record<'force' | 'purge', boolean | undefined>>> = {},
@@ -168,7 +183,7 @@ export class NetworksClient {
     });
   }
 
-  /** Proposes to delete the subnet of a realized network, and then the network. A dry run, unless the request says otherwise. */
+  /** Proposes to delete a network's cloud subnet, and then the network. This is a dry run unless the request says otherwise. */
   decommission(network: string, request: DecommissionRequest = {}, { vrf, ifMatch }: Guarded = {}): Promise<Network> {
     return this.#transport.json('POST /api/v1/networks/{network}/decommission', {
       params: { network },
@@ -183,7 +198,7 @@ export class NetworksClient {
     return this.#transport.json('GET /api/v1/networks', { query: { vrf, deleted: true } });
   }
 
-  /** Restores a deleted network or container. One that exists is returned as it is. */
+  /** Restores a deleted network or container. If it is not deleted, it is returned unchanged. */
   restore(network: string, { vrf }: InVrf = {}): Promise<Network> {
     return this.#transport.json('POST /api/v1/networks/{network}/restore', { params: { network }, query: { vrf } });
   }
@@ -206,7 +221,7 @@ export class NetworksClient {
     });
   }
 
-  /** What an address is, who has it, and why it is not available. */
+  /** Describes an address: its state, its owner, and why it is not available. */
   address(network: string, ip: string, { vrf }: InVrf = {}): Promise<AddressReport> {
     return this.#transport.json('GET /api/v1/networks/{network}/addresses/{ip}', {
       params: { network, ip },
@@ -214,7 +229,7 @@ export class NetworksClient {
     });
   }
 
-  /** A network, or a part of it, as cells. @param view.by what the letters stand for, such as `age` or `label:team` */
+  /** Returns a map of a network, or a part of it, as cells. @param view.by what the letters stand for, such as `age` or `label:team` */
   map(network: string, view: MapView = {}): Promise<NetworkMap> {
     return this.#transport.json('GET /api/v1/networks/{network}/map', { params: { network }, query: { ...view } });
   }
@@ -232,7 +247,7 @@ export class NetworksClient {
     return this.#transport.json('GET /api/v1/networks/{network}/usage', { params: { network }, query: { ...period } });
   }
 
-  /** When a network is full. */
+  /** Forecasts when a network will be full. */
   forecast(network: string, { vrf }: InVrf = {}): Promise<NetworkForecast> {
     return this.#transport.json('GET /api/v1/networks/{network}/forecast', { params: { network }, query: { vrf } });
   }

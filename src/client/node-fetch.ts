@@ -9,10 +9,10 @@ const FIRST_REDIRECT = 300;
 const FIRST_ERROR = 400;
 
 /**
- * A fetch on node:http. It connects to Unix sockets, which Node's own cannot, and it loads faster than most commands run. It
- * follows no redirect, because a change would arrive as a GET: the error names the address to use.
+ * Returns a fetch built on node:http. Unlike Node's own fetch, it can connect to Unix sockets, and it loads faster than most commands
+ * run. It does not follow redirects, because a change would be resent as a GET; instead, the error names the address to use.
  *
- * @param socketPath connects there, whatever host the URL names
+ * @param socketPath the Unix socket to connect to, whatever host the URL names
  * @param tls for https URLs
  */
 export function nodeFetch(socketPath?: string, tls: ClientTls = {}): Fetch {

@@ -1,7 +1,7 @@
 import type { SavedPlan, ListedPlan, Plan, PlanApplication, PlanRequest } from '../api/schemas/plans.ts';
 import type { Query, Transport } from './transport.ts';
 
-/** Plans of networks: where there is room for them, before they exist. */
+/** Plans, which find room for networks before the networks are created. */
 export class PlansClient {
   readonly #transport: Transport;
 
@@ -9,17 +9,17 @@ export class PlansClient {
     this.#transport = transport;
   }
 
-  /** Finds room, and changes nothing. */
+  /** Computes a plan without saving it or changing anything. */
   preview(request: PlanRequest): Promise<Plan> {
     return this.#transport.json('POST /api/v1/plans', { body: request });
   }
 
-  /** The same, and keeps the plan for {@link apply}. */
+  /** Computes a plan, and saves it for {@link apply}. */
   create(request: PlanRequest): Promise<SavedPlan> {
     return this.#transport.json('POST /api/v1/plans', { query: { save: true }, body: request }) as Promise<SavedPlan>;
   }
 
-  /** @param filter only those that add such a network, by the filters of the list of networks, such as `region` and `within` */
+  /** @param filter selects the plans that add a matching network; takes the filters of the network list, such as `region` and `within` */
   list(filter: Query = {}): Promise<ListedPlan[]> {
     return this.#transport.json('GET /api/v1/plans', { query: filter });
   }
@@ -28,17 +28,20 @@ export class PlansClient {
     return this.#transport.json('GET /api/v1/plans/{plan}', { params: { plan: id } });
   }
 
-  /** Adds its networks, all or none. Safe to repeat. With networks to realize, it is a dry run unless the application says otherwise. */
+  /**
+   * Adds all networks of a plan, or none. Safe to repeat. If the plan has networks to create in a cloud, this is a dry run unless
+   * `application` says otherwise.
+   */
   apply(id: string, application?: PlanApplication): Promise<SavedPlan> {
     return this.#transport.json('POST /api/v1/plans/{plan}/apply', { params: { plan: id }, body: application });
   }
 
-  /** Makes it again, for what is free now. */
+  /** Recomputes a plan for the space that is free now. */
   rebase(id: string): Promise<SavedPlan> {
     return this.#transport.json('POST /api/v1/plans/{plan}/rebase', { params: { plan: id } });
   }
 
-  /** What it has added stays. */
+  /** Deletes a plan. The networks that it has added remain. */
   async discard(id: string): Promise<void> {
     await this.#transport.json('DELETE /api/v1/plans/{plan}', { params: { plan: id } });
   }

@@ -7,7 +7,7 @@ export type ProposalFilter = Partial<
   Readonly<Record<'status' | 'kind' | 'provider' | 'drift' | 'plan' | OfNetworks, string | undefined>>
 >;
 
-/** Changes that wait for approval, and the policies that say how much of it they need. Every call is safe to repeat. */
+/** Changes that await approval, and the policies that set how many approvals they need. Every call is safe to repeat. */
 export class ProposalsClient {
   readonly #transport: Transport;
 
@@ -15,13 +15,13 @@ export class ProposalsClient {
     this.#transport = transport;
   }
 
-  /** The newest first. */
+  /** Lists proposals, newest first. */
   async *list(filter: ProposalFilter = {}): AsyncGenerator<Proposal, void> {
     for await (const proposals of this.#transport.lines('GET /api/v1/proposals', { query: { ...filter } }))
       yield* proposals;
   }
 
-  /** @param query.cursor the `next` of the page before */
+  /** @param query.cursor the `next` value of the previous page */
   page(
     query: ProposalFilter & { readonly limit?: number | undefined; readonly cursor?: string | undefined } = {},
   ): Promise<Page<Proposal>> {
@@ -32,7 +32,7 @@ export class ProposalsClient {
     return this.#transport.json('GET /api/v1/proposals/{proposal}', { params: { proposal: id } });
   }
 
-  /** A dry run, unless the request says otherwise. */
+  /** Creates a proposal. This is a dry run unless the request says otherwise. */
   propose(request: ProposalRequest): Promise<Proposed> {
     return this.#transport.json('POST /api/v1/proposals', { body: request });
   }
@@ -62,12 +62,12 @@ export class ProposalsClient {
     });
   }
 
-  /** Proposes again what has failed or is half done. A dry run, unless the request says otherwise. */
+  /** Proposes a failed or partially executed change again. This is a dry run unless the request says otherwise. */
   retry(id: string, request: { readonly dry_run?: boolean } = {}): Promise<Proposed> {
     return this.#transport.json('POST /api/v1/proposals/{proposal}/retry', { params: { proposal: id }, body: request });
   }
 
-  /** By name. */
+  /** Lists the policies, sorted by name. */
   policies(): Promise<Policy[]> {
     return this.#transport.json('GET /api/v1/policies');
   }

@@ -17,7 +17,7 @@ export class ProvidersClient {
     this.#transport = transport;
   }
 
-  /** With their settings. */
+  /** Lists the provider types with their settings. */
   types(): Promise<ProviderTypeHelp[]> {
     return this.#transport.json('GET /api/v1/provider-types');
   }
@@ -30,17 +30,17 @@ export class ProvidersClient {
     return this.#transport.json('GET /api/v1/providers/{provider}', { params: { provider: name } });
   }
 
-  /** Adds a provider, or replaces how it is read. */
+  /** Adds a provider, or replaces its settings. */
   set(request: ProviderRequest): Promise<Provider> {
     return this.#transport.json('POST /api/v1/providers', { body: request });
   }
 
-  /** With all that it has reported. */
+  /** Removes a provider and all resources that it has reported. */
   async remove(name: string): Promise<void> {
     await this.#transport.json('DELETE /api/v1/providers/{provider}', { params: { provider: name } });
   }
 
-  /** Tries its settings and its credentials. */
+  /** Tests a provider's settings and credentials. */
   test(name: string): Promise<ProviderTest> {
     return this.#transport.json('POST /api/v1/providers/{provider}/test', { params: { provider: name } });
   }
@@ -55,37 +55,37 @@ export class ProvidersClient {
     return this.#transport.json('POST /api/v1/providers/{provider}/cancel', { params: { provider: name } });
   }
 
-  /** The last ones, newest first. */
+  /** Lists a provider's most recent syncs, newest first. */
   syncs(name: string): Promise<Sync[]> {
     return this.#transport.json('GET /api/v1/providers/{provider}/syncs', { params: { provider: name } });
   }
 
-  /** When each kind in each account and region was last read completely. */
+  /** Returns when each kind of resource was last read completely, for each account and region. */
   listings(name: string): Promise<ProviderListing[]> {
     return this.#transport.json('GET /api/v1/providers/{provider}/listings', { params: { provider: name } });
   }
 
-  /** The oldest first. */
+  /** Lists the freezes, oldest first. */
   freezes(): Promise<Freeze[]> {
     return this.#transport.json('GET /api/v1/freezes');
   }
 
-  /** Stops all changes of a provider, or of all. Resolves with all freezes. */
+  /** Stops all changes to one provider, or to all providers. Resolves with the list of all freezes. */
   freeze(request: FreezeRequest = {}): Promise<Freeze[]> {
     return this.#transport.json('POST /api/v1/freezes', { body: request });
   }
 
-  /** Without a name, it lifts every freeze. Resolves with those that remain. */
+  /** Lifts a provider's freeze, or every freeze if no provider is named. Resolves with the remaining freezes. */
   unfreeze(provider?: string): Promise<Freeze[]> {
     return this.#transport.json('POST /api/v1/freezes/lift', { body: { provider } });
   }
 
-  /** How often, and when, it may be changed. */
+  /** Returns the limits on how often and at which hours a provider may be changed. */
   limits(name: string): Promise<ProviderLimits> {
     return this.#transport.json('GET /api/v1/providers/{provider}/limits', { params: { provider: name } });
   }
 
-  /** Replaces its limits: what the request leaves out has its default. */
+  /** Replaces a provider's limits. Fields that the request omits are reset to their defaults. */
   setLimits(name: string, request: LimitsRequest): Promise<ProviderLimits> {
     return this.#transport.json('POST /api/v1/providers/{provider}/limits', {
       params: { provider: name },

@@ -1,7 +1,7 @@
 import type { Recommendation } from '../api/schemas/check.ts';
 import type { Transport } from './transport.ts';
 
-/** How to make better use of the addresses. */
+/** Recommendations for using the address space better. */
 export class RecommendationsClient {
   readonly #transport: Transport;
 
@@ -9,7 +9,7 @@ export class RecommendationsClient {
     this.#transport = transport;
   }
 
-  /** The most urgent first. */
+  /** Lists the recommendations, most urgent first. */
   list(): Promise<Recommendation[]> {
     return this.#transport.json('GET /api/v1/recommendations');
   }
@@ -19,7 +19,7 @@ export class RecommendationsClient {
     for (const { method, path, body } of plan) await this.#transport.follow(method, path, body);
   }
 
-  /** Silences a recommendation until what it depends on changes. */
+  /** Hides a recommendation until the facts that it is based on change. */
   async dismiss(id: string, reason: string): Promise<void> {
     await this.#transport.json('POST /api/v1/recommendations/{recommendation}/dismiss', {
       params: { recommendation: id },

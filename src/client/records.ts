@@ -4,9 +4,9 @@ import type { NetworkRequest } from '../api/schemas/networks.ts';
 
 /** Selects the entries of a list by their addresses. */
 export interface PlacementQuery {
-  /** Only what lies in this CIDR or range. */
+  /** Only entries that lie within this CIDR or range. */
   readonly within?: string | undefined;
-  /** Only what has this address, or all of this CIDR or range. */
+  /** Only entries that contain this address, or all of this CIDR or range. */
   readonly containing?: string | undefined;
 }
 
@@ -23,7 +23,7 @@ export interface AuditFilter extends PlacementQuery {
   readonly vrf?: string | undefined;
 }
 
-/** Selects networks that match all members. */
+/** Selects the networks that match every field that is set. */
 export interface SummaryQuery {
   readonly vrf?: string | undefined;
   readonly tenant?: string | undefined;
@@ -33,7 +33,7 @@ export interface SummaryQuery {
 }
 
 export interface UsageQuery {
-  /** What the networks of a group have in common, such as `tenant` or `label:team`. */
+  /** The field to group networks by, such as `tenant` or `label:team`. */
   readonly by?: string | undefined;
   /** RFC 3339. */
   readonly from?: string | undefined;
@@ -44,7 +44,7 @@ export interface UsageQuery {
 export interface HistoryQuery extends PlacementQuery {
   readonly vrf?: string | undefined;
   readonly ip?: string | undefined;
-  /** Only what was allocated at this RFC 3339 time, or at any time on this date in UTC. */
+  /** Only allocations that existed at this RFC 3339 time, or at any time on this date in UTC. */
   readonly at?: string | undefined;
   readonly vm_id?: string | undefined;
   readonly limit?: number | undefined;

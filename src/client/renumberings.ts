@@ -14,7 +14,7 @@ export class RenumberingsClient {
     this.#transport = transport;
   }
 
-  /** Oldest first. */
+  /** Lists the renumberings, oldest first. */
   list(): Promise<Renumbering[]> {
     return this.#transport.json('GET /api/v1/renumberings');
   }
@@ -24,7 +24,7 @@ export class RenumberingsClient {
     return this.#transport.json('GET /api/v1/networks/{network}/renumbering', { params: { network }, query: { vrf } });
   }
 
-  /** The server then gives each VM a new address beside its old one. Safe to repeat. */
+  /** Starts a renumbering: the server gives each VM a new address in addition to its old one. Safe to repeat. */
   start(network: string, request: RenumberingRequest, vrf?: string): Promise<Renumbering> {
     return this.#transport.json('POST /api/v1/networks/{network}/renumbering', {
       params: { network },
@@ -33,7 +33,7 @@ export class RenumberingsClient {
     });
   }
 
-  /** Pauses or resumes it, or changes its date. */
+  /** Pauses or resumes a renumbering, or changes its date. */
   update(network: string, change: RenumberingChange, vrf?: string): Promise<Renumbering> {
     return this.#transport.json('PATCH /api/v1/networks/{network}/renumbering', {
       params: { network },
@@ -59,7 +59,7 @@ export class RenumberingsClient {
     });
   }
 
-  /** The server then releases the new addresses of VMs that still have their old ones. */
+  /** Aborts a renumbering: the server releases the new addresses of VMs that still have their old ones. */
   abort(network: string, vrf?: string): Promise<Renumbering> {
     return this.#transport.json('POST /api/v1/networks/{network}/renumbering/abort', {
       params: { network },
@@ -67,7 +67,7 @@ export class RenumberingsClient {
     });
   }
 
-  /** Forgets one that has ended. Requests for the old network are no longer forwarded. */
+  /** Removes a renumbering that has ended. Requests for the old network are no longer forwarded. */
   async remove(network: string, vrf?: string): Promise<void> {
     await this.#transport.json('DELETE /api/v1/networks/{network}/renumbering', {
       params: { network },

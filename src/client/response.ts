@@ -2,9 +2,9 @@ import type { ErrorBody } from '../api/schema.ts';
 import { ApiError } from './errors.ts';
 import type { FetchResponse } from './fetch.ts';
 
-// What the client reads from a response besides its entries.
+// Parses the errors, warnings, and page links of a response.
 
-/** What a refusal says. */
+/** Converts an error response to an ApiError. */
 export function apiErrorOf(response: FetchResponse, text: string): ApiError {
   return new ApiError(errorOf(parsed(text), response, text));
 }
@@ -21,7 +21,7 @@ export function nextOf(link: string): URL | undefined {
   return next === undefined ? undefined : new URL(next, 'http://localhost');
 }
 
-/** The JSON in a text; undefined: it is none. */
+/** Parses JSON, or returns undefined if the text is empty or invalid. */
 export function parsed(text: string): unknown {
   try {
     return text === '' ? undefined : JSON.parse(text);

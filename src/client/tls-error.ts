@@ -4,7 +4,7 @@ import type { ConnectionOptions, PeerCertificate } from 'node:tls';
 export interface ClientTls extends ConnectionOptions {
   /** The files that `ca`, `cert`, and `key` were read from, for error messages. */
   readonly files?: { readonly [name in 'ca' | 'cert' | 'key']?: string | undefined };
-  /** What the user should do if the server's certificate is not trusted. */
+  /** The advice for the user if the server's certificate is not trusted. */
   readonly trustRemedy?: string;
 }
 
@@ -22,7 +22,7 @@ export class TlsError extends Error {
   }
 }
 
-/** The codes of Node and OpenSSL. The first match counts. */
+/** Maps the error codes of Node and OpenSSL to faults. The first match wins. */
 const FAULTS: readonly (readonly [Fault, RegExp])[] = [
   ['name', /^ERR_TLS_CERT_ALTNAME_INVALID$/],
   ['dates', /^CERT_(?:HAS_EXPIRED|NOT_YET_VALID)$/],

@@ -1,7 +1,7 @@
 import type { NewToken, Tenant, TenantRequest, Token, TokenRequest } from '../api/schemas/tokens.ts';
 import type { Transport } from './transport.ts';
 
-/** Tokens, by id or name, and the tenants that they belong to. A secret is in the response that creates it, and nowhere else. */
+/** Tokens, selected by ID or name, and their tenants. A secret is returned only once, by the call that creates it. */
 export class TokensClient {
   readonly #transport: Transport;
 

@@ -27,7 +27,7 @@ export interface ClientOptions {
   readonly timeout?: number;
   /** Makes every invalid value an error. By default, some calls ignore an invalid value in a newer field, with a warning. */
   readonly strict?: boolean;
-  /** Receives the text of each warning in a response: what the service did otherwise than one may expect. */
+  /** Receives the text of each warning in a response. The service warns when it has done something that the caller may not expect. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
 
@@ -37,10 +37,10 @@ export interface Tagged<T> {
   readonly etag: string;
 }
 
-/** A part of a list. */
+/** One page of a list. */
 export interface Page<T> {
   readonly rows: readonly T[];
-  /** The cursor of the next page. Undefined: there is none. */
+  /** The cursor of the next page; undefined on the last page. */
   readonly next: string | undefined;
 }
 
@@ -48,9 +48,9 @@ export interface Page<T> {
 interface StreamCall extends Call {
   /** The media type to ask for; JSON unless set. */
   readonly mediaType?: string;
-  /** Ends the request. */
+  /** Aborts the request. */
   readonly signal?: AbortSignal | undefined;
-  /** Instead of {@link ClientOptions.timeout}. */
+  /** Overrides {@link ClientOptions.timeout}. */
   readonly timeout?: number;
 }
 
@@ -88,7 +88,7 @@ export const LINES_TYPE = 'application/x-ndjson';
  */
 export class Transport {
   readonly server: string;
-  /** What paths are appended to. */
+  /** The base URL that paths are appended to. */
   readonly #base: string;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #fetch: Fetch;
@@ -265,7 +265,12 @@ function routeOf(id: string, { params = {} }: Call = {}): Route {
   return { method, path };
 }
 
-/** No encoding keeps `.` or `..` in a URL, so the request for `web/reservations/..` would reach the network. @throws ApiError */
+/**
+ * Refuses `.` and `..` as path segments. URLs resolve them even if they are encoded, so a request for `web/reservations/..` would act
+ * on the network itself.
+ *
+ * @throws ApiError
+ */
 function refuseDotSegment(path: string): void {
   const segment = /^[^?]*\/(\.\.?)(?:[/?]|$)/.exec(path)?.[1];
   if (segment === undefined) return;
@@ -300,6 +305,6 @@ function parsedLine(line: string): unknown {
 function searchOf(query: Query): string {
   const search = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) if (value !== undefined) search.set(name, String(value));
-  // A plain + would also be a blank, but the service asks whether it was one.
+  // Spaces are sent as %20. A plain + also means a space, but the service may refuse it as a + that was not escaped.
   return search.size === 0 ? '' : `?${search.toString().replaceAll('+', '%20')}`;
 }

@@ -16,7 +16,7 @@ import { ApiError } from './errors.ts';
 import type { Page, Transport } from './transport.ts';
 
 interface VmFilter {
-  /** The VM runs there, or migrates there. */
+  /** Only VMs that run on this host, or are migrating to it. */
   readonly host?: string | undefined;
   /** ID, name, or CIDR. */
   readonly network?: string | undefined;
@@ -104,7 +104,7 @@ export class VmsClient {
     return this.#transport.json('GET /api/v1/vms/{vm_id}/why', { params: { vm_id: vmId }, query: { ...options } });
   }
 
-  /** The network configuration for the VM's guest. `onWarning` receives what the format leaves out. */
+  /** Returns the network configuration for the VM's guest. `onWarning` is told about settings that the format cannot express. */
   async config(vmId: string, format: ConfigFormat, options: ConfigOptions = {}): Promise<string> {
     let text = '';
     for await (const piece of this.#transport.text('GET /api/v1/vms/{vm_id}/config', {
@@ -116,7 +116,7 @@ export class VmsClient {
     return text;
   }
 
-  /** Declares all NICs of a VM: allocates what is missing, and releases what only an earlier call listed. Safe to repeat. */
+  /** Declares all NICs of a VM: allocates missing addresses, and releases those that only an earlier call listed. Safe to repeat. */
   set(vmId: string, request: VmRequest, options: ChangeOptions = {}): Promise<DeclaredVm> {
     return this.#transport.json('PUT /api/v1/vms/{vm_id}', {
       params: { vm_id: vmId },

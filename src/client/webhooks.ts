@@ -1,7 +1,7 @@
 import type { FailedEvent, NewWebhook, Resent, Webhook, WebhookRequest, WebhookTest } from '../api/schemas/webhooks.ts';
 import type { Transport } from './transport.ts';
 
-/** Programs outside that get each event as a signed message. A webhook is named by its id or its URL. */
+/** Webhooks, which send each event to another program as a signed message. A webhook is selected by its ID or its URL. */
 export class WebhooksClient {
   readonly #transport: Transport;
 
@@ -13,7 +13,7 @@ export class WebhooksClient {
     return this.#transport.json('GET /api/v1/webhooks');
   }
 
-  /** The secret is in this response only. */
+  /** Adds a webhook. Its secret is returned only in this response. */
   add(request: WebhookRequest): Promise<NewWebhook> {
     return this.#transport.json('POST /api/v1/webhooks', { body: request });
   }
@@ -27,12 +27,12 @@ export class WebhooksClient {
     return this.#transport.json('POST /api/v1/webhooks/{webhook}/test', { params: { webhook } });
   }
 
-  /** The events that it did not get within a day. */
+  /** Lists the events that could not be delivered to a webhook within a day. */
   failed(webhook: string): Promise<FailedEvent[]> {
     return this.#transport.json('GET /api/v1/webhooks/{webhook}/failed', { params: { webhook } });
   }
 
-  /** Sends those again. */
+  /** Sends a webhook's failed events again. */
   resend(webhook: string): Promise<Resent> {
     return this.#transport.json('POST /api/v1/webhooks/{webhook}/resend', { params: { webhook } });
   }
