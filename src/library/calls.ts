@@ -1,10 +1,10 @@
-/** The calls of a pool that wait for their response. */
+/** Tracks the pending calls of an embedded pool. */
 export class Calls {
-  /** Each with the function that rejects it. */
+  /** The pending calls, each with the function that rejects it. */
   readonly #pending = new Map<Promise<unknown>, (reason: Error) => void>();
   #refusal: Error | undefined;
 
-  /** Why no further call is accepted; undefined while they are. */
+  /** The error with which new calls are rejected; undefined while calls are accepted. */
   get refusal(): Error | undefined {
     return this.#refusal;
   }

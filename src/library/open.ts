@@ -37,7 +37,7 @@ class EmbeddedPool extends Client implements types.Pool {
     this.#calls = calls;
   }
 
-  /** The client would wait forever for a closed pool to return. */
+  /** Stops watching once the pool is closed or has failed. The plain client would try to reconnect forever. */
   override watch(options: WatchOptions = {}): ReturnType<Client['watch']> {
     const onInterrupted = (error: unknown) => {
       if (this.#calls.refusal) throw error;

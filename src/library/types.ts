@@ -1,4 +1,5 @@
-// The types of `import … from 'ippool'`. They are apart from open.ts, so that the package needs no declarations for the whole service.
+// The types of `import … from 'ippool'`. They are separate from open.ts, so that the package needs no declarations for the whole
+// service.
 import type { Client, ClientOptions } from '../client/client.ts';
 
 export * from '../client/client.ts';
@@ -52,7 +53,7 @@ export interface Settings {
   readonly networkNames?: string | undefined;
   readonly jobs?: string | undefined;
   readonly compactBytes?: number | undefined;
-  /** Days. */
+  /** How long the history is kept, in days. */
   readonly auditRetention?: number | undefined;
   readonly deletedRetention?: Duration | undefined;
 }
@@ -72,6 +73,6 @@ export interface Pool extends Client {
  *     const { ip } = await pool.ip.allocate({ vm_id: 'vm-4711' });
  *     await pool.close();
  *
- * @throws PoolError `usage` for an invalid option, `data_locked` if the folder is in use, or why else the store cannot be opened
+ * @throws PoolError `usage` for an invalid option, `data_locked` if the folder is in use, or another error from opening the store
  */
 export declare function open(options?: OpenOptions): Promise<Pool>;
