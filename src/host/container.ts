@@ -1,17 +1,17 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
-/** Of a socket in /proc/net/tcp: it listens. */
+/** The state of a listening socket in /proc/net/tcp. */
 const LISTENS = '0A';
-/** Of a socket in /proc/net/unix: it listens. */
+/** The flags of a listening socket in /proc/net/unix. */
 const ACCEPTS = '00010000';
-/** The addresses at which a server that listens on all is reached. */
+/** The loopback address at which to reach a server that listens on a wildcard address. */
 const LOOPBACK_OF: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '0:0:0:0:0:0:0:0': '::1' };
 
 /**
- * Where the ippool of this container listens, whether a flag, a variable, or a file says so: `docker exec` passes on only the
- * variables. Undefined outside of a container, where process 1 is another program.
+ * Returns the URL at which this container's ippool listens. It is read from /proc, because the address may come from a flag or a file,
+ * while `docker exec` passes on only environment variables. Returns undefined outside a container, where process 1 is another program.
  *
- * @param pid a server, or its parent, as with `docker run --init`
+ * @param pid the server's process, or its parent, as with `docker run --init`
  */
 export function serverOfContainer(pid = 1): string | undefined {
   try {
@@ -22,7 +22,7 @@ export function serverOfContainer(pid = 1): string | undefined {
     // Only the API can have a Unix socket, and the server opens the API's port before the port of the metrics.
     return own.find((url) => url.startsWith('unix:')) ?? own[0];
   } catch {
-    return undefined; // no Linux, or the process of another user
+    return undefined; // not Linux, or the process belongs to another user
   }
 }
 
@@ -58,7 +58,7 @@ function listeningUrls(): Map<string, string> {
   return urls;
 }
 
-/** @param hex words of 32 bits, in the byte order of the processor */
+/** @param hex an address as 32-bit words, in the byte order of the processor */
 function hostOf(hex: string): string {
   const bytes = Buffer.from(hex, 'hex').swap32(); // every processor that Node supports and Docker runs on is little-endian
   if (bytes.length === 4) return LOOPBACK_OF[bytes.join('.')] ?? bytes.join('.');

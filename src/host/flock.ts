@@ -9,7 +9,7 @@ import { existsSync } from 'node:fs';
  * stale lock has to be cleaned up.
  *
  * @param waitMs how long to wait for another process
- * @returns false if another process has the lock until the time is over
+ * @returns false if another process still holds the lock after `waitMs`
  * @throws Error that names the remedy when flock(1) cannot run
  */
 export function flock(fd: number, waitMs: number): Promise<boolean> {

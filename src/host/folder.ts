@@ -19,7 +19,7 @@ interface LockOptions {
   readonly locked: () => Error;
 }
 
-/** Takes a folder for this process. @returns the descriptor, which has the lock until it is closed @throws also as {@link flock} */
+/** Locks a folder for this process. @returns the descriptor, which holds the lock until it is closed @throws also as {@link flock} */
 export async function lockFolder(dir: string, { create, unusable, locked }: LockOptions): Promise<number> {
   let fd: number;
   try {
@@ -37,7 +37,7 @@ export async function lockFolder(dir: string, { create, unusable, locked }: Lock
   }
 }
 
-/** The message for an error of the file system. @param what the content of the folder */
+/** Returns the message for a failed write to a folder. @param what describes the folder's contents */
 export function unwritableText(what: string, dir: string, cause: unknown): string {
   const remedy =
     foreignFileAdvice(cause) ??
@@ -46,8 +46,8 @@ export function unwritableText(what: string, dir: string, cause: unknown): strin
 }
 
 /**
- * Explains a denied access to another user's file in our own folder, as a single run with sudo leaves behind. Undefined for any other
- * error: a folder that belongs to another user may be the folder of a service, and must keep its owner.
+ * Returns advice if access was denied to another user's file in our own folder, such as a file left by a run with sudo. Returns
+ * undefined for any other error: a folder that another user owns may belong to a service, and must keep its owner.
  */
 export function foreignFileAdvice(cause: unknown): string | undefined {
   const { code, path } = cause as NodeJS.ErrnoException;

@@ -15,7 +15,7 @@ export class HeapGauge {
     this.#observer.observe({ entryTypes: ['gc'] });
   }
 
-  /** Of the heap's limit, 0 to 1. */
+  /** The fraction of the heap's limit that is in use, from 0 to 1. */
   get share(): number {
     return Math.min(this.#used, usedBytes()) / this.#limit;
   }
@@ -26,10 +26,10 @@ export class HeapGauge {
 }
 
 /**
- * The bytes that lasting data may take. V8's own figure includes the young generation, which stays as large as 192 MiB when a flag
- * makes the rest of the heap small.
+ * Returns the number of bytes available for long-lived data. V8's own limit includes the young generation, which can stay at 192 MiB
+ * even if a flag makes the rest of the heap small.
  *
- * @param flags those of Node.js; the last one counts
+ * @param flags the flags of Node.js; the last `--max-old-space-size` wins
  */
 export function heapLimit(flags: string): number {
   const mebibytes = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1] ?? 0);

@@ -3,7 +3,7 @@ import { type LevelWithSilent, type Logger, pino } from 'pino';
 import { redaction } from './redact.ts';
 
 const STDOUT = 1;
-/** The priorities of syslog for pino's levels info, warn, error, and fatal. */
+/** The functions that an API needs from the server that it is mounted on. */
 const PRIORITIES: Readonly<Record<string, number>> = { 30: 6, 40: 4, 50: 3, 60: 2 };
 const DEBUG = 7;
 
@@ -15,7 +15,7 @@ const DEBUG = 7;
  *
  * Secrets are left out of all lines.
  *
- * @param format undefined: text on a terminal
+ * @param format the default is text on a terminal, and JSON otherwise
  * @param journalStream the variable JOURNAL_STREAM of systemd
  */
 export async function createLog(
@@ -46,7 +46,7 @@ export async function createLog(
   return pino(options, { write: (line: string) => write(line, pretty(line)) });
 }
 
-/** A process may have inherited the variable, but not the stream; see systemd.exec(5). */
+/** Whether standard output goes to the journal. A process may inherit JOURNAL_STREAM without the stream; see systemd.exec(5). */
 function isStdout(journalStream: string | undefined): boolean {
   if (journalStream === undefined) return false;
   const { dev, ino } = fstatSync(STDOUT, { bigint: true });
@@ -58,12 +58,12 @@ function priorityOf(json: string): number {
   return PRIORITIES[/^\{"level":(\d+)/.exec(json)?.[1] ?? ''] ?? DEBUG;
 }
 
-/** The sentence of a change does not say in which network it was made, or how long it took. */
+/** Returns the message of a text line. For a change, it appends the network and the duration, which the message itself lacks. */
 function messageOf({ msg, change, network, ms }: Readonly<Record<string, unknown>>): string {
   if (change === undefined) return String(msg);
   return `${String(msg)} (${typeof network === 'string' ? `network ${network}, ` : ''}${String(ms)} ms)`;
 }
 
-/** Fields that the message repeats, or that only machines need. */
+/** The fields that text lines omit, because the message repeats them or only programs need them. */
 const FACTS =
   'url,networks,network,gateway,excluded,strategy,allocated,available,data,version,dir,records,ms,change,ip,end_ip,cidr,vm_id,name';

@@ -1,14 +1,20 @@
+/*
+ * This folder is about the process and the operating system that it runs on, not about hypervisors. Its files are independent helpers:
+ * the identity of the process (this file), the log and the redaction of secrets, file and folder locks, notifications to systemd, heap
+ * usage, and finding the server inside a container.
+ */
+
 import { readFileSync, readlinkSync } from 'node:fs';
 
 /** Identifies this process, so that another one on the same machine can check whether it has ended. */
 export interface ThisProcess {
   /** `boot id/PID namespace/PID`. Cloned machines have the same host name, but never the same boot id. */
   readonly name: string;
-  /** Whether the process with a name has certainly ended. */
+  /** Whether the process with this `name` has certainly ended. */
   readonly hasEnded: (name: string) => boolean;
 }
 
-/** The kernel chooses a new one at each boot. */
+/** Reads the boot ID, which the kernel generates anew at each boot. */
 export function readBootId(): string {
   return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
 }

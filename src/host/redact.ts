@@ -1,7 +1,7 @@
 /**
- * Makes what removes secrets from a line of the log: our tokens, JSON Web Tokens, values of Authorization and of our cookies,
- * passwords in URLs, and the secrets and the paths of webhooks. An error of a library may quote a request, and a client may send its
- * token as anything.
+ * Returns a function that removes secrets from a log line: our tokens, JSON Web Tokens, the values of Authorization and of our cookies,
+ * passwords in URLs, and the secrets and paths of webhooks. A library's error may quote a request, and a client may put its token in
+ * any field.
  */
 export function redaction(): (line: string) => string {
   const secret =

@@ -2,9 +2,10 @@ import { spawn } from 'node:child_process';
 import type { Logger } from 'pino';
 
 /**
- * Notifies systemd if it requests this (sd_notify(3)). Node cannot send to a Unix datagram socket, so systemd-notify does.
+ * Sends states to systemd if it expects notifications (sd_notify(3)). Node cannot write to a Unix datagram socket, so this runs
+ * systemd-notify.
  *
- * @param states in wire format, such as READY=1: the flag --stopping requires systemd 253
+ * @param states in wire format, such as READY=1, because the flag --stopping would require systemd 253
  */
 export function notify(socket: string | undefined, log: Logger, ...states: string[]): void {
   if (socket === undefined) return;

@@ -5,7 +5,7 @@ export function packageVersion(): string {
   return packageFile.version;
 }
 
-/** The oldest version of Node.js that this one runs on. */
+/** The oldest version of Node.js that ippool supports. */
 export function oldestNode(): string {
   return packageFile.engines.node.replace(/^>=/, '');
 }
