@@ -1,3 +1,10 @@
+/*
+ * This folder implements APIs that other products expect: the CNI IPAM plugin (cni/), a subset of NetBox's REST API (netbox/), and the
+ * external IPAM API of OVN-Kubernetes (ovn/). The `api.ts` of each subfolder returns a path prefix, routes, and an error handler in the
+ * product's own format, which the HTTP app mounts. A route borrows the permission and the rate limit of one of ippool's own operations
+ * through `Server`, parses the request, and calls the use cases.
+ */
+
 import type { Context } from 'koa';
 import type { OperationId } from '../api/endpoints.ts';
 import type { Checked } from '../api/validate.ts';
@@ -7,11 +14,11 @@ import type { Scope } from '../service/core/scope.ts';
 /** What an API needs of the server that it is mounted on. */
 export interface Server {
   readonly health: { readonly ready: boolean };
-  /** Identifies the caller, and applies the rule and the rate limit of one of our own operations. */
+  /** Identifies the caller, and applies the access rule and the rate limit of one of our own operations. */
   admit(ctx: Context, operation: OperationId): Promise<Scope>;
   readBody<T>(ctx: Context, check: (value: unknown) => Checked<T>): Promise<T>;
-  /** The path below which a reverse proxy serves us; empty without one. */
+  /** Returns the path below which a reverse proxy serves us, or an empty string without a proxy. */
   prefixOf(ctx: Context): string;
-  /** The error that a thrown value stands for, with our status for it. It sets the headers that go with that. */
+  /** Converts a thrown value to a PoolError and our HTTP status for it, and sets the response headers that belong to the error. */
   fail(ctx: Context, thrown: unknown): { readonly error: PoolError; readonly status: number };
 }

@@ -21,7 +21,7 @@ import { resultView } from './result.ts';
 
 const PREFIX = '/cni/v1';
 
-/** The list of a GC has about 200 bytes for each container of a host. */
+/** A GC request lists all containers of a host, with about 200 bytes for each. */
 export const CNI_BODY_LIMIT = 1024 * 1024;
 
 /**
@@ -30,7 +30,7 @@ export const CNI_BODY_LIMIT = 1024 * 1024;
  */
 export function cniApi(attachments: Attachments, server: Server) {
   const router = new Router({ sensitive: true });
-  /** @param operation of our own API, whose permission and rate limit apply */
+  /** Registers a CNI command. @param operation the operation of our own API whose permission and rate limit apply */
   const command = (
     name: string,
     operation: OperationId,
@@ -60,7 +60,7 @@ export function cniApi(attachments: Attachments, server: Server) {
   });
   command('GC', 'DELETE /api/v1/vms/{vm_id}', async (scope, call, ctx) => {
     const isStale = call.staleness();
-    // Once the plugin has given up waiting, its runtime starts containers that the list does not have.
+    // Stop if the plugin has disconnected: its runtime then goes on to start containers that are not in the list.
     if (isStale) await attachments.collect(scope, networksOf(call.config), (key) => isStale(key) && ctx.writable);
   });
   router.all(`${PREFIX}/{*rest}`, ({ method, path }) => {
@@ -74,7 +74,7 @@ function callOf(ctx: Context, config: Config): Call {
   return new Call(config, {
     host: ctx.get('CNI-Host'),
     containerId: ctx.get('CNI-ContainerID'),
-    // Node reads a header as Latin-1, and the list of a GC has the same name in UTF-8.
+    // Node decodes headers as Latin-1, but the name must match its UTF-8 form in the list of a GC request.
     ifname: Buffer.from(ctx.get('CNI-Ifname'), 'latin1').toString(),
     args: ctx.get('CNI-Args'),
   });

@@ -5,7 +5,7 @@ import type { Attachment, AttachmentReference } from '../../pool/attachment.ts';
 import type { DeclaredNic } from '../../service/vms/declaration.ts';
 import { type Config, networksOf } from './config.ts';
 
-/** What the script forwards of its environment; empty if it is not set. */
+/** The environment variables that the plugin's script forwards. A variable that is not set is empty. */
 export interface Environment {
   readonly host: string;
   readonly containerId: string;
@@ -14,11 +14,11 @@ export interface Environment {
 }
 
 const HOST = /^(?!localhost(?:\.|$))[A-Za-z0-9][\w.-]{0,63}$/;
-/** As the specification defines it. */
+/** A container ID, as the CNI specification defines it. */
 const CONTAINER_ID = /^[A-Za-z0-9][\w.-]*$/;
-/** What libcni allows, except for control characters and bytes that are not UTF-8, which the list of a GC could not repeat. */
+/** The interface names that libcni allows, except for control characters and invalid UTF-8, which a GC request could not list. */
 const IFNAME = /^(?!\.\.?$)[^/:\p{White_Space}\p{Cc}\uFFFD]+$/u;
-/** Those names of interfaces that are also names of NICs. */
+/** The interface names that are also valid NIC names. */
 const NIC_NAME = /^[A-Za-z0-9](?:[\w.@-]{0,13}[A-Za-z0-9])?$/;
 
 /** One call of the plugin. Its methods throw PoolError `invalid_request`. */
@@ -37,8 +37,8 @@ export class Call {
   }
 
   /**
-   * For DEL and CHECK. It does not depend on the arguments, of which Multus passes some only to ADD. It accepts names that ADD refuses,
-   * because a runtime repeats the DEL after a failed ADD until it succeeds.
+   * Identifies the attachment for DEL and CHECK. It does not use the arguments, because Multus passes some of them only to ADD. It
+   * accepts names that ADD refuses, because after a failed ADD a runtime repeats DEL until it succeeds.
    */
   reference(): AttachmentReference {
     const { containerId, ifname } = this.#environment;
@@ -79,7 +79,10 @@ export class Call {
     };
   }
 
-  /** Tells whether a key is that of an attachment of this host and configuration which GC does not list. Undefined: it has no list. */
+  /**
+   * Returns a test for stale keys: the attachments of this host and configuration that the GC request does not list as valid. Returns
+   * undefined if the request has no list.
+   */
   staleness(): ((key: string) => boolean) | undefined {
     const lists = [this.config['cni.dev/valid-attachments'], this.config['cni.dev/attachments']];
     if (lists.every((list) => list === undefined)) return undefined;
@@ -91,8 +94,9 @@ export class Call {
   }
 
   /**
-   * KubeVirt makes a new pod for each start and migration of a guest. The names of these pods differ only in their last five
-   * characters. The rest tells a clone from its original, but does not identify the guest, because long names are cut. Its MAC does.
+   * KubeVirt creates a new pod for each start and migration of a guest. The names of these pods differ only in their last five
+   * characters. The rest of the name distinguishes a clone from its original, but cannot identify the guest, because long names are
+   * truncated. So the guest is identified by its MAC.
    */
   #kubeVirtGuest(): { readonly vmId: string; readonly mac: string; readonly name: string } | undefined {
     const [namespace, pod] = [this.#args.get('K8S_POD_NAMESPACE'), this.#args.get('K8S_POD_NAME')];
@@ -117,18 +121,18 @@ export class Call {
   }
 }
 
-/** A container ID such as `web-` is not a valid ID of a VM. No container ID of the specification contains `~`. */
+/** Derives a VM ID from a container ID such as `web-`, which is not a valid VM ID. The `~` cannot occur in a valid container ID. */
 function vmIdOf(containerId: string): string {
   return isVmId(containerId) ? containerId : `${containerId.slice(0, 100)}~${digestOf(containerId)}`;
 }
 
-/** An interface such as `net_` is not a valid name of a NIC. No name of an interface contains `:`. */
+/** Derives a NIC name from an interface name such as `net_`, which is not a valid NIC name. The `:` cannot occur in an interface name. */
 function nicNameOf(ifname: string): string {
   if (NIC_NAME.test(ifname)) return ifname;
   return `${ifname.replaceAll(/[^A-Za-z0-9]/g, '') || 'if'}:${digestOf(ifname).slice(0, 8)}`;
 }
 
-/** Short enough that the name of a label has room for two. */
+/** Returns a hash that is short enough for two of them to fit into the name of a label. */
 function digestOf(...texts: readonly string[]): string {
   return createHash('sha256').update(JSON.stringify(texts)).digest('hex').slice(0, 20);
 }

@@ -4,7 +4,7 @@ import { checker } from '../../api/validate.ts';
 import { PoolError } from '../../errors.ts';
 import type { AttachedNetworks } from '../../service/vms/attachments.ts';
 
-// The network configuration that a runtime gives its plugins. Members outside `ipam` that are unknown belong to other plugins.
+// The network configuration that a runtime passes to its plugins. Unknown fields outside `ipam` belong to other plugins.
 
 /** config/cni/ippool has the same list. */
 const VERSIONS: readonly string[] = ['0.3.0', '0.3.1', '0.4.0', '1.0.0', '1.1.0'];
@@ -39,7 +39,7 @@ export type Route = Type.Static<typeof Route>;
 const Ipam = Type.Object(
   {
     type: Type.Optional(Type.String()),
-    // The script uses these four.
+    // The next four fields are read by the plugin's script.
     server: Type.Optional(text('a URL')),
     socket: Type.Optional(text('a path')),
     token_file: Type.Optional(text('a path')),
@@ -101,7 +101,11 @@ export function requireVersion({ cniVersion }: Config): void {
   if (!VERSIONS.includes(cniVersion)) throw invalid('cniVersion', `it must be one of ${VERSIONS.join(', ')}`);
 }
 
-/** The plugin that calls ours would refuse such a route only after the allocation. @throws PoolError `invalid_request` */
+/**
+ * Validates the routes early: the calling plugin would refuse a bad route only after the allocation.
+ *
+ * @throws PoolError `invalid_request`
+ */
 export function requireValidRoutes({ ipam: { routes = [] } }: Config): void {
   for (const [index, { dst, gw }] of routes.entries()) {
     const field = `ipam.routes[${index}]`;
@@ -111,7 +115,7 @@ export function requireValidRoutes({ ipam: { routes = [] } }: Config): void {
   }
 }
 
-/** What replaces the settings of `host-local`, whose configurations users bring along. */
+/** Advice for each setting of the `host-local` plugin, because users often reuse their configurations for it. */
 const HOST_LOCAL_REMEDIES: ReadonlyMap<string, string> = new Map([
   ['resolvConf', 'remove it, and run: ippool network update NETWORK --dns-servers ADDRESSES'],
   ['dataDir', 'remove it, because the server stores the allocations'],

@@ -28,8 +28,8 @@ const CODE_OF: Readonly<Partial<Record<ErrorCode, number>>> = {
 };
 
 /**
- * For CHECK: the container must have each address of its attachment, or during a renumbering one of the two. It may have more from
- * other plugins.
+ * For CHECK: the container must have every address of its attachment; during a renumbering, the old or the new one is enough. It may
+ * have additional addresses from other plugins.
  *
  * @throws PoolError `address_mismatch`
  */
@@ -50,7 +50,11 @@ function ipOf({ network, allocation }: LocatedAllocation): string {
   return network.ipAt(allocation.offset);
 }
 
-/** The script recognizes an error by its first member, and adds the version. @param status of HTTP */
+/**
+ * Returns an error in CNI's format. The plugin's script recognizes it by its first field, and adds the version.
+ *
+ * @param status the HTTP status
+ */
 export function errorView(error: PoolError, status: number, isStatusCall: boolean): object {
   const code = codeOf(error, status);
   const isInvalid = code <= CODE.invalidConfig;

@@ -25,8 +25,8 @@ import type { Config, Route } from './config.ts';
 const LINK_SCOPE = 253;
 
 /**
- * The result of ADD. The script recognizes it by its first member. CNI has no warnings, so runtimes ignore the last member, and the
- * script prints it.
+ * Returns the result of ADD. The plugin's script recognizes it by its first field. CNI has no warnings, so runtimes ignore the last
+ * field, `warnings`, and the script prints it.
  *
  * @param nic the attached interface
  * @param nics all NICs of its VM
@@ -61,8 +61,8 @@ export function resultView(config: Config, nic: Nic, nics: readonly Nic[]): obje
 }
 
 /**
- * The routes of the configuration, and then those of the networks. Only the first route to a destination counts, and only if the
- * interface has an address of its family. `bridge` and `ptp` fail if they cannot add a route.
+ * Returns the configured routes, followed by the networks' routes. It keeps only the first route to a destination, and only if the
+ * interface has an address of that family, because `bridge` and `ptp` fail if they cannot add a route.
  */
 function routesOf(configured: readonly Route[], nic: Nic, settings: InterfaceSettings, warn: Warn): Route[] {
   // In CNI, a gateway alone makes no default route.
@@ -90,13 +90,13 @@ function routesOf(configured: readonly Route[], nic: Nic, settings: InterfaceSet
   return routes;
 }
 
-/** Whether a route is a default route of the main table that a user has given to another NIC. */
+/** Whether a route is a default route of the main table, while a user has chosen another NIC as the primary one. */
 function yieldsToPrimary({ dst, table }: Route, nic: Nic, nics: readonly Nic[]): boolean {
   const chosen = defaultNicOf(nics, familyOf(dst));
   return isDefault({ to: dst }) && table === undefined && chosen !== undefined && isPrimary(chosen) && !isPrimary(nic);
 }
 
-/** Adds a direct route to each gateway and next hop outside the interface's prefixes. `linked` lists those that have got one. */
+/** Adds a direct route to each gateway and next hop outside the interface's prefixes. `linked` lists the hops that got such a route. */
 function withLinkRoutes(
   wanted: readonly Route[],
   nic: Nic,
@@ -114,7 +114,7 @@ function withLinkRoutes(
   const direct = linked
     .map(linkRouteTo)
     .map(({ to, via }) => (familyOf(to) === 4 ? { dst: to, gw: via, scope: LINK_SCOPE } : { dst: to }));
-  // Otherwise the plugin's own choice for a route without `gw`, the gateway of the first address, is right.
+  // In other cases a route can omit `gw`: the plugin then uses the gateway of the first address, which is correct.
   const isExplicit = isPrimary(nic) || outside.length > 0;
   const others = wanted
     .map((route) => (isExplicit ? withGateway(route, nic) : route))
@@ -128,9 +128,9 @@ function withGateway(route: Route, nic: Nic): Route {
   return gw === undefined ? route : { ...route, gw };
 }
 
-/** What must change in a configuration before its result can have a direct route to a next hop; undefined if nothing. */
+/** Returns the change that a configuration needs before its result can have a direct route to a next hop, or undefined if none. */
 function remedyFor(hop: string, { cniVersion, isGateway, isDefaultGateway }: Config): string | undefined {
-  // The route needs a scope.
+  // A direct IPv4 route needs the `scope` field, which requires version 1.1.0.
   if (familyOf(hop) === 4) return cniVersion < '1.1.0' ? 'set cniVersion to 1.1.0' : undefined;
   // For a result without a gateway, `bridge` would choose one and give it to the host, although a guest may have that address.
   return isGateway === true || isDefaultGateway === true

@@ -7,11 +7,11 @@ import { gatewaysOf } from './prefixes.ts';
 /** The description by which Proxmox marks a gateway. */
 export const GATEWAY = 'gateway';
 
-/** What NetBox calls an IP address: an allocation, by its first address, or a gateway. */
+/** An IP address in NetBox's sense: an allocation, represented by its first address, or a gateway. */
 export interface IpAddress {
   readonly network: Network;
   readonly offset: bigint;
-  /** Milliseconds since 1970. */
+  /** When the address came into use, in milliseconds since 1970. */
   readonly since: number;
   readonly description: string;
   /** In lower case, as NetBox stores it. */
@@ -38,7 +38,7 @@ export function allocatedAddress({ network, allocation }: LocatedAllocation): Ip
 }
 
 export function gatewayAddress(network: Network, offset: bigint): IpAddress {
-  // Earlier than any allocation in the network, so that none has the same ID.
+  // This is earlier than any allocation in the network, so no allocation gets the same ID.
   const since = network.created_at - 1;
   return { network, offset, since, description: GATEWAY, dnsName: '', status: 'active', role: '' };
 }

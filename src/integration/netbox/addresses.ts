@@ -16,18 +16,18 @@ import type { Page } from './page.ts';
 import { impliedOf, type IpRange, isPosted, type Prefixes, refuseOtherVrf } from './prefixes.ts';
 import { type AddressBody, hasLengthOf, type Host, hostField, vrfIdOf } from './requests.ts';
 
-/** The start of the VM IDs that this API makes. */
+/** The prefix of the VM IDs that this API generates. */
 const VM_PREFIX = 'netbox:';
 /** The cost of visiting a network, and of reading an allocation; see {@link TimeSlicer.isDue}. */
 const [VISIT, READ] = [16, 32] as const;
 
-/** Where addresses are allocated: in a range, or in what a prefix has outside its ranges. */
+/** Where addresses are allocated from: a range, or the part of a prefix outside its ranges. */
 export type Source = Pick<IpRange, 'network'> & Partial<IpRange>;
 
 /** A requested address in its network. */
 interface Placed extends Source {
   readonly body: AddressBody;
-  /** Undefined: any free one. */
+  /** The requested address. If undefined, any free address will do. */
   readonly host?: Host;
 }
 
@@ -42,8 +42,8 @@ export class Addresses {
   }
 
   /**
-   * Probes only the addresses that end as the ID does, and skips free space and whole allocations. So it reads no allocation twice,
-   * and at most one in a network of up to 65,536 addresses.
+   * Finds an address by its ID. It probes only the addresses whose low bits match the ID, and skips free space and the rest of each
+   * allocation. So it reads no allocation twice, and at most one in a network of up to 65,536 addresses.
    */
   async get(scope: Scope, id: number): Promise<IpAddress> {
     const firstIn = (network: Network) => nextOffsetFor(id, network, network.assignable.space.first);
@@ -64,7 +64,7 @@ export class Addresses {
     return only(found);
   }
 
-  /** Fills a page. A network that matches as a whole is read only as far as the page needs, and counted otherwise. */
+  /** Fills a page. If all addresses of a network match, it reads only as many as the page needs, and just counts the rest. */
   async list(scope: Scope, { matchIn, hints, isExact }: AddressQuery, page: Page<IpAddress>): Promise<void> {
     const networks = await this.#prefixes.where(scope, (network) => matchIn(network) !== false);
     const slicer = new TimeSlicer(scope.isAbandoned);
@@ -74,7 +74,7 @@ export class Addresses {
       await page.add(matching(gatewayAddresses(network)));
       const end = page.count + network.count;
       const isRead = network.count > 0 && (match !== true || page.wantsAnyBefore(end));
-      // A list pauses only within a large network, so the work of small ones adds up.
+      // The listing itself pauses only within a large network, so the work of many small networks is counted here.
       if (slicer.isDue(VISIT + (isRead ? READ * network.count : 0))) await slicer.pause();
       if (isRead) {
         for await (const slice of this.#cases.listing.list(scope, { ...hints, network: network.id })) {
@@ -98,7 +98,7 @@ export class Addresses {
     return placed;
   }
 
-  /** Allocates all or nothing. A MAC that has an address in the network already gets the same one. */
+  /** Allocates all addresses or none. A MAC that already has an address in the network gets the same address. */
   async add(scope: Scope, wanted: readonly Placed[]): Promise<IpAddress[]> {
     const [first] = wanted;
     if (!first) return [];
@@ -110,7 +110,7 @@ export class Addresses {
     }
   }
 
-  /** Changes the fields that are present. The address keeps its ID, and follows the MAC in its description. */
+  /** Changes the fields that are present. The address keeps its ID, and moves to the MAC in its description. */
   async update(scope: Scope, address: IpAddress, body: AddressBody): Promise<IpAddress> {
     const { id, allocation, precondition } = writable(address);
     const { network, offset } = address;
@@ -124,7 +124,7 @@ export class Addresses {
     const losesMac =
       mac === undefined && body.description !== undefined && allocation.vm_id === vmIdOf(allocation.attributes.mac);
     const attributes = { ...attributesOf(body), mac: losesMac ? null : mac };
-    // An allocation never loses its VM, but the old MAC must not find this address again.
+    // The VM ID of an allocation cannot be cleared, but it must change so that the old MAC does not find this address again.
     const vm_id = losesMac ? `${VM_PREFIX}${idOf(address)}` : (vmIdOf(mac) ?? (allocation.vm_id || null));
     const request = { vm_id, nic: undefined, attributes, force: true, precondition };
     return allocatedAddress(await this.#cases.allocations.adopt(scope, id, request));
@@ -136,7 +136,7 @@ export class Addresses {
   }
 }
 
-/** The first free offsets of a source that no unknown device uses. */
+/** Returns the first free offsets of a source, skipping addresses that an unknown device uses. */
 export function freeIn({ network, pool }: Source, limit: number, strangers: UseCases['strangers']): bigint[] {
   const free: bigint[] = [];
   const offsets = network.freeFor(pool);
@@ -197,8 +197,8 @@ function attributesOf({ description, dns_name, status, role }: AddressBody) {
 }
 
 /**
- * Proxmox deletes whatever has the address that it remembers. So clients may change only single addresses that no other program
- * manages, and the transaction checks that the owner is still the same.
+ * Checks that a client may change an address. Proxmox deletes an address that it remembers, whoever owns it now. So clients may change
+ * only single addresses that no other program manages, and the transaction checks that the owner is still the same.
  *
  * @throws PoolError `host_mismatch`
  */

@@ -1,3 +1,10 @@
+/*
+ * This folder presents the pool as NetBox objects. A prefix is a network or a container, and an IP range is a pool (prefixes.ts); an IP
+ * address is an allocation or a gateway (addresses.ts). Their integer IDs are computed, not stored (ids.ts). This file has the routes:
+ * each validates its body (requests.ts) or query (filters.ts), calls `Prefixes` or `Addresses`, and renders the result (views.ts,
+ * page.ts). A network is called posted if a NetBox client has created it, or has adopted it by posting its CIDR.
+ */
+
 import Router, { type RouterContext } from '@koa/router';
 import type { Middleware } from 'koa';
 import type { TenantTable } from '../../access/tenant-table.ts';
@@ -41,7 +48,7 @@ import {
 } from './views.ts';
 
 const PREFIX = '/netbox/api';
-/** The release whose shapes we imitate. The Terraform provider warns about those that it has not been tested with. */
+/** The NetBox release whose responses we imitate. The Terraform provider warns about releases that it has not been tested with. */
 const VERSION = { api: '4.4', full: '4.4.10' } as const;
 
 /** The operations of our own API whose permissions and rate limits apply. */
@@ -61,7 +68,7 @@ const AS = {
 export interface NetboxOptions {
   readonly cases: UseCases;
   readonly tenants: TenantTable;
-  /** Knows what other nodes have committed. */
+  /** `barrier` waits until this node has applied the commits of the other nodes. */
   readonly store: { barrier(): Promise<void> };
 }
 
@@ -83,7 +90,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   const prefixes = new Prefixes(cases, tenants);
   const addresses = new Addresses(cases, prefixes);
   const router = new Router({ sensitive: true });
-  /** @param run returns the body, if there is one; a string is JSON */
+  /** Registers a route. @param run returns the response body, if any; a string must already be JSON */
   const route = (method: string, path: string, operation: OperationId, run: (call: Call) => unknown) =>
     router.register(PREFIX + path, [method], async (ctx) => {
       const scope = await server.admit(ctx, operation);
@@ -258,7 +265,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
   return { prefix: PREFIX, errorHandler: errors(server), routes: withVersion };
 }
 
-/** A list of what is available has neither filters nor pages. @throws PoolError `invalid_request` */
+/** The lists of available addresses and prefixes support neither filters nor pages. @throws PoolError `invalid_request` */
 function refusePages(query: URLSearchParams): void {
   refuseFilters(query);
   if (query.has('offset')) throw invalid('offset', 'this list has no pages: use limit');
@@ -269,7 +276,7 @@ async function addedView({ root, select }: Call, added: readonly IpAddress[], is
   return isList ? await showAll(added, (address) => select(show(address))) : added.map(show)[0];
 }
 
-/** The URLs as the client knows them. It follows our links with its token, so behind a proxy these must keep HTTPS. */
+/** Returns the URLs as the client sees them. Clients follow our links with their token, so behind a proxy the links must keep HTTPS. */
 function urlsOf(ctx: RouterContext, server: Server): Pick<Call, 'url' | 'root'> {
   const named = `${ctx.get('X-Forwarded-Proto') === 'https' ? 'https' : ctx.protocol}://${ctx.host}`;
   const base = (URL.canParse(named) ? new URL(named).origin : 'http://localhost') + server.prefixOf(ctx);

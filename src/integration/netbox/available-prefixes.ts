@@ -8,8 +8,8 @@ import type { ChildBody } from './requests.ts';
 type Carving = UseCases['carving'];
 
 /**
- * The first free blocks of a container. A network has no children, so NetBox would list all of it. An empty list would make Ansible
- * report success, while this one makes it post, and get the reason.
+ * Returns the first free blocks of a container. For a network, which has no children, it returns the whole CIDR, as NetBox would. An
+ * empty list would make Ansible report success; this list makes it send a POST, whose error explains the problem.
  */
 export async function freeBlocksIn(carving: Carving, scope: Scope, parent: Prefix, limit: number): Promise<Cidr[]> {
   if (parent.kind === 'network') return [parent.cidr];

@@ -3,7 +3,7 @@ import { type ErrorCode, PoolError } from '../../errors.ts';
 import { setJson } from '../json.ts';
 import type { Server } from '../server.ts';
 
-/** Where NetBox's status differs from ours. pynetbox takes every 409 of a POST for a full prefix. */
+/** The HTTP statuses that differ from ours in NetBox. pynetbox interprets every 409 from a POST as a full prefix. */
 const STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   unauthorized: 403,
   pool_exhausted: 409,
@@ -17,7 +17,7 @@ const STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   ambiguous_vrf: 400,
 };
 
-/** NetBox's names for the fields that the use cases complain about. */
+/** NetBox's names for the fields that our errors refer to. */
 const FIELDS: ReadonlyMap<string, string> = new Map([
   ['ip', 'address'],
   ['gateway', 'address'],
@@ -53,7 +53,7 @@ function textOf({ code, message, details }: PoolError): string {
   return code === 'address_taken' ? `Duplicate IP address found: ${message}` : message;
 }
 
-/** The one object that has an ID. @throws PoolError `route_not_found`; `conflict` rather than a guess between two */
+/** Returns the only object that matches an ID. @throws PoolError `route_not_found` if there is none; `conflict` if there are two */
 export function only<T>([first, second]: readonly T[]): T {
   if (first === undefined) throw new PoolError('route_not_found', 'Not found.');
   if (second === undefined) return first;

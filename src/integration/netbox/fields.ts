@@ -1,6 +1,6 @@
 import { invalid } from '../../api/fields.ts';
 
-/** The parameters that say how to show a result. `exclude` names only `config_context`, which none of our objects has. */
+/** The query parameters that format a result instead of filtering it. `exclude` applies only to `config_context`, which we lack. */
 export const PRESENTATION: readonly string[] = [
   'limit',
   'offset',
@@ -12,7 +12,7 @@ export const PRESENTATION: readonly string[] = [
   'format',
 ];
 
-/** What NetBox shows with `brief`, of all kinds of objects together. */
+/** The fields that NetBox shows with `brief`, for all kinds of objects combined. */
 const BRIEF: readonly string[] = [
   ...['id', 'url', 'display', 'family', 'description'],
   ...['address', 'prefix', '_depth', 'start_address', 'end_address', 'name', 'rd'],

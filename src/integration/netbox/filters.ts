@@ -17,14 +17,14 @@ import { hasLengthOf, type Host, hostField, PREFIX_STATUSES, ROLES, STATUSES } f
 type Test<T> = (row: T) => boolean;
 /** Which addresses of a network match: all, none, or those that pass a test. */
 type Match = boolean | Test<IpAddress>;
-/** By name, what turns a value into a test. */
+/** The filters of a list by name. Each turns a value into a test. */
 type Filters<T> = Readonly<Record<string, (text: string) => T>>;
 
 const MAX_VALUES = 100;
 
 const has = (text: string | undefined, part: string) => (text ?? '').toLowerCase().includes(part.toLowerCase());
 
-/** NetBox clears the host bits of a prefix in a filter, and reads an address as a prefix of its own. */
+/** Parses a prefix in a filter. Like NetBox, it clears the host bits, and reads a plain address as a /32 or /128. */
 function maskedField(field: string, text: string): Cidr {
   const address = parseAddress(text);
   if (address) return { family: address.family, base: address.value, prefixLength: BITS[address.family] };
@@ -93,7 +93,7 @@ const PREFIX_FILTERS: Filters<Test<Prefix>> = {
   status: oneOf('status', Object.keys(PREFIX_STATUSES), (text) => (prefix: Prefix) => prefixStatusOf(prefix) === text),
   q: (text) => {
     const address = parseAddress(text);
-    // Proxmox refuses to add a subnet that it finds this way, so it must not find a network before it has posted it.
+    // Proxmox refuses to add a subnet that this search finds, so a network must not be found until it has been posted.
     if (address) return (network) => contains(network.cidr, address) && isPosted(network);
     return ({ cidrText, settings }) => [cidrText, settings.name, settings.description].some((each) => has(each, text));
   },
@@ -184,16 +184,19 @@ export const rangeTest = (query: URLSearchParams) => testOf(query, RANGE_FILTERS
 export const vrfTest = (query: URLSearchParams) =>
   testOf<string>(query, { id: byId(vrfId), name: (text) => (name) => name === text });
 
-/** Other lists leave containers out, because clients allocate from the first prefix that they find around an address. */
+/**
+ * Whether a query asks for containers. Other queries omit them, because clients allocate from the first prefix that contains an
+ * address.
+ */
 export function asksForContainers(query: URLSearchParams): boolean {
   return query.has('id') || query.has('prefix') || query.getAll('status').includes('container');
 }
 
 export interface AddressQuery {
   readonly matchIn: (network: Network) => Match;
-  /** A filter of our own lists that passes every match, and spares most of the other allocations from being read. */
+  /** A prefilter for our own listing. It lets every match through, and avoids reading most other allocations. */
   readonly hints: ListFilter;
-  /** Whether it is Proxmox's search for one address. */
+  /** Whether the query is Proxmox's search for a single address. */
   readonly isExact: boolean;
 }
 

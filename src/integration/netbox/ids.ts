@@ -4,17 +4,17 @@ import type { Network } from '../../service/networks/networks.ts';
 // NetBox identifies everything by an integer. Ours are below 2^53 and are computed from the state, so nothing is stored, and
 // every node has the same ones. A change of these functions makes Terraform forget its addresses.
 
-/** Addresses whose IDs can be equal are a multiple of this apart. */
+/** Two addresses can have the same ID only if they are a multiple of this apart. */
 const STRIDE = 1n << 16n;
 const CHECK_BITS = 37;
 
 /**
- * The ID of an address that is in use since a time.
+ * Returns the ID of an address that has been in use since the given time.
  *
  *     | 37 bits: hash of the VRF and the address, plus the time | 16 bits: the end of the address |
  *
- * The low bits say where to look. The high bits tell the owners of an address apart: each allocation of it has a later time, so it
- * has another ID, unless it is later by an exact multiple of 2^37 ms (4.4 years).
+ * The low bits tell a lookup which addresses to probe. The high bits distinguish successive owners of an address: each allocation has a
+ * later time and so a different ID, unless it is later by an exact multiple of 2^37 ms (4.4 years).
  *
  * @param since milliseconds since 1970
  */
@@ -23,12 +23,12 @@ export function addressId(network: Network, offset: bigint, since: number): numb
   return Number(check * STRIDE + ((network.origin + offset) % STRIDE));
 }
 
-/** The first offset from `from` on whose address can have an ID. */
+/** Returns the first offset at or after `from` whose address has the same low 16 bits as the ID. */
 export function nextOffsetFor(id: number, { origin }: Network, from: bigint): bigint {
   return from + BigInt.asUintN(16, BigInt(id) - origin - from);
 }
 
-/** A generated ID of a network is a number already, which spares a search a hash for each network. */
+/** Returns the ID of a prefix. A generated network ID is already a number in base 36, which saves a hash per network in a search. */
 export function prefixId({ id }: Pick<Network, 'id'>): number {
   return /^net-[0-9a-z]{8}$/.test(id) ? Number.parseInt(id.slice(4), 36) + 1 : hashedId(id);
 }

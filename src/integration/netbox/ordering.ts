@@ -5,7 +5,7 @@ import { type IpRange, type Prefix, prefixStatusOf } from './prefixes.ts';
 
 // The fields by which each list can be ordered.
 
-/** IPv4 comes before IPv6. */
+/** Returns a sort key for an address, with IPv4 before IPv6. */
 const positionOf = ({ cidr }: Prefix, address: bigint) => (BigInt(cidr.family) << 128n) + address;
 
 export const ADDRESS_KEYS: Keys<IpAddress> = {

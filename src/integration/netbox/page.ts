@@ -6,18 +6,18 @@ import { namesIn, type Select } from './fields.ts';
 /** NetBox's defaults. */
 const PAGE_SIZE = 50;
 const MAX_PAGE_SIZE = 1000;
-/** The cost of showing a row, whose IDs are hashes; see {@link TimeSlicer.isDue}. */
+/** The cost of rendering a row, which includes hashing its IDs; see {@link TimeSlicer.isDue}. */
 const SHOW = 200;
-/** The cost of reading a field to sort by, which may be such an ID. */
+/** The cost of reading a sort key, which may be a hashed ID. */
 const KEY = 40;
-/** A page of an ordered list keeps all rows before it in memory. */
+/** The limit on `offset` in an ordered list, because all rows before the page are kept in memory. */
 const MAX_ORDERED = 100_000;
 
 type Key = string | number | bigint;
-/** By the name of a field, what a row is sorted by. */
+/** The function that returns a row's sort key, for each field name. */
 export type Keys<T> = Readonly<Record<string, (row: T) => Key>>;
 
-/** What a page needs to know of its request. */
+/** The parts of a request that a page needs. */
 interface Request {
   readonly url: URL;
   readonly select: Select;
@@ -26,13 +26,13 @@ interface Request {
 
 /** The part of a list that a request asks for with `limit`, `offset`, and `ordering`, and the length of the whole list. */
 export class Page<T> {
-  /** How many rows the list has had so far. */
+  /** The number of rows of the list that have been added so far. */
   count = 0;
   readonly #limit: number;
   readonly #offset: number;
   readonly #order: readonly { readonly keyOf: Keys<T>[string]; readonly sign: number }[];
   readonly #request: Request;
-  /** The rows of the page. With an order, all rows that may still be on it or before it. */
+  /** The rows of the page. In an ordered list, these are all rows that may still end up on the page or before it. */
   #rows: { readonly row: T; readonly keys: readonly Key[] }[] = [];
 
   /** As in NetBox, `ordering` ignores unknown fields. @throws PoolError `invalid_request` */
@@ -55,12 +55,12 @@ export class Page<T> {
     return !this.#isOrdered && this.count >= this.#end;
   }
 
-  /** Whether the page needs one of the next rows, up to a position in the list. */
+  /** Whether the page needs any of the rows from the current position up to position `end`. */
   wantsAnyBefore(end: number): boolean {
     return this.#isOrdered || (!this.isFull && end > this.#offset);
   }
 
-  /** Takes the next rows of the list. */
+  /** Adds the next rows of the list. */
   async add(rows: readonly T[]): Promise<this> {
     const start = this.#offset - this.count;
     this.count += rows.length;
@@ -106,12 +106,12 @@ export class Page<T> {
   }
 }
 
-/** @param fallback without the parameter; 0 means as many as possible @throws PoolError `invalid_request` */
+/** Reads the `limit` parameter, in which 0 means the maximum. @param fallback the default @throws PoolError `invalid_request` */
 export function limitOf(query: URLSearchParams, fallback = PAGE_SIZE): number {
   return Math.min(wholeField('limit', query.get('limit') ?? String(fallback)) || MAX_PAGE_SIZE, MAX_PAGE_SIZE);
 }
 
-/** A list as JSON. Other requests are served meanwhile. */
+/** Renders a list as JSON, in time slices so that other requests are served meanwhile. */
 export async function showAll<T>(rows: readonly T[], show: (row: T) => object): Promise<string> {
   const texts = await new TimeSlicer().run(mapStepwise(rows, SHOW, (row) => JSON.stringify(show(row))));
   return `[${texts.join(',')}]`;

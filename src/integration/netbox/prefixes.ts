@@ -23,11 +23,14 @@ import {
   vrfIdOf,
 } from './requests.ts';
 
-/** The start of the names of the pools that clients have posted. */
+/** The name prefix of the pools that clients have posted. */
 const POOL_PREFIX = 'netbox-';
-/** Such a name ends in the range's first ID in base 36. The present ID may differ, because it changes with the network's ID. */
+/**
+ * Matches the name of a posted pool, which ends in the range's original ID in base 36. The current ID may differ, because it depends on
+ * the network's ID.
+ */
 const POSTED_POOL = new RegExp(`^${POOL_PREFIX}[12][0-9a-z]{10}$`);
-/** The limit of our own API. */
+/** The maximum number of pools in a network, as in our own API. */
 const MAX_POOLS = 64;
 
 type NetworkSpec = Parameters<Networks['update']>[2];
@@ -65,7 +68,7 @@ export class Prefixes {
     return (await this.#all(scope, (each) => each.kind === 'network' && test(each))) as Network[];
   }
 
-  /** As {@link where}, followed by containers. A network hides those with its CIDR, because clients expect one result for a CIDR. */
+  /** Like {@link where}, but appends containers. A network hides a container with the same CIDR, because clients expect one result. */
   async withContainers(scope: Scope, test: (prefix: Prefix) => boolean): Promise<Prefix[]> {
     const all = await this.#all(scope, test);
     const networks = all.filter(({ kind }) => kind === 'network');
@@ -84,7 +87,7 @@ export class Prefixes {
     throw invalid('prefix', `${prefix.cidrText} is a container: allocate from one of the prefixes in it`);
   }
 
-  /** The network of an address that a client writes. @throws PoolError `invalid_request`, `ambiguous_vrf` */
+  /** Returns the network that contains an address from a request body. @throws PoolError `invalid_request`, `ambiguous_vrf` */
   async around(scope: Scope, field: string, host: Host, vrf: number | undefined): Promise<Network> {
     const found = await this.#inVrf(scope, vrf, ({ cidr }) => contains(cidr, host));
     if (found.length === 0)
@@ -94,7 +97,7 @@ export class Prefixes {
     throw invalid(field, `it must have the length of its prefix, ${network.cidrText}`);
   }
 
-  /** @param vrf undefined: in any */
+  /** @param vrf the ID of a VRF, or undefined for all VRFs */
   #inVrf(scope: Scope, vrf: number | undefined, test: (network: Network) => boolean): Promise<Network[]> {
     return this.where(scope, (each) => test(each) && (vrf === undefined || vrfId(each.vrf) === vrf));
   }
@@ -154,8 +157,8 @@ export class Prefixes {
   }
 
   /**
-   * Deletes a network that a client has created, if it has no addresses. One that was adopted stays, because others may rely on it,
-   * and gets its own gateway back unless it has addresses.
+   * Deletes a network that a client has created, if it has no addresses. An adopted network is kept, because others may rely on it, and
+   * gets its original gateway back unless it has addresses.
    */
   async remove(scope: Scope, network: Network): Promise<void> {
     requirePosted(network, 'delete it with ippool network delete');
@@ -181,7 +184,7 @@ export class Prefixes {
     return only(await this.ranges(scope, ({ network, pool }) => rangeId(network, pool.settings.range) === id));
   }
 
-  /** Adds a pool, unless there is one with these ends. Addresses that are in use there stay. */
+  /** Adds a pool, unless one with the same start and end exists. Addresses that are already allocated in the range are kept. */
   async addRange(scope: Scope, body: RangeBody): Promise<IpRange> {
     const [start, end] = [hostField('start_address', body.start_address), hostField('end_address', body.end_address)];
     const network = await this.around(scope, 'start_address', start, vrfIdOf(body));
@@ -202,7 +205,10 @@ export class Prefixes {
     return only(same());
   }
 
-  /** Keeps a pool that an operator created. In a network that a client created, it still reports success, so that Proxmox can delete its subnet. */
+  /**
+   * Deletes a posted pool. A pool that an operator created is kept; in a posted network the call still reports success, so that Proxmox
+   * can delete its subnet.
+   */
   async removeRange(scope: Scope, { network, pool }: IpRange): Promise<void> {
     if (!POSTED_POOL.test(pool.settings.name)) {
       requirePosted(network, 'change its pools with ippool network update');
@@ -213,7 +219,7 @@ export class Prefixes {
     }));
   }
 
-  /** Proxmox adds a new gateway before it deletes the old one, which nobody else may get in between. */
+  /** Sets a new gateway. Proxmox adds it before deleting the old one, so the old address is reserved in the meantime. */
   async addGateway(scope: Scope, network: Network, gateway: Host): Promise<void> {
     const { reservations } = this.#cases;
     const { cidr, origin, id } = network;
@@ -265,14 +271,18 @@ export class Prefixes {
   }
 }
 
-/** NetBox has no prefixes that are planned or blocked. */
+/** Returns a prefix's status in NetBox's terms. NetBox has no `planned` or `blocked`, so these become `reserved`. */
 export function prefixStatusOf({ kind, settings }: Prefix): string {
   if (kind === 'container') return kind;
   const status = statusOf(settings);
   return status === 'planned' || status === 'blocked' ? 'reserved' : status;
 }
 
-/** Undefined if the client sends the status that it sees, so that a planned network stays planned. @throws PoolError `invalid_request` */
+/**
+ * Returns the status to set. It is undefined if the client sends back the status that it sees, so that a planned network stays planned.
+ *
+ * @throws PoolError `invalid_request`
+ */
 function newStatusOf(prefix: Prefix, { status }: PrefixChange): NetworkSpec['status'] {
   if (!status || status === prefixStatusOf(prefix)) return undefined;
   if (prefix.kind === 'network' && status !== 'container') return status as NetworkSpec['status'];
@@ -295,7 +305,8 @@ export function refuseOtherVrf({ vrf, cidrText }: Prefix, body: Pick<PrefixChang
 }
 
 /**
- * A PATCH with `"vrf":null` asks for a move to the global table. In a PUT, that is only what Terraform sends if no VRF is configured.
+ * Refuses a PATCH with `"vrf":null` that would move a prefix to the global table. A PUT is not checked, because Terraform sends null
+ * whenever no VRF is configured.
  *
  * @throws PoolError `invalid_request`
  */
@@ -322,10 +333,10 @@ function requirePosted(network: Prefix, remedy: string): void {
 }
 
 /**
- * Which of some networks with the same addresses a request without a VRF means. Proxmox means the one that it has posted, and other
- * clients mean the global table. An address that is recorded in the wrong one would be allocated again in the right one.
+ * Chooses among networks with the same addresses when a request names no VRF. Proxmox means the network that it has posted, and other
+ * clients mean the global table. An address that is recorded in the wrong network would be allocated again in the right one.
  *
- * @throws PoolError `ambiguous_vrf` if the two differ, or neither decides
+ * @throws PoolError `ambiguous_vrf` if these two rules disagree, or neither selects a single network
  */
 export function impliedOf(networks: readonly Network[]): Network {
   const candidates = networks.some(isPosted) ? networks.filter(isPosted) : networks;
@@ -341,8 +352,8 @@ export function rangesOf(network: Network): IpRange[] {
 }
 
 /**
- * The offsets of the gateway, and of previous ones that have not been deleted. The gateway that an adopted network had before is left
- * out, because Proxmox does not know it, and deletes no subnet with more than one address.
+ * Returns the offsets of the gateway, and of previous gateways that the client has not deleted yet. The original gateway of an adopted
+ * network is left out, because Proxmox does not know it, and refuses to delete a subnet with more than one address.
  */
 export function gatewaysOf(network: Network): bigint[] {
   const gateway = innerGateway(network);
@@ -353,7 +364,7 @@ export function gatewaysOf(network: Network): bigint[] {
   return [...new Set([...current, ...previous])];
 }
 
-/** A reservation that expires, or that is for a VM or a host, could let a guest get the address of a router. */
+/** Whether an offset is permanently reserved. A reservation that expires, or is for a VM or a host, could let a guest get the address. */
 function isReservedForGood({ reservations }: Network, offset: bigint): boolean {
   return [...reservations.values()].some(
     (each) =>
@@ -378,7 +389,7 @@ function refuseUnusable(network: Network, first: bigint, last: bigint): void {
   throw invalid('start_address', `${network.cidrText} can allocate no address of this range (${cause}): ${remedy}`);
 }
 
-/** The IDs of their reservations, by offset. */
+/** Returns the IDs of the reservations of previous gateways, by offset. */
 function previousGatewaysOf({ reservations }: Network): Map<bigint, string> {
   const kept = [...reservations.values()].filter(({ kind }) => kind === 'previous_gateway');
   return new Map(kept.map(({ first, id }) => [first, id]));

@@ -8,7 +8,7 @@ import { enclosingNetwork } from '../../net/cidr.ts';
 import type { Network } from '../../service/networks/networks.ts';
 import { vrfId } from './ids.ts';
 
-/** The choices of an address, with their labels. */
+/** The statuses of an address, with their labels. */
 export const STATUSES = {
   active: 'Active',
   reserved: 'Reserved',
@@ -33,9 +33,9 @@ export const ROLES = {
   carp: 'CARP',
 } as const;
 
-/** Objects in one request. They are decided in one turn of the event loop. */
+/** The maximum number of objects in a request. They are all decided in one turn of the event loop. */
 const MAX_ITEMS = 256;
-/** What clients send back although it cannot be written. Ansible adds the `prefix` that it allocates from. */
+/** Read-only fields that clients send back, and that are ignored. Ansible adds the `prefix` that it allocates from. */
 const READ_ONLY: readonly string[] = ['id', 'url', 'display', 'family', 'created', 'last_updated', 'prefix'];
 
 const optional = <T extends Type.TSchema>(schema: T) => Type.Optional(nullable(schema));
@@ -115,7 +115,7 @@ export function checkAddresses(value: unknown): Checked<{ items: AddressBody[]; 
   return { value: { items, isList } };
 }
 
-/** Also refuses a value for a field that ippool does not store, which would be lost. */
+/** Returns a validator that also refuses values for fields that ippool does not store, because they would be lost. */
 function strictChecker<S extends Type.TObject>(schema: S): (value: unknown) => Checked<Type.Static<S>> {
   const check = checker(schema);
   const known = Object.keys(schema.properties);
@@ -144,7 +144,11 @@ function isEmpty(value: unknown): boolean {
   return !value || (typeof value === 'object' && Object.keys(value).length === 0);
 }
 
-/** The ID of the VRF that a body names. Terraform sends an object of empty values for none. @throws PoolError `invalid_request` */
+/**
+ * Returns the ID of the VRF that a body names. Terraform sends an object with empty values for no VRF.
+ *
+ * @throws PoolError `invalid_request`
+ */
 export function vrfIdOf({ vrf }: Pick<AddressBody, 'vrf'>): number | undefined {
   if (typeof vrf === 'number') return vrf || undefined;
   if (!vrf || Object.values(vrf).every(isEmpty)) return undefined;
@@ -159,7 +163,7 @@ export interface Host extends Address {
   readonly prefixLength: number | undefined;
 }
 
-/** Whether an address has no prefix length, that of its network, or that of the network's subnets. */
+/** Whether an address's prefix length is absent, or equals the length of the network or of its subnets. */
 export function hasLengthOf({ cidr, subnets }: Network, { prefixLength = cidr.prefixLength }: Host): boolean {
   return prefixLength === cidr.prefixLength || prefixLength === subnets?.length;
 }

@@ -17,11 +17,11 @@ import {
 import { allocationView, pageView, statusView } from './responses.ts';
 
 const PREFIX = '/ovn/v1';
-/** A probe: it responds with 200 even while the server loads. */
+/** The path of the status probe, which responds with 200 even while the server is loading. */
 export const OVN_STATUS_PATH = `${PREFIX}/status`;
 const MEMBERSHIP = `${PREFIX}/networks/:network/clusters/:cluster`;
 
-/** Where its statuses differ from ours: its client gives up after a 4xx, and tries again after a 503. */
+/** The HTTP statuses that differ from ours in this API. Its client gives up after a 4xx, and retries after a 503. */
 const STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   invalid_address: 409,
   conflict: 503,

@@ -8,15 +8,15 @@ import type { Range } from '../../net/range.ts';
 import type { Membership, Subnet } from '../../service/ovn/registrations.ts';
 import type { WorkloadRequest } from '../../service/ovn/workloads.ts';
 
-// What OVN-Kubernetes sends. Unknown members are ignored, because its contract may add some within a version.
+// The requests of OVN-Kubernetes. Unknown fields are ignored, because its API contract may add fields within a version.
 
-/** The pattern of the contract, and the length that Kubernetes allows for a name. */
+/** A network name: the pattern from the API contract, with the length that Kubernetes allows. */
 const NETWORK = /^[a-z0-9](?:[-a-z0-9]{0,251}[a-z0-9])?$/;
-/** The longest name that fits into the names of the VRF and the networks that follow from it. */
+/** The longest network name that still fits into the VRF name and the network names that are derived from it. */
 const LONGEST_NAME = 59;
-/** As the name of a token, and short enough for a tag. */
+/** A cluster name must be a valid token name, and short enough for a tag. */
 const CLUSTER = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,58}[A-Za-z0-9])?$/;
-/** Of a workload ID or an owner. Kubernetes makes them of a namespace, a name, and a UID, with up to 354 characters. */
+/** The maximum length of a workload ID or an owner. Kubernetes builds them from a namespace, a name, and a UID: up to 354 characters. */
 const LONGEST = 512;
 
 const texts = (what: string, maxItems: number) =>
@@ -58,7 +58,7 @@ export function toMembership({ network = '', cluster = '' }: Readonly<Record<str
   return { name: shortened(network), fullName: network, cluster };
 }
 
-/** A shortened name contains a dot, which no name of the contract does. */
+/** Shortens a long name with a hash. The result contains a dot, so it cannot equal a name that the contract allows. */
 function shortened(name: string): string {
   if (name.length <= LONGEST_NAME) return name;
   return `${name.slice(0, LONGEST_NAME - 17)}.${createHash('sha256').update(name).digest('hex').slice(0, 16)}`;
@@ -69,7 +69,7 @@ export function requireValidCluster({ cluster }: Membership): void {
   if (!CLUSTER.test(cluster)) throw invalid('cluster', 'it must be 1 to 60 letters, digits, and . _ -');
 }
 
-/** IPv4 first. @throws PoolError `invalid_request` */
+/** Returns the subnets of a registration, IPv4 first. @throws PoolError `invalid_request` */
 export function toSubnets(body: Type.Static<typeof Registration>): Subnet[] {
   const cidrs = oneOfEach(
     'subnets',
@@ -99,14 +99,14 @@ export function toWorkload(membership: Membership, body: Type.Static<typeof Allo
   const reference = `${membership.cluster}/${workload}`;
   const owner = body.owner === '' ? undefined : body.owner;
   const vm_id = owner === undefined ? vmIdOf('workload', reference) : vmIdOf('owner', owner);
-  // The prefix length that may follow an address is that of its subnet.
+  // An address may be followed by its subnet's prefix length, which is ignored.
   const addresses = (body.requested_ips ?? []).map((text) =>
     addressField('requested_ips', text.replace(/\/\d{1,3}$/, '')),
   );
   return { ...membership, workload, owner, vm_id, addresses: oneOfEach('requested_ips', addresses) };
 }
 
-/** A valid id of a VM that people recognize. Its digest tells apart the texts that look the same in it. */
+/** Returns a valid VM ID that people can recognize. The hash distinguishes texts that become equal when they are sanitized. */
 function vmIdOf(kind: 'workload' | 'owner', text: string): string {
   const digest = createHash('sha256').update(`${kind} ${text}`).digest('hex').slice(0, 24);
   return `${text.replaceAll(/[^\w.-]|^\W/g, '_').slice(0, 100)}~${digest}`;

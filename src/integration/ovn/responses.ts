@@ -19,8 +19,8 @@ export function allocationView(name: string, workload: string, located: readonly
 }
 
 /**
- * A page of the workloads of a cluster, in the order of their ids. It names no other cluster, so that a client that releases what
- * it does not know cannot harm one.
+ * Returns a page of a cluster's workloads, ordered by ID. It omits the references of other clusters, so that a client that releases
+ * unknown references cannot harm another cluster.
  *
  * @throws PoolError `invalid_request`
  */
