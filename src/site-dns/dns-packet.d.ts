@@ -8,7 +8,7 @@ declare module 'dns-packet' {
   }
   const packet: {
     readonly name: Codec;
-    /** The data of a record, after two bytes with its length. */
+    /** Returns the codec of a record's data, which is preceded by a two-byte length. */
     record(type: 'A' | 'AAAA' | 'PTR'): Codec;
     encode(message: { id: number; flags: number; questions: { name: string; type: string }[] }): Buffer;
   };

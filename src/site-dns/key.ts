@@ -5,7 +5,7 @@ export interface Key {
   readonly name: string;
   /** Such as hmac-sha256. */
   readonly algorithm: string;
-  /** An object that shows no bytes when it is logged. */
+  /** The secret as a KeyObject, which does not reveal its bytes when it is logged. */
   readonly secret: KeyObject;
 }
 
@@ -19,7 +19,7 @@ export function parseKey(text: string, path: string): Key {
     new PoolError('usage', `--dns-key-file ${path} ${cause}. Create a key with: tsig-keygen -a hmac-sha256 ippool`, {
       field: '--dns-key-file',
     });
-  // Base64 has slashes, so quoted text is skipped.
+  // Remove comments, but skip quoted text, because Base64 may contain `//`.
   const bare = text.replaceAll(/("[^"]*")|(?:#|\/\/).*|\/\*[^]*?\*\//g, '$1');
   const keys = [...bare.matchAll(/\bkey\s+"?((?:[\w-]{1,63}\.){0,8}[\w-]{1,63})\.?"?\s*\{([^}]*)\}/g)];
   if (keys.length > 1) throw refusal(`has ${keys.length} keys instead of one`);

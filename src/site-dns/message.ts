@@ -2,8 +2,8 @@ import { randomInt } from 'node:crypto';
 import packet from 'dns-packet';
 import { formatAddress, parseAddress } from '../net/address.ts';
 
-// DNS messages (RFC 1035) for transfers and updates. dns-packet encodes names and data. The records are framed here, because it has
-// neither the class NONE nor records without data, which updates need, and because a zone may have types that it cannot decode.
+// DNS messages (RFC 1035) for transfers and updates. dns-packet encodes names and data, but the records are framed here: the library
+// supports neither the class NONE nor records without data, which updates need, and a zone may have types that it cannot decode.
 
 const TYPES = { A: 1, NS: 2, CNAME: 5, SOA: 6, PTR: 12, TXT: 16, AAAA: 28, DNAME: 39, TSIG: 250 } as const;
 const TYPE_NAMES: ReadonlyMap<number, RecordType> = new Map(
@@ -36,7 +36,7 @@ export interface Update {
 export interface Response {
   /** Such as NOERROR or REFUSED. */
   readonly code: string;
-  /** The answers of the types above. */
+  /** The records of the answer section whose type is in `TYPES`. */
   readonly records: readonly DnsRecord[];
   /** The data of the TSIG record, and where that record begins. */
   readonly signature?: { readonly data: Buffer; readonly offset: number };
@@ -46,7 +46,7 @@ export function transferMessage(zone: string): Buffer {
   return packet.encode({ id: randomInt(2 ** 16), flags: 0, questions: [{ name: zone, type: 'AXFR' }] });
 }
 
-/** One message, which the server applies completely or not at all. */
+/** Builds one update message, which the server applies completely or not at all. */
 export function updateMessage(zone: string, updates: readonly Update[]): Buffer {
   const prerequisites = updates.flatMap((update) => update.prerequisites);
   const changes = updates.flatMap((update) => update.changes);

@@ -18,7 +18,7 @@ import type { Zone } from './zone.ts';
 type AddressEvent = IpAllocated | IpUpdated | IpAdopted | IpReleased;
 
 const ADDRESS_EVENTS: ReadonlySet<string> = new Set(['ip_allocated', 'ip_updated', 'ip_adopted', 'ip_released']);
-/** For the time slicer: the cost of one address, and of skipping one. */
+/** The costs for the time slicer: of processing an address, and of skipping one. */
 const [STEPS, SKIP_STEPS] = [100, 10] as const;
 
 /** The names of an address, and the target of its PTR record. */
@@ -38,7 +38,7 @@ export interface NamesOptions {
 /** Follows the names of the addresses in one VRF, and tells each zone which records it should have. */
 export class Names {
   readonly #options: NamesOptions;
-  /** The longest name first, so that a subzone takes precedence. */
+  /** The zones, longest name first, so that a subzone takes precedence. */
   readonly #zones: NamesOptions['zones'];
   readonly #byAddress = new Map<string, Published>();
   #domains = new Domains();
@@ -53,7 +53,7 @@ export class Names {
     this.#served = new ServedNetworks([], options.renumberings);
   }
 
-  /** Remembers events that have been applied. This is all that a commit pays. */
+  /** Queues events that have been applied. This is the only work that a commit does for DNS. */
   note(events: readonly DomainEvent[]): void {
     for (const event of events) {
       if (!ADDRESS_EVENTS.has(event.type)) this.#needsScan ||= networkIdsOf(event).length > 0 || isTenantEvent(event);
@@ -62,7 +62,7 @@ export class Names {
     }
   }
 
-  /** Resolves when the zones know of every event. Until then, a name that moves may be missing from both of its places. */
+  /** Resolves when all queued events have reached the zones. Until then, a name that moves may be missing at both addresses. */
   async settle(): Promise<void> {
     while (this.#settling !== undefined || this.#needsScan || this.#events.length > 0)
       await (this.#settling ??= this.#work().finally(() => (this.#settling = undefined)));
@@ -84,7 +84,7 @@ export class Names {
     }
   }
 
-  /** Every address that has a name, or should have one. Undefined stands for one that is skipped. */
+  /** Yields every address that has a name or should have one. It yields undefined for a skipped address, so that the caller can pause. */
   *#all(): Generator<string | undefined> {
     const { pool, vrf, renumberings } = this.#options;
     // eslint-disable-next-line ippool/no-unfiltered-vrf -- there is no caller: the operator has chosen this VRF
@@ -94,7 +94,7 @@ export class Names {
     for (const domain of this.#domains.all) this.#claim(domain);
     for (const { cidr } of named)
       this.#claim(reverseName({ family: cidr.family, value: cidr.base }, cidr.prefixLength));
-    // It looks up only the partners of a renumbering, and does so for every address.
+    // Pass only the networks in a renumbering: they are the only ones that it looks up, and it does so for every address.
     this.#served = new ServedNetworks(
       networks.filter(({ id }) => renumberings.partners.has(id)),
       renumberings,
@@ -148,7 +148,7 @@ export class Names {
     zone?.add(reverse, 'PTR', ptr);
   }
 
-  /** Claims the zones that can have names in a domain. */
+  /** Claims the zones that can contain names of a domain; see `Zone.claim`. */
   #claim(domain: string): void {
     for (const zone of this.#zones) if (isInDomain(domain, zone.name) || isInDomain(zone.name, domain)) zone.claim();
   }

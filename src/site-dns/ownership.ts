@@ -6,11 +6,11 @@ import { type DnsRecord, isText, type RecordType, txtData, type Update } from '.
 //     web1.vm.test.  TXT  "ippool-owner=site1" "10.88.0.2"
 
 const MARK = 'ippool-owner=';
-/** Seconds. Short, because an address can go to another VM at any time. */
+/** The TTL of the records, in seconds. It is short, because an address can go to another VM at any time. */
 const TTL = 60;
 /** BIND refuses more than 100 records of one type and name. */
 const MAX_ADDRESSES = 50;
-/** What decides whether a record may be added to a name. */
+/** The record types that decide whether a record may be added to a name. */
 const DECISIVE: readonly RecordType[] = ['TXT', 'A', 'AAAA', 'PTR', 'CNAME', 'NS'];
 
 /** The data of each record that a name should have, with its type. */
@@ -36,7 +36,7 @@ export interface NameState {
 export interface Site {
   /** Marks the records of this installation. */
   readonly owner: string;
-  /** The tenant of an address; undefined: it has none. */
+  /** Returns the tenant of an address, or undefined if it has none. */
   readonly tenantAt: (ip: string) => string | undefined;
 }
 
@@ -68,7 +68,7 @@ export function planName({ name, wanted, existing, isApex, hiddenBy }: NameState
   const foreign = existing.filter((record) => !own.includes(record) && !markers.includes(record) && !isOfZone(record));
   const conflict = missing.length > 0 ? conflictOf(name, foreign, hiddenBy) : undefined;
   const fitting = conflict === undefined ? missing.slice(0, Math.max(0, MAX_ADDRESSES - kept.length)) : [];
-  // All TXT records of a name have one TTL, so a marker must not bring its own.
+  // All TXT records of a name share one TTL, so a marker must use the existing TTL.
   const ttl = texts[0]?.ttl ?? TTL;
   const added = fitting.flatMap((record): DnsRecord[] => [record, { name, type: 'TXT', ttl, data: markerOf(record) }]);
   const crowded = `${name} has more than ${MAX_ADDRESSES} addresses, and the others are left out. Give the VMs different host names`;
@@ -82,8 +82,8 @@ export function planName({ name, wanted, existing, isApex, hiddenBy }: NameState
 }
 
 /**
- * Drops the aliases that a host name of their own tenant displaces. The others come last, so that a host name wins a name that no tenant
- * has yet.
+ * Drops each alias whose tenant also uses the name as a host name. The remaining aliases come last, so that a host name wins a name
+ * that no tenant holds yet.
  */
 export function withoutDisplaced(wanted: Wanted, aliases: ReadonlySet<string>, { tenantAt }: Site): Wanted {
   const hosts = [...wanted].filter(([ip]) => !aliases.has(ip));
@@ -91,7 +91,10 @@ export function withoutDisplaced(wanted: Wanted, aliases: ReadonlySet<string>, {
   return new Map([...hosts, ...[...wanted].filter(([ip]) => !tenants.has(tenantAt(ip)))]);
 }
 
-/** The tenants that may add addresses to a name: those whose records it has, while they still use it, or else the first that wants it. */
+/**
+ * Returns the tenants that may add addresses to a name. These are the tenants of its existing records, as long as one of them still
+ * wants the name, and otherwise the first tenant that wants it.
+ */
 function holdersOf(wanted: Wanted, own: readonly DnsRecord[], tenantAt: Site['tenantAt']): (string | undefined)[] {
   const present = own.map(({ data }) => tenantAt(data));
   if (present.length > 0) for (const ip of wanted.keys()) if (present.includes(tenantAt(ip))) return present;

@@ -12,7 +12,7 @@ import {
 } from './message.ts';
 import { Signer } from './tsig.ts';
 
-/** How long the server may be silent; milliseconds. */
+/** How long to wait for data from the server, in milliseconds. */
 const TIMEOUT_MS = 10_000;
 /** A message has at most 65,535 bytes, including its signature. */
 const MAX_UPDATE_BYTES = 64_000;
@@ -25,7 +25,7 @@ export interface ServerOptions {
   readonly now: () => number;
 }
 
-/** The primary server of the zones, over TCP. Every error has the cause and the remedy as its message. */
+/** A client of the zones' primary server, over TCP. The message of every error names the cause and the remedy. */
 export class DnsServer {
   readonly address: string;
   readonly #options: ServerOptions;
@@ -35,7 +35,7 @@ export class DnsServer {
     this.#options = options;
   }
 
-  /** The records of a zone (AXFR), a message at a time. They are verified only when the iteration has ended without an error. */
+  /** Yields the records of a zone (AXFR), one message at a time. Trust them only after the iteration has ended without an error. */
   async *transfer(zone: string, signal: AbortSignal): AsyncGenerator<readonly DnsRecord[]> {
     // A transfer begins and ends with the SOA record.
     let soas = 0;
@@ -82,7 +82,7 @@ export class DnsServer {
     }
   }
 
-  /** Yields the messages of the response until the caller has enough. */
+  /** Sends a request, and yields the messages of the response until the caller stops iterating. */
   async *#send(request: Buffer, signal: AbortSignal): AsyncGenerator<Buffer> {
     const { host, port } = this.#options;
     const socket = addAbortSignal(signal, connect({ host, port, timeout: TIMEOUT_MS }));

@@ -1,3 +1,10 @@
+/*
+ * This folder publishes the names of VMs on the site's DNS server, by signed dynamic updates (RFC 2136). `SiteDns` does this only on
+ * the leader. `Names` follows the pool's events and tells each `Zone` which records it should have. A `Zone` compares these with a copy
+ * from a zone transfer, plans the update of each name that differs (ownership.ts), and sends the updates through `DnsServer`
+ * (server.ts). message.ts encodes the messages, and tsig.ts signs them.
+ */
+
 import { setMaxListeners } from 'node:events';
 import type { DnsStatus } from '../api/schemas/dns.ts';
 import { sleep } from '../retry.ts';
@@ -9,7 +16,7 @@ import { Zone, type ZoneOptions } from './zone.ts';
 
 /** How long changes are collected before they are sent; milliseconds. */
 const TICK_MS = 200;
-/** How long a stop waits for the last changes; milliseconds. The next start delivers the rest. */
+/** How long shutdown waits for the last changes to be sent, in milliseconds. The next start sends the rest. */
 const FINISH_MS = 1000;
 
 export interface SiteDnsOptions
@@ -22,7 +29,7 @@ export interface SiteDnsOptions
   readonly isLeader: () => boolean;
 }
 
-/** What a node knows while it is the leader. */
+/** The state that a node keeps while it is the leader. */
 interface Term {
   readonly names: Names;
   readonly zones: readonly Zone[];
@@ -50,12 +57,12 @@ export class SiteDns {
     void this.sync();
   }
 
-  /** Takes note of a delivery that has been applied. */
+  /** Queues the events of a delivery that has been applied. */
   add({ events }: Delivered): void {
     this.#term?.names.note(events);
   }
 
-  /** Does what is due in each zone, independently of the others. Never rejects. */
+  /** Runs the pending updates and comparisons of each zone, independently of the other zones. Never rejects. */
   async sync(): Promise<void> {
     if (!this.#options.isLeader()) {
       this.#resign();
@@ -77,7 +84,7 @@ export class SiteDns {
     clearInterval(this.#timer);
     const term = this.#term;
     if (!term) return;
-    // The first call may only join a run that began before the last change.
+    // Sync twice, because the first call may only join a run that began before the last change.
     void this.sync()
       .then(() => (term.end.signal.aborted ? undefined : this.sync()))
       .then(() => this.#resign());
@@ -89,7 +96,7 @@ export class SiteDns {
     const { server, owner, log, zones: list } = this.#options;
     const end = new AbortController();
     const { signal } = end;
-    setMaxListeners(0, signal); // a connection for each zone
+    setMaxListeners(0, signal); // each zone's connection adds a listener
     const slicer = () => new TimeSlicer(() => signal.aborted);
     const settle = () => names.settle();
     const tenantAt = (ip: string) => names.tenantAt(ip);

@@ -14,7 +14,7 @@ const MAX_UNSIGNED = 99;
 export class Signer {
   readonly #key: Key;
   readonly #now: () => number;
-  /** What the next signature covers besides its own message: the previous signature, and the unsigned messages since. */
+  /** The data that the next signature covers besides its own message: the previous signature, and the unsigned messages since. */
   #covered: Buffer[] = [];
   #hasVerified = false;
 

@@ -34,24 +34,24 @@ export class Zone {
   readonly name: string;
   readonly #options: ZoneOptions;
   readonly #wanted = new Map<string, Map<string, 'A' | 'AAAA' | 'PTR'>>();
-  /** Those of the wanted addresses for which a name is only an alias. */
+  /** For each name, the wanted addresses for which the name is only an alias. */
   readonly #aliases = new Map<string, Set<string>>();
-  /** Undefined before the first transfer, and after an error, which leaves the outcome of an update unknown. */
+  /** Our copy of the zone. It is undefined before the first transfer, and after an error, which leaves an update's outcome unknown. */
   #copy: Map<string, readonly DnsRecord[]> | undefined;
   /** The names to update, each with the time of its change, the oldest first. */
   readonly #pending = new Map<string, number>();
   readonly #problems = new Map<string, string>();
-  /** The names whose prerequisites the server has rejected: since the last transfer, and between that one and the one before. */
+  /** The names whose prerequisites the server has rejected since the last transfer, and (next field) in the period before that. */
   #rejected = new Set<string>();
   #rejectedBefore = new Set<string>();
   #error: string | undefined;
   #isClaimed = false;
-  /** The time of the oldest change that only a comparison can deliver. */
+  /** The time of the oldest change that will reach the server only with the next comparison. */
   #behindSince: number | undefined;
   /** The time of the oldest change in the update that is under way. */
   #sendingSince: number | undefined;
   #compareAt = 0;
-  /** How many runs in a row have ended with an error or an outdated copy, and how many comparisons with a problem. */
+  /** The number of consecutive runs that ended with an error or an outdated copy, and (next field) of comparisons with a problem. */
   #failures = 0;
   #problemRounds = 0;
   #running: Promise<void> | undefined;
@@ -76,7 +76,7 @@ export class Zone {
     };
   }
 
-  /** Notes that a network can have names in this zone. Until then the pool may be the wrong one, so no record is removed. */
+  /** Records that a network can have names in this zone. Until then no record is removed, because the pool may be the wrong one. */
   claim(): void {
     this.#isClaimed = true;
   }
@@ -99,7 +99,7 @@ export class Zone {
     this.#queue(name);
   }
 
-  /** Does what is due, unless it is already doing so. Never rejects. */
+  /** Sends the pending updates, and compares the zone if that is due. Joins a run that is in progress. Never rejects. */
   run(): Promise<void> {
     return (this.#running ??= this.#work()
       .catch((error: unknown) => this.#fail(error as Error))
@@ -203,7 +203,7 @@ export class Zone {
     return isCurrent;
   }
 
-  /** Halves a refused update until the names that cause the refusal are alone. @returns as {@link Zone.#flush} */
+  /** Sends updates. A refused batch is bisected to isolate the names that cause the refusal. @returns as {@link Zone.#flush} */
   async #send(plans: readonly (readonly [string, Plan])[]): Promise<boolean> {
     const { server, signal } = this.#options;
     const updates = plans.map(([, plan]) => plan).filter(({ changes }) => changes.length > 0);
@@ -215,7 +215,7 @@ export class Zone {
     for (const [name, { result, problem }] of plans) {
       if (isFailedPrerequisite(code)) {
         this.#rejected.add(name);
-        // The usual cause is an outdated copy. If a new transfer has not helped, it is a problem of this name.
+        // The usual cause is an outdated copy. If a new transfer has not helped, report a problem for this name.
         if (!this.#rejectedBefore.has(name)) return false;
       }
       this.#note(name, code === 'NOERROR' ? problem : refusalText(name, code));
