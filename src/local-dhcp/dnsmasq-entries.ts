@@ -39,9 +39,9 @@ export class DnsmasqEntries {
   readonly #finder: VmFinder;
   #served: ServedNetworks;
   #subnets = new Map<Network, Subnet>();
-  /** The MACs that different VMs share, from before their network enforced unique MACs. */
+  /** The MACs that several VMs share, because they were allocated before their network enforced unique MACs. */
   readonly #sharedMacs = new Map<Network, Set<string>>();
-  /** The NICs of the VMs that the current update has looked at, by tenant and ID; none for a VM without a primary NIC. */
+  /** Caches the NICs of VMs during one update, by tenant and ID. The list is empty for a VM without a primary NIC. */
   readonly #nics = new Map<string, readonly Nic[]>();
   #pending: AddressEvent[] = [];
   #needsRebuild = true;
@@ -145,7 +145,7 @@ export class DnsmasqEntries {
     return defaultRouteOf(nics, { vrf: network.vrf, ip: network.ipAt(offset) });
   }
 
-  /** The same ID is another VM if it belongs to another tenant, or repeats the name of a NIC in another VRF. */
+  /** Returns a VM's NICs. The same ID counts as a different VM in another tenant, or in another VRF if a NIC name occurs in both. */
   #nicsOf(vmId: string, tenant: string | undefined): Nic[] {
     const { pool, tenants, vrf } = this.#options;
     const all = pool.ofVm(vmId).filter(({ network }) => tenants.nameOf(network) === tenant);

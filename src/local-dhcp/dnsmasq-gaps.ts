@@ -3,7 +3,7 @@ import { unreachedText } from '../dnsmasq/keeper.ts';
 import type { Network } from '../pool/network.ts';
 import type { DnsmasqEntries, DnsmasqEntriesOptions } from './dnsmasq-entries.ts';
 
-/** How many shared MACs of a network, and how many VMs of a MAC, are named. The size of a header is limited. */
+/** The maximum number of shared MACs per network, and of VMs per MAC, in a warning. It is sent in a header, whose size is limited. */
 const MAX_LISTED = 3;
 
 /** A reason why some guests do not get a working address although dnsmasq runs. */

@@ -18,9 +18,9 @@ import { findGaps, type Gap } from './dnsmasq-gaps.ts';
 const WAIT_MS = 3000;
 
 const SLOW = `dnsmasq has not confirmed the change within ${WAIT_MS / 1000} s. Repeat an allocation to wait again`;
-/** For a limited token, which may learn neither the paths of the server nor the VMs of others. */
+/** The warning for a token with limited scope, which must not learn the server's paths or other users' VMs. */
 const GENERIC = 'Ask the operator of ippool, whose log has the cause';
-/** The size of a header is limited. The log has all warnings. */
+/** The maximum number of warnings in a response, because the size of a header is limited. The log has all of them. */
 const MAX_WARNINGS = 4;
 
 const SCOPE: Scope = { actor: 'ippool', requestId: 'dnsmasq' };
@@ -46,12 +46,12 @@ export class DnsmasqSync implements LocalDhcp {
   readonly #entries: DnsmasqEntries;
   readonly #options: DnsmasqEntriesOptions;
   readonly #log: Log;
-  /** By the scope of each request. */
+  /** The networks that each request has affected, keyed by the request's scope. */
   readonly #affected = new WeakMap<Scope, { readonly networks: Set<string>; isServed: boolean }>();
   #gaps: readonly Gap[] = [];
   #loggedNetworks: string | undefined;
   #hosts: Pick<Hosts, 'reserveAddresses'> | undefined;
-  /** What was wrong with the addresses of this machine after the last attempt to reserve them. */
+  /** The problems with this machine's addresses, as of the last attempt to reserve them. */
   #addressGaps: readonly Gap[] = [];
   #reserving = Promise.resolve();
   #isReserveQueued = false;
@@ -64,10 +64,10 @@ export class DnsmasqSync implements LocalDhcp {
     const before = () => {
       this.#entries.update();
       this.#logNetworks();
-      // Each request syncs, so those that arrive together share one look at the interfaces.
+      // Every request triggers a sync, so concurrent requests share one read of the network interfaces.
       if (!this.#isReserveQueued) this.#reserving = this.#reserving.then(() => this.#reserve());
       this.#isReserveQueued = true;
-      this.#updateGaps(); // a request that gives up waiting needs them, too
+      this.#updateGaps(); // a request whose wait times out needs the gaps too
     };
     this.#keeper = new Keeper(dnsmasq, {
       log,
@@ -78,7 +78,11 @@ export class DnsmasqSync implements LocalDhcp {
     });
   }
 
-  /** Repairs the files. Call it once the pool is loaded. @param hosts reserves the addresses of this machine, unless it is undefined */
+  /**
+   * Repairs the files. Call this once the pool is loaded.
+   *
+   * @param hosts reserves this machine's addresses; if undefined, none are reserved
+   */
   async start(hosts?: Pick<Hosts, 'reserveAddresses'>): Promise<void> {
     this.#hosts = hosts;
     await this.#keeper.start();
@@ -86,8 +90,8 @@ export class DnsmasqSync implements LocalDhcp {
   }
 
   /**
-   * Takes note of a delivery that has been applied, and leaves the work to a later turn of the event loop. It is not a listener of
-   * the feed, which would call it only after the request that must wait for it has continued.
+   * Queues the events of a delivery that has been applied, and leaves the work to a later turn of the event loop. This is not a
+   * listener of the feed, because the feed would call it too late: after the request that must wait for dnsmasq has resumed.
    */
   add({ events }: Delivered): void {
     if (this.#entries.note(events) && this.#keeper.isRunning) this.#keeper.schedule();
