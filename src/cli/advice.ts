@@ -8,7 +8,7 @@ import { plural } from './output/output.ts';
 // message from the code and the details. It never looks at the service's text, which may change.
 
 type Details = ApiError['details'];
-/** Returns undefined if the details are those of another error with the same code. */
+/** Writes the message for one error code. Returns undefined if it has no advice for these details, so the service's text is used. */
 type Writer = (details: Details, command: string, hasFlag: (name: string) => boolean) => string | undefined;
 
 const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
@@ -113,11 +113,11 @@ interface IncompleteList {
   readonly checked: number;
   /** The list is empty, and was compared with the VMs of one host. */
   readonly isEmptyHost: boolean;
-  /** VMs are missing on hosts of which the list names none. */
+  /** Some of the missing VMs are on hosts for which the list has no VM at all. */
   readonly hasOtherHosts: boolean;
 }
 
-/** Why `reconcile` does not trust a list of VMs. */
+/** Explains why `reconcile` does not trust a list of VMs. */
 export function incompleteListMessage({ missing, checked, isEmptyHost, hasOtherHosts }: IncompleteList): string {
   if (isEmptyHost) return 'The --live list is empty: if the host has no VMs, repeat with --host NAME --empty';
   const remedy = hasOtherHosts
@@ -126,7 +126,7 @@ export function incompleteListMessage({ missing, checked, isEmptyHost, hasOtherH
   return `The --live list is empty or lacks most VMs (${missing} of ${plural(checked, 'allocation')}): ${remedy}`;
 }
 
-/** The flags that are not named after their field. */
+/** Maps a request field to its flag, for flags that are not named after their field. */
 const FLAG_OF_FIELD: Readonly<Record<string, string>> = {
   vm_id: 'vm',
   vm_id_prefix: 'vm-prefix',
@@ -144,7 +144,7 @@ const FLAG_OF_FIELD: Readonly<Record<string, string>> = {
   types: 'event',
 };
 
-/** The flag that sets a field of the request; undefined if the command has none, or the message already has its name. */
+/** Returns the flag that sets a request field. Returns undefined if there is no such flag, or if it has the field's exact name. */
 function flagFor(field: unknown, { flags }: Pick<Command, 'flags'>): string | undefined {
   if (typeof field !== 'string') return undefined;
   const names = [field.replaceAll('_', '-'), FLAG_OF_FIELD[field]];

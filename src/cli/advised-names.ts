@@ -1,13 +1,13 @@
-// Puts names in the place of UUIDs in the commands that ippool advises.
+// Replaces the UUIDs of VMs with their host names in the commands that ippool suggests to the user.
 import type { Client } from '../client/client.ts';
 import { isUuid } from '../pool/uuid.ts';
 import { shellWord } from '../shell-quote.ts';
 import { vmIdOf } from './find-vm.ts';
 
-/** The commands that take a host name, each with its operand. */
+/** Matches a suggested command that also accepts a host name, and captures the command and its UUID. */
 const ADVICE = /\bippool (why|vm move|exemption add) ([\da-f-]{36})\b/gi;
 
-/** A name is used only if the command would find the same VM by it. */
+/** Replaces a UUID with a host name only if the suggested command would find the same VM by that name. */
 export class AdvisedNames {
   readonly #client: Client;
   readonly #names = new Map<string, string | undefined>();
@@ -29,13 +29,16 @@ export class AdvisedNames {
 
   async #safeNameOf(id: string): Promise<string | undefined> {
     const { hostname, vm_id } = await this.#client.vms.get(id);
-    // `why` would take anything else for a flag, a VMID, an address, or a MAC.
+    // A name must begin with a letter, or `why` could mistake it for a flag, a VMID, an address, or a MAC.
     if (!isUuid(id) || hostname === null || !/^[a-z][\w.-]*$/i.test(hostname)) return undefined;
     const found = hostname === vm_id ? vm_id : await vmIdOf(this.#client, hostname);
     return found === vm_id ? hostname : undefined;
   }
 
-  /** A change may be run with a wider token than this one, for which the name could mean another VM. Only such a token lists hosts. */
+  /**
+   * Whether this token sees all VMs; only such a token may list hosts. The user may run a suggested change with a more powerful token, for
+   * which the name could match a VM that this token cannot see.
+   */
   #seesAllVms(): Promise<boolean> {
     return this.#client.hosts.list().then(
       () => true,

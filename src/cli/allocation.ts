@@ -6,12 +6,12 @@ import type { Listed } from './output/table.ts';
 
 // How the command line shows an allocation.
 
-/** The address, range, or prefix. */
+/** Formats an allocation as its address, range, or prefix. */
 export function spanOf({ prefix, ip, end_ip }: NetworkAllocation): string {
   return prefix ?? (end_ip === undefined ? ip : `${ip}-${end_ip}`);
 }
 
-/** Every address of a range, because scripts loop over them; a prefix as it is. */
+/** Expands a range into its addresses, because scripts loop over them. A prefix is not expanded. */
 export function addressesOf({ prefix, ip, count }: NetworkAllocation): string[] {
   const first = parseAddress(ip);
   if (prefix !== undefined || !first) return [prefix ?? ip];
@@ -49,19 +49,19 @@ export function lastSeenFact(seen: LastSeen | undefined): [string, string | unde
   ];
 }
 
-/** `vm-1`, or `vm-1/eth1` for a NIC with a name. */
+/** Formats the owner as `vm-1`, or as `vm-1/eth1` if the NIC has a name. */
 export function ownerOf({ vm_id, nic }: { readonly vm_id: string | null; readonly nic: string }): string {
   return `${vm_id ?? ''}${nic === '' ? '' : `/${nic}`}`;
 }
 
-/** Characters to which a narrow terminal may shorten the id of a VM: a UUID stays whole, because people copy it. */
+/** The minimum width of a column of VM IDs in a narrow terminal. A UUID is never shortened, because people copy it. */
 export const VM_WIDTH = 36;
 
 export const ALLOCATIONS: Listed<NetworkAllocation> = {
   none: 'No allocations found.',
   nameOf: ({ id }) => id,
   columns: [
-    // Dim also where the terminal is too narrow for the status.
+    // The address is dimmed too, because a narrow terminal may drop the status column.
     {
       name: 'ip',
       head: 'IP',
@@ -69,7 +69,7 @@ export const ALLOCATIONS: Listed<NetworkAllocation> = {
       cell: spanOf,
       color: ({ status }) => (status === 'allocated' ? undefined : 'dim'),
     },
-    // The id of an IPv4 address stays whole.
+    // The minimum width fits the ID of an IPv4 allocation.
     { name: 'id', head: 'ID', rank: 3, shrinksTo: 17, cell: ({ id }) => id },
     { name: 'vm_id', head: 'VM', rank: 2, shrinksTo: VM_WIDTH, cell: ownerOf, exact: ({ vm_id }) => vm_id ?? '' },
     { name: 'hostname', head: 'Hostname', rank: 4, shrinksTo: 16, cell: ({ hostname }) => hostname },
@@ -102,7 +102,7 @@ export const ALLOCATIONS: Listed<NetworkAllocation> = {
   ],
 };
 
-/** A list of its own, because scripts count the columns of {@link ALLOCATIONS}. */
+/** Adds the columns for `list --seen`. They are not part of {@link ALLOCATIONS}, because scripts rely on its column positions. */
 export const SEEN_ALLOCATIONS: Listed<NetworkAllocation> = {
   ...ALLOCATIONS,
   columns: [
@@ -125,19 +125,19 @@ export const SEEN_ALLOCATIONS: Listed<NetworkAllocation> = {
   ],
 };
 
-/** Adds the hypervisor. This is only for a terminal, because scripts count the columns. */
+/** Adds a column for the hypervisor. Use it only for a terminal, because scripts rely on the column positions. */
 export function withHosts(listed: Listed<NetworkAllocation>): Listed<NetworkAllocation> {
   const after = listed.columns.findIndex(({ name }) => name === 'hostname') + 1;
   const column = { name: 'host', head: 'Host', rank: 8, cell: ({ host }: NetworkAllocation) => host ?? '' };
   return { ...listed, columns: listed.columns.toSpliced(after, 0, column) };
 }
 
-/** `2026-01-31T12:00Z`: no space, so that awk sees one word. */
+/** Shortens a time to the form `2026-01-31T12:00Z`. The result has no space, so awk sees one field. */
 export function minuteOf(time: string | null): string {
   return time === null ? '' : `${time.slice(0, 16)}Z`;
 }
 
-/** Without milliseconds. */
+/** Removes the milliseconds from a time. */
 export function secondOf(time: string): string {
   return time.replace(/\.\d+Z$/, 'Z');
 }

@@ -16,7 +16,7 @@ import { warnOfNamesakesIn } from './namesakes.ts';
 import { startProgress } from './output/progress.ts';
 import { oneLine } from './output/printable.ts';
 
-/** Requests of one call: enough to share a write to the disk, few enough for a progress bar that moves. */
+/** Rows per API call: enough to share one disk write, and few enough to keep the progress bar moving. */
 const SLICE = 500;
 
 interface Row {
@@ -67,7 +67,7 @@ export async function allocateRows(context: Context, file: string): Promise<numb
   return report(context, { file, source, vms }, outcomes);
 }
 
-/** Reads a file, and warns of the rows that are not taken as they are. @throws PoolError `usage`, `import_refused` */
+/** Reads the file, and warns about rows that were changed or left out. @throws PoolError `usage`, `import_refused` */
 async function readRequests({ input, out }: Context, file: string): Promise<FileRows> {
   const warn = (text: string) => out.warn(text);
   const source = await openImportFile({ file, purpose: 'allocate', choices: choicesOf(input), warn });
@@ -92,7 +92,7 @@ async function send({ client, out }: Context, rows: readonly Row[], atomic: bool
       progress.advance(slice.length);
     }
   } catch (error) {
-    // All or none: one refused row refuses them all.
+    // With --atomic, one refused row fails the whole call, and the error has the index of that row.
     const row = atomic && error instanceof ApiError ? rows[Number(error.details.index)] : undefined;
     if (!row || !(error instanceof ApiError)) throw error;
     return [{ line: row.line, refusal: `${refusalOf(error)}. Nothing was allocated` }];
@@ -105,7 +105,7 @@ async function send({ client, out }: Context, rows: readonly Row[], atomic: bool
 interface Origin {
   readonly file: string;
   readonly source: FileRows;
-  /** The VM of each line. */
+  /** The VM ID of each row, by line number. */
   readonly vms: ReadonlyMap<number, string>;
 }
 
@@ -132,7 +132,7 @@ function refusalOf(error: ApiError): string {
   return `${messageOf(error, { words: 'allocate', flags: [] })} (${error.code})`;
 }
 
-/** Adds what the flags say about the network to a row that does not say it. */
+/** Fills in the network and the VRF from the flags, unless the row has its own. */
 function withPlace(item: BulkItem, { network, vrf }: { readonly network: string; readonly vrf: string | undefined }) {
   const isNamed = [item.network, item.network_id, item.cidr].some((text) => text !== undefined && text !== null);
   return { ...item, ...(isNamed ? {} : { network }), ...(vrf === undefined || item.vrf ? {} : { vrf }) };

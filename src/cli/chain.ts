@@ -1,4 +1,4 @@
-// Finds the chain of a VM, and adds what its host knows, for `ippool why`.
+// For `ippool why`: fetches a VM's chain of checks (its "links"), and adds the results of checks made on the VM's host.
 import type { Chain } from '../api/schemas/why.ts';
 import { ApiError, type Client, type Vm } from '../client/client.ts';
 import { PoolError } from '../errors.ts';
@@ -9,10 +9,16 @@ import type { Diagnosis } from './doctor/diagnosis.ts';
 import type { Probe } from './doctor/vm-probes.ts';
 import { formerVmIdOf, shownVmIdOf } from './find-vm.ts';
 
-/** How many VMs a message names. */
+/** The maximum number of VMs that an error message lists. */
 const MAX_NAMED = 5;
 
-/** @param text an ID, which always wins, or a name, a VMID, an address, or a MAC @throws PoolError `allocation_not_found` */
+/**
+ * Finds a VM, and returns its chain.
+ *
+ * @param text a VM's ID, name, VMID, address, or MAC; a match by ID takes precedence
+ *
+ * @throws PoolError `allocation_not_found`
+ */
 export async function findChain(client: Client, text: string, vrf: string | undefined): Promise<Chain> {
   const mac = parseMac(text);
   const filter = parseAddress(text) ? { ip: text } : mac === undefined ? undefined : { mac };
@@ -24,7 +30,7 @@ export async function findChain(client: Client, text: string, vrf: string | unde
     const message = `Several VMs have ${text} (${vm_ids.join(', ')}): use the ID of one`;
     throw new PoolError('allocation_not_found', message, { ...filter, vm_ids });
   }
-  // The service may know the MAC from a refused start.
+  // If no allocation has the MAC, ask by the MAC itself: the service may know it from a refused start.
   const [id = mac] = owners;
   if (id !== undefined) return client.vms.why(id, { vrf });
   throw new PoolError('allocation_not_found', `No VM has ${text}: see ippool address ${text}`, filter);
@@ -33,7 +39,7 @@ export async function findChain(client: Client, text: string, vrf: string | unde
 async function chainNamed(client: Client, text: string, vrf: string | undefined): Promise<Chain> {
   const id = await shownVmIdOf(client, text, vrf);
   const chain = await client.vms.why(id, { vrf }).catch((error: unknown) => {
-    // A name such as `Windows 11` is no valid ID, but its start may have been refused.
+    // A name such as `Windows 11` is not a valid ID. Retry with the host name derived from it, which may match a refused start.
     const hostname = nearestHostName(id);
     if (!(error instanceof ApiError) || error.status !== 400 || hostname === undefined) throw error;
     return client.vms.why(hostname, { vrf });
@@ -43,7 +49,7 @@ async function chainNamed(client: Client, text: string, vrf: string | undefined)
   return deleted === text ? chain : client.vms.why(deleted, { vrf });
 }
 
-/** Adds findings about the firewall of the VM's host to the link of that host. */
+/** Inserts the firewall findings of the VM's host after the chain's `host` links. */
 export function withFirewall(chain: Chain, findings: readonly Diagnosis[]): Chain {
   const statuses = { ok: 'ok', unknown: 'unknown', warning: 'unknown', problem: 'broken' } as const;
   const added = findings.map(({ level, what, remedy = null }) => {
@@ -54,7 +60,10 @@ export function withFirewall(chain: Chain, findings: readonly Diagnosis[]): Chai
   return withLinks(chain, links);
 }
 
-/** Breaks the link of an agent that the service still takes for online, and leaves out what that agent reported last. */
+/**
+ * Marks the `agent` link as broken although the service still considers the agent online, and drops the links that depend on the agent's
+ * last report.
+ */
 export function withSilentAgent(chain: Chain, host: string): Chain {
   const online = chain.links.find(({ link, status }) => link === 'agent' && status === 'ok');
   const silent = {
@@ -70,7 +79,7 @@ export function withSilentAgent(chain: Chain, host: string): Chain {
   );
 }
 
-/** Breaks the last link if another device has just answered at an address of the VM. */
+/** Appends a broken link for each address of the VM at which another device has just answered a probe. */
 export function withTakenAddresses(chain: Chain, probes: readonly Probe[] = []): Chain {
   const added = probes
     .filter(({ result }) => result === 'taken')
@@ -82,7 +91,7 @@ function withLinks(chain: Chain, links: Chain['links']): Chain {
   return { ...chain, links, broken: links.find(({ status }) => status === 'broken')?.link ?? null };
 }
 
-/** Undefined if no VM with this ID has an address. */
+/** Returns undefined if no VM with this ID has an address. */
 export async function findVm(client: Client, id: string, vrf?: string): Promise<Vm | undefined> {
   try {
     return await client.vms.get(id, { vrf });

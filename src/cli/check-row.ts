@@ -1,5 +1,5 @@
 import { BulkItem } from '../api/schemas/allocations.ts';
 import { checker } from '../api/validate.ts';
 
-/** Checks a row of `allocate --from`. It is a module of its own because the schemas take longer to load than most commands run. */
+/** Validates a row of `allocate --from`. This is a separate module because loading the schemas takes longer than most commands run. */
 export const checkRow = checker(BulkItem);

@@ -1,3 +1,12 @@
+/*
+ * The entry point of the `ippool` command line. A `Command` (command.ts) declares its name, operands, flags, and `run` function. The
+ * commands are in commands/; commands.ts lists them all, and load-commands.ts imports only the modules that a line needs.
+ *
+ * `run` parses the arguments (parse/) into a command and an `Input`. run-command.ts then calls the command with a `Context`, which has that
+ * input, an `Output` (output/), and an API client that connects on first use (connect/). exit.ts turns an error into a message and an exit
+ * code. Most other files in this folder are flags and helpers that commands share or import on demand.
+ */
+
 import { ApiError, Unreachable } from '../client/errors.ts';
 import type { Command } from './command.ts';
 import { exitCodeOf, printError } from './exit.ts';
@@ -14,7 +23,11 @@ interface Invocation {
   readonly input: Input;
 }
 
-/** Runs one command line, without node and script. Returns the exit code; an error is one line on stderr. */
+/**
+ * Runs one command line, and returns the exit code. An error is printed as one line on stderr.
+ *
+ * @param argv the arguments, without the paths of node and of the script
+ */
 export async function run(argv: readonly string[], io: Io = processIo()): Promise<number> {
   let invocation: Invocation | undefined;
   try {
@@ -35,8 +48,10 @@ export async function run(argv: readonly string[], io: Io = processIo()): Promis
 }
 
 /**
- * Parses the usual line, which begins with its command or has only flags of the service, without loading the other commands.
- * Returns undefined for any other line. @throws PoolError `usage`
+ * The fast path: parses a line that begins with its command, or has only flags of `serve`, without loading the other commands. Returns
+ * undefined for any other line.
+ *
+ * @throws PoolError `usage`
  */
 async function plainInvocationOf(argv: readonly string[]): Promise<Invocation | undefined> {
   const isDefault = argv[0]?.startsWith('-') ?? true;
@@ -49,7 +64,7 @@ async function plainInvocationOf(argv: readonly string[]): Promise<Invocation | 
   return { command, input: inputOf(command, canonicalArguments(line, command)) };
 }
 
-/** What a line asks for. Without a command, that is the help, the version, or the service. @throws PoolError `usage` */
+/** Loads all commands, and parses any line. A line without a command runs `help`, `version`, or `serve`. @throws PoolError `usage` */
 async function invocationOf(argv: readonly string[]): Promise<Invocation> {
   const commands = await allCommands();
   const { help, version } = await import('./commands/help.ts');
@@ -66,7 +81,7 @@ async function invocationOf(argv: readonly string[]): Promise<Invocation> {
   return { command, input: inputOf(command, args) };
 }
 
-/** Looks at the text, because the line may be one that cannot be parsed. */
+/** Searches the raw arguments for a JSON flag, because the error may be that they cannot be parsed. */
 function wantsJson(argv: readonly string[]): boolean {
   const end = argv.indexOf('--');
   const line = ` ${argv.slice(0, end < 0 ? undefined : end).join(' ')} `;

@@ -1,7 +1,7 @@
 import { shellWord } from '../shell-quote.ts';
 import type { Input } from './parse/input.ts';
 
-/** A command that the user can run, with the operands and flags of one that they have typed. A token is not repeated. */
+/** Builds a command line for the user to run, from the operands and flags that they typed. The value of --token is masked. */
 export function commandLine(
   words: string,
   { operands, flags }: Pick<Input, 'operands' | 'flags'>,

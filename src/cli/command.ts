@@ -3,31 +3,31 @@ import type { Completed, Flag } from './parse/flag.ts';
 import type { Input } from './parse/input.ts';
 import type { Output } from './output/output.ts';
 
-/** In the order of the help text. */
+/** The sections of the help text, in their order. */
 export type Group = 'Addresses' | 'Networks' | 'Discovery' | 'Service' | 'Cluster' | 'Data folder' | 'Shell';
 
 export interface Command {
-  /** Such as `network add`. */
+  /** The name of the command, such as `network add`. */
   readonly words: string;
   /** Other words for the same command, such as `network create`. */
   readonly aliases?: readonly string[];
   readonly group: Group;
-  /** What follows the words: `<file>`; `[network]` if it may be missing; `[ip]...` for any number. */
+  /** The syntax of the operands: `<file>` is required, `[network]` is optional, and `[ip]...` accepts any number. */
   readonly operand?: string;
   readonly operandCompletes?: Completed;
-  /** The only values of the operand. */
+  /** The only values that the operand accepts. */
   readonly operandChoices?: readonly string[];
-  /** Not in the help text: for scripts that ippool itself prints. */
+  /** Hides the command from the help text. Such a command is called only by ippool's own scripts and units. */
   readonly isHidden?: true;
-  /** One line: a verb, and what it does. */
+  /** A one-line description that begins with a verb. */
   readonly help: string;
   readonly flags: readonly Flag[];
   readonly examples?: readonly string[];
-  /** Whether the command calls no service. It then has no flag for the connection. */
+  /** Set if the command does not get {@link CONNECTION_FLAGS}, because it calls no service or makes its own connection. */
   readonly isLocal?: true;
-  /** Whether it falls back to the service of this host's agent. Never set this for a command that changes something. */
+  /** Set if the command falls back to the service that this host's agent uses. Never set it for a command that changes something. */
   readonly usesAgentSettings?: true;
-  /** Whether its operand or `--vm` is always the ID of a VM. Other commands also take a host name. */
+  /** Set if the operand or `--vm` is always the ID of a VM. Other commands also accept a host name. */
   readonly takesOnlyVmIds?: true;
   /**
    * What `--db` does when the folder does not exist: `create` it, or treat it as `empty`. Otherwise the command is refused,
@@ -53,7 +53,7 @@ export interface Context {
   readonly commands: () => Promise<readonly Command[]>;
 }
 
-/** Flags of every command that calls the API. */
+/** The flags of every command that is not marked `isLocal`. */
 export const CONNECTION_FLAGS: readonly Flag[] = [
   {
     name: 'server',
@@ -82,7 +82,7 @@ export const CONNECTION_FLAGS: readonly Flag[] = [
 /** The VRF of the network or address that a command names. */
 export const VRF_FLAG: Flag = { name: 'vrf', kind: 'text', help: 'VRF, if the network or address exists in several' };
 
-/** The network by its id, name, or CIDR. */
+/** Selects a network by its ID, name, or CIDR. */
 export const NETWORK_FLAG: Flag = {
   name: 'network',
   short: 'n',

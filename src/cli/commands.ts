@@ -1,3 +1,11 @@
+/*
+ * The files in commands/ export `Command` objects, usually one file for each noun. commands/cloud/ has the commands for providers, drift,
+ * and proposals, and commands/operate/ has those that run, set up, and maintain ippool itself.
+ *
+ * A typical command reads its flags from `context.input`, calls the API through `context.client()`, and prints the result with
+ * `context.out`; a `Listed` object defines the columns of a list. A new command must be added here and to load-commands.ts.
+ */
+
 import type { Command } from './command.ts';
 import { accountDelete, accountImport, accountList, accountSet } from './commands/cloud/account.ts';
 import { allocate } from './commands/allocate.ts';
@@ -79,7 +87,7 @@ import {
 } from './commands/webhook.ts';
 import { why } from './commands/why.ts';
 
-/** The one table behind parsing, help, completion, and the manual page, in the order of the help text. */
+/** All commands, in the order of the help text. Parsing, help, completion, and the manual page all use this table. */
 export const COMMANDS: readonly Command[] = [
   allocate,
   release,

@@ -6,14 +6,15 @@ interface Caching {
 }
 
 /**
- * Lets Node.js reuse the compiled code of the modules that are loaded from now on. It adds what is missing if it may write there.
+ * Lets Node.js reuse the compiled code of the modules that are loaded from now on. If the folder is writable, Node.js also adds modules
+ * that are not cached yet.
  *
  * @param directory replaces the default in /tmp, where another user could plant code for a hook that runs as root
  */
 export function useCompileCache(directory: string): void {
   const { enableCompileCache } = module as Caching;
   try {
-    // The cache in the Debian package and in the image was written in another folder, by another user.
+    // The cache must be portable: in the Debian package and in the image, it was written in another folder, by another user.
     enableCompileCache?.({ directory, portable: true });
   } catch {
     enableCompileCache?.(directory);

@@ -13,19 +13,19 @@ export const DATABASE_FLAGS: readonly Flag[] = [
   { name: 'postgres-schema', kind: 'text', help: 'See ippool help serve' },
 ];
 
-/** The same for a node that runs its own etcd. */
+/** {@link DATABASE_FLAGS}, plus the flag for a node that runs its own etcd. */
 export const NODE_FLAGS: readonly Flag[] = [
   { name: 'etcd-binary', kind: 'text', help: 'See ippool help serve' },
   ...DATABASE_FLAGS,
 ];
 
-/** A data folder, a database with the setting that names it, or the data folder of a node that runs its own etcd. */
+/** Where data is stored. `value` is the path of a data folder or of a node's folder, the endpoints of etcd, or the URL of PostgreSQL. */
 export interface DataLocation {
   readonly kind: 'folder' | 'etcd' | 'postgres' | 'node';
   readonly value: string;
 }
 
-/** The settings of `serve` for a database, with its other flags. */
+/** Builds the configuration of `serve` for a database, from its location and the values of {@link NODE_FLAGS}. */
 export async function configOf({ input, env }: Context, { kind, value }: DataLocation): Promise<Config> {
   const { loadConfig } = await import('../config/load.ts');
   const settings = defined(Object.fromEntries(NODE_FLAGS.map(({ name }) => [name, input.text(name)])));
@@ -33,7 +33,7 @@ export async function configOf({ input, env }: Context, { kind, value }: DataLoc
   return loadConfig({ ...settings, ...setting }, undefined, env);
 }
 
-/** Names of the flags for each kind of place. */
+/** The name of the flag for each kind of {@link DataLocation}. */
 interface PlaceFlags {
   readonly folder?: string;
   readonly etcd: string;
@@ -41,7 +41,7 @@ interface PlaceFlags {
   readonly node?: string;
 }
 
-/** The places that flags name. */
+/** Returns a location for each of these flags that the user has set. */
 export function locationsOf(input: Input, names: PlaceFlags): DataLocation[] {
   const places = [
     { kind: 'folder', value: names.folder === undefined ? undefined : input.text(names.folder) },

@@ -6,10 +6,12 @@ import { countBlocks } from '../net/placement.ts';
 type Regions = AsyncIterable<{ readonly cidr: string }>;
 
 /**
- * Ends a list of blocks that could go on for years, such as the /64s of a /32.
+ * Passes on a list of blocks, but fails if the list is too long ever to finish, such as the /64s of a /32.
  *
- * @param limit the rows that the user has asked for
- * @param regions fetches the same list as the fewest CIDRs; only a long list needs it
+ * @param limit the number of rows that the user has asked for
+ *
+ * @param regions fetches the same address space as the fewest CIDRs, to count the blocks; it is called only for a long list
+ *
  * @throws PoolError `usage`
  */
 export async function* refuseEndless<T>(

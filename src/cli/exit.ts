@@ -7,8 +7,8 @@ import type { Sink } from './output/output.ts';
 import { oneLine } from './output/printable.ts';
 
 /**
- * Exit codes, after sysexits.h where it has one. They depend on the fault alone, not on whether the command line, a data
- * folder, or the service finds it. The systemd unit does not restart after 2, 65, 74, and 78.
+ * The exit code for each error code, following sysexits.h where that defines one. An error has the same exit code whether the command line,
+ * a data folder, or the service detects it. The systemd unit does not restart after 2, 65, 74, and 78.
  */
 const EXIT: Readonly<Partial<Record<ErrorCode, number>>> = {
   node_removed: 0, // as intended: a supervisor does not restart it
@@ -47,7 +47,7 @@ interface ErrorFormat {
   readonly command: Command | undefined;
   /** What to do if the service is unreachable. */
   readonly remedy?: string | undefined;
-  /** What has led to the error, with its own remedy. It comes first. */
+  /** The likely cause of the error, with its own remedy. It is printed before the error. */
   readonly cause?: string | undefined;
 }
 

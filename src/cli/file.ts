@@ -6,7 +6,7 @@ import { FILE_BYTES } from '../input/limits.ts';
 export type { Warn };
 
 interface ReadOptions {
-  /** In bytes. */
+  /** The maximum size of the file, in bytes. */
   readonly limit?: number;
   readonly warn?: Warn | undefined;
 }
@@ -25,7 +25,7 @@ export function readBytes(file: string, field: string, limit = FILE_BYTES): Uint
   }
 }
 
-/** Reads a text in any usual encoding, with \n for line ends. @throws PoolError `usage`, `import_refused` */
+/** Reads a text file in any common encoding, and converts line ends to \n. @throws PoolError `usage`, `import_refused` */
 export function readText(file: string, field: string, { limit, warn }: ReadOptions = {}): string {
   return textOf(readBytes(file, field, limit), file, warn);
 }

@@ -6,7 +6,7 @@ import { parseAddress } from '../net/address.ts';
 import { spanOf } from './allocation.ts';
 import type { Input } from './parse/input.ts';
 
-/** What the search for an allocation is limited to. */
+/** The network and the VRF in which to search for an allocation. */
 export interface SearchArea {
   readonly network: string | undefined;
   readonly vrf: string | undefined;
@@ -30,7 +30,7 @@ export async function findAllocation(client: Client, text: string, place: Search
 }
 
 /**
- * The same, but only by its first address if it is a range: to release `10.0.0.5` must not release `10.0.0.1-10.0.0.9`.
+ * Like {@link findAllocation}, but a range matches only by its first address: releasing `10.0.0.5` must not release `10.0.0.1-10.0.0.9`.
  *
  * @throws PoolError `address_mismatch`
  */
@@ -58,7 +58,7 @@ async function allocationWithId(client: Client, id: string): Promise<NetworkAllo
   }
 }
 
-/** The service names what is wrong with `10.0.0.999`. Of ids, only those with a hyphen contain a dot. */
+/** Detects a mistyped address such as `10.0.0.999`, so that the service can explain the mistake. An ID with a dot also has a hyphen. */
 function isLikeAddress(text: string): boolean {
   return /[.:]/.test(text) && !text.includes('-');
 }

@@ -1,15 +1,15 @@
-// Finds a VM by its host name or its VMID in Proxmox. Changes in the API take only IDs.
+// Finds the ID of a VM by its host name or its VMID in Proxmox, because the API accepts only IDs for changes.
 import type { Client } from '../client/client.ts';
 import { ApiError } from '../client/errors.ts';
 import { PoolError } from '../errors.ts';
 import type { Context } from './command.ts';
 
-/** How many VMs a message names. */
+/** The maximum number of VMs that an error message lists. */
 const MAX_NAMED = 5;
 
 /**
- * The ID of the VM with an ID or a host name. An ID always wins, even that of a deleted VM, so that a repeated script never reaches
- * another VM. A text that matches nothing is returned as it is, and the caller's request then fails as usual.
+ * Resolves an ID or a host name to the ID of a VM. A match by ID takes precedence, even if that VM was deleted, so that rerunning a script
+ * never affects another VM. A text that matches nothing is returned unchanged, and the caller's request then fails as usual.
  *
  * @throws PoolError `allocation_not_found` if several VMs have that name
  */
@@ -24,8 +24,8 @@ export async function vmIdOf(client: Client, text: string, vrf?: string): Promis
 }
 
 /**
- * As {@link vmIdOf}, or else the VM with that VMID, DNS name, or name in its hypervisor. These pass from one VM to another, so this is
- * only for commands that read.
+ * Like {@link vmIdOf}, but also matches a VMID, a DNS name, or the VM's name in its hypervisor. These can pass from one VM to another, so
+ * use this function only in commands that change nothing.
  *
  * @throws PoolError `allocation_not_found` if several guests have that VMID or name
  */
@@ -42,7 +42,7 @@ export async function shownVmIdOf(client: Client, text: string, vrf?: string): P
 }
 
 /**
- * As {@link vmIdOf}, among all VMs of the history. Existing VMs count too, so that a repeated restore never reaches a second VM.
+ * Like {@link vmIdOf}, but also searches deleted VMs. Existing VMs still match, so that repeating a restore never affects a second VM.
  *
  * @throws PoolError `allocation_not_found` if several VMs have had that name
  */
@@ -56,15 +56,15 @@ export async function formerVmIdOf(client: Client, text: string, vrf?: string): 
   return ids[0] ?? text;
 }
 
-/** As {@link shownVmIdOf}, or else the deleted VM with that name. */
+/** Like {@link shownVmIdOf}, but falls back to a deleted VM with that name. */
 export async function anyVmIdOf(client: Client, text: string, vrf?: string): Promise<string> {
   const id = await shownVmIdOf(client, text, vrf);
   return id === text ? formerVmIdOf(client, text, vrf) : id;
 }
 
 /**
- * The VM that `--vm` limits a list to. An ambiguous name is only a warning, because a list without matches succeeds. With `-o name`,
- * only an ID matches: that output feeds commands such as `release`, which must not reach another VM.
+ * Resolves the `--vm` filter of a list to an ID. An ambiguous name causes only a warning, because a list without matches is not an error.
+ * With `-o name`, only an ID matches: that output feeds commands such as `release`, which must not affect another VM.
  */
 export async function vmFilterOf({ input, out, client }: Context, find = shownVmIdOf): Promise<string | undefined> {
   const text = input.text('vm');
@@ -80,7 +80,7 @@ export async function vmFilterOf({ input, out, client }: Context, find = shownVm
   return text;
 }
 
-/** If an error says that a VM does not exist, adds the IDs of the VMs that have its ID as their host name. */
+/** If the error is "VM not found" and the given ID is the host name of other VMs, appends their IDs to the message. */
 export async function withIdHint({ input, client }: Context, error: unknown): Promise<unknown> {
   if (!(error instanceof ApiError || error instanceof PoolError)) return error;
   const { vm_id } = error.details;
@@ -96,19 +96,19 @@ async function idKnownAs(client: Client, name: string, vrf?: string): Promise<st
   const page = await client.vms.page({ name, vrf }, { limit: MAX_NAMED + 1 }).catch(refusalOf);
   const ids = page instanceof ApiError ? [] : page.rows.map(({ vm_id }) => vm_id);
   const [id, second] = ids;
-  // A name such as `Windows 11` is no valid ID.
+  // Status 400 means that the name, such as `Windows 11`, is not a valid ID, so no VM can have had it as its ID.
   if (id === undefined || (lookup.status !== 400 && (await wasId(client, name)))) return name;
   if (second === undefined) return id;
   throw ambiguousError(name, ids);
 }
 
-/** Whether any VM has had this ID. If the service does not tell, the text stays an ID. */
+/** Whether any VM has ever had this ID. Returns true if the service refuses the lookup, so the text is still treated as an ID. */
 export async function wasId(client: Client, text: string): Promise<boolean> {
   const page = await client.allocations.page({ vm_id: text, all: true }, { limit: 1 }).catch(refusalOf);
   return page instanceof ApiError || page.rows.length > 0;
 }
 
-/** The first few VMs with a host name. */
+/** Returns the IDs of the first few VMs with a host name. */
 export async function idsNamed(client: Client, hostname: string, vrf?: string): Promise<string[]> {
   const page = await client.vms.page({ hostname, vrf }, { limit: MAX_NAMED + 1 }).catch(refusalOf);
   return page instanceof ApiError ? [] : page.rows.map(({ vm_id }) => vm_id);
@@ -127,7 +127,10 @@ export function hostNameFact(name: string, ids: readonly string[]): string {
   return `${name} is the host name of ${ids.length === 1 ? `VM ${listed}` : `several VMs (${listed})`}`;
 }
 
-/** An older service may lack a lookup, and a token may lack its permission. Neither must stop a command that has an ID. */
+/**
+ * Returns a 4xx error instead of throwing it, except for a rate limit. An older service may lack a lookup, and a token may lack the
+ * permission for it; neither must stop a command that was given an ID.
+ */
 function refusalOf(error: unknown): ApiError {
   if (error instanceof ApiError && error.status < 500 && error.code !== 'rate_limited') return error;
   throw error;

@@ -10,10 +10,10 @@ import { refusal } from './setup/steps.ts';
 const TIMEOUT_MS = 20_000;
 
 /**
- * Runs `force` of the installed hook, which is what decides about a start. It does not read the agent's settings, because an error in
- * them may be why the agent is down.
+ * Runs the `force` command of the installed hook, because the hook decides whether a VM may start. This function does not read the agent's
+ * settings, because an error in them may be why the agent is down.
  *
- * @returns what the hook has printed
+ * @returns the output of the hook
  */
 export async function forceStart(vm: string, env: NodeJS.ProcessEnv): Promise<string> {
   const programs = new Programs(env);

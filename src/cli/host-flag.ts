@@ -2,9 +2,10 @@ import { PoolError } from '../errors.ts';
 import type { Context } from './command.ts';
 
 /**
- * The value of `--host` for a command that selects by it. The first release would ignore it, and select the VMs of all hosts.
+ * Returns the value of `--host` for a command that filters by host. A service before 0.4.0 would ignore the filter, and select the VMs of
+ * all hosts.
  *
- * @throws PoolError `usage` if the service is older than this filter
+ * @throws PoolError `usage` if the service is that old
  */
 export async function selectedHostOf({
   input,

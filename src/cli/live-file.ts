@@ -2,12 +2,12 @@ import { lineError, quoted } from '../input/file-error.ts';
 import { MIB } from '../input/limits.ts';
 import { readText } from './file.ts';
 
-/** The characters of a VM's ID; see api/schema.ts, which would load the schema library. */
+/** The pattern of a VM's ID. It is repeated here because importing api/schema.ts would load the schema library. */
 const VM_ID = /^[\w.:@+~{}-]{1,128}$/;
 
 /**
- * Reads the IDs of existing VMs, one per line, without empty lines and comments. A VM that is misread would lose its address, so
- * any other line refuses the file.
+ * Reads the IDs of existing VMs, one per line, and skips empty lines and comments. Any other line fails the whole file, because a VM whose
+ * ID is misread would lose its address.
  *
  * @throws PoolError `usage`, `import_refused`
  */

@@ -1,8 +1,8 @@
-// Loads only the commands that a line can name, because loading all of them takes longer than most of them run.
+// Loads only the commands that can match a command line, because loading all of them takes longer than most commands run.
 import type { Command } from './command.ts';
 
 interface CommandModule {
-  /** The first words of its commands and of their aliases. */
+  /** The first word of each command in the module, and of each alias. */
   readonly nouns: readonly string[];
   readonly load: () => Promise<Readonly<Record<string, unknown>>>;
 }
@@ -77,7 +77,7 @@ const MODULES: readonly CommandModule[] = [
   { nouns: ['verify'], load: () => import('./commands/operate/verify.ts') },
 ];
 
-/** The commands of the modules that have one beginning with this word. */
+/** Loads the modules that have a command beginning with this word, and returns all their commands. */
 export async function commandsFor(noun: string): Promise<Command[]> {
   const modules = await Promise.all(MODULES.filter(({ nouns }) => nouns.includes(noun)).map(({ load }) => load()));
   return modules.flatMap((exported) => Object.values(exported).flat().filter(isCommand));

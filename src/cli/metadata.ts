@@ -4,9 +4,9 @@ import type { NetworkAllocation } from '../client/client.ts';
 import type { Flag } from './parse/flag.ts';
 import { defined, type Input, flagError } from './parse/input.ts';
 
-// Metadata in flags, and for people.
+// Reads the metadata of networks and allocations from flags, and formats it for display.
 
-/** Values by name, as the API has them. */
+/** Metadata values by their field name in the API. */
 export type Metadata = Readonly<Record<string, unknown>>;
 
 const FIELDS: readonly (readonly [string, MetadataField])[] = Object.entries(METADATA_FIELDS);
@@ -18,18 +18,18 @@ export const METADATA_FLAGS: readonly Flag[] = FIELDS.map(([name, { kind, help, 
   ...(choices && { choices: [...choices, 'none'] }),
 }));
 
-/** Those of an allocation. */
+/** The metadata flags that also apply to an allocation. */
 export const ALLOCATION_METADATA_FLAGS: readonly Flag[] = METADATA_FLAGS.filter(({ name }) =>
   ['role', 'purpose', 'environment', 'labels'].includes(name),
 );
 
-/** The further DNS names of a VM or an allocation. */
+/** The flags for the additional DNS names of a VM or an allocation. */
 export const NAME_FLAGS: readonly Flag[] = [
   { name: 'aliases', kind: 'list', allowsEmpty: true, help: "Further DNS names in the network's DNS domain, or none" },
   { name: 'ptr', kind: 'text', allowsEmpty: true, help: "Name for the PTR record in the site's DNS, or none" },
 ];
 
-/** What {@link NAME_FLAGS} set. */
+/** Reads the values of {@link NAME_FLAGS}. */
 export function namesIn(input: Input) {
   return defined({ aliases: input.clearableList('aliases'), ptr: input.clearable('ptr') });
 }
@@ -44,7 +44,7 @@ export function nameFacts({
   ];
 }
 
-/** What the flags set. @throws PoolError `usage` */
+/** Reads the values of the {@link METADATA_FLAGS} that the user has set. @throws PoolError `usage` */
 export function metadataIn(input: Input): Metadata {
   const set = FIELDS.flatMap(([name, field]) => {
     const text = field.kind === 'flag' ? input.switch(flagOf(name)) : input.clearable(flagOf(name));
@@ -57,7 +57,7 @@ export function metadataIn(input: Input): Metadata {
   return Object.fromEntries(set);
 }
 
-/** For people: each field that is set, with its name. */
+/** Returns a title and a formatted value for each metadata field. `Output.value` leaves out the fields that are not set. */
 export function metadataFacts(network: object): [string, string][] {
   const values = network as Metadata;
   return FIELDS.map(([name, { kind }]) => [

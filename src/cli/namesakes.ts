@@ -1,4 +1,4 @@
-// Warns when a command has taken the host name of one VM for the ID of another.
+// Warns when a command has treated a text as the ID of one VM, although that text is also the host name of another VM.
 import type { Client } from '../client/client.ts';
 import { DEFAULT_VRF } from '../net/vrf.ts';
 import { additionalNicName } from '../pool/nic-name.ts';
@@ -8,14 +8,14 @@ import { type Command, CONNECTION_FLAGS, type Context } from './command.ts';
 import { hostNameFact, idsNamed, wasId } from './find-vm.ts';
 import type { Input } from './parse/input.ts';
 
-/** For more IDs, reading all VMs once is cheaper than a search for each. */
+/** With more IDs than this, listing all VMs once is cheaper than a search for each ID. */
 const MAX_SEARCHES = 10;
 /** How many addresses of a VM are read to find a free name for its NIC. */
 const MAX_ADDRESSES = 100;
-/** After these commands, the separate VM has the address, so repeating them for the right VM would fail. */
+/** The commands that give an address to the unintended VM. Repeating them for the intended VM would fail, as the address is taken. */
 const GIVING: readonly string[] = ['allocate', 'allocation claim'];
 
-/** Call it after a command has run. The warning has the command for the VM with that host name. */
+/** Call this after a command has run. The warning suggests the command for the VM that has the text as its host name. */
 export async function warnOfNamesakes(command: Command, { input, out }: Context, client: Client): Promise<void> {
   const { words, operand = '', takesOnlyVmIds = false } = command;
   const isOperand = /^[<[]vm[>\]]/.test(operand);
@@ -34,7 +34,10 @@ export async function warnOfNamesakes(command: Command, { input, out }: Context,
   }
 }
 
-/** The command that makes the only address of one VM an additional address of another. Undefined if there is no such address. */
+/**
+ * Builds the command that moves the only address of VM `from` to an additional NIC of VM `to`. Returns undefined unless `from` has exactly
+ * one address, which is not floating, and `to` has an address in the same network.
+ */
 async function handoverOf(client: Client, input: Input, from: string, to: string): Promise<string | undefined> {
   const allocationsOf = async (vm_id: string) =>
     (await client.allocations.page({ vm_id, vrf: input.text('vrf') }, { limit: MAX_ADDRESSES }).catch(() => undefined))
@@ -72,7 +75,7 @@ function describeNamesakes(text: string, ids: readonly string[]): string {
 /**
  * Maps each text to the other VMs that have it as their host name.
  *
- * @param areIds false if the command takes a text as a host name unless a VM has had that ID
+ * @param areIds true if the command always treats a text as an ID; false if it does so only when a VM has had that ID
  */
 async function findNamesakes(
   client: Client,

@@ -3,7 +3,7 @@ import { defined, type Input } from './parse/input.ts';
 
 export const STATUSES = ['planned', 'active', 'reserved', 'blocked', 'deprecated'] as const;
 
-/** The status of a network that is added, carved, or changed, and the end of a reserved one. */
+/** The flags for the status of a network that is added, carved, or changed, and for the expiry of a reserved network. */
 export const STATUS_FLAGS: readonly Flag[] = [
   {
     name: 'status',

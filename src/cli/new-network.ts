@@ -2,7 +2,7 @@ import { SUBNET_LENGTHS } from '../net/subnets.ts';
 import type { Flag } from './parse/flag.ts';
 import { defined, type Input } from './parse/input.ts';
 
-/** Of networks that are added or carved, whatever their CIDR. */
+/** The flags that `network add` and `network carve` share, and that apply to a network of any CIDR. */
 export const NEW_NETWORK_FLAGS: readonly Flag[] = [
   { name: 'template', kind: 'text', help: 'Template on the server that supplies defaults for the other flags' },
   { name: 'reserve-first', kind: 'text', help: 'Never allocate this many addresses at the start of the network' },

@@ -9,18 +9,18 @@ import { DEPTH_LIMIT } from '../input/limits.ts';
 import { onOneLine } from '../input/spelling.ts';
 import { readText, type Warn } from './file.ts';
 
-/** Leaves room for comments and indentation beyond what the service accepts. */
+/** The maximum size of a plan file: twice the service's limit, to leave room for comments and indentation. */
 const MAX_BYTES = 2 * BULK_BODY_LIMIT;
-/** Limits the lines and inline items of YAML. The parser needs about 1,900 bytes of the heap for each. */
+/** Bytes of heap to allow for each line or inline item of YAML, which limits their number. The parser needs about 1,900. */
 const HEAP_PER_ITEM = 3500;
-/** Maximum number of aliases. The parser searches all earlier ones for each. */
+/** The maximum number of YAML aliases. The parser searches all earlier aliases for each one, which takes quadratic time. */
 const MAX_ALIASES = 3 * PLAN_LIMIT;
 
 /** Fields whose values are text, even if they look like a number: `name: 100`, `site: 007`. */
 const TEXT_FIELD =
   /^(?:name|ref|parent_ref|description|purpose|role|environment|region|site|platform|owner|vrf|container|template|type|tags|labels)$/;
 
-/** Reads what to plan, in YAML or JSON. @throws PoolError `usage`, `import_refused` */
+/** Reads a plan request from a YAML or JSON file. @throws PoolError `usage`, `import_refused` */
 export function readPlan(file: string, warn?: Warn): PlanRequest {
   const text = readText(file, 'FILE', { limit: MAX_BYTES, warn });
   const request = jsonOf(text, file) ?? reading(file, () => yamlOf(text, file));
@@ -28,7 +28,7 @@ export function readPlan(file: string, warn?: Warn): PlanRequest {
   throw planError(`${file} is not a plan: expected an object with a list of requirements`);
 }
 
-/** JSON is YAML too, but its own parser needs far less time and memory. */
+/** Returns undefined if the text is not JSON. JSON is also valid YAML, but the JSON parser needs far less time and memory. */
 function jsonOf(text: string, file: string): unknown {
   try {
     return readJson(text, file);
@@ -66,15 +66,15 @@ function checkSize(text: string, file: string): void {
       const remedy = 'use count for similar networks, split the plan, or raise --max-old-space-size in NODE_OPTIONS';
       throw planError(`${file} has more than the limit of ${maxItems} lines and inline items: ${remedy}`);
     }
-    // Brackets in texts count too, hence the margin.
+    // Brackets inside strings are counted too, so this check allows a wide margin.
     if (mark.length > 1 || depth > 16 * DEPTH_LIMIT)
       throw planError(`${file} is nested deeper than the limit of ${DEPTH_LIMIT} levels`);
   }
 }
 
-/** Makes the values of text fields text, and refuses duplicate keys and aliases that expand without bounds. */
+/** Converts the values of text fields to strings. Refuses duplicate keys, and aliases that expand beyond the size limit. */
 function prepare(root: unknown, refuse: (node: Node, problem: string) => PoolError): void {
-  /** Characters of each anchored value; Infinity while its own content is visited. */
+  /** The size of each anchored value in characters. It is Infinity while that value is being visited, which detects a cycle. */
   const anchors = new Map<string, number>();
   let aliases = 0;
   const sizeOf = (node: unknown, depth: number, isText: boolean): number => {
@@ -113,7 +113,7 @@ function prepare(root: unknown, refuse: (node: Node, problem: string) => PoolErr
   sizeOf(root, 0, false);
 }
 
-/** Returns the length of the value. */
+/** Joins a block scalar into one line, and keeps a number or boolean in a text field as written. Returns the length of the source. */
 function normalize(scalar: Scalar, isText: boolean): number {
   const { value, type, source = '' } = scalar;
   if (type === 'BLOCK_LITERAL' || type === 'BLOCK_FOLDED') scalar.value = onOneLine(source);

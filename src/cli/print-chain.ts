@@ -15,7 +15,7 @@ const STATUS_WIDTH = 'unknown'.length;
 const TITLE_WIDTH = 'Allocation'.length;
 const INDENT = STATUS_WIDTH + TITLE_WIDTH + 6;
 const TARGET_TITLES = { guest: 'Guest', gateway: 'Gateway' } as const;
-/** Silence breaks no link, because ippool cannot tell whether it is intended. */
+/** An unanswered probe does not count as a broken link, because ippool cannot tell whether the silence is intended. */
 const PROBE_STATUSES = {
   answered: 'ok',
   silent: 'unknown',
@@ -26,15 +26,15 @@ const PROBE_STATUSES = {
 
 interface Result {
   readonly chain: Chain;
-  /** Undefined if it has no address. */
+  /** Undefined if the VM has no address. */
   readonly vm: Vm | undefined;
-  /** Undefined unless this is the host of a running guest. */
+  /** Undefined unless the command runs on the host of the VM, and the guest is running. */
   readonly probes: readonly Probe[] | undefined;
 }
 
 type Row = Omit<Chain['links'][number], 'link'>;
 
-/** One line for each link, with its remedy below it. Only a terminal shows names in the place of IDs. */
+/** Prints one line for each link, with its remedy below it. Host names replace IDs only in a terminal. */
 export async function printChain(out: Output, client: Client, { chain, vm, probes }: Result): Promise<void> {
   const { vm_id, links, refused_start: refused } = chain;
   const isForPeople = out.stdout.isTTY === true;
@@ -81,7 +81,7 @@ function verdictWith(chain: Chain, probes: readonly Probe[] = []): string {
   return `${IN_ORDER}, but ${[...new Set(faults)].join(', and ')}.`;
 }
 
-/** Scripts may compare these words. */
+/** Returns the verdict for piped output. Keep its wording, because scripts may compare it. */
 function pipedVerdictOf(chain: Chain): string {
   const hasUnknown = chain.links.some(({ status }) => status === 'unknown');
   return verdictOf(chain, hasUnknown ? 'No broken link found' : 'No link is broken');

@@ -3,17 +3,24 @@ import { ApiError } from '../client/errors.ts';
 import type { Flag } from './parse/flag.ts';
 import type { Input } from './parse/input.ts';
 
-/** A flag that names an existing provider. Every command that has it fails for any other name. */
+/** Creates a `--provider` flag whose value must be an existing provider. The command fails for any other name. */
 export function providerFlag(help: string): Flag {
   return { name: 'provider', kind: 'text', namesProvider: 'existing', help };
 }
 
-/** The flag of a rule or a policy, which is often set before its provider is added so that it applies to the first sync. */
+/**
+ * Creates the `--provider` flag of a rule or a policy. The provider need not exist yet, because rules and policies are often set first so
+ * that they apply to the first sync.
+ */
 export function futureProviderFlag(help: string): Flag {
   return { ...providerFlag(help), namesProvider: 'future' };
 }
 
-/** A misspelled provider would select nothing, and look like a good result. @throws ApiError `provider_not_found` */
+/**
+ * Checks that the providers named in flags exist. A misspelled name would match nothing, which looks like a clean result.
+ *
+ * @throws ApiError `provider_not_found`
+ */
 export async function checkProviders(
   client: Client,
   flags: readonly Flag[],

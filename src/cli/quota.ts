@@ -26,7 +26,7 @@ export const REQUESTS_FLAG: Flag = {
   help: 'Maximum requests per minute, not counting releases; needs serve --limits',
 };
 
-/** Undefined: without the flag; null: any number. */
+/** Reads --quota and --prefixes. A value is undefined if its flag is absent, and null for "no limit". */
 export function quotaOf(input: Input): { readonly [name in keyof Quota]: number | null | undefined } {
   const most = (name: string) => (input.clearable(name) === null ? null : input.whole(name, 0, 1e15));
   return { addresses: most('quota'), prefixes: most('prefixes') };
@@ -36,7 +36,7 @@ export function requestsOf(input: Input): { readonly requests: number | null | u
   return { requests: input.clearable('requests') === null ? null : input.whole('requests', 1, 1e9) };
 }
 
-/** @param rank of all */
+/** Returns the table columns of a quota, all with the same `rank`. */
 export function quotaColumns(rank: number): readonly Column<CallerQuota>[] {
   return [
     { name: 'addresses', head: 'Quota', rank, cell: ({ addresses }) => String(addresses ?? '') },
@@ -45,7 +45,7 @@ export function quotaColumns(rank: number): readonly Column<CallerQuota>[] {
   ];
 }
 
-/** Empty: none. */
+/** Describes a quota. Returns an empty string if it sets no limit. */
 export function quotaText({ addresses, prefixes, requests = null }: Quota & Partial<CallerQuota>): string {
   const parts = [
     [addresses, 'addresses'],

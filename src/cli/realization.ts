@@ -14,7 +14,7 @@ export const APPLY_FLAGS: readonly Flag[] = [
   { name: 'reason', kind: 'text', help: 'Reason, shown to the approvers' },
 ];
 
-/** Of networks that get subnets at a provider. */
+/** The flags for networks that get subnets at a provider. */
 export const PLACEMENT_FLAGS: readonly Flag[] = [
   { name: 'realize', kind: 'switch', help: 'Propose a subnet at a provider; --no-realize stops managing the subnet' },
   providerFlag('With --realize: the provider'),
@@ -46,7 +46,7 @@ export function realizationIn(input: Input) {
   return { ...placementIn(input), ...defined({ range_of: input.text('range-of') }) };
 }
 
-/** For the facts of a network. */
+/** Returns the lines that describe a network's subnet at a provider, for `Output.value`. */
 export function realizationFacts(realization: Realization | undefined): [string, string | undefined][] {
   if (!realization) return [];
   const { state, provider, subnet, range_of, proposal, problem } = realization;
@@ -60,12 +60,12 @@ export function realizationFacts(realization: Realization | undefined): [string,
 }
 
 interface Proposed {
-  /** Null: it would be made. */
+  /** The ID of the proposal, or null in a dry run that would create it. */
   readonly proposal: string | null;
   readonly confirmation?: Realization['confirmation'] | null;
 }
 
-/** Says what is proposed, or would be, with the calls. */
+/** Prints each proposal that was created, or would be in a dry run, with its calls to the provider. */
 export async function confirm(
   out: Output,
   proposed: readonly (Proposed | undefined)[],

@@ -11,7 +11,7 @@ export const IGNORE_FLAG: Flag = {
   help: 'Succeed if it does not exist',
 };
 
-/** What --ignore-not-found ignores. A missing route is not among them: it means that the URL of the service is wrong. */
+/** The error codes that --ignore-not-found ignores. `route_not_found` is not one, because it means that the service's URL is wrong. */
 const MISSING: ReadonlySet<string> = new Set<ErrorCode>([
   'allocation_not_found',
   'network_not_found',
@@ -24,7 +24,7 @@ const MISSING: ReadonlySet<string> = new Set<ErrorCode>([
 ]);
 
 interface Removal {
-  /** As the user wrote it, or would write it. */
+  /** The name to report: the operand that the user typed, or else a name that the command would accept. */
   readonly name: string;
   readonly remove: () => Promise<unknown>;
 }
@@ -32,9 +32,11 @@ interface Removal {
 /**
  * Removes several things, and reports each. A refusal is printed and does not stop the rest; an unreachable service does.
  *
- * @param wording of the report, such as `Network` and `deleted`; the second is also the name of the list in JSON
- * @param find what to remove; --ignore-not-found also applies to its errors
- * @returns the exit code of the first refusal
+ * @param wording the noun and the verb of the report, such as `Network` and `deleted`; the verb is also the key of the list in JSON
+ *
+ * @param find returns the things to remove; --ignore-not-found also applies to its errors
+ *
+ * @returns the exit code of the first refusal, or 0
  */
 export async function removeEach(
   context: Context,

@@ -47,7 +47,7 @@ export async function runCommand(
       return await watch((frame) => command.run({ ...context, out: frame }), context, view);
     }
     const code = await command.run(context);
-    // The error of a command that takes only IDs has already named the other VM.
+    // If a command that takes only IDs has failed, its error has already named the VM with that host name.
     if (connection && (code === 0 || !command.takesOnlyVmIds))
       await warnOfNamesakes(command, context, connection.client);
     return code;

@@ -13,7 +13,7 @@ export function writeSeed(folder: string, { metaData, networkConfig }: Seed): vo
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, 'network-config'), networkConfig);
     writeFileSync(join(folder, 'meta-data'), metaData);
-    // cloud-init ignores a seed without it.
+    // cloud-init ignores a seed that has no `user-data`.
     if (!existsSync(join(folder, 'user-data'))) writeFileSync(join(folder, 'user-data'), '#cloud-config\n{}\n');
   } catch (cause) {
     const text = `Cannot write the seed to ${folder}: ${(cause as Error).message}. Choose a writable folder`;

@@ -22,7 +22,7 @@ export function serveFlags(flags: Raw, env: NodeJS.ProcessEnv): Raw & { readonly
   };
 }
 
-/** The variable of go-ipam for --cluster; IPAM_CONFIG_FILE then names the cluster file. */
+/** Reads IPAM_CLUSTER_MODE, go-ipam's variable for --cluster. If it is true, IPAM_CONFIG_FILE names the cluster file. */
 function isClusterMode(env: NodeJS.ProcessEnv): boolean {
   const mode = setIn(env, 'IPAM_CLUSTER_MODE') ?? 'false';
   if (/^(true|1)$/i.test(mode)) return true;

@@ -13,7 +13,7 @@ import { SIGNALS, stopProcess } from './stop.ts';
  * more resident memory with a million allocations and is not faster. V8 reads the flag at each collection.
  */
 const GARBAGE_PERCENT = 75;
-/** After a usual start, but while the heap is still small enough for a short pause. */
+/** The delay before the first full garbage collection: a typical start has ended, and the heap is still small enough for a short pause. */
 const FIRST_COLLECTION_MS = 2_000;
 /**
  * By default, SIGHUP would end the process when a terminal closes, or when an operator expects it to read its settings again.
@@ -22,9 +22,10 @@ const FIRST_COLLECTION_MS = 2_000;
 const IGNORED = ['SIGHUP', 'SIGUSR1'] as const;
 
 /**
- * Runs the service with its settings.
+ * Loads the settings, and runs the service until a signal stops it.
  *
- * @param initialNetwork of an empty data folder, unless a setting names another
+ * @param initialNetwork the network to create in an empty data folder, unless a setting names another
+ *
  * @returns the exit code
  */
 export async function runServer(
@@ -44,7 +45,7 @@ export async function runServer(
   return serveUntilSignal(context, (fatal) => start(config, fatal));
 }
 
-/** {@link GARBAGE_PERCENT} applies only after the first full collection, which V8 puts off for long if the server is busy at once. */
+/** Forces a full collection. {@link GARBAGE_PERCENT} applies only after the first one, which V8 delays on a busy server. */
 function collectGarbage(): void {
   setFlagsFromString('--expose-gc');
   runInNewContext('gc()');
@@ -61,7 +62,7 @@ export async function serveUntilSignal(
   begin: (fatal: (error: PoolError) => void) => Promise<Running>,
 ): Promise<number> {
   let stop: (() => void) | undefined = () => process.exit(0);
-  // Before anything else: process 1 of a container ignores signals without a handler.
+  // Install the handlers before the start, because process 1 of a container ignores signals that have no handler.
   for (const [signal, number] of Object.entries(SIGNALS)) {
     process.on(signal, () => {
       if (!stop) process.exit(128 + number);

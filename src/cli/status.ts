@@ -20,7 +20,7 @@ import { printable } from './output/printable.ts';
 
 /** Something that an operator should look at. */
 interface Attention {
-  /** For programs; stable. */
+  /** A stable identifier of the problem, for scripts. */
   readonly kind: string;
   readonly problem: string;
   /** The command that shows more. */
@@ -33,14 +33,14 @@ type Fact = readonly [name: string, text: string | undefined];
 const FULLEST = 'ippool stats --sort utilization_percent --reverse';
 
 /**
- * Prints the state of the service. What needs attention does not change the exit code: a service with a full network is ready.
+ * Prints the state of the service. Items that need attention do not change the exit code: a service with a full network is ready.
  *
- * @throws Unreachable; ApiError `unauthorized`, after it has printed what needs no token
+ * @throws Unreachable; ApiError `unauthorized`, after printing the parts that need no token
  */
 export async function showStatus({ input, out, env, client }: Context): Promise<number> {
   const service = await client();
   const { db } = targetOf(input.flags, env);
-  // The summary waits while the server loads, so the health is read after it.
+  // The summary request waits until the server has loaded its data, so read the health afterwards.
   const found = await service.summary({ include: 'cluster' }).catch((error: unknown) => {
     if (error instanceof ApiError) return error;
     throw error;
@@ -64,7 +64,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
       ]
     : [];
   const place = db === undefined ? { server: service.server } : { folder: db };
-  // Hosts may differ on purpose, so a difference is a fact, and needs no attention.
+  // The settings of hosts may differ on purpose, so differences are shown but not listed under "Needs attention".
   const host_differences = differencesOf(hosts);
   const report = { ...place, ready, ...health, summary: summary ?? null, attention, host_differences };
   const state = ready ? 'ready' : `not ready (${health.reason ?? health.status})`;
@@ -84,7 +84,7 @@ export async function showStatus({ input, out, env, client }: Context): Promise<
       );
   }
   if (!ready) return EXIT_TRY_AGAIN;
-  // A token of an auditor or of one hypervisor may not read the summary, which is no fault.
+  // The token of an auditor or of a hypervisor is not allowed to read the summary, which is not an error.
   if (refusal && refusal.code !== 'forbidden') throw refusal;
   return 0;
 }
@@ -99,7 +99,7 @@ async function healthOf(client: Client): Promise<Health> {
   }
 }
 
-/** A limited token may not list the hosts, and an older service has none. */
+/** Returns an empty list if the token is not allowed to list hosts, or if the service is too old to have that route. */
 async function hostsOf(client: Client): Promise<Host[]> {
   try {
     return await client.hosts.list();
@@ -119,7 +119,10 @@ async function deadHostAttention({ vms }: Client, hosts: readonly Host[]): Promi
   return found;
 }
 
-/** A VM that is assigned to a misspelled host starts nowhere. Hosts without an agent are normal in networks that no agent serves. */
+/**
+ * Finds VMs that are assigned to a host without an agent, such as a misspelled host, because they can start nowhere. Networks that no agent
+ * serves are skipped, because such hosts are normal there.
+ */
 async function unknownHostAttention(client: Client, hosts: readonly Host[]): Promise<Attention[]> {
   const living = hosts.filter(({ status }) => status !== 'dead');
   const served = new Set(living.flatMap(({ networks }) => networks.map(({ id }) => id)));
@@ -140,7 +143,7 @@ async function unknownHostAttention(client: Client, hosts: readonly Host[]): Pro
   return found;
 }
 
-/** The hosts that only VMs name. An older service does not count VMs. */
+/** Returns the hosts that VMs are assigned to, but that have no agent. An older service refuses the query, which gives an empty list. */
 async function hostsWithoutAgent(client: Client): Promise<string[]> {
   try {
     const { vms } = await client.summary({ vms: true });
@@ -210,7 +213,7 @@ function conflictAttention({ address_conflicts = [] }: Summary): Attention[] {
   }));
 }
 
-/** For people, who would take the count of critical drift for a further problem. */
+/** Subtracts the address conflicts from the count of critical drift. They are listed separately, and would look like two problems. */
 function withoutConflicts(summary: Summary): Summary {
   return { ...summary, critical_drift: summary.critical_drift - (summary.address_conflicts?.length ?? 0) };
 }
@@ -250,7 +253,7 @@ function hostAttention(hosts: readonly Host[]): Attention[] {
   );
 }
 
-/** The nodes of two guests with one address report the same problem. */
+/** Lists each problem once: if two guests have the same address, both of their nodes report it. */
 function guestAttention(hosts: readonly Host[]): Attention[] {
   const all = hosts.flatMap(({ name, guest_problems = [] }) => guest_problems.map((text) => [text, name] as const));
   return [...new Map(all)].map(([problem, name]) => ({
@@ -268,7 +271,7 @@ function leaseAttention({ wrong_leases = [] }: Host): Attention[] {
   }));
 }
 
-/** One line for each guest. A guest is not to blame for an address that a DHCP server gave it. */
+/** Returns one item for each guest. Skips a finding about an address that a DHCP server gave to the guest, which is not its fault. */
 function filterAttention({ filter_findings: all = [], wrong_leases = [] }: Host): Attention[] {
   const filter_findings = all.filter(
     (finding) => !wrong_leases.some(({ ip, mac }) => ip === finding.ip && mac === finding.mac),

@@ -3,12 +3,15 @@ import { EXIT_REFUSED } from './exit.ts';
 
 /** The signals that stop a process, with their numbers. */
 export const SIGNALS = { SIGINT: 2, SIGQUIT: 3, SIGTERM: 15 } as const;
-/** A regular stop takes at most 8 s, or 10 s with an own etcd member. */
+/** The deadline for a stop. A normal stop takes at most 8 s, or 10 s if the node runs its own etcd member. */
 const STOP_MS = 15_000;
 /** Time for the last lines of the log to be written. */
 const LINGER_MS = 1_000;
 
-/** Process 1 of a container ignores a signal that has no handler. This makes it end, unless the command handles the signal itself. */
+/**
+ * Makes the process exit on a stop signal, unless the command handles that signal itself. Process 1 of a container needs this, because it
+ * ignores signals that have no handler.
+ */
 export function endAtUnhandledSignals(): void {
   for (const [signal, number] of Object.entries(SIGNALS)) {
     process.on(signal, () => {
@@ -18,8 +21,8 @@ export function endAtUnhandledSignals(): void {
 }
 
 /**
- * Stops a server or an agent, and makes sure that the process ends, even if the stop hangs or some work outlives it. That loses
- * nothing: as after a crash, a change is stored either whole or not at all, and none is confirmed before it is stored.
+ * Stops a server or an agent, and makes sure that the process exits, even if the stop hangs or other work is still running. No data is
+ * lost: as in a crash, a change is stored either whole or not at all, and none is confirmed before it is stored.
  */
 export async function stopProcess(stop: () => Promise<void>, printError: (error: unknown) => void): Promise<void> {
   const deadline = setTimeout(() => {

@@ -6,7 +6,7 @@ import { Output, type Sink } from './output/output.ts';
 import type { View } from './output/view.ts';
 
 const INTERVAL_MS = 2000;
-/** Cursor to the top left; what is below is cleared. */
+/** The ANSI sequence that moves the cursor to the top left, and clears the screen. */
 const REDRAW = '\u001B[H\u001B[J';
 
 /**
@@ -58,12 +58,12 @@ class Frame extends Writable implements Sink {
   }
 }
 
-/** A list that never ends has one object per line, without the brackets and commas of an array. */
+/** Converts a JSON array to one object per line, without brackets and commas, because the output of --watch never ends. */
 function objectsOf(text: string): string[] {
   return text.split('\n').flatMap((line) => (line.startsWith('{') ? [line.replace(/,$/, '')] : []));
 }
 
-/** A longer cell moves the columns of all other rows, which have not changed. */
+/** Collapses the padding between columns. Otherwise one longer cell would shift the columns, and every row would look changed. */
 function withoutWidths(line: string): string {
   return line.replaceAll(/ {2,}/g, '  ');
 }

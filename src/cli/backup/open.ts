@@ -8,10 +8,12 @@ import { isStandardInput } from '../file.ts';
 import { isFolder, seriesIn } from './series.ts';
 
 /**
- * Works on a backup that is read several times: a pipe is copied to a file that only its owner can read.
+ * Calls `work` with a backup file that can be read several times. A pipe is first copied to a temporary file with mode 0600.
  *
- * @param named a file, or a folder with a series, of which the newest is used
- * @param work receives the name for messages, and the path
+ * @param named a backup file, or a folder of backups, in which case the newest is used
+ *
+ * @param work receives the name to use in messages, and the path
+ *
  * @throws PoolError `usage` for a folder without backups
  */
 export async function withFile<T>(named: string, work: (name: string, path: string) => Promise<T>): Promise<T> {

@@ -1,16 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../retry.ts';
 
-/** After the first failure; each further one doubles it, up to an hour. */
+/** The delay after the first failure. Each further failure doubles it, up to an hour. */
 const RETRY_MS = 60_000;
 const LONGEST_RETRY_MS = 60 * 60 * 1000;
-/** A timer counts while the machine sleeps, or not; the clock decides. */
+/** How often the clock is checked. One long timer would be unreliable, because it may stop while the machine is suspended. */
 const POLL_INTERVAL_MS = 30_000;
 
 export interface Schedule {
   /** Milliseconds between the beginnings of two runs. */
   readonly every: number;
-  /** When the last run began, by this process or by an earlier one; undefined: never. Milliseconds since 1970. */
+  /** When the last run began, in this process or an earlier one, in milliseconds since 1970. Undefined if there has been no run. */
   readonly last: number | undefined;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -18,7 +18,7 @@ export interface Schedule {
   readonly failed: (error: unknown, retry: number) => void;
 }
 
-/** Repeats a task until the process ends. One that fails is tried again before the next one is due. */
+/** Repeats a task until the process ends. A failed run is retried with backoff, and waits at most one interval. */
 export async function repeat(task: () => Promise<void>, { every, last, now, failed }: Schedule): Promise<never> {
   let due = last === undefined || last > now() ? now() : last + every;
   for (let failures = 0; ;) {

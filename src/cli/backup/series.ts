@@ -2,7 +2,7 @@ import { access, constants, mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PoolError } from '../../errors.ts';
 
-// A folder with a series of backups. The name of each has the time at which it began: ippool-2026-12-21T03-00-00Z.backup.gz
+// Manages a folder with a series of backups. Each file is named after its start time: ippool-2026-12-21T03-00-00Z.backup.gz
 
 const NAME = /^ippool-(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d)Z\.backup\.gz$/;
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -52,17 +52,17 @@ export async function seriesIn(folder: string): Promise<SeriesEntry[]> {
 }
 
 /**
- * Deletes the oldest backups. Call it only after a new one has been checked: that one stays, also if the clock was set back and
- * its name is not the last.
+ * Deletes the oldest backups, so that `keep` remain. Call it only after the new backup has been verified. `newest` is always kept, even if
+ * the clock was set back and its name does not sort last.
  *
- * @returns how many were deleted
+ * @returns the number of backups that were deleted
  */
 export async function prune(folder: string, newest: string, keep: number, now: number): Promise<number> {
   const others = (await seriesIn(folder)).filter(({ path }) => path !== newest);
   const old = others.slice(0, Math.max(0, others.length - keep + 1));
   for (const { path } of old) await rm(path);
   for (const name of await readdir(folder)) {
-    // Left by a process that was killed; a younger one may belong to a process that still writes it.
+    // Delete temporary files that a killed process has left. A file less than a day old may still be in use.
     const path = join(folder, name);
     if (NAME.test(name.replace(/\.tmp$/, '')) && name.endsWith('.tmp') && now - (await stat(path)).mtimeMs > DAY_MS)
       await rm(path);

@@ -7,7 +7,7 @@ import { targetOf } from '../connect/target.ts';
 /** The flags that name a database; the same for backup and restore. */
 export const DATABASES = { etcd: 'etcd', postgres: 'postgres' } as const;
 
-/** Gets a backup from where the flags say: a data folder, a database, or the service. */
+/** Passes the lines of a backup to `receive`. The flags choose the source: a data folder, a database, or the service. */
 export async function linesOf(context: Context, receive: Receive): Promise<void> {
   const { input, env, client } = context;
   const history = !input.on('without-history');

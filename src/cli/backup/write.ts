@@ -8,23 +8,23 @@ import { PoolError } from '../../errors.ts';
 import { checked, type LoadedBackup, loadBackup } from '../../migration/restore.ts';
 
 export interface WrittenBackup extends LoadedBackup {
-  /** Bytes of the file. */
+  /** The size of the file, in bytes. */
   readonly size: number;
 }
 
-/** Half the size of level 1 for a third more time. */
+/** gzip level 4 gives half the size of level 1, and takes a third longer. */
 const COMPRESSION = { level: 4 } as const;
 
 /**
- * Writes a backup to a file that only its owner can read, and reads it back. An existing file is replaced by a complete and
- * sound one, or not at all.
+ * Writes a backup to a file that only its owner can read, and verifies it by reading it back. An existing file is replaced only after that
+ * check has passed.
  *
- * @throws PoolError `data_io`, `data_corrupt`; what the lines throw
+ * @throws PoolError `data_io`, `data_corrupt`; any error that `lines` throws
  */
 export async function writeBackup(file: string, lines: AsyncIterable<string>): Promise<WrittenBackup> {
   const existing = await stat(file).catch(() => undefined);
   if (existing?.isFile() === false) {
-    // Such as /dev/null, which the new file would replace.
+    // The rename below would replace a special file such as /dev/null.
     const text = `${file} is not a regular file: use - to write to standard output, and redirect it`;
     throw new PoolError('usage', text, { field: 'FILE' });
   }

@@ -9,16 +9,16 @@ import { defined, type Input, flagError } from '../parse/input.ts';
 import { ALLOCATION_METADATA_FLAGS, metadataIn, NAME_FLAGS, namesIn } from '../metadata.ts';
 
 const DEFAULT_NETWORK = 'default';
-/** Flags of --from alone … */
+/** The flags that are valid only together with --from. */
 const ABOUT_FILE: readonly string[] = [
   'format',
   'atomic',
   ...[MAP_FLAG, RENAME_VRF_FLAG, ...DATE_FLAGS].map(({ name }) => name),
 ];
-/** … and others that it understands; each row says the rest itself. */
+/** All flags that can be combined with --from. Every other value comes from the rows of the file. */
 const WITH_FILE: readonly string[] = ['from', ...ABOUT_FILE, 'network', 'cidr', 'vrf', 'quiet'];
 
-/** What an allocation says about itself; `allocation edit` changes it. */
+/** The flags for the attributes of an allocation, which `allocation edit` shares. */
 export const ATTRIBUTE_FLAGS: readonly Flag[] = [
   { name: 'hostname', short: 'H', kind: 'text', help: 'Hostname' },
   { name: 'mac', kind: 'text', help: 'MAC address, or auto to generate one' },

@@ -7,14 +7,14 @@ import { flagError } from '../parse/input.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
-/** The service accepts these for network_added and network_removed. */
+/** go-ipam's names for network_added and network_removed, which the service also accepts. */
 const GO_IPAM_ACTIONS = ['network_created', 'network_deleted'] as const;
 const DEFAULT_ENTRIES = 100;
-/** Entries that --follow shows first. */
+/** The default number of past entries that --follow shows first. */
 const DEFAULT_FOLLOWED = 10;
 const MAX_ENTRIES = 1_000_000;
 const POLL_MS = 1000;
-/** The nodes of a cluster may write entries whose times are not in their order. */
+/** How far back each poll reaches before the last entry, because the nodes of a cluster may write timestamps out of order. */
 const OVERLAP_MS = 60_000;
 
 const ENTRIES: Listed<AuditEntry> = {
@@ -43,7 +43,7 @@ const ENTRIES: Listed<AuditEntry> = {
   ],
 };
 
-/** Scripts parse the column, so only JSON has the list of changed settings. */
+/** Leaves out the list of changed settings, because scripts parse the details column. Only the JSON output has that list. */
 function detailsOf({ action, details }: AuditEntry): AuditEntry['details'] {
   return action === 'network_updated' || action === 'container_updated' ? { ...details, changed: undefined } : details;
 }
@@ -97,7 +97,7 @@ export const audit: Command = {
   },
 };
 
-/** Oldest first, without an end. */
+/** Yields the given entries, oldest first, and then polls for new ones forever. */
 async function* follow(first: readonly AuditEntry[], client: Client, filter: AuditFilter): AsyncGenerator<AuditEntry> {
   let last: AuditEntry | undefined;
   for (let entries = first; ; entries = await entriesAfter(last, client, filter)) {
@@ -107,7 +107,7 @@ async function* follow(first: readonly AuditEntry[], client: Client, filter: Aud
   }
 }
 
-/** Entries that are newer than one, oldest first. */
+/** Returns the entries that are newer than `last`, oldest first. */
 async function entriesAfter(last: AuditEntry | undefined, client: Client, filter: AuditFilter): Promise<AuditEntry[]> {
   const since = last && new Date(Date.parse(last.timestamp) - OVERLAP_MS).toISOString();
   const entries: AuditEntry[] = [];

@@ -2,7 +2,7 @@ import type { Command, Context } from '../command.ts';
 import type { Completion } from '../help/complete.ts';
 
 const SHELLS = ['bash', 'zsh', 'fish'] as const;
-/** Nobody waits longer for the names of networks after a Tab. */
+/** How long completion waits for the service to list its networks. */
 const TIMEOUT_MS = 500;
 
 export const completion: Command = {
@@ -21,7 +21,8 @@ export const completion: Command = {
 };
 
 /**
- * What the scripts call at each Tab. Prints `text<Tab>help` lines, or `:file` or `:folder` for what the shell completes itself.
+ * The completion scripts call this command at each Tab. It prints `text<Tab>help` lines, or `:file` or `:folder` to make the shell complete
+ * a path itself.
  */
 export const completeLine: Command = {
   words: '__complete',
@@ -45,7 +46,7 @@ async function linesOf(found: Completion, context: Context): Promise<string> {
   return candidates.map(({ text, help = '' }) => `${text}\t${help}\n`).join('');
 }
 
-/** Names, or ids of networks without one. None if the service does not respond in time: completion reports no errors. */
+/** Completes a network's name, or its ID if it has no name. Completion reports no errors, so a failure or timeout gives an empty list. */
 async function networks({ input, client }: Context) {
   const start = input.operands.at(-1) ?? '';
   const late = new Promise<never[]>((resolve) => {

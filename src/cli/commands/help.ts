@@ -34,7 +34,7 @@ export const help: Command = {
     }
     const command = commandNamed(`${noun} ${verb}`, commands) ?? commandNamed(noun, commands);
     const verbs = verb === undefined ? nounSection(noun, visible, out.columns) : undefined;
-    // A word such as `plan` is both a command and the noun of others.
+    // A word such as `plan` is both a command and the first word of other commands.
     if (command)
       await out.write(
         verbs === undefined ? helpPage(command, out.columns) : `${helpPage(command, out.columns).trimEnd()}\n${verbs}`,

@@ -31,7 +31,7 @@ const TENURES: Listed<Tenure> = {
   ],
 };
 
-/** A narrow terminal drops the column that the caller has named first, because its rows are the same. */
+/** Makes a narrow terminal drop the column of the queried address or VM first, because it has the same value in every row. */
 function known(name: 'ip' | 'vm_id'): Listed<Tenure> {
   const columns = TENURES.columns.map((column) => (column.name === name ? { ...column, rank: Infinity } : column));
   return { ...TENURES, columns };
@@ -63,7 +63,7 @@ export const history: Command = {
   },
 };
 
-/** A day is sent as a date, which the service takes for all of that day. */
+/** Reads --at. A date is sent without a time, so that the service searches that whole day. */
 function atOf(input: Input): string | undefined {
   const time = input.time('at', 'past');
   return isDay(input.text('at') ?? '') ? time?.slice(0, 10) : time;

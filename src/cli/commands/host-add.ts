@@ -53,10 +53,13 @@ export const hostAdd: Command = {
   },
 };
 
-/** The CA with which this command checks the service, unless it is a whole system's bundle. */
+/**
+ * Returns the CA certificates that this command trusts for the service. Returns undefined if there are none, or if they are too long for a
+ * joining host, as a system's whole bundle is.
+ */
 function trustedCa({ input: { flags }, env }: Context): string | undefined {
   const { ca, allowPartialTrustChain } = clientTls(flags, env, targetOf(flags, env).login);
   const pem = pemCertificates(ca?.toString()).join('\n');
-  // With a partial chain, it trusts only the service's own certificate, which will be renewed.
+  // With a partial chain, `ca` is the service's own certificate instead of a CA, and stops matching when it is renewed.
   return allowPartialTrustChain || pem === '' || pem.length > MAX_JOIN_CA_LENGTH ? undefined : pem;
 }

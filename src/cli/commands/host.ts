@@ -36,7 +36,7 @@ const HOSTS: Listed<Host> = {
   ],
 };
 
-/** Only for `-o wide`, because scripts read the other formats. */
+/** Adds the settings column for `-o wide`. The other formats keep their columns, because scripts read them. */
 const WIDE_HOSTS: Listed<Host> = {
   ...HOSTS,
   columns: [...HOSTS.columns, { name: 'settings', head: 'Settings', rank: 8, cell: describeSettings }],

@@ -73,7 +73,7 @@ async function importFile(context: Context, choices: ReadChoices, warned: readon
     describeReading: (columns) => commandWith(input, columns),
     onLayout: (table, _, layout) => layouts.push(() => showLayout(out, table, layout)),
   });
-  // The progress bar is gone by now.
+  // Print the layouts only now that the progress bar has been cleared.
   for (const show of layouts) show();
   const isDry = input.on('dry-run');
   if ('records' in source) return reportImport(out, { file, totals: await restore(context, source), isDry });

@@ -93,7 +93,7 @@ export const networkAdd: Command = {
       ...newNetworkIn(input),
       ...settingsOf(input),
     };
-    // The service would only warn.
+    // Refuse this here, because the service would only warn.
     if (request.expires_at && request.status !== 'reserved') throw flagError('until', 'needs --status reserved');
     const network = await (await client()).networks.add(request);
     await printChanged(out, network, `${kind ? 'Container' : 'Network'} added successfully`);
@@ -175,7 +175,7 @@ export const networkUpdate: Command = {
   },
 };
 
-/** With what is proposed for it. */
+/** Prints a network that was added or changed, and any proposal for its subnet. */
 async function printChanged(out: Context['out'], network: Network, title: string): Promise<void> {
   const { dry_run = false, realization } = network;
   await out.value(network, dry_run ? 'The network would be' : title, factsOf(network));
@@ -207,7 +207,7 @@ function settingsOf(input: Input): Omit<NetworkChange, 'cidr'> {
   });
 }
 
-/** The first host address, if VMs can get it although it is usually that of a router. */
+/** Returns the first host address if nothing keeps it from VMs. That address usually belongs to a router. */
 function unprotectedRouter({ cidr: text, gateway, subnet_length, ranges, excluded }: Network): string | undefined {
   if (subnet_length !== undefined) return undefined;
   const cidr = parseCidr(text);

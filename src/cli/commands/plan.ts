@@ -20,7 +20,7 @@ const FORMAT_FLAG = {
 
 const UNCHANGED = 'Nothing was changed';
 
-/** Returns the exit code. @param outcome what the command has done; a note on stderr, and only for the text format */
+/** Prints a plan, and returns the exit code. @param outcome a summary of what was done, printed on stderr in the text format only */
 async function print({ input, out }: Context, plan: Plan, outcome?: string, isDryRun = false): Promise<number> {
   const format = input.oneOf('format', PLAN_FORMATS) ?? 'text';
   if (out.isJson) await out.json(plan);

@@ -8,7 +8,7 @@ import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
 const STRATEGIES = ['round-robin', 'lowest', 'random'] as const;
-/** How often a change is repeated because somebody else has changed the network meanwhile. */
+/** The maximum number of attempts at a change that conflicts with a concurrent change of the network. */
 const ATTEMPTS = 8;
 
 type Pool = NonNullable<Network['pools']>[number];
@@ -145,7 +145,7 @@ async function rowsOf(networks: Client['networks'], { id, name, cidr, pools = []
   });
 }
 
-/** Changes the pools of a network; again if somebody else changes the network meanwhile. */
+/** Changes the pools of a network, and retries if the network was modified concurrently. */
 async function change(
   { input, client }: Context,
   decide: (pools: readonly PoolRequest[]) => readonly PoolRequest[],
@@ -179,7 +179,7 @@ function requirePool(pools: readonly PoolRequest[], name: string): void {
   throw new PoolError('network_not_found', `Pool ${name} not found: see ippool pool list`);
 }
 
-/** A range replaces a share, and the reverse. */
+/** Reads a pool's settings from the flags. --share clears the existing range, because a pool is placed by only one of the two. */
 function settingsOf(input: Input): Omit<PoolRequest, 'name'> {
   const share = input.whole('share', 1, 100);
   return {

@@ -37,7 +37,7 @@ const ROWS: Listed<Row> = {
   ],
 };
 
-/** Shows the networks that there were, and those in their place. */
+/** Prints the networks before and after the change. */
 async function show({ out }: Context, reshaped: Reshaped): Promise<number> {
   const { dry_run, before, after, growth } = reshaped;
   if (out.isJson) {
@@ -51,14 +51,14 @@ async function show({ out }: Context, reshaped: Reshaped): Promise<number> {
   if (before.length > 0) await out.list(rows.flat(), ROWS);
   else await out.line(`Nothing to change: ${after.map(({ cidr }) => cidr).join(', ')} is there already.`);
   if (growth) showGrowth(out, growth, dry_run && before.length > 0 ? 'After the resize:' : 'Still to do:');
-  // The operand may have been the former CIDR, which no longer names the network.
+  // Suggest the ID, because the operand may have been the old CIDR, which no longer names the network.
   for (const { id, cidr } of growth && !dry_run ? after : [])
     out.note(`To see what is left at any time, run: ippool network resize ${shellWord(id)} --cidr ${cidr}`);
   if (dry_run && before.length > 0 && out.isTable) await out.line('Nothing was changed: this was a dry run.');
   return 0;
 }
 
-/** The text goes to stderr, so that a script still reads only the rows. */
+/** Prints the steps that remain after a network has grown. They go to stderr, so that a script still reads only the table. */
 function showGrowth(out: Context['out'], growth: Growth, title: string): void {
   const steps = growth.steps.map((step, index) => `  ${index + 1}. ${wrap(step, 5, out.columns)}`);
   const notes = growthNotes(growth).map((note) => wrap(note, 0, out.columns));

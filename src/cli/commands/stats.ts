@@ -5,7 +5,7 @@ import { readableCount, shortCount } from '../output/count.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
-/** Percent of a network in use from which its line is yellow, and red. */
+/** The utilization, in percent, from which it is shown in yellow (`HIGH`) and in red (`FULL`). */
 const HIGH = 80;
 const FULL = 95;
 
@@ -69,7 +69,10 @@ const STATS: Listed<NetworkStats> = {
   ],
 };
 
-/** Adds the name and the VRF of each network, and may write `<0.1%`. In a pipe, scripts count on the columns and on plain numbers. */
+/**
+ * Adds the name and VRF columns, and allows percentages such as `<0.1%`. A pipe gets neither, because scripts rely on the column positions
+ * and on plain numbers.
+ */
 function forTerminal(networks: readonly Network[]): Listed<NetworkStats> {
   const byId = new Map(networks.map((network) => [network.id, network]));
   const nameOf = ({ network_id: id }: NetworkStats) => {

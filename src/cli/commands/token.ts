@@ -139,7 +139,7 @@ async function show(
   return 0;
 }
 
-/** Unlike other times, this one may also be a number of seconds without a unit. */
+/** Reads --expires. Unlike other time flags, it also accepts a number of seconds without a unit. */
 function endOf(input: Input): string | undefined {
   if (!/^\d+$/.test(input.text('expires') ?? '')) return input.time('expires', 'future');
   return new Date(Date.now() + (input.seconds('expires') ?? 0) * 1000).toISOString();

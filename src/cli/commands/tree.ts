@@ -3,7 +3,7 @@ import { type Command, VRF_FLAG } from '../command.ts';
 import type { Listed } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 
-/** Networks and containers, each indented by what it lies in. */
+/** The table of networks and containers, in which each CIDR is indented by its depth in the tree. */
 export const TREE: Listed<ListedNetwork> = {
   none: 'No networks found.',
   nameOf: ({ id }) => id,

@@ -99,7 +99,7 @@ async function declare({ input, client }: Context): Promise<DeclaredVm> {
   const nics = nicsOf(input);
   const id = input.operand ?? '';
   const { vms } = await client();
-  // A host name in the place of the ID would otherwise create a second VM.
+  // Check that the VM exists. Otherwise, passing a host name instead of the ID would create a second VM.
   if (request.replace) await vms.get(id, { vrf: input.text('vrf') });
   return vms.set(id, { ...request, nics }, optionsOf(input));
 }
@@ -118,7 +118,7 @@ async function updateNames({ input, client }: Context): Promise<DeclaredVm> {
   return (await client()).vms.update(input.operand ?? '', namesIn(input), optionsOf(input));
 }
 
-/** Refuses the other flags of a declaration. */
+/** Refuses every flag of `vm set` except `flags`, --vrf, and --dry-run, because the others need the VM's NICs to be listed. */
 function allowWithoutNics(input: Input, flags: readonly string[]): void {
   const allowed = [...flags, 'vrf', 'dry-run'];
   const other = vmSet.flags.find(({ name }) => !allowed.includes(name) && input.flags[name] !== undefined);

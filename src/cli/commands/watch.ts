@@ -5,9 +5,9 @@ import type { Command } from '../command.ts';
 import { newIn, summaryOf } from '../output/details.ts';
 import { printable } from '../output/printable.ts';
 
-/** `reservation_removed` */
+/** The width of the type column, which fits `reservation_removed`. */
 const TYPE_WIDTH = 19;
-/** Of an IPv4 address. */
+/** The width of the resource column, which fits an IPv4 address. */
 const RESOURCE_WIDTH = 15;
 
 export const watchEvents: Command = {
@@ -58,18 +58,18 @@ export const watchEvents: Command = {
   },
 };
 
-/** A misspelled tenant would look like one in which nothing happens. */
+/** Detects a misspelled tenant, which would otherwise look like a tenant without events. */
 async function isUnknownTenant({ tokens }: Client, name: string): Promise<boolean> {
   try {
     return !(await tokens.tenants()).some((tenant) => tenant.name === name);
   } catch (error) {
-    // A token may watch a tenant without the permission to list them.
+    // A token may be allowed to watch a tenant without being allowed to list tenants.
     if (error instanceof ApiError && error.code === 'forbidden') return false;
     throw error;
   }
 }
 
-/** One line whose first columns are aligned, as far as that is possible without knowing what follows. */
+/** Formats an event as one line. The first columns have fixed widths, because the values of later events are not known yet. */
 function lineOf({ timestamp, type, resource, network_id, user, data }: Event): string {
   const { id: _, ...details } = data;
   const rest = summaryOf(newIn({ ...details, network: network_id }, resource));

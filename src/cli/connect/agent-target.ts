@@ -25,7 +25,7 @@ export function localAgent(): AgentSettings | undefined {
   }
 }
 
-/** Of several nodes, chooses the first that is ready. @throws PoolError `usage` */
+/** Builds the connection flags from the agent's settings. If they list several nodes, it prefers a ready one. @throws PoolError `usage` */
 export async function agentTarget(agent: AgentSettings, given: Raw, env: NodeJS.ProcessEnv): Promise<AgentTarget> {
   const isUnset = (flag: string) => (given[flag] ?? setIn(env, `IPPOOL_${flag.toUpperCase()}`)) === undefined;
   const tokenFile = isUnset('token') ? agent.token_file : undefined;

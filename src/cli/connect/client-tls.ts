@@ -12,10 +12,11 @@ interface Pem {
 }
 
 /**
- * The TLS options from --cacert, --cert, and --key, from their variables, or else from the login. A command that finds the server by
- * that server's own variables trusts exactly its certificate, whatever names the certificate has.
+ * Returns the TLS options from --cacert, --cert, and --key, from their variables, or else from the login. If no server is named and the
+ * server's own variable IPPOOL_TLS_CERT is set, exactly that certificate is trusted, without a check of its names.
  *
- * @param login must be the one for this server
+ * @param login the saved login, which must belong to this server
+ *
  * @throws PoolError `usage`
  */
 export function clientTls(flags: Raw, env: NodeJS.ProcessEnv, login?: SavedLogin): ClientTls {
@@ -61,9 +62,9 @@ function readPem(source: string, path: string): Pem {
   }
 }
 
-/** Leaves out the CAs that may follow it, because they also sign other certificates. */
+/** Returns the first certificate of a PEM file. The CAs after it must not be trusted, because they also sign other certificates. */
 function firstCertificate({ path, content }: Pem): string {
-  // Not imported: few commands get here, and every one would load it.
+  // Load node:crypto on demand: few commands get here, and a static import would load it for all of them.
   const { X509Certificate } = process.getBuiltinModule('node:crypto');
   try {
     return new X509Certificate(content).toString();

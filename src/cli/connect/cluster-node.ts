@@ -17,8 +17,8 @@ export interface ConnectedNode {
 }
 
 /**
- * Connects to the service, or without --server to the node that a cluster.json belongs to. Such a node listens where its last
- * start chose, and another process may listen there now: the node has to confirm its ids before anything is shown or changed.
+ * Connects to the service, or, without --server, to the node that a cluster.json describes. That node is reached at the address of its last
+ * start, where another process may be listening now. So its node ID and cluster ID are checked before anything else is done.
  *
  * @throws ApiError, Unreachable; PoolError `usage` for a cluster.json that cannot be read
  */

@@ -1,3 +1,11 @@
+/*
+ * This folder gives a command its API client. target.ts chooses the `Target` (a server or a data folder, and a token) from the flags, the
+ * environment, and the saved login (login.ts), and client-tls.ts chooses the certificates. `connect` then returns a `Connection`. For a
+ * data folder, it runs the service in this process, so a command uses the same client in both cases.
+ *
+ * new-login.ts implements `ippool login`. unreachable.ts and missing-home.ts explain a failed connection.
+ */
+
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { Client } from '../../client/client.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
@@ -23,7 +31,7 @@ interface ConnectOptions {
   readonly onWarning: (text: string) => void;
 }
 
-/** After this time without a lock, the user sees why nothing happens. */
+/** How long to wait for the lock of a data folder before telling the user about the wait. */
 const NOTICE_MS = 1000;
 
 /**
@@ -74,14 +82,14 @@ export async function withAgentSettings(flags: Raw, env: NodeJS.ProcessEnv, out:
   if (login || chosenBy(flags, env) !== undefined) return flags;
   const { agentTarget, localAgent } = await import('./agent-target.ts');
   const agent = localAgent();
-  // After a first setup, the agent uses the default address without a token, as every command does.
+  // No notice is needed if the agent uses the default address without a token, as it does after a first setup.
   if (!agent || (agent.server === server && agent.token_file === undefined)) return flags;
   const { flags: completed, notice } = await agentTarget(agent, flags, env);
   out.note(out.isJson ? JSON.stringify({ warning: notice }) : notice);
   return completed;
 }
 
-/** Tells a person that another process uses the folder, which `open` waits for. */
+/** Calls `open`. If that takes long, tells the user at a terminal that it is waiting for another process to release the folder. */
 async function withNotice<T>(stderr: Sink, db: string, open: () => Promise<T>): Promise<T> {
   const notice = setTimeout(() => {
     if (stderr.isTTY === true) stderr.write(`Waiting for another ippool process to finish with ${db} …\n`);
@@ -93,7 +101,7 @@ function isEmptyFolder(path: string): boolean {
   return statSync(path).isDirectory() && readdirSync(path).length === 0;
 }
 
-/** The trace of the program that runs this command. */
+/** Returns the W3C trace context that the calling program has passed in TRACEPARENT. */
 function callersTrace(env: NodeJS.ProcessEnv): string | undefined {
   const header = setIn(env, 'TRACEPARENT');
   return header !== undefined && /^[\w-]+$/.test(header) ? header : undefined;

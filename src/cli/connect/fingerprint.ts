@@ -35,7 +35,7 @@ async function presentedChain({ hostname, port }: URL, tls: ClientTls): Promise<
   const socket = connect({ ...tls, ...target, rejectUnauthorized: false });
   try {
     await once(socket, 'secureConnect', { signal: AbortSignal.timeout(TIMEOUT_MS) });
-    // A root is its own issuer, and an incomplete chain ends without one.
+    // The set ends the loop at a root certificate, which is its own issuer. An incomplete chain ends with no issuer.
     const chain = new Set<Partial<DetailedPeerCertificate>>([socket.getPeerCertificate(true)]);
     for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate);
     return [...chain].flatMap(({ raw }) => (raw ? [raw] : []));

@@ -1,7 +1,7 @@
 import type { HealthReport } from '../../api/schema.ts';
 import { ApiError, type Client } from '../../client/client.ts';
 
-/** The client trusts that an answer matches its schema, so ask this before trusting another program's. */
+/** Whether a health response comes from ippool. The client does not validate responses, so check this if another program may answer. */
 export function isOurHealth(answer: unknown): boolean {
   return (answer as Partial<HealthReport> | null | undefined)?.service === 'ipam';
 }

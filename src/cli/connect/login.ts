@@ -1,5 +1,5 @@
-// The login that `ippool login` saves for one user. Its folder comes only from the environment, never from the user database, so a
-// command that runs without HOME has no login; see ./missing-home.ts.
+// Stores the login that `ippool login` saves for one user. Its folder comes only from the environment, never from the system's user
+// database, so a command that runs without HOME has no login; see ./missing-home.ts.
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { setIn } from '../../config/environment.ts';

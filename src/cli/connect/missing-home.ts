@@ -5,7 +5,10 @@ import { shellWord } from '../../shell-quote.ts';
 import { loginPath } from './login.ts';
 import { targetOf } from './target.ts';
 
-/** Explains a failure to connect or to authenticate if a login would have applied with HOME, which systemd and cloud-init do not set. */
+/**
+ * Explains a connection or authentication failure if the user has a login that was not found because HOME is unset, as it is under systemd
+ * and cloud-init.
+ */
 export function missingHomeCause(error: unknown, flags: Raw, env: NodeJS.ProcessEnv): string | undefined {
   const isRefused =
     error instanceof ApiError && (error.code === 'unauthorized' || error.details.reason === 'tls_required');

@@ -59,7 +59,7 @@ async function tlsFor(server: string, { input, env }: Context): Promise<ClientTl
   return given;
 }
 
-/** The CA of an earlier login to this server, and the one that this host's agent trusts. */
+/** Returns the CAs to try: the CA of an earlier login to this server, and the CA that this host's agent trusts. */
 function knownAuthorities(server: string, env: NodeJS.ProcessEnv): string[] {
   const [former, file] = [usableLogin(env), localAgent()?.ca_file];
   const saved = former?.ca !== undefined && isSameServer(former.server, server) ? [former.ca] : [];
@@ -83,7 +83,7 @@ async function isTrusted(server: string, tls: ClientTls): Promise<boolean> {
 
 /** @returns undefined if the service can be used without a token */
 async function tokenFor(server: string, tls: ClientTls, { out }: Context): Promise<string | undefined> {
-  // If anyone may list the tokens, the service has none.
+  // If listing the tokens succeeds without a token, the service has no tokens and needs none.
   if (!(await refusalOf(clientOf(server, tls).tokens.list()))) return undefined;
   if (server.startsWith('http:') && !isLocalServer(server))
     out.warn(`${server} has no TLS, so the token is sent unencrypted`);
@@ -120,7 +120,7 @@ async function requireIppool(server: string, tls: ClientTls): Promise<void> {
   try {
     if (isOurHealth(await clientOf(server, tls).health())) return;
   } catch (error) {
-    // ippool answers this call without a token.
+    // ippool answers the health check without a token, so "unauthorized" also means that another program has answered.
     if (!(error instanceof ApiError) || !['unknown', 'route_not_found', 'unauthorized'].includes(error.code))
       throw error;
     ({ status } = error);

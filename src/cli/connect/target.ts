@@ -32,13 +32,13 @@ const CHOOSING_VARIABLES = [
   'IPPOOL_TLS_CERT',
   'IPPOOL_TLS_AUTO',
 ] as const;
-/** What a header may contain. */
+/** The characters that a token may contain, so that it is valid in an HTTP header. */
 export const TOKEN = /^[\x21-\x7e]+$/;
 const ACTOR = /^[\x21-\x7e](?:[\x20-\x7e]{0,126}[\x21-\x7e])?$/;
 
 /**
- * By precedence: --server or --db, IPPOOL_SERVER, IPAM_DB_PATH, the server of this container, one with the same variables, the
- * default. The login chooses the server only if no flag or variable does, and its token goes only to its own URL.
+ * Chooses the service or data folder. The order of precedence is --server or --db, IPPOOL_SERVER, IPAM_DB_PATH, and then {@link ownServer}.
+ * The saved login chooses the server only if no flag or variable does, and its token is sent only to its own URL.
  *
  * @throws PoolError `usage`
  */
@@ -84,15 +84,15 @@ export function isLocalServer(server: string): boolean {
   return /^(?:unix:|https?:\/\/(?:127\.[\d.]+|localhost|\[::1\])(?:[:/]|$))/.test(server);
 }
 
-/** The server of this container, one with the same variables, or the default. */
+/** Returns the URL of the server in this container, or else of a server started with this environment, or else the default URL. */
 function ownServer(env: NodeJS.ProcessEnv): string {
   const url = serverOfContainer() ?? serverIn(env) ?? DEFAULT_SERVER;
   return (setIn(env, 'IPPOOL_TLS_CERT') ?? autoCaIn(env)) === undefined ? url : url.replace(/^http:/, 'https:');
 }
 
 /**
- * Where a server with these variables listens; undefined: they do not say. One that listens on all addresses is reached at the
- * first.
+ * Returns the URL of a server that was started with this environment, or undefined if the port is 0 or the URL would be invalid. A server
+ * that listens on all addresses is reached at the loopback address.
  */
 function serverIn(env: NodeJS.ProcessEnv): string | undefined {
   const socket = setIn(env, 'IPPOOL_SOCKET');
@@ -104,7 +104,7 @@ function serverIn(env: NodeJS.ProcessEnv): string | undefined {
   return URL.canParse(url) && port !== '0' ? url : undefined;
 }
 
-/** Adds the scheme that `host:port` lacks, and drops the query and the fragment of an address that was copied from the console. */
+/** Normalizes a server's address: adds the scheme to `host:port`, and drops the query and fragment of a URL copied from the console. */
 export function urlOf(text: string, source: string, scheme: 'http' | 'https' = 'http'): string {
   if (/^unix:\/./.test(text)) return text;
   const written = /^(?:unix:|\w+:\/\/)/.test(text) ? text : `${scheme}://${text}`;

@@ -7,13 +7,13 @@ import { BRIDGES, type DemoVm } from './site.ts';
 
 /** Sends the requests of an agent, for a hypervisor that does not exist. All VMs on it are running. */
 export class DemoAgent {
-  /** The MAC of another device that answers for an address, by that address. */
+  /** Simulates address conflicts: maps an address to the MAC of another device that answers for it. */
   readonly strangers = new Map<string, string>();
   isRunning = true;
   readonly #host: string;
   readonly #client: Client;
   readonly #hosts: HostsClient;
-  /** From the last response. The host follows a resize by its next report. */
+  /** The networks in the last response. The next report sends them back, which tells the service that the host has followed a resize. */
   #networks: Host['networks'] = [];
 
   constructor(server: string, host: string) {

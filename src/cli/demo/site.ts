@@ -1,4 +1,4 @@
-// What the site of `ippool demo` consists of.
+// The hosts, networks, and VMs of the site that `ippool demo` simulates.
 import { createHash } from 'node:crypto';
 import type { Client } from '../../client/client.ts';
 
@@ -10,7 +10,7 @@ export interface DemoVm {
   readonly description: string;
   readonly host: string;
   readonly nics: { mac: string; networks: string[] }[];
-  /** Days since it was created. */
+  /** The number of days since the VM was created. */
   readonly age: number;
 }
 

@@ -1,11 +1,11 @@
-// What has happened at the site of `ippool demo`. Every step is an ordinary request.
+// The history of the site that `ippool demo` simulates. Every step is an ordinary API request.
 import type { Client } from '../../client/client.ts';
 import type { DemoAgent } from './agent.ts';
 import { DAYS, type DemoVm, demoVms, HOSTS, NETWORKS } from './site.ts';
 
 type Step = readonly [daysAgo: number, run: () => Promise<unknown>];
 
-/** The commands that lead to the problems at the end of the story, each with a hint. */
+/** The commands that reveal the problems at the end of the story, each with a hint. */
 export const HINTS: readonly (readonly [command: string, hint: string])[] = [
   ['why reports', 'a VM gets no address'],
   ['why db2', 'its clone uses the same address'],

@@ -48,7 +48,7 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
         warn(`Ignored the labels in line ${row.line} of ${name}: write them as team=web,cost=7`);
       const checked = checkAccount({
         ...Object.fromEntries(Object.entries(texts).map(([field, cell = '']) => [field, unescapeFormula(cell)])),
-        // CloudPAM separates them by |.
+        // CloudPAM separates regions with `|`.
         ...(regions !== undefined && { regions: regions.split(/[|;,]/).map((region) => region.trim()) }),
         ...(labels && { labels }),
       });
@@ -66,7 +66,7 @@ async function accountsIn(file: string, choices: readonly ColumnChoice[], warn: 
   return [...accounts.values()];
 }
 
-/** Undefined if a cell holds something else, because other products use that heading for plain words. */
+/** Parses a cell of labels. Returns undefined for other text, because other products use the heading "labels" for plain words. */
 function labelsOf(cell: string): AccountRequest['labels'] {
   const checked = checkLabels(parseMetadata(METADATA_FIELDS.labels, cell));
   return 'problem' in checked ? undefined : checked.value;

@@ -3,7 +3,7 @@ import { parseTime } from '../../api/time.ts';
 import type { BulkItem, NetworkAllocation } from '../../client/client.ts';
 import { PoolError } from '../../errors.ts';
 
-// Our own columns: what `export --format csv` writes and `import` and `allocate --from` take back.
+// ippool's own CSV columns, which `export --format csv` writes, and `import` and `allocate --from` read.
 
 const METADATA = ['role', 'purpose', 'environment', 'labels'] as const;
 
@@ -42,10 +42,12 @@ export function cellsOf(allocation: NetworkAllocation): string[] {
 }
 
 /**
- * A request until a time, as a request for a number of seconds.
+ * Converts a row's `expires_at` to a `ttl` in seconds.
  *
  * @param now milliseconds since 1970
+ *
  * @param where the file and line, for the message
+ *
  * @throws PoolError `usage`
  */
 export function withTtl({ expires_at, ...item }: BulkItem, now: number, where: string): BulkItem {

@@ -11,7 +11,7 @@ import { isStandardInput } from '../file.ts';
 const HEAD = /^\uFEFF?\{"format":"ippool","version":1,"\w+":\[[\r\n]/;
 const LIST = /(?:^\]|^\uFEFF?\{.*),"(\w+)":\[$/;
 
-/** Whether a file is an export that is laid out as ippool writes it, and can be read more than once, unlike a pipe. */
+/** Whether an export can be streamed. It must have the layout that ippool writes, and cannot be a pipe, because it is read repeatedly. */
 export async function isStreamable(file: string): Promise<boolean> {
   const facts = isStandardInput(file) ? undefined : await stat(file).catch(() => undefined);
   const handle = facts?.isFile() ? await open(file).catch(() => undefined) : undefined;

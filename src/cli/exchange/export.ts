@@ -6,10 +6,10 @@ import { cellsOf, COLUMNS } from './columns.ts';
 import { csvWriter } from './csv.ts';
 import { cellsOfNetwork, NETWORK_COLUMNS } from '../../importer/network-columns.ts';
 
-/** What a CSV file lacks: it has one row for each allocation. */
+/** The data that a CSV export lacks, because it has only one row for each allocation. */
 export const CSV_LEAVES_OUT = 'networks, reservations, cooling addresses, and idempotency keys';
 
-/** Allocations for spreadsheets; see {@link CSV_LEAVES_OUT}. */
+/** Yields the allocations as CSV, for spreadsheets; see {@link CSV_LEAVES_OUT}. */
 export async function* exportCsv(client: Client, network: string | undefined): AsyncGenerator<string, void> {
   const row = await csvWriter(COLUMNS);
   let head = row(COLUMNS);
@@ -20,14 +20,14 @@ export async function* exportCsv(client: Client, network: string | undefined): A
   if (head !== '') yield head;
 }
 
-/** All networks and containers with their settings, of which an import makes the same ones. */
+/** Yields all networks and containers with their settings as CSV, from which an import can recreate them. */
 export async function* exportNetworks(client: Client): AsyncGenerator<string, void> {
   const row = await csvWriter(NETWORK_COLUMNS);
   yield row(NETWORK_COLUMNS);
   for (const network of await client.networks.tree()) yield row(cellsOfNetwork(network));
 }
 
-/** An existing file is replaced by a complete one, or not at all. @throws PoolError `data_io` */
+/** Writes a file through a temporary file, so a failure leaves an existing file unchanged. @throws PoolError `data_io` */
 export async function writeFile(file: string, text: AsyncIterable<string>): Promise<void> {
   const isPlain = !existsSync(file) || statSync(file).isFile(); // /dev/stdout is not
   const written = isPlain ? `${file}.tmp-${process.pid}` : file;

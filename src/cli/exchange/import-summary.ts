@@ -12,7 +12,7 @@ import type { RowNote, Totals } from '../../importer/totals.ts';
 export interface ImportSummary {
   readonly file: string;
   readonly totals: Totals;
-  /** Has the rows that were changed or not sent; an export has none. */
+  /** The parsed rows, with notes on those that were changed or not sent. Absent if the file is an export of ippool. */
   readonly rows?: FileRows;
   readonly isDry: boolean;
 }
@@ -43,7 +43,7 @@ export async function acceptsNetworks(out: Output, file: string, rows: FileRows)
   return confirm(out, `${missing}. Add ${rows.suggestedNetworks.join(', ')}?`);
 }
 
-/** Prints what became of a file, or would. Returns the exit code. */
+/** Prints the result of an import or of its dry run. Returns the exit code. */
 export async function reportImport(out: Output, summary: ImportSummary): Promise<number> {
   const { file, totals, rows: source, isDry } = summary;
   const { counts, unchanged } = totals;

@@ -3,7 +3,7 @@ import { DATE_ORDERS } from '../../input/date.ts';
 import type { Flag } from '../parse/flag.ts';
 import { flagError, type Input } from '../parse/input.ts';
 
-// The flags that settle what a file leaves open.
+// The flags that tell an import how to read an ambiguous file: its columns, dates, and VRFs.
 
 export const MAP_FLAG: Flag = {
   name: 'map',

@@ -17,7 +17,7 @@ export function showLayout(out: Output, { sheet }: Table, { columns }: Layout): 
   out.note(oneLine(`Reading ${sheet === undefined ? '' : `sheet ${quoted(sheet)}: `}${read.join(', ')}`));
 }
 
-/** The user's command with further choices. A token is not repeated. */
+/** Returns the user's import command with additional --map flags. The value of --token is masked. */
 export function commandWith(input: Input, choices: readonly ColumnChoice[]): string {
   const added = choices.flatMap(({ column, field }) => ['--map', `${column}=${field}`]);
   return commandLine('import', input, added);

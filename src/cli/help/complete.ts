@@ -2,13 +2,13 @@ import { type Command, flagsOf } from '../command.ts';
 import type { Completed, Flag } from '../parse/flag.ts';
 import { parseLine } from '../parse/line.ts';
 
-/** One way to continue a line. */
+/** One possible completion of the current word. */
 export interface Candidate {
   readonly text: string;
   readonly help?: string;
 }
 
-/** Ways to continue a line, or what the shell or the service knows better. */
+/** The candidates, or the kind of value that must be looked up: the shell lists files and folders, and the service lists networks. */
 export type Completion = readonly Candidate[] | Completed;
 
 /**
@@ -41,7 +41,7 @@ export function complete(line: readonly string[], commands: readonly Command[]):
     : (command.operandCompletes ?? []);
 }
 
-/** A value may follow its flag after `=`: the shell then replaces both. */
+/** Completes the value of a flag. For `--flag=value`, each candidate includes `prefix`, because the shell replaces the whole word. */
 function valuesOf({ choices, completes }: Flag, value: string, prefix: string): Completion {
   if (choices)
     return startingWith(

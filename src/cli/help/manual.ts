@@ -63,7 +63,9 @@ function item({ name, short, kind, help, fallback }: Flag): string[] {
   return ['.TP', kind === 'switch' ? names : `${names} \\fI${kind === 'list' ? 'list' : 'value'}\\fR`, escape(text)];
 }
 
-/** A hyphen would become a dash that nobody can copy, and a dot or an apostrophe begins a request. */
+/**
+ * Escapes text for roff. A plain hyphen would become a dash, which breaks a copied flag, and a leading dot or apostrophe starts a macro.
+ */
 function escape(text: string): string {
   return text
     .replaceAll('\\', '\\e')

@@ -6,14 +6,14 @@ import { wrap } from './wrap.ts';
 
 type Row = readonly [name: string, help: string];
 
-/** The first page fits a terminal of this width, even in a wider one. */
+/** The maximum width of the first help page, even in a wider terminal. */
 const WIDTH = 80;
 const INDENT = 4;
 
 const ABOUT =
   'ippool gives every VM its own IP address. This program runs the service, and manages its networks and addresses.';
 
-/** The nouns and verbs that the first page describes. It only names the others. */
+/** The commands that the first help page describes. For all other commands, it lists only the first word. */
 const FEATURED: Readonly<Record<string, readonly Row[]>> = {
   'Common commands': [
     ['serve', 'Run the service; this is the default command'],
@@ -86,7 +86,7 @@ export function allCommandsPage(commands: readonly Command[], columns: number): 
   ].join('');
 }
 
-/** The commands that begin with a noun, including those that do so only under an alias; undefined if there are none. */
+/** Returns the help section for the commands whose name or alias begins with `noun`, or undefined if there are none. */
 export function nounSection(noun: string, commands: readonly Command[], columns: number): string | undefined {
   const rows = commands.flatMap(({ words, aliases = [], help }): Row[] => {
     const name = [words, ...aliases].find((each) => each.startsWith(`${noun} `));

@@ -1,4 +1,4 @@
-/** Characters of the shortest line, in case the indentation leaves less. */
+/** The minimum length to wrap at, even if the indentation leaves less room. */
 const SHORTEST = 20;
 
 /**

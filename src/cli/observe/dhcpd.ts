@@ -1,9 +1,9 @@
-// dhcpd.leases(5)
+// Parses the lease file of ISC DHCP, as described in dhcpd.leases(5).
 import { lineError } from '../../input/file-error.ts';
 import { type Statement, stringOf, valuesOf } from '../../input/hosts/dhcpd-syntax.ts';
 import { addressAt, type Lease } from './lease.ts';
 
-/** The states in which a machine has the address. An abandoned one has responded to a ping, or a client has declined it. */
+/** The binding states in which an address is in use. `abandoned` means that it has answered a ping, or that a client has declined it. */
 const IN_USE: ReadonlySet<string> = new Set(['active', 'bootp', 'abandoned']);
 
 /** The leases in dhcpd.leases or dhcpd6.leases of ISC DHCP. @throws PoolError `import_refused` that names the line */
@@ -23,7 +23,7 @@ export function leasesOfDhcpd(statements: readonly Statement[], file: string): L
     });
 }
 
-/** `ends never`, `ends epoch SECONDS`, or `ends WEEKDAY DATE TIME` in UTC; as seconds since 1970. */
+/** Parses `ends never`, `ends epoch SECONDS`, or `ends WEEKDAY DATE TIME` (in UTC) into seconds since 1970. */
 function parseEnd({ line, words: [, first, second = '', time] }: Statement, file: string): number {
   if (first === 'never') return Infinity;
   const seconds = first === 'epoch' ? Number(second) : Date.parse(`${second.replaceAll('/', '-')}T${time}Z`) / 1000;

@@ -2,19 +2,19 @@ import { lineError } from '../../input/file-error.ts';
 import type { Warn } from '../file.ts';
 import { addressAt, type Lease } from './lease.ts';
 
-/** Smaller numbers, which would be times before 2001, are lengths of leases: dnsmasq writes those on a machine without a clock. */
+/** An expiry below this value, a time in 2001, is the length of the lease: dnsmasq writes lengths on a machine without a clock. */
 const FIRST_TIME = 1e9;
 
 /**
- * Parses dnsmasq.leases. A line has the expiry (0: never), the MAC address (for IPv6, the IAID), the address, the hostname, and
- * the client's id; `*` is none.
+ * Parses dnsmasq.leases. A line has the expiry (0 means never), the MAC address (for IPv6, the IAID), the address, the hostname, and the
+ * client ID. `*` stands for a missing value.
  *
  * @throws PoolError `import_refused` that names the line
  */
 export function parseDnsmasq(text: string, file: string, warn: Warn): Lease[] {
   const leases = text.split('\n').flatMap((content, index) => {
     const [first = '', mac, address, hostname] = content.trim().split(/\s+/);
-    // These describe the server, or add to a lease.
+    // Skip empty lines, comments, and lines that describe the server or add details to a lease.
     if (/^(?:$|#|duid$|vendorclass$|agent-info$)/.test(first)) return [];
     if (!/^\d+$/.test(first) || hostname === undefined) {
       throw lineError(file, index + 1, 'is not a dnsmasq lease: expected EXPIRY MAC ADDRESS HOSTNAME');

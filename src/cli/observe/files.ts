@@ -18,9 +18,9 @@ import { addressAt, type Lease, toAddresses } from './lease.ts';
 import { parseLibvirtLeases } from './libvirt.ts';
 import { type PhpIpamRow, readPhpIpam, toResources } from './phpipam.ts';
 
-/** What files contain. */
+/** The resources that were read from a set of files. */
 export interface FileContents {
-  /** Those that the files list, even if there is none of them. */
+  /** The kinds of resource that the files cover, even if they contain no resource of that kind. */
   readonly kinds: readonly ResourceKind[];
   readonly resources: readonly Resource[];
   /** Set if a file refers to hosts that are defined elsewhere. */
@@ -28,14 +28,14 @@ export interface FileContents {
 }
 
 interface Options {
-  /** For exports of phpIPAM. */
+  /** The --map choices, which apply only to exports of phpIPAM. */
   readonly columns?: readonly ColumnChoice[];
   readonly warn?: Warn;
-  /** Learns of the leases that have expired. */
+  /** Called for each lease that has expired. */
   readonly onExpired?: ((lease: Lease) => void) | undefined;
 }
 
-/** What a file of a DHCP server has. */
+/** The leases and static hosts in one file of a DHCP server. */
 interface Served {
   readonly leases: readonly Lease[];
   readonly fixed?: StaticHosts | undefined;
@@ -55,7 +55,7 @@ export async function readFiles(
   const servers: (readonly ObservedAddress[])[] = [];
   const sheets: PhpIpamRow[][] = [];
   let isPartial = false;
-  // `kea-leases4.csv*` names the older files, too. On their own, they would bring back leases that have been released since.
+  // The glob `kea-leases4.csv*` also matches Kea's older files. Skip them here: read on their own, they would revive released leases.
   const older = new Set(files.flatMap(olderKeaFiles).map((file) => resolve(file)));
   for (const file of files.filter((each) => !older.has(resolve(each)))) {
     const content = readContent(file, warn);
@@ -90,14 +90,14 @@ function whyEmpty(text: string): string {
     : 'has no leases or static hosts';
 }
 
-/** Undefined for a table. */
+/** Parses a file of a DHCP server. Returns undefined if the file is a table instead, such as an export of phpIPAM. */
 function servedBy(format: TextFormat, text: string, file: string, warn: Warn): Served | undefined {
   countLines(text, file);
-  // A server without leases has a file that is empty, or has an empty list.
+  // A server without leases writes an empty file, or an empty list.
   if (!/^[ \t]*[^#\s]/m.test(text) || /^\s*\[\s*\]\s*$/.test(text)) return { leases: [] };
   switch (format) {
     case 'table':
-      // A line of dnsmasq that is cut short looks like nothing else.
+      // A truncated dnsmasq lease is detected as a table. No real table looks like that, so let the dnsmasq parser report the error.
       return /^\s*\d+ \S+(?: \S+)?\s*$/.test(text) ? { leases: parseDnsmasq(text, file, warn) } : undefined;
     case 'json':
       throw fileError(file, "is JSON, but neither Kea's configuration nor a lease file of libvirt");

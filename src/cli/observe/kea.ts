@@ -1,4 +1,4 @@
-// https://kea.readthedocs.io/en/stable/arm/lfc.html
+// Parses the lease files of Kea; see https://kea.readthedocs.io/en/stable/arm/lfc.html
 import { existsSync } from 'node:fs';
 import { ColumnReader, headingCounter, matchColumns, type Vocabulary } from '../../input/columns.ts';
 import { readCsv } from '../../input/csv.ts';
@@ -14,12 +14,12 @@ const FIELDS: Vocabulary = {
   state: [],
   lease_type: [],
 };
-/** Of `lease_type`: a delegated prefix, which is no address. */
+/** The `lease_type` of a delegated prefix, which is skipped because it is not an address. */
 const PREFIX = '2';
-/** Of `state`: reclaimed after its expiry, and released. A declined address (1) is in use, by someone whom Kea does not know. */
+/** The `state` of a free address: expired and reclaimed (2), or released (3). A declined address (1) is in use by an unknown device. */
 const FREE: ReadonlySet<string> = new Set(['2', '3']);
 
-/** The files that Kea reads before this one, in that order. Its cleanup moves all leases there, and begins an empty file. */
+/** Returns the files that Kea reads before `file`, in that order. Kea's cleanup moves all leases to them, and starts an empty file. */
 export function olderKeaFiles(file: string): string[] {
   if (existsSync(`${file}.completed`)) return [`${file}.completed`];
   return [`${file}.2`, `${file}.1`].filter((each) => existsSync(each));
@@ -27,7 +27,8 @@ export function olderKeaFiles(file: string): string[] {
 
 /** Parses a lease file of Kea, for IPv4 or IPv6. @throws PoolError `import_refused` that names the line */
 export function parseKea(text: string, file: string): Lease[] {
-  // Kea quotes no cell: it writes a comma as &#x2c, and quotes as they are. Only a spreadsheet writes another header.
+  // Kea never quotes a cell: it writes a comma as &#x2c, and leaves quotes unescaped. Another header means that a spreadsheet saved the
+  // file.
   const csv = text.startsWith('address,') ? text.replaceAll('"', '') : text;
   const { header, rows } = readCsv(csv, file, headingCounter(FIELDS, ['address'], []));
   const reader = new ColumnReader(matchColumns(header, FIELDS, [], file));

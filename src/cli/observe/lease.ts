@@ -3,18 +3,21 @@ import { lineError, quoted } from '../../input/file-error.ts';
 import { addressIn, macIn } from '../../input/spelling.ts';
 import { present } from '../../provider/present.ts';
 
-/** An entry of the file of a DHCP server. A later one replaces an earlier one of the same address. */
+/** An entry in the lease file of a DHCP server. A later entry replaces an earlier one for the same address. */
 export interface Lease {
-  /** Canonical text. */
+  /** The address in canonical form. */
   readonly ip: string;
-  /** Seconds since 1970; Infinity: never; 0: it has been released. */
+  /** The end of the lease in seconds since 1970. Infinity means that it never expires, and 0 that it has been released. */
   readonly expiry: number;
-  /** As the file has them. */
+  /** The MAC and the hostname are copied from the file without validation. */
   readonly mac?: string | undefined;
   readonly hostname?: string | undefined;
 }
 
-/** Without a final dot. A client chooses its hostname, and one that the API refuses must not keep all others from being reported. */
+/**
+ * Captures a hostname that the API accepts, without its final dot. Clients choose their hostnames, and one invalid name must not make the
+ * API refuse the whole report.
+ */
 const HOSTNAME = /^(\P{C}{1,253}?)\.?$/u;
 
 /** The addresses whose last lease has not expired. @param now milliseconds since 1970 */

@@ -1,4 +1,4 @@
-// The exports of subnets and of IP addresses under Administration > Import / Export, saved as CSV.
+// Parses phpIPAM's exports of subnets and of IP addresses (Administration > Import / Export), saved as CSV.
 import type { ObservedAddress, ObservedNetwork, ObservedSubnet, Resource } from '../../drift/resource.ts';
 import {
   type ColumnChoice,
@@ -19,9 +19,9 @@ import { ADDRESS_FIELDS } from '../../importer/vocabulary.ts';
 import type { Warn } from '../file.ts';
 import { addressAt } from './lease.ts';
 
-/** A row of either export. */
+/** A row of the export of subnets, or of the export of addresses. */
 export interface PhpIpamRow {
-  /** phpIPAM permits the same prefix in each section and VRF, so that each pair is a network. */
+  /** Each pair of section and VRF is a separate network, because phpIPAM allows the same prefix in each of them. */
   readonly network: { readonly id: string; readonly name: string };
   readonly cidr: Cidr | undefined;
   readonly name: string | undefined;
@@ -96,7 +96,10 @@ function rowOf(fields: Fields, ip: string | undefined, file: string, line: numbe
   return { ...row, address, isGateway: flagOf(fields.gateway) === true };
 }
 
-/** What the rows of all exports describe. Of nested subnets, the outermost are prefixes of the network, and the innermost subnets. */
+/**
+ * Converts the rows of all exports to resources. If subnets are nested, the outermost become the prefixes of the network, and the innermost
+ * become its subnets.
+ */
 export function toResources(rows: readonly PhpIpamRow[]): Resource[] {
   const byNetwork = new Map<string, PhpIpamRow[]>();
   for (const row of rows) {
@@ -141,9 +144,9 @@ function resourcesOf(network: PhpIpamRow['network'], rows: readonly PhpIpamRow[]
   return [whole, ...subnets.values(), ...addresses.values()];
 }
 
-/** The prefixes that contain others and lie in none, and those that contain none. */
+/** `outermost` are the prefixes that contain others and are not contained in any. `innermost` are the prefixes that contain no others. */
 function splitNested(cidrs: readonly Cidr[]): { outermost: string[]; innermost: Set<string> } {
-  // In this order, what a prefix contains follows it directly.
+  // In this order, each prefix is followed directly by the prefixes that it contains.
   const sorted = [...new Map(cidrs.map((cidr) => [formatCidr(cidr), cidr])).values()].sort(
     (a, b) => a.family - b.family || Number(a.base - b.base) || a.prefixLength - b.prefixLength,
   );

@@ -6,7 +6,7 @@ export function readableCount(count: number | string): string {
   return Number(count) < PLENTY ? String(count) : 'plenty';
 }
 
-/** A number of addresses, for a pipe. Of 20 digits and more, the first two say enough: 1.8e+19. */
+/** Formats a number of addresses for a pipe. A huge count is rounded to two digits, such as 1.8e+19. */
 export function shortCount(count: number | string): string {
   return Number(count) < PLENTY ? String(count) : Number(count).toExponential(1);
 }

@@ -1,6 +1,9 @@
-// What a change is about, on one line.
+// Formats the details of an event or an audit entry on one line.
 
-/** Without the addresses that are in the resource, and with the network last: the rest is what a narrow terminal should show. */
+/**
+ * Drops the details that `resource` already shows, and moves the network to the end, so that a narrow terminal shows the new information
+ * first.
+ */
 export function newIn(
   { network, ...details }: Readonly<Record<string, unknown>>,
   resource: string,
@@ -9,7 +12,7 @@ export function newIn(
   return { ...Object.fromEntries(entries), network };
 }
 
-/** `name=value`, without what is not set. */
+/** Formats details as `name=value` pairs, and leaves out empty values. */
 export function summaryOf(details: Readonly<Record<string, unknown>>): string {
   return Object.entries(details)
     .filter(

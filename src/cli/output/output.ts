@@ -1,3 +1,9 @@
+/*
+ * This folder prints the results of commands. `Output` prints one value or a list in the `View` that the user has chosen (view.ts): a
+ * table, JSON, CSV, or names. A command describes a list with a `Listed` object and its `Column`s (table.ts), and print-table.ts fits them
+ * to the terminal. Scripts parse piped output, so colors and shortened cells are used only in a terminal.
+ */
+
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 import { oneLine, printable } from './printable.ts';
@@ -64,7 +70,7 @@ export class Output {
     if (!this.stdout.write(text)) await once(this.stdout, 'drain');
   }
 
-  /** Writes data as it is, so that it can be imported. Only a terminal, which would obey them, gets no control characters. */
+  /** Writes data unchanged, so that it can be imported. Control characters are replaced only for a terminal, which would interpret them. */
   data(text: string): Promise<void> {
     return this.write(this.stdout.isTTY ? text.replaceAll(/[^\n]+/g, printable) : text);
   }
@@ -77,7 +83,7 @@ export class Output {
     return this.line(JSON.stringify(value, undefined, 2));
   }
 
-  /** One value: JSON, or a title with facts below it. Facts without a text are left out. */
+  /** Prints one value: as JSON, or as a title followed by `name: text` lines. A line whose text is empty is left out. */
   async value(value: unknown, title: string, facts: readonly (readonly [string, string | undefined])[] = []) {
     if (this.isJson) return this.json(value);
     const known = facts.filter(([, text]) => text !== undefined && text !== '');
@@ -102,7 +108,11 @@ export class Output {
     }
   }
 
-  /** @param measured rows that the widths of the columns are taken from; they are printed when the last of them has arrived */
+  /**
+   * Prints a table while its rows arrive.
+   *
+   * @param measured the number of rows that determine the column widths; nothing is printed until they have arrived
+   */
   async stream<T>(items: Items<T>, listed: Listed<T>, measured?: number): Promise<void> {
     const { printTable } = await import('./print-table.ts');
     return printTable(this.stdout, (text) => this.line(text), items, listed, {
@@ -119,7 +129,7 @@ export class Output {
     return sorted(items, column ? (column.exact ?? column.cell) : undefined, { isReverse, limit });
   }
 
-  /** An array with one item per line. */
+  /** Prints a JSON array with one item per line. */
   async #jsonLines(items: Items<unknown>): Promise<void> {
     let separator = '[\n';
     for await (const item of items) {

@@ -2,7 +2,7 @@ import colors from 'picocolors';
 import { printable } from './printable.ts';
 import { cellOf, type Color, type Column, fit, layOut, type Listed } from './table.ts';
 
-/** Rows that determine the widths of the columns. The cells of later rows are shortened at a terminal, and stick out in a pipe. */
+/** The number of rows that determine the column widths. A wider cell in a later row is shortened in a terminal, and overflows in a pipe. */
 const MEASURED = 1000;
 /** For a terminal that does not report its width. */
 const DEFAULT_WIDTH = 80;
@@ -14,8 +14,8 @@ interface Terminal {
 }
 
 /**
- * Prints a table: at a terminal, the columns that fit, with a bold head and colored states; in a pipe, or with `isWide`, all
- * columns as wide as they are, with `-` for an empty cell in a pipe.
+ * Prints a table. A terminal gets the columns that fit, with a bold header and colors. A pipe gets all columns at their full width, with
+ * `-` for an empty cell. With `isWide`, a terminal also gets the full widths.
  */
 export async function printTable<T>(
   { isTTY = false, columns: available = DEFAULT_WIDTH }: Terminal,
@@ -42,7 +42,7 @@ export async function printTable<T>(
       .map(({ at, width }, place) => {
         const isRight = columns[at]?.right === true;
         const text = cells[at] ?? '';
-        // Nothing follows the last column: no spaces at the end of a line.
+        // The last column is trimmed below, so that no line ends with spaces.
         const padded = isTTY ? cellOf(text, width, isRight) : isRight ? text.padStart(width) : text.padEnd(width);
         return paint(place === fitted.length - 1 ? padded.trimEnd() : padded, columns[at]);
       })

@@ -3,7 +3,7 @@ export function printable(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Cf}]/gu, '?');
 }
 
-/** A message may quote a file, a path, or the name of a VM, with line breaks and escape sequences. */
+/** Makes a message safe to print on one line. It may quote a file, a path, or a VM's name that has line breaks or escape sequences. */
 export function oneLine(text: string): string {
   return printable(text.replaceAll(/\s*[\r\n]\s*/g, ' '));
 }

@@ -7,10 +7,10 @@ const SILENT: Progress = { advance: () => undefined, stop: () => undefined };
 
 const MIN_BAR = 5;
 const MAX_BAR = 40;
-/** What stands beside the bar, at most. */
+/** The maximum width of the text beside the bar. */
 const TEXT_WIDTH = 46;
 
-/** Draws a bar on stderr if that is a terminal, and nothing otherwise. @param total 0 if it is not known: only counts then */
+/** Draws a progress bar on stderr if that is a terminal. @param total 0 if it is unknown; only a count is shown then */
 export async function startProgress(stderr: Sink, total: number, what: string): Promise<Progress> {
   if (stderr.isTTY !== true) return SILENT;
   const { default: cliProgress } = await import('cli-progress'); // CommonJS, without named exports

@@ -1,14 +1,15 @@
 import { parseAddress } from '../../net/address.ts';
 
-/** Rows are pruned when there are this many times the limit. */
+/** While the rows arrive, the excess is dropped whenever there are this many times more rows than the limit. */
 const PRUNE = 4;
 
 /**
- * The items in the order of a text: addresses by value, everything else as people count (`vm-2` before `vm-10`). Items without a
- * text come last in both directions: the first to expire are not those that never do.
+ * Sorts items by a text: addresses by value, and everything else in natural order (`vm-2` before `vm-10`). Items with an empty text come
+ * last in both directions, so that sorting by expiry does not begin with the allocations that never expire.
  *
- * @param textOf undefined: keeps the order of the items, which may be reversed
- * @param limit keeps only the first ones in memory; `Infinity` for all
+ * @param textOf returns the sort key; if it is undefined, the items keep their order, which `isReverse` may reverse
+ *
+ * @param limit the number of items to return, which also bounds the memory for a sort; `Infinity` for all
  */
 export async function sorted<T>(
   items: AsyncIterable<T> | Iterable<T>,
@@ -39,7 +40,7 @@ export async function sorted<T>(
   return rows.map(({ item }) => item);
 }
 
-/** Of an address, or of the first address of a range or CIDR. IPv6 networks have larger values than all of IPv4. */
+/** Returns the numeric value of an address, or of the first address of a range or CIDR. In practice, IPv6 sorts after all of IPv4. */
 function valueOf(text: string): bigint | undefined {
   return parseAddress(text.replace(/[-/].*$/, ''))?.value;
 }

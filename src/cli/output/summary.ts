@@ -1,7 +1,7 @@
 import type { Summary } from '../../migration/checksum.ts';
 import { plural } from './output.ts';
 
-/** What a state has, for people: two stores with the same lines have the same content. */
+/** Formats the counts and checksums of a store. Two stores that print the same lines have the same content. */
 export function factsOf(summary: Summary): (readonly [string, string])[] {
   const { networks, reservations, allocations, remembered: cooling, allocationsSum, othersSum, ...others } = summary;
   const addresses = `${cooling} cooling ${cooling === 1 ? 'address' : 'addresses'}`;

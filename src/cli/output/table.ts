@@ -1,16 +1,16 @@
 import measure from 'fast-string-truncated-width';
 
 export interface Column<T> {
-  /** The name in JSON: for CSV and --sort. */
+  /** The name of the field in JSON, which is also the CSV header and the value for --sort. */
   readonly name: string;
   readonly head: string;
   readonly cell: (item: T) => string;
-  /** The cell at a terminal, if people need other words than scripts. */
+  /** Replaces `cell` in a terminal, if people need other words than scripts. */
   readonly readable?: (item: T) => string;
-  /** The whole value, if the cell shortens it: for CSV and --sort. */
+  /** Returns the full value for CSV and --sort, if `cell` shortens it. */
   readonly exact?: (item: T) => string;
   readonly right?: true;
-  /** Characters to which a narrow terminal may shorten the cells. Without it they stay whole, because people copy them. */
+  /** The width to which a narrow terminal may shorten the cells. If it is absent, they are never shortened, so people can copy them. */
   readonly shrinksTo?: number;
   /** A narrow terminal drops the column with the highest number first. */
   readonly rank: number;
@@ -20,7 +20,7 @@ export interface Column<T> {
 /** How a list of items is printed. */
 export interface Listed<T> {
   readonly columns: readonly Column<T>[];
-  /** What `-o name` prints, and other commands accept. */
+  /** Returns the name that `-o name` prints, and that other commands accept. */
   readonly nameOf: (item: T) => string;
   /** Printed instead of a table without rows. */
   readonly none: string;
@@ -28,7 +28,7 @@ export interface Listed<T> {
 
 export type Color = 'green' | 'yellow' | 'red' | 'dim';
 
-/** A column at a terminal: which one, and how many characters wide. */
+/** A column that is shown: its index among all columns, and its width in characters. */
 interface Fitted {
   readonly at: number;
   readonly width: number;
@@ -36,14 +36,15 @@ interface Fitted {
 
 const GAP = 2;
 const ELLIPSIS = '…';
-/** Characters to which text may be shortened beside a single other column, which alone would say little. */
+/** When only two columns are left, text may be shortened to this width, because a table with one column would say little. */
 const BESIDE_ONE = 12;
 
 /**
  * Chooses the columns that fit into a terminal. It first shortens free text, then drops columns.
  *
- * @param rows cells by column; the first is the head
- * @param available characters of a line
+ * @param rows the cells of each row; the first row is the header
+ *
+ * @param available the width of a line, in characters
  */
 export function fit(
   columns: readonly Pick<Column<never>, 'shrinksTo' | 'rank'>[],
@@ -51,7 +52,7 @@ export function fit(
   available: number,
 ): readonly Fitted[] {
   const natural = columns.map((_, at) => Math.max(...rows.map((row) => widthOf(row[at] ?? ''))));
-  // A column without a value in any row says nothing.
+  // Drop the columns that are empty in every row.
   let kept = columns.flatMap((column, at) => (rows.slice(1).some((row) => row[at] !== '') ? [{ ...column, at }] : []));
   const least = ({ at, shrinksTo = Infinity }: (typeof kept)[number]) =>
     Math.min(natural[at] ?? 0, shrinksTo, kept.length === 2 && shrinksTo < Infinity ? BESIDE_ONE : Infinity);
@@ -61,8 +62,8 @@ export function fit(
     const dropped = kept.findLast(({ rank }) => rank === highest); // one, for others may have the same rank
     kept = kept.filter((column) => column !== dropped);
   }
-  // What is left goes to the shortened columns, and first to those that need the least, so that many become whole. Free text at
-  // the end of the line gets all that remains, because later rows may have longer text.
+  // Give the spare width to the shortened columns, beginning with those that need the least, so that many are shown in full. Free text in
+  // the last column gets all that remains, because later rows may have longer text.
   let spare = Math.max(0, available - sum(kept.map(least)));
   const widths = new Map<number, number>();
   const needOf = (column: (typeof kept)[number]) => (natural[column.at] ?? 0) - least(column);
@@ -82,7 +83,7 @@ export function layOut(rows: readonly (readonly string[])[]): readonly Fitted[] 
   return (rows[0] ?? []).map((_, at) => ({ at, width: Math.max(...rows.map((row) => widthOf(row[at] ?? ''))) }));
 }
 
-/** A cell of a width: shortened with an ellipsis, or filled with spaces. */
+/** Fits a text to a width, by shortening it with an ellipsis or by padding it with spaces. */
 export function cellOf(text: string, width: number, isRight: boolean): string {
   const { index, truncated } =
     isAscii(text) && text.length <= width ? WHOLE : measure(text, { limit: width, ellipsis: ELLIPSIS });

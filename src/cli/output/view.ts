@@ -8,10 +8,10 @@ export type Format = (typeof FORMATS)[number];
 /** How the user wants to see a list. */
 export interface View {
   readonly format: Format;
-  /** Name of a column. */
+  /** The name of the column to sort by. */
   readonly sort?: string | undefined;
   readonly isReverse?: boolean;
-  /** Rows at most; `Infinity` for all. */
+  /** The maximum number of rows, or `Infinity` for all. */
   readonly limit?: number;
 }
 
@@ -31,7 +31,7 @@ export function viewFlags(columns: readonly Pick<Column<never>, 'name'>[]): Flag
   ];
 }
 
-/** @param flags of the command. @throws PoolError `usage` */
+/** Reads the flags of {@link viewFlags}. @param flags the command's flags, which list the columns to sort by @throws PoolError `usage` */
 export function viewOf(input: Input, flags: readonly Flag[]): View {
   const columns = flags.find(({ name }) => name === 'sort')?.choices ?? [];
   return {

@@ -6,15 +6,15 @@ export interface Flag {
   readonly alias?: string;
   readonly kind: 'text' | 'list' | 'switch';
   readonly help: string;
-  /** For the help text. */
+  /** The default value, which is used only in the help text. */
   readonly fallback?: string;
   /** The only values that the flag accepts. */
   readonly choices?: readonly string[];
   /** Set if the value is the name of a provider: one that must exist, or one that may also be added later. */
   readonly namesProvider?: 'existing' | 'future';
-  /** What a shell completes as the value. */
+  /** The kind of value that shell completion offers. */
   readonly completes?: Completed;
-  /** Whether an empty value means something: no description, no tags. */
+  /** Set if an empty value is valid, for example to clear a description or the tags. */
   readonly allowsEmpty?: true;
 }
 

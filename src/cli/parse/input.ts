@@ -3,7 +3,7 @@ import { DURATION_RULE, parseDuration } from '../../config/duration.ts';
 import type { Raw } from '../../config/setting-values.ts';
 import { PoolError } from '../../errors.ts';
 
-/** The flags and operands of a command line, read by name. Every method throws `usage` and names the flag. */
+/** The flags and operands of a command line. For an invalid value, every method throws a `usage` error that names the flag. */
 export class Input {
   /** A flag that was given more than once has a list of its values. */
   readonly flags: Raw;
@@ -42,13 +42,13 @@ export class Input {
     return trimmed;
   }
 
-  /** The same, or an empty list for `none`, which clears a setting. */
+  /** Like {@link list}, but returns an empty list for `none`, which clears a setting. */
   clearableList(name: string): string[] | undefined {
     const value = this.flags[name];
     return value === 'none' || value === '' ? [] : this.list(name);
   }
 
-  /** Undefined without --name and --no-name. */
+  /** Returns true for --name, false for --no-name, and undefined if neither was given. */
   switch(name: string): boolean | undefined {
     const value = this.flags[name];
     if (value === undefined || typeof value === 'boolean') return value;
@@ -84,7 +84,7 @@ export class Input {
     return found;
   }
 
-  /** A time with an offset, a date, or a duration from now in a direction; as RFC 3339 in UTC. */
+  /** Reads a time with an offset, a date, or a duration that counts from now in `direction`. Returns RFC 3339 in UTC. */
   time(name: string, direction: 'past' | 'future'): string | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
@@ -98,12 +98,12 @@ export function flagError(name: string, rule: string): PoolError {
   return new PoolError('usage', `--${name} ${rule}`, { field: `--${name}` });
 }
 
-/** For a command that needs one of several things. */
+/** Creates the error for required input that is missing, with an example of a complete command. */
 export function missingInputError(what: string, example: string): PoolError {
   return new PoolError('usage', `Specify ${what}, for example: ippool ${example}`);
 }
 
-/** The members that are not undefined: what the user did not write is not sent. */
+/** Removes the undefined members of an object, so that a request has only the values that the user has set. */
 export function defined<T extends object>(members: T): { [name in keyof T]: Exclude<T[name], undefined> } {
   const entries = Object.entries(members).filter(([, value]) => value !== undefined);
   return Object.fromEntries(entries) as { [name in keyof T]: Exclude<T[name], undefined> };

@@ -8,7 +8,7 @@ type Token =
   | {
       readonly kind: 'operand';
       readonly text: string;
-      /** Set if it follows `--`, where no word names a command, or a short switch. */
+      /** Set if the operand comes after `--`, where no word names a command, or directly after a short switch. */
       readonly after: 'dashes' | 'switch' | undefined;
     }
   | { readonly kind: 'flag'; readonly flag: Flag; readonly value: string | undefined }
@@ -28,10 +28,10 @@ export interface Line {
 /**
  * Parses a command line, which may be incomplete.
  *
- * Flags may come before the command, and only the command knows which of them take a value: `-f` is a switch of `audit` and has
- * a value in `export`. So the line names the command under whose flags it begins with that command's name.
+ * Flags may come before the command, and only the command knows which of them take a value: `-f` is a switch of `audit` and has a value in
+ * `export`. So the line is tokenized with the flags of each candidate command, until its first operands are that command's name.
  *
- * @param fallback the command whose flags apply if the line names none
+ * @param fallback the command whose flags apply if the line names no command
  */
 export function parseLine(argv: readonly string[], commands: readonly Command[], fallback?: Command): Line {
   const candidates = commands
@@ -53,7 +53,7 @@ function lineOf(command: Command | undefined, tokens: readonly Token[]): Line {
 }
 
 /**
- * Removes the name of a command from the first operands; undefined if they are other words. An operand that follows a short
+ * Removes the name of a command from the first operands, or returns undefined if they are not that name. An operand that follows a short
  * switch may come before the name, as in `-q root token create`.
  */
 function withoutName(tokens: readonly Token[], name: readonly string[]): Token[] | undefined {
@@ -71,7 +71,7 @@ function withoutName(tokens: readonly Token[], name: readonly string[]): Token[]
 function tokenize(argv: readonly string[], flags: readonly Flag[], commands: readonly Command[]): Token[] {
   const tokens: Token[] = [];
   const words = [...argv];
-  // A value may begin with a hyphen if a digit follows (`-k -1`), so that its error names the flag.
+  // A word such as `-1` counts as a value, so that the error for `-k -1` names the flag instead of an unknown flag `-1`.
   const takeValue = () => (/^-\D/.test(words[0] ?? '') ? undefined : words.shift());
   let after: 'switch' | undefined;
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
@@ -87,7 +87,7 @@ function tokenize(argv: readonly string[], flags: readonly Flag[], commands: rea
       tokens.push({ kind: 'flag', flag: negated, value: negated.kind === 'switch' ? 'false' : undefined });
     else {
       tokens.push({ kind: 'unknown', name });
-      // Skipping its value finds the command in `--sever URL list`, so that the error can suggest one of that command's flags.
+      // Skip the value of an unknown flag. In `--sever URL list`, this finds the command, so the error can suggest one of its flags.
       if (value === undefined && mayTakeValue(name, commands)) takeValue();
     }
     if (rest !== undefined) words.unshift(rest);
@@ -109,7 +109,7 @@ function spellingsOf({ name, alias, short }: Flag): string[] {
   return [`--${name}`, ...(alias === undefined ? [] : [`--${alias}`]), ...(short === undefined ? [] : [`-${short}`])];
 }
 
-/** A guess for a flag that the command does not have: no, if it is a long switch of another command. */
+/** Guesses whether an unknown flag takes a value. It does, unless it begins with `--no-` or is a long switch of some command. */
 function mayTakeValue(name: string, commands: readonly Command[]): boolean {
   const isSwitch = (flag: Flag) => flag.kind === 'switch' && `--${flag.name}` === name;
   return !name.startsWith('--no-') && !commands.some((command) => flagsOf(command).some(isSwitch));
@@ -147,7 +147,7 @@ function checkOperands(operands: readonly string[], { words, operand = '', examp
     const example = examples[0] === undefined ? `see ippool ${words} --help` : `for example, ippool ${examples[0]}`;
     throw new PoolError('usage', `ippool ${words} needs ${missing}: ${example}`, { field: missing });
   }
-  // A shell that completes a line also sends an empty last word.
+  // Hidden commands may have an empty operand, because shell completion passes an empty last word to `__complete`.
   if (isHidden !== true && operands.includes('')) {
     throw new PoolError('usage', `ippool ${words} got an empty argument: is a shell variable unset?`, {
       field: operand,

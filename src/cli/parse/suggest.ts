@@ -1,12 +1,15 @@
 import { editDistance } from '../../api/edit-distance.ts';
 
-/** `. Did you mean …?`, or nothing if no candidate is close to the word. */
+/** Returns `. Did you mean …?`, or an empty string if no candidate is close to the word. */
 export function didYouMean(word: string, candidates: readonly string[]): string {
   const found = nearest(word, candidates);
   return found === undefined ? '' : `. Did you mean ${found}?`;
 }
 
-/** The candidate with the fewest edits, at most one for each three letters of the word; otherwise one that starts with it. */
+/**
+ * Returns the candidate with the smallest edit distance, allowing one edit per three letters. Falls back to a candidate that begins with
+ * the word.
+ */
 function nearest(word: string, candidates: readonly string[]): string | undefined {
   const letters = word.replace(/^-+/, '');
   const limit = Math.max(1, Math.floor(letters.length / 3));

@@ -88,11 +88,12 @@ export const accountImport: Command = {
     const { readAccounts } = await import('../../exchange/account-file.ts');
     const rows = await readAccounts(file, choicesOf(input).columns, (warning) => out.warn(warning));
     const service = await client();
-    // Setting accounts is for admins, but an import is open to operators, who may restore an export. Only admins may list tokens.
+    // Check for the admin role by listing tokens, which only admins may do. Setting accounts requires that role, but the import route used
+    // below is also open to operators, so that they can restore an export.
     await service.tokens.list();
-    // One request sets all of them or none. An existing account keeps its own time.
+    // A single import request sets all accounts or none. An existing account keeps its creation time.
     const created_at = new Date().toISOString();
-    // `account list -o csv` has no column for labels, so a row without labels keeps those of its account.
+    // `account list -o csv` has no column for labels, so a row without labels keeps the account's existing labels.
     const labels = new Map((await service.accounts.list()).map((account) => [account.key, account.labels]));
     await service.import({
       accounts: rows.map((row) => ({ ...defined({ labels: labels.get(row.key) }), ...row, created_at })),

@@ -25,7 +25,7 @@ async function print(out: Output, { dry_run, proposed, remaining, results }: Dri
   if (remaining > 0) await out.line(`${plural(remaining, 'further drift')} must wait for the next run.`);
 }
 
-/** A command for each way to make a provider follow the plan. */
+/** One command for each action that changes a provider to match ippool's networks. */
 export const DRIFT_PROPOSAL_COMMANDS: readonly Command[] = DRIFT_ACTIONS.map((action) => {
   const words = `drift ${action.replace('_', '-')}`;
   return {

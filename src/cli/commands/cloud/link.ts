@@ -7,7 +7,7 @@ import type { Column, Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 import { futureProviderFlag } from '../../provider-flag.ts';
 
-// How the observed network is tied to the plan: by links, by mappings to VRFs, and by rules.
+// The commands that relate discovered resources to ippool's networks: links, mappings to VRFs, and rules.
 
 const group = 'Discovery';
 

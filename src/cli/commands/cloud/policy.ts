@@ -88,7 +88,7 @@ const policySet: Command = {
   },
 };
 
-/** A number of addresses, or a prefix length: of IPv4 up to /32, and of IPv6 beyond. */
+/** Reads a size flag as a number of addresses. A prefix length counts as IPv4 up to /32, and as IPv6 above that. */
 function sizeOf(input: Input, name: string): number | undefined {
   const text = input.text(name);
   if (!text?.startsWith('/')) return input.whole(name, 1, 2 ** 48);

@@ -44,7 +44,7 @@ function approvalsOf({ approvals, required }: Proposal): string {
   return required === 0 ? 'none needed' : `${approvals.length} of ${required}`;
 }
 
-/** What it does, with which calls, and what has happened to it. @param value what --json prints */
+/** Prints a proposal with its calls to the provider and its history. @param value the object that --json prints */
 function print(out: Output, proposal: Proposal, value: object = proposal): Promise<void> {
   const { id, status, policy, drift, severity, calls, approvals, comments, sent, ended } = proposal;
   const joined = (...parts: readonly (string | null)[]) => parts.filter(Boolean).join(', ');

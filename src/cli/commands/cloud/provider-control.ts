@@ -87,7 +87,7 @@ export const providerLimits: Command = {
   },
 };
 
-/** Null: none. Undefined: as they are. */
+/** Reads --quiet-hours. Returns null for `none`, which clears them, and undefined without the flag, which leaves them unchanged. */
 function quietHoursOf(input: Input): LimitsRequest['quiet_hours'] | null {
   const [text, zone] = [input.text('quiet-hours'), input.text('time-zone')];
   if (text === undefined || text === 'none') {

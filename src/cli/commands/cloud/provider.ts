@@ -71,7 +71,7 @@ export const providerAdd: Command = {
   },
 };
 
-/** Not split at commas, as other lists are: a value may have some, such as that of `regions`. */
+/** Reads the --set flags. Unlike other lists, they are not split at commas, because a value such as `regions` may contain commas. */
 export function settingsOf({ flags }: Input): Record<string, string> {
   const pairs = [flags.set ?? []].flat().map((text) => {
     const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(String(text)) ?? [];

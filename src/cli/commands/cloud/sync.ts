@@ -8,7 +8,7 @@ import { type Progress, startProgress } from '../../output/progress.ts';
 import type { Listed } from '../../output/table.ts';
 import { viewFlags } from '../../output/view.ts';
 
-/** The first and the longest wait between two looks at a sync; milliseconds. */
+/** The first and the longest delay between two polls of a sync's status, in milliseconds. */
 const [FIRST_POLL_MS, POLL_INTERVAL_MS] = [50, 1000] as const;
 
 const SYNCS: Listed<Sync> = {
@@ -83,7 +83,7 @@ async function endOf(providers: Client['providers'], begun: Sync, out: Output): 
   }
 }
 
-/** What a sync has changed, in words. */
+/** Describes the changes of a sync, such as `2 new, 1 stale`. */
 export function changesOf({ counts: { created, updated, stale, reclaimed } }: Sync): string {
   const counts = Object.entries({ new: created, changed: updated, stale, reclaimed }).filter(([, count]) => count > 0);
   return counts.map(([what, count]) => `${count} ${what}`).join(', ') || 'none';

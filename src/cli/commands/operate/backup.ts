@@ -59,7 +59,7 @@ export const backup: Command = {
   },
 };
 
-/** Writes one backup to a folder, or one after the other. @param every seconds */
+/** Writes one backup to a folder. With `every`, in seconds, it keeps writing backups at that interval. */
 async function writeSeries(context: Context, folder: string, every?: number, keep?: number): Promise<void> {
   const [{ writeBackup }, { makeSeries, nextInSeries, prune, seriesIn }, { repeat }] = await Promise.all([
     import('../../backup/write.ts'),

@@ -79,7 +79,7 @@ async function write(
   return 0;
 }
 
-/** The flags under the names of the file. */
+/** Reads the flags into an object with the field names of cluster.json. */
 function valuesOf(input: Input): Record<string, unknown> {
   const members = input.text('initial-members');
   const parsed = members === undefined ? undefined : parseMembers(members);

@@ -60,7 +60,7 @@ export const clusterRemoveNode: Command = {
   },
 };
 
-/** Loads what only these commands need. */
+/** Connects to a node. The module is imported on demand, because only these commands need it. */
 async function connect(context: Context): Promise<ConnectedNode> {
   const { connectNode } = await import('../../connect/cluster-node.ts');
   return connectNode(context);

@@ -1,6 +1,6 @@
 import type { Command } from '../../command.ts';
 
-/** Not the port of `serve`, where the hooks of a real site would find the demo. */
+/** The default port differs from the port of `serve`, so that the hooks of a real site never reach the demo. */
 const PORT = '8088';
 
 export const demo: Command = {

@@ -59,7 +59,7 @@ export const jobRun: Command = {
   },
 };
 
-/** A table has all digits of a count, even where the number in JSON is rounded. */
+/** Formats a count with all its digits. It prefers the `_exact` field, because a large number in JSON is rounded. */
 function digitsOf(row: Readonly<Record<string, number | string>>, name: string): string {
   return String(row[`${name}_exact`] ?? row[name]);
 }
@@ -89,7 +89,7 @@ const REPORT: Listed<UseOfNetwork> = {
   ],
 };
 
-/** A terminal has the percentage as the console shows it. In a pipe, scripts count on a plain number. */
+/** In a terminal, the percentage is rounded as in the web console. A pipe gets the plain number, which scripts rely on. */
 const REPORT_IN_TERMINAL: Listed<UseOfNetwork> = {
   ...REPORT,
   columns: REPORT.columns.map((column) =>

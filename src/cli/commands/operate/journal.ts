@@ -106,7 +106,7 @@ export const journalExport: Command = {
   isLocal: true,
   run: async ({ input: { operand: dir = '' }, out }) => {
     const { offline } = await import('../../../compose/offline.ts');
-    // Piece by piece: a large state does not fit into one string.
+    // Write the export in pieces, because a large state does not fit into one string.
     for (const text of await offline.export(dir, Date.now())) await out.write(text);
     return 0;
   },

@@ -74,7 +74,7 @@ export const migrateStatus: Command = {
   },
 };
 
-/** The place that `--from…` or `--to…` names; undefined: none, or several. */
+/** Returns the location in the `--from…` or `--to…` flags, or undefined unless exactly one of them is set. */
 function placeOf(input: Input, direction: 'from' | 'to'): DataLocation | undefined {
   const names = { folder: direction, etcd: `${direction}-etcd`, postgres: `${direction}-postgres` };
   const [place, other] = locationsOf(input, names);

@@ -3,7 +3,7 @@ import type { Cidr } from '../../../net/cidr.ts';
 import type { Command, Context } from '../../command.ts';
 import type { Completed, Flag } from '../../parse/flag.ts';
 
-/** Flags that are not settings of the same name. */
+/** The flags of `serve` that do not correspond to a setting of the same name. */
 const OTHER_FLAGS: readonly Flag[] = [
   { name: 'config', short: 'c', kind: 'text', completes: 'file', help: 'JSON file with settings' },
   { name: 'address', short: 'a', kind: 'text', help: 'Address to listen on, as host:port' },
@@ -46,7 +46,7 @@ export const serve: Command = {
   },
 };
 
-/** The verb of go-ipam, whose users add all networks themselves. */
+/** go-ipam's name for `serve`. It creates no default network, because go-ipam's users add all networks themselves. */
 export const server: Command = {
   ...serve,
   words: 'server',
