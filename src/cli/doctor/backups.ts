@@ -2,10 +2,10 @@ import { seriesIn } from '../backup/series.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
-/** One a day, with time to spare. */
+/** The age above which the newest backup causes a warning: one day, plus a margin. */
 const OLD_MS = 26 * HOUR_MS;
 
-/** The age of the newest backup in a folder. @param now milliseconds since 1970 */
+/** Checks the age of the newest backup in a folder. @param now milliseconds since 1970 */
 export async function checkBackups(folder: string, now: number): Promise<Diagnosis> {
   const about = 'Backups';
   const remedy = `see why ippool backup ${folder} failed, or run it each day`;

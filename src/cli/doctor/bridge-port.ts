@@ -6,22 +6,22 @@ import { readLinks } from '../setup/links.ts';
 import type { Programs } from '../setup/programs.ts';
 import { Namespace } from './namespace.ts';
 
-/** With STP, a new port waits twice the bridge's forward delay, which sysfs states in hundredths of a second. */
+/** The longest forward delay that is accepted, in hundredths of a second, as in sysfs. With STP, a new port waits twice this delay. */
 const MAX_DELAY = 400;
 const FORWARDING = '3';
 const WAIT_MS = 12_000;
 const POLL_MS = 50;
-/** A bridge without a fixed MAC takes the lowest one of its ports. */
+/** The MAC of the temporary port. A bridge without a fixed MAC takes the lowest MAC of its ports, so a high one leaves it unchanged. */
 const HIGHEST_MAC = 'fe:ff:ff:ff:ff:ff';
 
-/** Where a guest is plugged in to reach a link of this host: the link itself, or the bridge whose VLAN it is. */
+/** Where to plug in a guest so that it reaches `link`. `bridge` is the link itself or, for a VLAN interface, its parent bridge. */
 interface Jack {
   readonly link: string;
   readonly bridge: string;
   readonly tag: number | undefined;
 }
 
-/** @returns undefined unless the bridge is one of Linux, and lets a new port pass within seconds */
+/** Returns undefined unless the bridge is a Linux bridge on which a new port starts forwarding within seconds. */
 export async function findJack(link: string, programs: Programs): Promise<Jack | undefined> {
   const { vlan } = (await readLinks(programs)).find(({ name }) => name === link) ?? {};
   const bridge = vlan?.parent ?? link;
@@ -31,8 +31,8 @@ export async function findJack(link: string, programs: Programs): Promise<Jack |
 }
 
 /**
- * Calls a function with a socket on UDP port 68 behind a new port of a bridge. Its broadcasts are addressed to the host's link, so they
- * pass this host's firewall, but no switch sees them.
+ * Adds a temporary port to a bridge, and calls `use` with a socket on UDP port 68 on the guest's side of that port. The socket's broadcasts
+ * go to the MAC of the host's link, so they pass through this host's firewall, but no switch sees them.
  */
 export async function withBridgePort<T>(
   { link, bridge, tag }: Jack,
@@ -64,7 +64,7 @@ export async function withBridgePort<T>(
     await outside('link', 'set', port, 'master', bridge, 'up');
     if (tag !== undefined)
       await programs.run('bridge', 'vlan', 'add', 'dev', port, 'vid', String(tag), 'pvid', 'untagged');
-    // Below an MTU of 1280, Linux sends no IPv6.
+    // An MTU below 1280 turns off IPv6, so that the namespace sends no IPv6 packets.
     await guest.configure(
       `link set guest mtu 1279 broadcast ${attribute(link, 'address')}`,
       'link set guest up',

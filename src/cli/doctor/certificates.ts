@@ -6,12 +6,12 @@ import type { Config } from '../../config/config.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
-/** As the alert of config/monitoring. */
+/** How long before its expiry a certificate causes a warning. The alert in config/monitoring uses the same period. */
 const SOON_MS = 14 * DAY_MS;
-/** Addresses that no client uses as a name. */
+/** Wildcard and loopback addresses, for which the names in the certificate are not checked. */
 const ANY: ReadonlySet<string> = new Set(['0.0.0.0', '::', '127.0.0.1', '::1', 'localhost']);
 
-/** The certificates in the files that the settings name. @param now milliseconds since 1970 */
+/** Checks the expiry of the configured certificates, and the names in the service's own. @param now milliseconds since 1970 */
 export function checkCertificates({ tls, etcdTls, host, advertiseUrl }: Config, now: number): Diagnosis[] {
   const files = {
     'Certificate (--tls-cert)': tls?.current.cert,
@@ -25,12 +25,12 @@ export function checkCertificates({ tls, etcdTls, host, advertiseUrl }: Config, 
   return findings;
 }
 
-/** The certificate that an HTTPS service presents, whether or not it is trusted. @returns undefined: there is no handshake */
+/** Returns the certificate that an HTTPS service presents, whether or not it is trusted, or undefined if there is no TLS handshake. */
 export async function servedCertificate(server: string, timeoutMs: number): Promise<X509Certificate | undefined> {
   if (!server.startsWith('https:')) return undefined;
   const { hostname, port } = new URL(server);
   const host = hostname.replace(/^\[|\]$/g, '');
-  // Nothing is sent over this connection.
+  // Skipping verification is safe, because nothing is sent over this connection.
   const options = { host, port: Number(port || 443), rejectUnauthorized: false };
   const socket = connect(isIP(host) > 0 ? options : { ...options, servername: host });
   try {
@@ -43,7 +43,7 @@ export async function servedCertificate(server: string, timeoutMs: number): Prom
   }
 }
 
-/** Says nothing about the certificate of --tls-cert, which {@link checkCertificates} covers. */
+/** Checks the expiry of the served certificate, unless it is the one in --tls-cert, which {@link checkCertificates} covers. */
 export function checkServed(served: X509Certificate | undefined, { tls }: Config, now: number): Diagnosis[] {
   if (!served || (tls?.current.cert && new X509Certificate(tls.current.cert).raw.equals(served.raw))) return [];
   return [checkExpiry('Served certificate', served.raw, now)];

@@ -15,7 +15,7 @@ export function checkBridge(about: string, bridge: string): Diagnosis {
   return problem(about, `${label} does not exist`, "create it in this host's network configuration");
 }
 
-/** @returns undefined if they are right */
+/** Returns a problem if the hooks' settings differ from the agent's, and undefined if they match. */
 export function checkHookSettings(settings: AgentSettings): Diagnosis | undefined {
   if (matchesHookSettings(installedHookSettings(), settings)) return undefined;
   return problem('Hooks', `${HOOK_SETTINGS_PATH} does not match the agent's settings`, repairOf(settings));

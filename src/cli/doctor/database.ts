@@ -2,12 +2,12 @@ import type { Config } from '../../config/config.ts';
 import { sizeText } from '../output/size.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
-/** The share of the quota of etcd from which on its own node warns, too. */
+/** The fraction of etcd's quota above which doctor warns. The service uses the same threshold; see store/membership.ts. */
 const NEARLY_FULL = 0.8;
-/** Milliseconds; a node whose clock differs by more uses the time of the others. */
+/** The tolerated clock difference in milliseconds. A node whose clock differs by more uses the time of the other nodes. */
 const CLOCK_MS = 15_000;
 
-/** The members of a cluster, the nodes that use it, and their clocks. @param now milliseconds since 1970 */
+/** Checks the members of the database, the nodes that use it, and their clocks. @param now returns milliseconds since 1970 */
 export async function checkDatabase(config: Config, now: () => number): Promise<Diagnosis[]> {
   const { withMembership } = await import('../../compose/offline.ts');
   const about = config.postgres === undefined ? 'etcd' : 'PostgreSQL';

@@ -1,17 +1,17 @@
-/** What an operator should do about something: nothing, something soon, or something now. `unknown`: it could not be checked. */
+/** How urgently an operator must act: not at all (`ok`), soon (`warning`), or now (`problem`). `unknown` means that it was not checked. */
 export type Level = 'ok' | 'unknown' | 'warning' | 'problem';
 
 export interface Diagnosis {
   readonly about: string;
   readonly level: Level;
-  /** How it is, with the value. */
+  /** Describes the state that was found, including any measured value. */
   readonly what: string;
-  /** What to do; absent: nothing. With the level `ok`, it is optional. */
+  /** What the operator should do, if anything. With the level `ok`, it is only a suggestion. */
   readonly remedy?: string;
 }
 
 export const ok = (about: string, what: string): Diagnosis => ({ about, level: 'ok', what });
-/** An improvement that an operator may decline. It changes no exit code. */
+/** Suggests an improvement that an operator may decline. It does not affect the exit code. */
 export const offer = (about: string, what: string, remedy: string): Diagnosis => ({ ...ok(about, what), remedy });
 export const unknown = (about: string, what: string, remedy?: string): Diagnosis => ({
   ...{ about, level: 'unknown', what },
@@ -24,7 +24,7 @@ export const problem = (about: string, what: string, remedy: string): Diagnosis 
   return { about, level: 'problem', what, remedy };
 };
 
-/** It is no warning, because doctor also checks a host before its setup. */
+/** The finding for a host without ippool. It is not a warning, because doctor may also be run before the setup. */
 export const NOT_SET_UP = unknown(
   'Setup',
   'this host has neither a service nor an agent',

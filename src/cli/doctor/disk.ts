@@ -6,14 +6,14 @@ import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 const GB = 1e9;
 const SCARCE_INODES = 1000;
-/** A file without a name (open(2)): it leaves nothing behind, also after a kill. Linux has the same number on all machines. */
+/** Opens a file without a name (see open(2)), which leaves nothing behind, even after a kill. The value is the same on x86 and Arm. */
 const O_TMPFILE = 0o20000000 | constants.O_DIRECTORY;
 const SYNCS = 20;
 const BYTES = 4096;
-/** Milliseconds; a disk with flash and a capacitor needs 0.1, one without needs 1 to 5, and one that rotates 10. */
+/** The median sync time above which doctor warns. An SSD needs 0.1 ms with a capacitor and 1 to 5 ms without, and a hard disk 10 ms. */
 const SLOW_MS = 15;
 
-/** Free space against what the next compaction needs, and free inodes. */
+/** Checks that there is enough free space for the next compaction, and enough free inodes. */
 export async function checkSpace(dir: string): Promise<Diagnosis[]> {
   const { bsize, bavail, blocks, files, ffree } = await statfs(dir);
   const [free, total] = [bavail * bsize, blocks * bsize];
@@ -49,7 +49,7 @@ async function sizeOf(dir: string): Promise<number> {
   return (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
 }
 
-/** How long a write takes that survives a power failure: each change waits for one. @param clock milliseconds */
+/** Measures the time of a durable write, which every change waits for. @param clock returns the time in milliseconds */
 export async function checkSync(dir: string, clock: () => number): Promise<Diagnosis> {
   const about = 'Sync time';
   try {

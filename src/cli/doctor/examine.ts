@@ -1,3 +1,11 @@
+/*
+ * This folder implements `ippool doctor`. Each file checks one topic, and returns `Diagnosis` objects (diagnosis.ts) with a level, a
+ * description, and a remedy. `examine` chooses the checks that apply to this host, and print.ts prints their results.
+ *
+ * On a host with an agent, hypervisor.ts adds the checks for everything that a VM's start depends on. firewall/ tests a copy of the host's
+ * firewall in temporary network namespaces. vm-host.ts and vm-probes.ts are the part of `ippool why` that runs on the VM's host.
+ */
+
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { release } from 'node:os';
@@ -28,13 +36,14 @@ import { checkService } from './service.ts';
 import { withServiceSettings } from './settings-file.ts';
 import { checkSiteDns } from './site-dns.ts';
 
-/** For an answer of the service. */
+/** How long to wait for a response from the service. */
 const TIMEOUT_MS = 5000;
 
 /**
- * Looks at everything that a service with these settings needs, and changes nothing.
+ * Checks everything that a service with these settings needs, and changes nothing.
  *
- * @param input the flags of `serve`, and those of `doctor`
+ * @param input the flags of `serve` and of `doctor`
+ *
  * @throws PoolError `usage` when `serve` would not accept the settings
  */
 export async function examine(
@@ -48,7 +57,7 @@ export async function examine(
   const isShared = (config.etcd ?? config.postgres) !== undefined;
   const dir = config.memory || isShared || !existsSync(config.data) ? undefined : config.data;
   const isHypervisor = existsSync(DEFAULT_SETTINGS_FILE);
-  // A hypervisor without a service of its own is examined with the service of its agent.
+  // On a hypervisor without a service of its own, doctor checks the service that the agent uses.
   const hasOwnService = findings.length > 0 || dir !== undefined || isShared || Object.keys(flags).length > 0;
   const isNamed = (server ?? setIn(env, 'IPPOOL_SERVER')) !== undefined;
   const target = hasOwnService || isNamed || !isHypervisor ? { server, cacert } : await agentsTarget();
@@ -78,7 +87,7 @@ export async function examine(
   ];
 }
 
-/** Of several nodes, the first that is ready. */
+/** Returns the flags for the service that this host's agent uses. If the agent has several nodes, a ready one is preferred. */
 async function agentsTarget(): Promise<Raw> {
   try {
     const settings = readSettings();
@@ -110,7 +119,7 @@ async function clientOf(flags: Raw, config: Config, env: NodeJS.ProcessEnv): Pro
   return new Client({ server, token, fetch, timeout: TIMEOUT_MS });
 }
 
-/** Prefers the login's name for the service, because a saved token goes only to its own URL. */
+/** Returns the URL of the service with these settings. It prefers the URL of the login, because a saved token is sent only there. */
 async function ownUrl({ socket, host, port, tls }: Config, env: NodeJS.ProcessEnv): Promise<string> {
   if (socket !== undefined) return `unix:${resolve(socket)}`;
   const scheme = tls ? 'https' : 'http';
@@ -120,7 +129,7 @@ async function ownUrl({ socket, host, port, tls }: Config, env: NodeJS.ProcessEn
     : `${scheme}://${urlHost(host)}:${port}`;
 }
 
-/** The address at which this machine reaches a service that may listen on all. */
+/** Formats a listen address as the host of a URL. A wildcard address becomes the loopback address. */
 function urlHost(host: string): string {
   if (host === '0.0.0.0') return '127.0.0.1';
   if (host === '::') return '[::1]';

@@ -4,7 +4,10 @@ import { shellWord } from '../../shell-quote.ts';
 import type { Libvirtd } from '../setup/libvirt/libvirtd.ts';
 import { type Diagnosis, ok, problem } from './diagnosis.ts';
 
-/** Only the cluster manager may start a VM of a fenced group. Other checks report a service or a libvirt that does not answer. */
+/**
+ * Checks that no VM of a fenced group has autostart, because only the cluster manager may start it. If the service or libvirt does not
+ * answer, this returns nothing, because other checks report that.
+ */
 export async function checkFencedVms(settings: AgentSettings, libvirtd: Libvirtd): Promise<Diagnosis[]> {
   const about = 'Failover';
   let names: string[];

@@ -6,7 +6,7 @@ import { type Diagnosis, ok, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'Port filter';
 
-/** Says nothing about a binding whose filter is off. */
+/** Checks the port filter of a binding. Returns nothing if its filter is off. */
 export function checkFilter(binding: Binding, status: AgentStatus | undefined, repair: string): Diagnosis[] {
   if (!isFiltered(binding)) return [];
   const name = binding.libvirt_network ?? binding.bridge ?? '';
@@ -39,7 +39,7 @@ export function checkFilter(binding: Binding, status: AgentStatus | undefined, r
   ];
 }
 
-/** A saved ruleset can bring the table back after the filter was turned off, and no agent updates it then. */
+/** Warns about leftover rules. A saved ruleset can restore the table after the filter was turned off, and no agent updates it then. */
 export async function checkLeftoverFilter(bindings: readonly Binding[], programs: Programs): Promise<Diagnosis[]> {
   if (bindings.some(isFiltered) || !programs.find('nft')) return [];
   if (!(await programs.attempt('nft', `list chain ${TABLE} guests`)).isSuccess) return [];

@@ -20,7 +20,7 @@ const REMOTE: ReadonlyMap<number, string> = new Map([
 ]);
 const TMPFS = 0x01021994;
 
-/** Who could read or change the data, and whether the file system keeps its promises. */
+/** Checks who can read or change the data, and whether the file system supports locks and durable writes. */
 export async function checkFolder(dir: string): Promise<Diagnosis[]> {
   let path: string;
   let own: BigIntStats;
@@ -42,7 +42,7 @@ export async function checkFolder(dir: string): Promise<Diagnosis[]> {
   return findings.length > 0 ? findings : [ok(ABOUT, `${dir}, which only its owner can read`)];
 }
 
-/** Somebody who may write to a folder can replace everything in it. */
+/** Checks the permissions of the folder and of its parent, because a user who can write to a folder can replace everything in it. */
 async function checkPlace(path: string, { mode }: BigIntStats): Promise<Diagnosis[]> {
   const findings: Diagnosis[] = [];
   if ((mode & OTHERS_WRITE) > 0n) findings.push(problem(ABOUT, `other users can change ${path}`, `chmod 700 ${path}`));
@@ -100,12 +100,13 @@ async function checkFileSystem(path: string): Promise<Diagnosis[]> {
   return [warning(ABOUT, `${path} is in memory (tmpfs): a restart of the machine deletes it`, 'move it to a disk')];
 }
 
-/** The process that uses a data folder; undefined: none. */
+/** Returns the PID of the process that has locked a data folder: 0 if the PID cannot be read, and undefined if there is no lock. */
 export async function processUsing(dir: string): Promise<number | undefined> {
   const path = join(dir, 'LOCK');
   const lock = await stat(path).catch(() => undefined);
   if (!lock) return undefined;
-  // 1: FLOCK  ADVISORY  WRITE 4711 fe:01:393221 0 EOF. The process there is flock(1), which has ended: LOCK has the server's.
+  // A line of /proc/locks looks like `1: FLOCK  ADVISORY  WRITE 4711 fe:01:393221 0 EOF`. Its PID belongs to flock(1), which has exited, so
+  // the server's PID is read from the LOCK file instead.
   const locks = readFileSync('/proc/locks', 'utf8').split('\n');
   if (!locks.some((line) => line.includes(' FLOCK ') && line.includes(`:${lock.ino} `))) return undefined;
   return readFile(path, 'utf8').then(Number, () => 0);

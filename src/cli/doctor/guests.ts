@@ -1,4 +1,4 @@
-// What lies between a working dnsmasq and its guests.
+// Checks what can keep guests from using a running dnsmasq: the firewall, their ports, checksums, AppArmor, and SELinux.
 import type { Binding } from '../../agent/settings.ts';
 import type { AgentStatus } from '../../agent/status.ts';
 import { discover } from '../../dnsmasq/discover.ts';
@@ -15,7 +15,7 @@ import { servedLines } from './served-lines.ts';
 
 const ABOUT = 'DHCP';
 
-/** Asks for an offer as one of the VMs on a bridge would. */
+/** Requests a DHCP offer with the MAC of one of the VMs on a bridge, and checks that it has the VM's address. */
 export async function checkOffer(
   { bridge, dnsmasq, networks = [] }: Binding,
   programs: Programs,
@@ -59,7 +59,7 @@ export async function checkChecksums(segment: Segment, programs: Programs, repai
   const { bridge } = segment;
   if (!needsChecksums(segment)) return [];
   const what = `${bridge}: no iptables rule completes the checksums of replies, so guests such as FreeBSD may drop them`;
-  // The nftables backend of libvirt has a remedy of its own.
+  // Without iptables, the result is unknown: libvirt's nftables backend has its own fix for the checksums.
   if (!programs.find('iptables')) return [unknown(ABOUT, what, `if they do, install iptables and ${repair}`)];
   if (await hasChecksumRule(bridge, programs)) return [];
   const unit = checksumUnit(bridge, programs);

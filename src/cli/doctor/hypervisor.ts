@@ -22,7 +22,7 @@ import { checkOtherServers } from './other-dhcp.ts';
 import { checkProxmox } from './proxmox.ts';
 import { checkUnit } from './units.ts';
 
-/** Follows the start of a VM: from the hypervisor to its hooks, the agent, the service, dnsmasq, and the guest. */
+/** Checks each part that a VM's start depends on: the hypervisor, its hooks, the agent, the service, dnsmasq, and the guest's port. */
 export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   if (process.getuid?.() !== 0)
     return [unknown('Agent', 'checking the hypervisor requires root', 'run ippool doctor as root')];
@@ -35,7 +35,7 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
     return [problem('Agent', (error as Error).message, 'correct the file')];
   }
   const programs = new Programs(env);
-  // The search takes seconds if no server answers, so it runs beside the other checks.
+  // The search takes seconds if no DHCP server answers, so it runs in parallel with the other checks.
   const otherServers = Promise.all(settings.bindings.map((binding) => checkOtherServers(binding, settings)));
   const status = await readAgentStatus(settings.socket);
   const service = await checkNodes(settings);
@@ -78,7 +78,7 @@ export async function checkHypervisor(env: NodeJS.ProcessEnv): Promise<Diagnosis
   ];
 }
 
-/** @param isServiceFine false: the agent's own complaints would only repeat that */
+/** @param isServiceFine if it is false, the agent's connection problems are left out, because they would repeat that finding */
 function checkAgent(settings: AgentSettings, status: AgentStatus | undefined, isServiceFine: boolean): Diagnosis {
   const about = 'Agent';
   const { socket, host } = settings;
@@ -114,7 +114,7 @@ async function checkNodes(settings: AgentSettings): Promise<Diagnosis[]> {
       ? [warning, 'the agent uses the other nodes']
       : [problem, 'only VMs that this host knows can start'];
   const remedy = `repair the node or correct its address; until then, ${effect}`;
-  // Every node says the same about the networks, so only the last one is asked for them.
+  // All nodes have the same networks, so check the networks on the last node only.
   const accesses = healthy.map((server) =>
     checkAccess(server === healthy.at(-1) ? settings : { ...settings, bindings: [] }, server),
   );
@@ -124,7 +124,7 @@ async function checkNodes(settings: AgentSettings): Promise<Diagnosis[]> {
   ];
 }
 
-/** Why a node cannot serve the agent. One that has lost its store still lists the networks. */
+/** Returns why a node cannot serve the agent, if it cannot. It uses the health check, as a node without its store still lists networks. */
 async function troubleOf(settings: AgentSettings, server: string): Promise<string | undefined> {
   try {
     const { status, reason } = await clientOf({ ...settings, server }).health();
@@ -134,7 +134,7 @@ async function troubleOf(settings: AgentSettings, server: string): Promise<strin
   }
 }
 
-/** Asks the service with the agent's own token. */
+/** Checks that the service accepts the agent's own token, and that the agent's networks can be served. */
 async function checkAccess(settings: AgentSettings, server: string): Promise<Diagnosis[]> {
   const about = 'Agent to service';
   const { token_file, bindings } = settings;
@@ -208,7 +208,7 @@ function checkDnsmasq(binding: Binding, status: AgentStatus | undefined, repair:
   const served = status.agent.bindings.find(({ dnsmasq }) => dnsmasq === folder);
   if (!served) return problem(about, `${name}: the agent runs with older settings`, repair);
   if (served.problem !== null) return problem(about, `${name}: ${served.problem}`, repair);
-  // The agent notices a crash only at its next change or repair.
+  // Check the process too, because the agent notices a crash of dnsmasq only at its next change or repair.
   if (!isRunning(binding)) return problem(about, `${name}: it is not running`, repair);
   return ok(about, `${name}: it serves ${served.networks.join(' and ')}`);
 }

@@ -7,7 +7,7 @@ import { type Diagnosis, ok, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'DHCP';
 
-/** Whether the agent drops the replies of other DHCP servers. Says nothing about a binding without `keep_dhcp`. */
+/** Checks that the agent drops the replies of other DHCP servers. Returns nothing for a binding without `keep_dhcp`. */
 export async function checkKeepDhcp(
   { keep_dhcp, bridge, dnsmasq }: Binding,
   status: AgentStatus | undefined,

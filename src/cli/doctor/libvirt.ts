@@ -10,7 +10,7 @@ import { checkFencedVms } from './fenced-vms.ts';
 
 const REPAIR = 'run: ippool setup libvirt';
 
-/** libvirt, its bound networks, and its hooks; nothing if the agent has no binding for a hook. */
+/** Checks libvirt, its bound networks, and its hooks. Returns nothing if none of the agent's bindings uses the hooks. */
 export async function checkLibvirt(settings: AgentSettings, programs: Programs): Promise<Diagnosis[]> {
   const bindings = settings.bindings.filter(isHooked);
   if (bindings.length === 0) return [];

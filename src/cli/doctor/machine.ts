@@ -5,14 +5,22 @@ import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 const KERNEL = '4.18';
 /** The oldest major version of Node.js that still gets security fixes. */
 const MAINTAINED_NODE = '22';
-/** No clock that was ever set is before the first release. */
+/** A clock that is earlier than this date, which precedes ippool's first release, has never been set. */
 const FIRST = Date.UTC(2026, 0, 1);
-/** Where time services say that they have synchronized the clock. */
+/** systemd-timesyncd creates this file when it has synchronized the clock. */
 const SYNCHRONIZED = '/run/systemd/timesync/synchronized';
 /** Names of the processes of other time services. */
 const TIME_SERVICES: ReadonlySet<string> = new Set(['chronyd', 'ntpd', 'openntpd', 'ptp4l']);
 
-/** @param oldest version of Node.js that ippool runs on @param node version, such as v24.1.0 @param kernel release, such as 6.1.0-28-amd64 */
+/**
+ * Checks the versions of Node.js and of the kernel.
+ *
+ * @param oldest the oldest version of Node.js that ippool runs on
+ *
+ * @param node the running version, such as v24.1.0
+ *
+ * @param kernel the kernel release, such as 6.1.0-28-amd64
+ */
 export function checkVersions(oldest: string, node: string, kernel: string): Diagnosis[] {
   const release = kernel.replace(/-.*/, '');
   return [

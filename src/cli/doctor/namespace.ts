@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { type Programs, TIMEOUT_MS } from '../setup/programs.ts';
 
-/** Runs in the namespace. It hands over a UDP socket, and ends with its parent, so that nothing stays behind. */
+/** The script that runs in the namespace. It passes a UDP socket to its parent, and exits with the parent, which removes the namespace. */
 const CHILD = `
   const socket = require('node:dgram').createSocket('udp4');
   socket.bind(Number(process.argv[1]), () => process.send('', socket, () => socket.close()));
@@ -34,7 +34,7 @@ export class Namespace {
     return new Namespace(child, socket, programs);
   }
 
-  /** Names the namespace to `ip`. */
+  /** The PID of the process in the namespace, which identifies the namespace to `ip` and `nsenter`. */
   get pid(): string {
     return String(this.#child.pid);
   }

@@ -5,7 +5,7 @@ import { type Diagnosis, ok, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'Other DHCP';
 
-/** Names the other DHCP servers on a bridge. Their presence is no warning, because they may be configured to ignore the VMs. */
+/** Reports the other DHCP servers on a bridge. Their presence alone is not a warning, because they may be configured to ignore the VMs. */
 export async function checkOtherServers(binding: Binding, settings: AgentSettings): Promise<Diagnosis[]> {
   const { bridge = '', keep_dhcp } = binding;
   try {

@@ -6,7 +6,7 @@ import { type Diagnosis, type Level, NOT_SET_UP } from './diagnosis.ts';
 
 const LEVEL_WIDTH = 'warning'.length;
 
-/** One line for each finding, with what to do below it. @param open how many need something to be done */
+/** Prints one line for each finding, with its remedy below it. @param open the number of warnings and problems */
 export async function printFindings(out: Output, findings: readonly Diagnosis[], open: number): Promise<void> {
   const { stdout, columns } = out;
   const color = colors.createColors(stdout.isTTY === true && colors.isColorSupported);
@@ -26,7 +26,7 @@ export async function printFindings(out: Output, findings: readonly Diagnosis[],
   await out.line(`\n${wrap(verdictOf(findings, open, stdout.isTTY === true), 0, columns)}`);
 }
 
-/** Scripts may compare the last line, so only a terminal gets the list of what is unknown. */
+/** Returns the last line of the output. Scripts may compare it, so only a terminal gets the list of checks with an unknown result. */
 function verdictOf(findings: readonly Diagnosis[], open: number, isTerminal: boolean): string {
   if (open > 0) return `${plural(open, 'thing')} to do.`;
   if (findings.includes(NOT_SET_UP)) return 'ippool is not set up on this host yet.';

@@ -5,7 +5,7 @@ import { Proxmox } from '../setup/proxmox/proxmox.ts';
 import { checkBridge, checkHookSettings, repairOf } from './chain.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
 
-/** The cluster, the bound bridges, and the hookscript. */
+/** Checks the quorum of the Proxmox cluster, the bound bridges, and the hookscript. */
 export async function checkProxmox(settings: AgentSettings, programs: Programs): Promise<Diagnosis[]> {
   const about = 'Proxmox';
   let proxmox: Proxmox;

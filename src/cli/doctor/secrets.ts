@@ -9,7 +9,7 @@ import { type Diagnosis, warning } from './diagnosis.ts';
 
 const OTHERS_READ = 0o044;
 
-/** The files in which ippool keeps secrets. It creates them for their owner alone, but a copy or a restore may have changed that. */
+/** Checks that only the owner can read ippool's secret files. They are created that way, but a copy or a restore may change the mode. */
 export async function checkSecrets({ autoTls }: Config, env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   const paths = [
     autoTls && join(autoTls.dir, CA_KEY),

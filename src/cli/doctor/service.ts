@@ -10,10 +10,10 @@ import { processUsing } from './folder.ts';
 const DAY_MS = 24 * 60 * 60 * 1000;
 const SOON_MS = 14 * DAY_MS;
 
-/** The service that runs, with its tokens; or the data folder that it would start from. */
+/** The installation to check: the running service and its tokens, or, if it is stopped, the data folder that it would start from. */
 export interface Installation {
   readonly client: Client;
-  /** Undefined: the data are in a database, or in memory. */
+  /** The data folder. Undefined if the data is in a database or in memory, or if the folder does not exist. */
   readonly dir: string | undefined;
   /** Whether something has presented a certificate at the client's address. */
   readonly hasHandshake: boolean;
@@ -68,7 +68,7 @@ async function checkTokens(client: Client, now: number): Promise<Diagnosis[]> {
   }
 }
 
-/** Reads the folder as a start would. */
+/** Checks that the data folder can be loaded, by reading it as a starting server would. */
 async function checkData(dir: string, now: number): Promise<Diagnosis[]> {
   const { offline } = await import('../../compose/offline.ts');
   try {

@@ -5,22 +5,23 @@ import type { Raw } from '../../config/load.ts';
 import { readText } from '../file.ts';
 import { type Diagnosis, ok } from './diagnosis.ts';
 
-/** As in config/ippool.service. */
+/** The installed unit. `FILE` and `DATA` below must match the paths in config/ippool.service. */
 const UNIT = '/etc/systemd/system/ippool.service';
-/** The package always has the unit, so only these show that it is enabled or running. */
+/** These links show that the unit is enabled or running. The package's unit file shows nothing, because it is always installed. */
 const LINKS = [
   '/etc/systemd/system/multi-user.target.wants/ippool.service',
   '/run/systemd/units/invocation:ippool.service',
 ] as const;
 const FILE = '/etc/default/ippool';
 const DATA = '/var/lib/ippool';
-/** Each of these flags describes a service of its own. */
+/** With any of these flags, the user is asking about a different service than the one that systemd runs. */
 const OTHER_SERVICE: readonly string[] = ['config', 'cluster', 'memory', 'etcd', 'postgres', 'db'];
 
 /**
- * Adds the variables that systemd gives the service to those of the command, unless the flags describe another service.
+ * Merges the variables that systemd gives the service into the command's environment, unless the flags describe another service.
  *
- * @param file from --settings
+ * @param file the value of --settings
+ *
  * @throws PoolError `usage`
  */
 export function withServiceSettings(

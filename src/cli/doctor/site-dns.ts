@@ -4,7 +4,7 @@ import { plural } from '../output/output.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'DNS';
-/** A zone that works is behind for less than a second, except while it catches up. */
+/** The lag from which doctor warns. A healthy zone lags by less than a second, except while it catches up. */
 const SLOW_SECONDS = 30;
 
 /** @param isConfigured whether the settings that doctor has read name a DNS server */
@@ -20,7 +20,7 @@ export async function checkSiteDns(client: Client, isConfigured: boolean): Promi
     return [unknown(ABOUT, `this node does not update ${server}: it is not the leader, or cannot write`, remedy)];
   } catch (error) {
     const needsToken = error instanceof ApiError && (error.status === 401 || error.status === 403);
-    // An earlier release does not have the route.
+    // Other errors are ignored, because an earlier release does not have this route.
     return isConfigured && needsToken
       ? [unknown(ABOUT, 'checking it requires an admin token', 'set IPPOOL_TOKEN')]
       : [];
@@ -42,7 +42,7 @@ function diagnose({ zone, names, lag_seconds, error, failed_names, problems }: D
   return [ok(ABOUT, `${zone}: ${plural(names, 'name')}, ${Math.round(lag_seconds)} s behind`), ...found];
 }
 
-/** The first sentence of a message is its cause. */
+/** Splits a message into its first sentence, which is the cause, and the rest, which is the remedy. */
 function causeAndRemedy(text: string): [string, string] {
   const [cause = '', ...rest] = text.split('. ');
   return [cause, rest.join('. ').replace(/^\w/, (letter) => letter.toLowerCase()) || 'see the log of the service'];

@@ -15,7 +15,7 @@ import { type Probe, probeVm } from './vm-probes.ts';
 interface HostFindings {
   /** The name of this host, if its agent does not answer. The service notices that only after several missed reports. */
   readonly silentHost?: string;
-  /** The agent has no right to read the firewall. */
+  /** The findings about the firewall. This command checks it, because the agent lacks the permission to read it. */
   readonly firewall: readonly Diagnosis[];
   /** Absent unless the guest is running on this host. */
   readonly probes?: readonly Probe[];

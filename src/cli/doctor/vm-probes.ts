@@ -1,4 +1,4 @@
-// Asks a guest and its gateway whether they are there. The answers cover faults that ippool has no check for.
+// Probes the addresses of a guest and of its gateway. The results reveal faults that ippool has no specific check for.
 import { ProxmoxFiles } from '../../agent/proxmox/cluster.ts';
 import type { HypervisorName } from '../../agent/settings.ts';
 import type { AgentStatus } from '../../agent/status.ts';
@@ -16,7 +16,7 @@ import type { Programs } from '../setup/programs.ts';
 export interface Probe {
   readonly target: 'guest' | 'gateway';
   readonly ip: string;
-  /** `taken`: another device answers at the guest's address. `skipped`: this host cannot ask, or need not. */
+  /** `taken` means that another device answers at the guest's address, and `skipped` that this host cannot probe it, or need not. */
   readonly result: 'answered' | 'silent' | 'paused' | 'taken' | 'skipped';
   /** The MAC that has answered. */
   readonly mac: string | null;
@@ -26,7 +26,7 @@ export interface Probe {
 
 type Target = Pick<Probe, 'target' | 'ip'> & { readonly hasMac?: boolean };
 
-/** Asks for the VM's addresses in the networks that the agent serves, and for their gateways. */
+/** Probes the VM's addresses in the networks that the agent serves, and their gateways. */
 export async function probeVm(
   vm: Vm,
   bindings: AgentStatus['bindings'],
@@ -49,7 +49,7 @@ export async function probeVm(
 
 async function probeNetwork(vm: Vm, network: string, bridge: string | undefined): Promise<Probe[]> {
   const [cidr, own] = [parseCidr(network), readOwnAddresses()];
-  // Another VM may have a floating address by now, and a range need not be in use.
+  // Skip floating addresses, which may have moved to another VM, and ranges, which need not be in use.
   const addresses = vm.nics
     .flatMap(({ mac, addresses }) => addresses.map((address) => ({ ...address, hasMac: mac !== null })))
     .filter((each) => each.network === network && !each.floating && each.end_ip === undefined);
@@ -88,7 +88,7 @@ function describe(vm: Vm, asked: Target, mac: string | null | undefined, device:
         : `Check that the gateway is up, and that ${device} still has its uplink: ip link show master ${shellWord(device)}`;
     return { target, ip, result: 'silent', mac, text: `${ip} does not answer on ${device}`, remedy };
   }
-  // Linux answers for all its addresses on each of its NICs.
+  // Accept any MAC of the VM, because Linux answers for all its addresses on each of its NICs.
   if (hasMac && !vm.nics.some((nic) => nic.mac === mac)) {
     const text = `Another device (${mac}) answers at ${ip} on ${device}`;
     return { target, ip, result: 'taken', mac, text, remedy: 'Give that device or the VM another address' };
@@ -100,7 +100,7 @@ function skipped({ target, ip }: Target, text: string): Probe {
   return { target, ip, result: 'skipped', mac: null, text, remedy: null };
 }
 
-/** Undefined unless the hypervisor says that the guest is paused. */
+/** Returns the command that resumes the guest, or undefined unless the hypervisor reports it as paused. */
 async function resumeCommandOf(vm: Vm, hypervisor: HypervisorName, programs: Programs): Promise<string | undefined> {
   if (hypervisor === 'libvirt') {
     const name = await new Libvirtd(programs).nameIfPaused(foldVm(vm.linked_uuid ?? vm.vm_id));

@@ -11,7 +11,7 @@ import { type Diagnosis, unknown } from '../diagnosis.ts';
 import { servedLines } from '../served-lines.ts';
 import { checkFirewall, FIREWALL } from './firewall.ts';
 
-/** @param preferred addresses of guests to send from, instead of those of any VM */
+/** @param preferred the guest addresses to send the test packets from; by default, those of any served VMs are used */
 export async function checkFirewallOf(
   { dnsmasq, bridge: named, libvirt_network, networks }: AgentStatus['bindings'][number],
   programs: Programs,
@@ -43,7 +43,7 @@ export async function checkFirewallOf(
   return checkFirewall({ bridge, prefixLength, hostIp: own.ip, guestIp, neighborIp, uplink, usesHostDns }, programs);
 }
 
-/** Undefined for a network without NAT. */
+/** Returns the interface through which a libvirt network's NAT traffic leaves, or undefined for a network without NAT. */
 async function natUplinkOf(network: string, programs: Programs): Promise<string | undefined> {
   const xml = (await new Libvirtd(programs).networks()).find(({ name }) => name === network)?.live;
   const [forward] = xml === undefined ? [] : below(rootOf(xml), 'forward');

@@ -9,12 +9,15 @@ import { type Dump, readRules } from './rules.ts';
 import { type Answers, isForwarding, type Layout, tryRules } from './trial.ts';
 
 export const FIREWALL = 'Firewall';
-/** A rule that accepts what the guests of the copy lack: the port or MAC of a real guest, an interface group, or a queue's program. */
+/**
+ * Matches a rule that may accept real guests, but not the simulated ones: it depends on a guest's port or MAC, on an interface group, or on
+ * a program that reads a packet queue.
+ */
 const SPECIFIC_RULE =
   /(?:--physdev-(?:in|out) |--mac-source|ether [sd]addr|[io]ifgroup).*(?:ACCEPT|accept)|NFQUEUE|\bqueue /;
-/** A rule that sends DNS to another resolver, which the copy lacks. */
+/** Matches a rule that redirects DNS to another resolver, which does not exist in the simulated network. */
 const DNS_REDIRECTION = /dport 53\b.*\b(?:dnat|redirect)\b/i;
-/** A rule against the port or the outside address of the test packets, which says nothing about other traffic. */
+/** Matches a rule that blocks the port or the outside address of the test packets, so that their loss says nothing about other traffic. */
 const RULE_AGAINST_TRIAL = /dport 53\b.*\b(?:drop|reject)\b|203\.0\.113\.0\/24/i;
 
 export interface GuestPath extends Layout {
@@ -85,7 +88,7 @@ function forwardingFaultsOf(path: GuestPath, { neighbor, outside }: Answers, rul
   return [unknown(FIREWALL, `${bridge}: cannot test forwarding, because ${cause}`)];
 }
 
-/** The commands of the program that manages the rules. */
+/** Returns the remedies for blocked DNS and for blocked bridged traffic, for ufw, firewalld, or plain iptables. */
 function remediesFor(bridge: string, rules: string): Record<'dns' | 'bridged', string> {
   if (rules.includes('ufw-user-input'))
     return {

@@ -1,19 +1,19 @@
-// Reads the IPv4 firewall of this host, in the form in which its programs load it.
+// Reads the IPv4 firewall of this host, in a form that iptables, nft, and ipset can load again.
 import { textOf } from '../../setup/files.ts';
 import type { Programs } from '../../setup/programs.ts';
 
-/** A part of the firewall, as the input of a command. */
+/** A part of the firewall: its rules as `text`, and the command that loads them from standard input. */
 export interface Dump {
   readonly command: readonly string[];
   readonly text: string;
 }
 
-/** nft needs a real pipe, and Node gives its children sockets. */
+/** The command uses `cat`, because nft needs a real pipe as its input, and Node.js gives a child process a socket. */
 const LOAD_NFT: readonly string[] = ['sh', '-c', 'cat | nft -f -'];
-/** What nft prints for an extension of iptables, and cannot load again. */
+/** Matches the text that nft prints for an iptables extension. nft cannot load such rules again. */
 const EXTENSION = /managed by iptables-nft|\bxt (?:match|target) /;
 
-/** The tables of nftables and of both variants of iptables, which the kernel applies side by side. @throws Error if one cannot be read */
+/** Reads the tables of nftables and of both variants of iptables, all of which the kernel applies. @throws Error if one cannot be read */
 export async function readRules(programs: Programs): Promise<Dump[]> {
   const dumps = [...(await readLegacy(programs)), ...(await readNftables(programs))];
   if (!dumps.some(({ text }) => text.includes('--match-set'))) return dumps;
@@ -36,7 +36,7 @@ async function readNftables(programs: Programs): Promise<Dump[]> {
     if (!isSuccess) throw new Error(`nft cannot list the table ${name}: ${stderr.trim()}`);
     const section = saved.split(/^(?=\*)/m).find((each) => family === 'ip' && each.startsWith(`*${name}\n`));
     if (section !== undefined && EXTENSION.test(stderr + stdout)) dumps.push(ofIptables(section));
-    // A table with an owner, such as that of firewalld, would end with the process that loads it.
+    // Remove the owner flag, which firewalld sets: the kernel would delete such a table as soon as the loading process exits.
     else dumps.push({ command: LOAD_NFT, text: stdout.replace(/^\tflags owner.*\n/m, '') });
   }
   return dumps;

@@ -16,7 +16,7 @@ import type { Dump } from './rules.ts';
 const [UPLINK_IP, OUTSIDE_IP] = ['203.0.113.1', '203.0.113.2'] as const;
 /** All packets go to the port of DNS, which a firewall is most likely to leave open for guests. */
 const PORT = 53;
-/** How often a packet is sent while the new links come up, and afterwards. */
+/** The maximum attempts to send a packet: before the rules are loaded, while the new links come up, and after that. */
 const [FIRST_ATTEMPTS, ATTEMPTS] = [100, 5] as const;
 const ANSWER_MS = 150;
 const POLL_MS = 5;
@@ -29,20 +29,20 @@ export interface Layout {
   readonly prefixLength: number;
   readonly hostIp: string;
   readonly guestIp: string;
-  /** Undefined: the subnet has room for only one guest. */
+  /** The address of a second guest. Undefined if the subnet has room for only one guest. */
   readonly neighborIp: string | undefined;
-  /** The interface behind NAT; undefined if the guests have another router. */
+  /** The interface through which NAT traffic leaves the host. Undefined if the guests use another router. */
   readonly uplink: string | undefined;
 }
 
-/** For each receiver whose answer has reached the guest, the source address that it has seen. */
+/** For each target whose answer has reached the guest, the source address that the target saw in the guest's packet. */
 export type Answers = Partial<Record<'host' | 'neighbor' | 'outside', string>>;
 
 export function isForwarding(): boolean {
   return isOn(FORWARDING);
 }
 
-/** @throws Error if the copy cannot be made */
+/** Builds the simulated network, loads the rules into it, and returns the answers. @throws Error if the network cannot be built */
 export async function tryRules(layout: Layout, rules: readonly Dump[], programs: Programs): Promise<Answers> {
   const { bridge, prefixLength, hostIp, guestIp, neighborIp, uplink } = layout;
   const opened: Namespace[] = [];
@@ -85,14 +85,14 @@ export async function tryRules(layout: Layout, rules: readonly Dump[], programs:
   }
 }
 
-/** Returns each packet with the address of its sender. Sending fails if a rule drops the answer. */
+/** Echoes each packet with its sender's address appended. Send errors are ignored, because they occur when a rule drops the answer. */
 function answerIn({ socket }: Namespace): void {
   socket.on('message', (message, { address, port }) =>
     socket.send(`${message.toString()} ${address}`, port, address, () => undefined),
   );
 }
 
-/** @param round tells the answers from late ones of an earlier call */
+/** @param round a tag in each packet, which distinguishes the answers from late answers to an earlier call */
 async function ask(
   { socket }: Namespace,
   targets: readonly (readonly [keyof Answers, string])[],
@@ -112,7 +112,7 @@ async function ask(
   return answers;
 }
 
-/** Whether traffic between the ports of a bridge passes the IP firewall. That of Open vSwitch never does. */
+/** Whether traffic between the ports of a bridge goes through the IP firewall. On an Open vSwitch bridge, it never does. */
 function isFiltered(bridge: string): boolean {
   const own = `/sys/class/net/${bridge}/bridge/nf_call_iptables`;
   return textOf(own) !== undefined && (isOn(own) || isOn(BRIDGE_NETFILTER));
